@@ -1,4 +1,5 @@
-//! A run that shows a violation.
+//! A run that shows a violation, and the ways to present it: as text, as an explanation, or as a schedule that can be
+//! saved as a regression test.
 
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
@@ -19,17 +20,17 @@ use crate::{History, Operation, Recording, Runner};
 pub struct Counterexample {
     /// The violated property, with its proof.
     pub violation: Violation,
-    /// The run.
+    /// The recording from which the run can be replayed.
     pub recording: Recording,
     /// When the violation was detected.
     pub at: Time,
-    /// The violation's operations as they were seen, in the order of their calls. A replay gives others if the store
-    /// isn't deterministic. Empty for an [anomaly](Self::of_anomaly).
+    /// The operations that prove the violation, in the order of their calls. They are stored because a replay would
+    /// give different ones if the store isn't deterministic. [`Counterexample::of_anomaly`] leaves this empty.
     pub evidence: Vec<Operation>,
 }
 
 impl Counterexample {
-    /// Takes a run in which the violation has just been detected.
+    /// Captures the run of `runner`, in which `violation` has just been detected.
     pub fn new(violation: Violation, runner: &Runner) -> Self {
         Self::with_history(violation, runner.recording().clone(), runner.now(), runner.history())
     }
@@ -40,7 +41,7 @@ impl Counterexample {
         Self { violation, recording, at, evidence }
     }
 
-    /// Takes a run with an anomaly, whether or not the store claims the guarantee.
+    /// Creates a counterexample from an anomaly, whether or not the store claims the guarantee that it breaks.
     pub fn of_anomaly(recording: &Recording, anomaly: &Anomaly) -> Self {
         let what = format!("{} is broken", anomaly.guarantee.title());
         let proof = Proof { operations: anomaly.operations.clone(), what };
@@ -48,7 +49,7 @@ impl Counterexample {
         Self { violation, recording: recording.clone(), at: anomaly.at, evidence: Vec::new() }
     }
 
-    /// Returns the run as a schedule that ends with the violation, and that expects it.
+    /// Returns the run as a schedule whose last lines expect the violation.
     pub fn schedule(&self) -> Schedule {
         let mut schedule = Schedule::from_recording(&self.recording);
         let mut add = |statement| schedule.lines.push(Line { number: 0, statement });
@@ -56,9 +57,10 @@ impl Counterexample {
         if let Some(guarantee) = self.violation.property.guarantee() {
             add(Statement::ExpectVerdict { guarantee, holds: false });
         }
-        // The run can also have violated an invariant that the search didn't watch.
-        let mut watch = RunCheck::for_invariants(&self.recording.config);
-        if let Some(found) = first_found(&mut watch, &self.recording, self.at) {
+
+        // The run may also violate an invariant that the search didn't check. The schedule must expect that, too.
+        let mut check = RunCheck::for_invariants(&self.recording.config);
+        if let Some(found) = first_found(&mut check, &self.recording, self.at) {
             add(Statement::ExpectViolation(found.violation.name().into()));
         }
         schedule
@@ -67,20 +69,26 @@ impl Counterexample {
     /// Returns the broken guarantee as an anomaly that can be explained. None if the violation is of another kind, or
     /// if only the store's author knows what its requests or states mean.
     pub fn anomaly(&self) -> Option<Anomaly> {
-        let (guarantee, store) = (self.violation.property.guarantee()?, &self.recording.config);
+        let guarantee = self.violation.property.guarantee()?;
+        let config = &self.recording.config;
+        if config.custom.specification.is_some() {
+            return None;
+        }
+
         let kind = match guarantee {
-            _ if store.custom.specification.is_some() => return None,
-            Guarantee::Convergence if !store.has_comparable_replicas() => return None,
+            Guarantee::Convergence if !config.has_comparable_replicas() => return None,
             Guarantee::Convergence => AnomalyKind::Divergence,
             Guarantee::Durability => AnomalyKind::LostWrite,
             _ => AnomalyKind::WrongAnswer,
         };
-        let (runner, operations) = (Runner::until(self.recording.clone(), self.at), self.violation.operations.clone());
-        let subject = last_answer(runner.history().events(), &operations)?.operation;
+        let runner = Runner::until(self.recording.clone(), self.at);
+        let operations = self.violation.operations.clone();
+        let (_, subject) = last_answer(runner.history().events(), &operations)?;
         Some(Anomaly { kind, operations, subject, guarantee, at: self.at })
     }
 
-    /// Says what is wrong, and looks for what prevents it. None without an [anomaly](Self::anomaly).
+    /// Explains what went wrong, and looks for a change that prevents it. Returns `None` if the violation is not an
+    /// [anomaly](Self::anomaly).
     pub fn explanation(&self) -> Option<Explanation> {
         Explanation::new(&self.recording, &self.anomaly()?)
     }
@@ -91,16 +99,18 @@ impl Counterexample {
         outline.map_or_else(|| self.what(), |outline| outline.outcome())
     }
 
-    /// Like [`Self::what`], with the name of the property, and a line for each operation of the evidence.
+    /// Describes the violation in full: the name of the property, what happened, and a line for each operation of the
+    /// evidence.
     pub fn describe(&self) -> String {
         let mut text = match self.violation.property {
-            // It names the request that waits.
+            // The description of a stall already names the request that is stuck.
             Property::Progress => return self.what(),
             Property::Invariant(name) => format!("invariant \"{name}\" is violated: {}", self.what()),
             Property::Claim(guarantee) | Property::Goal(guarantee) => {
                 format!("not {}: {}", guarantee.title().to_lowercase(), self.what())
             }
         };
+
         let names = Names::new(&self.recording.config);
         for operation in &self.evidence {
             let end = match operation.ended.as_ref().map(|ended| &ended.outcome) {
@@ -109,12 +119,12 @@ impl Counterexample {
                 Some(Outcome::Unavailable) => "gives up".into(),
                 Some(Outcome::Maybe | Outcome::MaybeClosed) => "gives up: the outcome is unknown".into(),
             };
-            text = format!("{text}\n  {} sends `{}`, and {end}", names.name(operation.client()), operation.op());
+            text += &format!("\n  {} sends `{}`, and {end}", names.name(operation.client()), operation.op());
         }
         text
     }
 
-    /// Describes the violation, mostly in one sentence.
+    /// Describes the violation briefly, usually in one sentence, with node names instead of IDs.
     pub fn what(&self) -> String {
         let names = Names::new(&self.recording.config);
         let what = match &self.violation {
@@ -122,7 +132,9 @@ impl Counterexample {
             Violation { node: Some(_), what, .. } => names.replace_ids(what),
             Violation { what, .. } => what.clone(),
         };
+
         let Some(node) = self.violation.node else { return what };
+        // Name the node at fault: "it has lost an entry" becomes "S1 has lost an entry".
         match what.strip_prefix("it ") {
             Some(predicate) => format!("{} {predicate}", names.name(node)),
             None => format!("{}: {what}", names.name(node)),

@@ -1,4 +1,4 @@
-//! Counts events inside the servers, such as elections, in runs that have passed.
+//! Counts events inside the servers, such as elections, for the summary of a search that has passed.
 
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -11,17 +11,19 @@ use super::RunCheck;
 use crate::Runner;
 use crate::words::list;
 
-/// The events that have put a protocol to the test. If one never happened, a pass says nothing about its code.
+/// Counts of the events that put a protocol to the test. If some kind of event never happened, a passing search says
+/// nothing about the code that handles it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Coverage {
     consensus: ConsensusCounts,
     actions: Option<u64>,
-    /// The name of each safety rule of the protocol, and whether it has applied.
+    /// The name of each safety rule of the protocol, and whether the rule has applied in any run.
     rules: Vec<(String, bool)>,
 }
 
 impl Coverage {
-    /// Returns the number of terms that have got a leader. None if the checks have seen no leader with a term.
+    /// Returns the number of terms in which a leader was elected, or `None` if the checks never saw a leader with a
+    /// term.
     pub fn elections(&self) -> Option<u64> {
         self.consensus.elections
     }
@@ -32,8 +34,8 @@ impl Coverage {
         self.consensus.dropped_entries
     }
 
-    /// Returns how many [actions](kvs_process::process::Process::actions) were triggered. None if there was none, and
-    /// no server offered one at the end of a run.
+    /// Returns how many [actions](kvs_process::process::Process::actions) were triggered. Returns `None` if the store
+    /// doesn't seem to have actions: none was triggered, and no server offered any at the end of a run.
     pub fn actions(&self) -> Option<u64> {
         self.actions
     }
@@ -43,19 +45,25 @@ impl Coverage {
         self.rules.iter().filter(|(_, has_applied)| !has_applied).map(|(name, _)| name.as_str()).collect()
     }
 
-    /// Counts a run that has ended, with the checks that have followed it.
+    /// Adds the events of a finished run. `checks` must have observed that run.
     pub(super) fn add(&mut self, runner: &Runner, checks: &RunCheck) {
-        let (store, world) = (runner.config(), runner.world());
-        let has_actions = world.actions() > 0 || store.server_ids().any(|id| !world.node(id).actions().is_empty());
+        let config = runner.config();
+        let world = runner.world();
+        let has_actions = world.actions() > 0 || config.server_ids().any(|id| !world.node(id).actions().is_empty());
+        let actions = has_actions.then_some(world.actions());
+
         let mut rules = Vec::new();
-        for option in store.protocol.specs() {
-            if let (Some(mark), OptionKind::Switch) = (option.mark, option.kind)
-                && store.has_effect(option)
+        for option in config.protocol.specs() {
+            // A safety rule is an on/off option that leaves a mark in the run whenever the rule applies.
+            if let Some(mark) = option.mark
+                && matches!(option.kind, OptionKind::Switch)
+                && config.has_effect(option)
             {
-                rules.push((option.name.into(), world.applied_rules().contains(&mark)));
+                let has_applied = world.applied_rules().contains(&mark);
+                rules.push((option.name.into(), has_applied));
             }
         }
-        let actions = has_actions.then_some(world.actions());
+
         self.merge(&Self { consensus: checks.invariants().counts(), actions, rules });
     }
 
@@ -75,15 +83,17 @@ impl Coverage {
     /// Returns up to two clauses, such as `the runs had 9 elections` and `rules that never applied: a, b`.
     pub fn clauses(&self) -> Vec<String> {
         let mut counts = Vec::new();
-        for (count, one, many) in [
+        for (count, singular, plural) in [
             (self.elections(), "election", "elections"),
             (self.dropped_entries(), "dropped entry", "dropped entries"),
             (self.actions(), "action", "actions"),
         ] {
             if let Some(count) = count {
-                counts.push(format!("{count} {}", if count == 1 { one } else { many }));
+                let noun = if count == 1 { singular } else { plural };
+                counts.push(format!("{count} {noun}"));
             }
         }
+
         let mut clauses = Vec::new();
         if !counts.is_empty() {
             clauses.push(format!("the runs had {}", list(counts)));

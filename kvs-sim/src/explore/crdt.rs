@@ -1,4 +1,10 @@
-//! Checks a user's [`Crdt`](kvs_process::model::Crdt), compiled or interpreted, on the states that replicas reach.
+//! Checks a user-defined [`Crdt`](kvs_process::model::Crdt) on the states that its replicas reach during a run.
+//!
+//! Whenever a value changes at a replica, it must satisfy its own invariant, and three more checks apply:
+//!
+//! - Merging must obey the [laws](Law), such as commutativity, on a [sample](StateSample) of the key's states.
+//! - The new state must include the replica's [earlier states](EarlierStates).
+//! - If all replicas agree, their value must reflect the updates that clients have made.
 
 use alloc::boxed::Box;
 use alloc::collections::{BTreeMap, BTreeSet};
@@ -14,14 +20,16 @@ use kvs_process::store::{AnyValueType, ClusterConfig, Guarantee, InitialState, N
 
 use super::{CustomCheck, specification};
 use crate::check::{CheckedRun, PANIC, Violation, have_caught_up};
-use crate::{Input, Runner};
+use crate::{Input, Operation, Runner};
 
-/// The laws are checked on so many states of a key. That takes cubic time.
+/// The maximum number of states in a sample. It is small because checking the laws takes cubic time.
 const SAMPLE_MAX: usize = 6;
-/// After so many states of a key, the sample has only the last two. Larger states cost more, and seldom show more.
+/// Once a key has had this many states, its sample keeps only the last two. Later states tend to be larger, so they
+/// cost more to check, and they seldom reveal anything new.
 const THOROUGH_STATES: usize = 40;
 
-/// Makes a store that gossips keep a user's type of values. `initial` is its default, and `request` draws an update.
+/// Configures a gossiping store to hold a user-defined CRDT. Each key starts as `initial`, and `request` draws a random
+/// update.
 pub fn use_crdt(
     config: &mut ClusterConfig,
     initial: Stored,
@@ -29,120 +37,19 @@ pub fn use_crdt(
 ) {
     config.values = AnyValueType::new(InitialState::Crdt(initial));
     config.custom.has_own_storage = true;
-    config.custom.specification = Some(specification(request, Guarantee::Convergence, || Box::new(Checks::default())));
+    config.custom.specification =
+        Some(specification(request, Guarantee::Convergence, || Box::new(CrdtChecks::default())));
 }
 
 #[derive(Default)]
-struct Checks {
-    /// The last value of each key at each replica, so that a step without changes encodes nothing.
+struct CrdtChecks {
+    /// The last checked value of each key at each replica, so that unchanged values can be skipped cheaply.
     checked: BTreeMap<(NodeId, Key), Stored>,
-    samples: BTreeMap<Key, Sample>,
-    pasts: BTreeMap<(NodeId, Key), Past>,
+    samples: BTreeMap<Key, StateSample>,
+    earlier_states: BTreeMap<(NodeId, Key), EarlierStates>,
 }
 
-/// A few earlier states of a key at one replica. Each later state must include them, however much later it is.
-#[derive(Default)]
-struct Past {
-    /// The number of states so far.
-    count: usize,
-    states: Vec<State>,
-}
-
-impl Past {
-    /// Adds a state, and checks it against one of the earlier ones, in turn.
-    fn add(&mut self, stored: &Stored) -> Result<(), Violation> {
-        let new = State::of(ByReading(stored.clone()));
-        self.count += 1;
-        if let Some(index) = self.count.checked_rem(self.states.len()) {
-            let old = &self.states[index];
-            let broken = Law::Inflation.check([old, &new, &new], &mut |a, b| join(a, b, &mut BTreeMap::new()))?;
-            if let Some(BrokenLaw { results, .. }) = broken {
-                let states = format!("\n  old       = {old:?}\n  new       = {new:?}\n  old ⊔ new = {:?}", results[0]);
-                let what = format!("a late copy of a replica's old state changes its new one{states}");
-                return Err(Violation::of_invariant(Law::Inflation.name(), what));
-            }
-        }
-        if self.count.is_power_of_two() {
-            self.states.push(new);
-        }
-        Ok(())
-    }
-}
-
-/// Some of the states that a key has had, at any replica. A message can bring each of them at any later time.
-#[derive(Default)]
-struct Sample {
-    /// The digests of all states.
-    seen: BTreeSet<u64>,
-    /// The newest is the last.
-    states: Vec<State>,
-    /// The merges that are known, by the digests of their operands.
-    joins: BTreeMap<(u64, u64), (State, bool)>,
-}
-
-#[derive(Clone)]
-struct State {
-    digest: u64,
-    value: ByReading,
-}
-
-impl State {
-    fn of(value: ByReading) -> Self {
-        Self { digest: value.0.digest(), value }
-    }
-}
-
-impl PartialEq for State {
-    fn eq(&self, other: &Self) -> bool {
-        self.value == other.value
-    }
-}
-
-impl fmt::Debug for State {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.value.fmt(f)
-    }
-}
-
-impl Sample {
-    /// Adds a state, and checks the laws with it.
-    fn add(&mut self, stored: &Stored) -> Result<(), Violation> {
-        let state = State::of(ByReading(stored.clone()));
-        if !self.seen.insert(state.digest) {
-            return Ok(());
-        }
-        if self.seen.len() > THOROUGH_STATES {
-            self.states.drain(..self.states.len() - 1);
-            self.joins.clear();
-        } else if self.states.len() == SAMPLE_MAX {
-            // The digest serves as a random number, so that some old states stay.
-            self.states.remove(usize::from(state.digest.to_le_bytes()[0]) % (SAMPLE_MAX - 1));
-        }
-        self.states.push(state);
-        match Law::check_last(&self.states, &mut |a, b| join(a, b, &mut self.joins))? {
-            // `Debug` has put the user's texts between quotes.
-            Some(broken) => Err(Violation::of_invariant(broken.law.name(), broken.to_string())),
-            None => Ok(()),
-        }
-    }
-}
-
-fn join(a: &State, b: &State, known: &mut BTreeMap<(u64, u64), (State, bool)>) -> Result<(State, bool), Violation> {
-    if let Some(known) = known.get(&(a.digest, b.digest)) {
-        return Ok(known.clone());
-    }
-    let mut joined = a.value.clone();
-    let has_changed = joined.merge(&b.value);
-    if let Some(what) = joined.0.panic() {
-        let states = format!("\n  in the merge of {a:?}\n  with {b:?}");
-        return Err(Violation::in_users_words(PANIC, what + &states));
-    }
-    let result = (State::of(joined), has_changed);
-    known.insert((a.digest, b.digest), result.clone());
-    Ok(result)
-}
-
-impl CustomCheck for Checks {
+impl CustomCheck for CrdtChecks {
     fn after_step(&mut self, runner: &Runner) -> Result<(), Violation> {
         let mut has_changed = false;
         for (node, key, stored) in values(runner) {
@@ -150,6 +57,7 @@ impl CustomCheck for Checks {
             if last.is_some_and(|last| last.is_same(stored)) {
                 continue;
             }
+
             if let Some(Flaw { name, mut what }) = stored.flaw() {
                 if name == Flaw::INVARIANT {
                     what += &state_line(key, stored, runner);
@@ -158,11 +66,12 @@ impl CustomCheck for Checks {
             }
             self.samples.entry(key.clone()).or_default().add(stored)?;
             if !may_have_forgotten(runner) {
-                self.pasts.entry((node, key.clone())).or_default().add(stored)?;
+                self.earlier_states.entry((node, key.clone())).or_default().add(stored)?;
             }
             has_changed = true;
         }
-        // The next update can make up for a lost one, so each moment at which the replicas agree counts.
+
+        // A later update can hide that an earlier one was lost, so check at every moment at which the replicas agree.
         if has_changed { check_agreed_values(runner) } else { Ok(()) }
     }
 
@@ -171,11 +80,134 @@ impl CustomCheck for Checks {
     }
 }
 
+/// A few earlier states of a key at one replica. Merging any of them into a later state must change nothing.
+#[derive(Default)]
+struct EarlierStates {
+    /// The number of states that the replica has had for this key.
+    count: usize,
+    /// The 1st, 2nd, 4th, 8th, ... state, so that the list stays short.
+    states: Vec<HashedState>,
+}
+
+impl EarlierStates {
+    /// Adds a state, and checks it against one earlier state. Successive calls rotate through the earlier states.
+    fn add(&mut self, stored: &Stored) -> Result<(), Violation> {
+        let new = HashedState::new(ByReading(stored.clone()));
+        self.count += 1;
+        if let Some(index) = self.count.checked_rem(self.states.len()) {
+            let old = &self.states[index];
+            let broken = Law::Inflation.check([old, &new, &new], &mut |a, b| MergeCache::default().merge(a, b))?;
+            if let Some(BrokenLaw { results, .. }) = broken {
+                let states = format!("\n  old       = {old:?}\n  new       = {new:?}\n  old ⊔ new = {:?}", results[0]);
+                let what = format!("a late copy of a replica's old state changes its new one{states}");
+                return Err(Violation::of_invariant(Law::Inflation.name(), what));
+            }
+        }
+
+        if self.count.is_power_of_two() {
+            self.states.push(new);
+        }
+        Ok(())
+    }
+}
+
+/// Some of the states that a key has had, at any replica. A delayed message can deliver any of them at any later time,
+/// so the laws must hold for all their combinations.
+#[derive(Default)]
+struct StateSample {
+    /// The digests of all states so far, including those that have left the sample.
+    seen: BTreeSet<u64>,
+    /// The sampled states, oldest first.
+    states: Vec<HashedState>,
+    merges: MergeCache,
+}
+
+impl StateSample {
+    /// Adds a state, and checks the laws with it.
+    fn add(&mut self, stored: &Stored) -> Result<(), Violation> {
+        let state = HashedState::new(ByReading(stored.clone()));
+        let is_new = self.seen.insert(state.digest);
+        if !is_new {
+            return Ok(());
+        }
+
+        if self.seen.len() > THOROUGH_STATES {
+            self.states.drain(..self.states.len() - 1);
+            self.merges.results.clear();
+        } else if self.states.len() == SAMPLE_MAX {
+            // Evict a random state rather than the oldest, so that some old states stay in the sample.
+            let random = usize::from(state.digest.to_le_bytes()[0]);
+            self.states.remove(random % (SAMPLE_MAX - 1));
+        }
+        self.states.push(state);
+
+        match Law::check_last(&self.states, &mut |a, b| self.merges.merge(a, b))? {
+            // The message isn't marked as user-written, because `Debug` has already put the user's strings in quotes.
+            Some(broken) => Err(Violation::of_invariant(broken.law.name(), broken.to_string())),
+            None => Ok(()),
+        }
+    }
+}
+
+/// A state of the CRDT, with a hash that identifies it.
+#[derive(Clone)]
+struct HashedState {
+    digest: u64,
+    value: ByReading,
+}
+
+impl HashedState {
+    fn new(value: ByReading) -> Self {
+        Self { digest: value.0.digest(), value }
+    }
+}
+
+impl PartialEq for HashedState {
+    fn eq(&self, other: &Self) -> bool {
+        self.value == other.value
+    }
+}
+
+impl fmt::Debug for HashedState {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.value.fmt(f)
+    }
+}
+
+/// Remembers the results of merges, because the laws merge the same pairs of states again and again.
+#[derive(Default)]
+struct MergeCache {
+    /// The results of [`Self::merge`], by the digests of the two operands.
+    results: BTreeMap<(u64, u64), (HashedState, bool)>,
+}
+
+impl MergeCache {
+    /// Merges `b` into a copy of `a`. Returns the merged state, and whether the merge has reported a change.
+    fn merge(&mut self, a: &HashedState, b: &HashedState) -> Result<(HashedState, bool), Violation> {
+        let digests = (a.digest, b.digest);
+        if let Some(known) = self.results.get(&digests) {
+            return Ok(known.clone());
+        }
+
+        let mut merged = a.value.clone();
+        let has_changed = merged.merge(&b.value);
+        if let Some(what) = merged.0.panic() {
+            let states = format!("\n  in the merge of {a:?}\n  with {b:?}");
+            return Err(Violation::in_users_words(PANIC, what + &states));
+        }
+
+        let result = (HashedState::new(merged), has_changed);
+        self.results.insert(digests, result.clone());
+        Ok(result)
+    }
+}
+
 /// Checks that the values reflect all updates, if the replicas agree on them.
 fn check_agreed_values(runner: &Runner) -> Result<(), Violation> {
     if !is_each_update_applied_once(runner) || !have_caught_up(&CheckedRun::so_far(runner)) {
         return Ok(());
     }
+
     let agreed: BTreeMap<&Key, &Stored> = values(runner).map(|(_, key, value)| (key, value)).collect();
     for (key, value) in agreed {
         let writes = writes_of(key, runner);
@@ -189,12 +221,13 @@ fn check_agreed_values(runner: &Runner) -> Result<(), Violation> {
     Ok(())
 }
 
-/// Returns a further line of a description, with a key and its value.
+/// Formats a key and its value as an extra line for the description of a violation.
 fn state_line(key: &Key, value: &Stored, runner: &Runner) -> String {
     let state = Names::new(runner.config()).replace_ids(&format!("{value:?}"));
     format!("\n  {key} = {state}")
 }
 
+/// Returns every key of every replica, with its current value.
 fn values(runner: &Runner) -> impl Iterator<Item = (NodeId, &Key, &Stored)> {
     let stores = runner.config().server_ids().filter_map(|node| {
         let StorageRef::Lattice(store) = runner.world().node(node).as_server()?.storage() else { return None };
@@ -208,15 +241,16 @@ fn may_have_forgotten(runner: &Runner) -> bool {
     runner.inputs().iter().any(|(_, input)| matches!(input, Input::Crash(_) | Input::Wipe(_) | Input::View { .. }))
 }
 
-/// Whether each update so far has taken effect exactly once, and is still at some replica.
+/// Whether each update so far is known to have taken effect exactly once, and to still exist at some replica.
 fn is_each_update_applied_once(runner: &Runner) -> bool {
-    let may_lose = |input: &Input| match input {
+    let may_lose_updates = |input: &Input| match input {
         Input::Crash(_) => !runner.config().server.journal,
         input => matches!(input, Input::Wipe(_) | Input::View { .. }),
     };
-    let mut writes = runner.history().operations().iter().filter(|operation| operation.op().is_write());
-    !runner.inputs().iter().any(|(_, input)| may_lose(input))
-        && writes.all(|write| write.ended.as_ref().is_some_and(|ended| ended.outcome.is_success()))
+    if runner.inputs().iter().any(|(_, input)| may_lose_updates(input)) {
+        return false;
+    }
+    runner.history().operations().iter().filter(|operation| operation.op().is_write()).all(Operation::is_answered)
 }
 
 fn writes_of<'a>(key: &Key, runner: &'a Runner) -> Vec<&'a CustomOp> {

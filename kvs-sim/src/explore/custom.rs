@@ -1,4 +1,7 @@
-//! The checks of values and state machines [that a user has written](kvs_process::data).
+//! Connects [user-defined](kvs_process::data) value types and state machines to the search.
+//!
+//! The simulator doesn't know what the requests of such a store mean. So the store has a [`Specification`], which
+//! generates requests and creates a [`CustomCheck`] for each run.
 
 use alloc::boxed::Box;
 use alloc::sync::Arc;
@@ -12,27 +15,33 @@ use kvs_process::store::{ClusterConfig, Guarantee, Specification};
 use crate::Runner;
 use crate::check::{Proof, Violation};
 
+/// Creates the checks of one run. A [`Specification`] stores this function with its type erased, because that struct is
+/// defined in a crate that doesn't know [`CustomCheck`].
 type NewCheck = fn() -> Box<dyn CustomCheck>;
 
-/// The checks of one run. If the run goes on from a state of another one, they first see it in that state.
+/// The user-defined checks of one run.
+///
+/// An implementation can't assume that it sees the run from the start: when a run is forked, the copy gets new checks.
 pub trait CustomCheck {
     /// Checks laws and invariants after an event or an input.
     fn after_step(&mut self, _runner: &Runner) -> Result<(), Violation> {
         Ok(())
     }
 
-    /// Checks those that depend on the history: after an operation has ended, and at the end of the run.
+    /// Checks the properties that depend on the history. Called after an operation has ended, and at the end of the
+    /// run.
     fn after_return(&mut self, _runner: &Runner) -> Result<(), Violation> {
         Ok(())
     }
 
-    /// Judges the guarantee of the specification. None leaves that to the usual judge.
+    /// Decides whether the specification's guarantee holds. Returning `None` leaves that to the built-in checker.
     fn judge(&mut self, _runner: &Runner) -> Option<Verdict<Proof>> {
         None
     }
 }
 
-/// Returns the specification of a store whose clients draw their requests with this function.
+/// Creates the specification of a store that promises `guarantee`. Clients draw their requests with `request`, and
+/// `new_check` creates the checks of each run.
 pub fn specification(
     request: impl Fn(&mut Random<'_>) -> KVSOperation + Send + Sync + 'static,
     guarantee: Guarantee,
@@ -43,12 +52,14 @@ pub fn specification(
 
 /// Creates the checks of a store's specification, if it has one.
 pub(super) fn checks(config: &ClusterConfig) -> Option<Box<dyn CustomCheck>> {
-    let new_check = config.custom.specification.as_ref()?.checks.downcast_ref::<NewCheck>();
+    let specification = config.custom.specification.as_ref()?;
+    let new_check = specification.checks.downcast_ref::<NewCheck>();
     debug_assert!(new_check.is_some(), "it must come from `specification`");
-    Some(new_check?())
+    new_check.map(|new_check| new_check())
 }
 
-/// Draws a request of a store's specification, if it has one. `number` is unique in the run.
+/// Draws a request of a store's specification, if it has one. `number` must be unique in the run.
 pub(super) fn request(config: &ClusterConfig, number: u32, source: &mut dyn Choose) -> Option<KVSOperation> {
-    Some((config.custom.specification.as_ref()?.request)(&mut Random { source, number }))
+    let specification = config.custom.specification.as_ref()?;
+    Some((specification.request)(&mut Random { source, number }))
 }

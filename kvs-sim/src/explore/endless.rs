@@ -1,4 +1,8 @@
-//! Stops a run that would keep the simulator busy for ever, although each of its steps ends.
+//! Detects a run that would keep the simulator busy forever, even though each of its steps ends.
+//!
+//! Typical causes are a timer with a delay of zero, or servers that keep answering each other's messages. Such a run
+//! either piles up messages, or has very many events in little simulated time. The limits for both grow with the number
+//! of servers and requests, so that a store isn't reported just for being busy.
 
 use alloc::string::String;
 
@@ -7,60 +11,88 @@ use kvs_process::time::Span;
 
 use crate::Runner;
 use crate::check::Violation;
+use crate::world::World;
 
-/// The name of the invariant that a run gets on.
+/// The name of the invariant that an endless run violates.
 pub(crate) const ENDLESS: &str = "Endless";
 
-/// The most messages in flight, and the most events in a [`WINDOW`], for a server that no client keeps busy.
+/// The base limit for the messages in flight, and for the events in one [`WINDOW`].
 const EVENTS_MAX: usize = 2_000;
-/// With [`EVENTS_MAX`], this allows a timer of a millisecond, which sends a few messages each time.
+/// The period over which events are counted. [`EVENTS_MAX`] events in this period leave room for a timer that fires
+/// every millisecond and sends a few messages each time.
 const WINDOW: Span = Span::from_ms(100);
+/// The number of broadcasts allowed for each request, each server, and each event that was held back and released.
+const BROADCASTS_PER_CAUSE: usize = 8;
+/// The number of further broadcasts that may be in flight for each request. On slow links, a broadcast is resent many
+/// times before the first reply arrives.
+const RESENDS_PER_REQUEST: usize = 32;
+/// The limit for the events in a window is multiplied by the number of servers, but by no more than this.
+const SERVER_FACTOR_MAX: usize = 5;
+/// A timer that is due sooner than this is named as the likely cause of too many events.
+const SUSPICIOUS_DELAY: Span = Span::from_ms(1);
 
-/// Counts the events in each [`WINDOW`] since the start of a run.
+/// Counts the events of a run in consecutive periods of length [`WINDOW`].
 #[derive(Clone, Copy, Default)]
 pub(super) struct EventRate {
-    window: u64,
-    in_window: usize,
-    in_run: u64,
+    window_index: u64,
+    events_in_window: usize,
+    events_in_run: u64,
 }
 
 impl EventRate {
-    /// Checks the run after a step.
+    /// Counts the latest step of a run, and checks that the run is within the limits.
     pub(super) fn check(&mut self, runner: &Runner) -> Result<(), Violation> {
-        let (world, servers) = (runner.world(), runner.config().servers as usize);
-        // Only events count, so that a replay fails at the same one: it lacks the inputs that were refused.
-        if world.events() == self.in_run {
+        let world = runner.world();
+        // Inputs are not counted. A replay lacks the inputs that were refused, but it must fail at the same event.
+        if world.events() == self.events_in_run {
             return Ok(());
         }
-        let window = world.now().as_us() / WINDOW.as_us();
-        let before = if window == self.window { self.in_window } else { 0 };
-        *self = Self { window, in_window: before + 1, in_run: world.events() };
-        // Each request, each server, and each event that a pause or a hold has kept back can cause a few broadcasts.
-        let causes = runner.history().operations().len() + servers + world.resumed();
-        let max = EVENTS_MAX + 8 * servers * causes;
-        // On slow links, the broadcasts of a request are resent many times before the first reply arrives.
-        let resent = 32 * servers * runner.history().operations().len();
-        let what = if world.waiting() > max + resent {
+        self.count_event(world);
+
+        let servers = runner.config().servers as usize;
+        let requests = runner.history().operations().len();
+        let causes = requests + servers + world.resumed();
+        let limit = EVENTS_MAX + BROADCASTS_PER_CAUSE * servers * causes;
+        let in_flight_limit = limit + RESENDS_PER_REQUEST * servers * requests;
+        let window_limit = limit * servers.min(SERVER_FACTOR_MAX);
+
+        let description = if world.waiting() > in_flight_limit {
             format!("more than {EVENTS_MAX} messages are in flight: do servers forward what they already have?")
-        } else if self.in_window > max * servers.min(5) {
-            Self::describe(runner)
+        } else if self.events_in_window > window_limit {
+            let cause = suggest_cause(runner);
+            format!("more than {EVENTS_MAX} events happen within {WINDOW}, so the run may never end: {cause}")
         } else {
             return Ok(());
         };
-        Err(Violation::of_invariant(ENDLESS, what))
+        Err(Violation::of_invariant(ENDLESS, description))
     }
 
-    fn describe(runner: &Runner) -> String {
-        let (store, world) = (runner.config(), runner.world());
-        let running = store.server_ids().filter(|server| !world.is_paused(*server));
-        let timers = running.flat_map(|server| world.timers(server).into_iter().map(move |timer| (server, timer)));
-        let cause = match timers.min_by_key(|(_, (_, due))| *due) {
-            Some((server, (timer, due))) if due < world.now() + Span::from_ms(1) => {
-                let (names, timer) = (Names::new(store), timer.name());
-                format!("is the delay of {}'s timer `{timer}` zero, or too short?", names.name(server))
-            }
-            _ => "do servers answer each other's messages forever?".into(),
-        };
-        format!("more than {EVENTS_MAX} events happen within {WINDOW}, so the run may never end: {cause}")
+    fn count_event(&mut self, world: &World) {
+        let window_index = world.now().as_us() / WINDOW.as_us();
+        if window_index != self.window_index {
+            self.window_index = window_index;
+            self.events_in_window = 0;
+        }
+        self.events_in_window += 1;
+        self.events_in_run = world.events();
+    }
+}
+
+/// Returns a question that points the user to the likely cause of too many events.
+fn suggest_cause(runner: &Runner) -> String {
+    let config = runner.config();
+    let world = runner.world();
+    let next_timer = config
+        .server_ids()
+        .filter(|server| !world.is_paused(*server))
+        .flat_map(|server| world.timers(server).into_iter().map(move |(timer, due)| (server, timer, due)))
+        .min_by_key(|(_, _, due)| *due);
+
+    match next_timer {
+        Some((server, timer, due)) if due < world.now() + SUSPICIOUS_DELAY => {
+            let names = Names::new(config);
+            format!("is the delay of {}'s timer `{}` zero, or too short?", names.name(server), timer.name())
+        }
+        _ => "do servers answer each other's messages forever?".into(),
     }
 }

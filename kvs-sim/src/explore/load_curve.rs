@@ -1,10 +1,12 @@
-//! How a store behaves at rising rates of requests: how long a reply takes, the highest rate that the store can take,
-//! and what limits it.
+//! Measures a store under rising load.
 //!
-//! Each rate is a recording of its own, so any point of a curve can be opened as a run.
+//! [`capacity`] estimates the highest request rate that a store can sustain, and names the bottleneck. [`measure`]
+//! gives the throughput and latency at one rate, which is one point of a load curve. Each point has its own recording,
+//! so it can be opened as a run.
 
 use alloc::string::String;
 use alloc::vec::Vec;
+use core::ops::Range;
 
 use kvs_process::client::ClientOptions;
 use kvs_process::message::OpenTraffic;
@@ -12,16 +14,21 @@ use kvs_process::process::NodeId;
 use kvs_process::store::{ClusterConfig, LoadOptions};
 use kvs_process::time::{Span, Time};
 
-use super::figures::Percentiles;
+use super::Percentiles;
 use crate::world::Moment;
 use crate::{History, Input, Operation, Recording, Runner};
 
 /// How long clients wait before they send requests. By then, stores that need a leader have elected one.
-const BEGINS: Span = Span::from_secs(2);
-/// How long they send requests before the measurement starts.
-const GROWS: Span = Span::from_secs(2);
+const START_DELAY: Span = Span::from_secs(2);
+/// How long clients send requests before the measurement starts.
+const WARM_UP: Span = Span::from_secs(2);
 /// How long the measurement takes.
-const MEASURED: Span = Span::from_secs(10);
+const MEASURING_TIME: Span = Span::from_secs(10);
+
+/// The rate of the first measurement in [`capacity`], in requests per second.
+const PROBE_RATE: u32 = 20;
+/// The rates of the further measurements in [`capacity`], each in percent of the latest estimate.
+const REFINEMENT_PERCENTS: [u64; 2] = [80, 95];
 
 /// The rates of a curve, in percent of the highest rate that the store can take.
 pub const PERCENT: [u32; 12] = [10, 25, 40, 55, 70, 80, 90, 95, 100, 110, 130, 160];
@@ -29,77 +36,80 @@ pub const PERCENT: [u32; 12] = [10, 25, 40, 55, 70, 80, 90, 95, 100, 110, 130, 1
 /// The behavior of a store at one rate.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LoadPoint {
-    /// How many requests clients sent a second, on average.
+    /// The average number of requests sent per second.
     pub rate: u32,
-    /// How many requests were answered a second.
+    /// The number of requests answered per second.
     pub answered: u32,
-    /// How long the answers took.
+    /// The latency of the answered requests, or `None` if there were none.
     pub latency: Option<Percentiles>,
-    /// The run.
+    /// The recording from which the run can be replayed.
     pub recording: Recording,
-    /// When it ends.
+    /// When the run ends.
     pub until: Time,
-    /// The number of requests while the store was measured.
+    /// The number of requests sent during the measurement.
     requests: u64,
-    efforts: Vec<Effort>,
+    work: Vec<ServerWork>,
 }
 
 /// The highest rate that a store can take.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Capacity {
-    /// Requests a second.
+    /// The rate, in requests per second.
     pub rate: u32,
-    /// The servers that have no time left at this rate, such as `the leader`.
+    /// The servers that are fully busy at this rate, such as `the leader`.
     pub limit: String,
 }
 
-/// What a server did while its store was measured.
+/// How busy a server was during a measurement.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-struct Effort {
+struct ServerWork {
     server: NodeId,
-    worked: Span,
-    /// Whether it leads at the end.
+    busy_time: Span,
+    /// Whether the server is the leader at the end.
     leads: bool,
 }
 
-/// Returns the store with servers that need time: as long as its options say, or 5 ms for a request and 1 ms for
-/// another message.
-pub fn with_service_times(store: &ClusterConfig) -> ClusterConfig {
-    let mut store = store.clone();
-    if store.load.request_time == Span::ZERO && store.load.message_time == Span::ZERO {
-        store.load = LoadOptions { request_time: Span::from_ms(5), message_time: Span::from_ms(1), ..store.load };
+/// Returns a configuration whose servers need time to handle messages, so that they can be overloaded. Unless `config`
+/// already sets such times, a request takes 5 ms and any other message 1 ms.
+pub fn with_service_times(config: &ClusterConfig) -> ClusterConfig {
+    let mut config = config.clone();
+    if config.load.request_time == Span::ZERO && config.load.message_time == Span::ZERO {
+        config.load = LoadOptions { request_time: Span::from_ms(5), message_time: Span::from_ms(1), ..config.load };
     }
-    store
+    config
 }
 
-/// Runs a store at one rate and measures it. Half of the requests are reads.
+/// Runs a store at `rate` requests per second and measures it. Half of the requests are reads.
 pub fn measure(config: &ClusterConfig, rate: u32) -> LoadPoint {
     let traffic =
         OpenTraffic { rate: rate.clamp(1, OpenTraffic::RATE_MAX), keys: 100, reads_percent: 50, popular_percent: 0 };
     let mut recording = Recording::new(config.clone(), 1);
-    recording.record(Moment { time: Time::ZERO + BEGINS, events: 0 }, Input::OpenTraffic(Some(traffic)));
-    let from = Time::ZERO + BEGINS + GROWS;
+    recording.record(Moment { time: Time::ZERO + START_DELAY, events: 0 }, Input::OpenTraffic(Some(traffic)));
+
+    let from = Time::ZERO + START_DELAY + WARM_UP;
+    let until = from + MEASURING_TIME;
     let mut runner = Runner::until(recording, from);
-    let mut efforts = efforts(config, &runner);
-    runner.advance_to(from + MEASURED, &mut ());
-    for (before, after) in efforts.iter_mut().zip(self::efforts(config, &runner)) {
-        *before = Effort { worked: after.worked - before.worked, ..after };
+    let warm_up_work = work_so_far(config, &runner);
+    runner.advance_to(until, &mut ());
+    let mut work = work_so_far(config, &runner);
+    for (total, warm_up) in work.iter_mut().zip(warm_up_work) {
+        total.busy_time -= warm_up.busy_time;
     }
+
     let (recording, history) = runner.finish();
     let latencies = latencies(&history, from);
-    let operations = history.operations();
     LoadPoint {
         rate,
-        answered: a_second(latencies.len() as u64),
+        answered: per_second(latencies.len() as u64),
         latency: Percentiles::of(latencies),
-        requests: operations.iter().filter(|operation| operation.called > from).count() as u64,
-        efforts,
+        requests: history.operations().iter().filter(|operation| operation.called > from).count() as u64,
+        work,
         recording,
-        until: from + MEASURED,
+        until,
     }
 }
 
-/// Returns how long each reply took that came after a time.
+/// Returns the latency of each request that was answered after `from`.
 pub fn latencies(history: &History, from: Time) -> Vec<Span> {
     let latency = |operation: &Operation| {
         let ended = operation.ended.as_ref().filter(|ended| ended.at > from && ended.outcome.is_success())?;
@@ -108,65 +118,78 @@ pub fn latencies(history: &History, from: Time) -> Vec<Span> {
     history.operations().iter().filter_map(latency).collect()
 }
 
-/// Returns a number per second from a number during the measurement.
-fn a_second(count: u64) -> u32 {
-    u32::try_from(count * 1_000_000 / MEASURED.as_us()).unwrap_or(u32::MAX)
+/// Converts a count over the whole measurement into a rate per second.
+fn per_second(count: u64) -> u32 {
+    u32::try_from(count * 1_000_000 / MEASURING_TIME.as_us()).unwrap_or(u32::MAX)
 }
 
 /// Returns how long each server has worked so far.
-fn efforts(config: &ClusterConfig, runner: &Runner) -> Vec<Effort> {
+fn work_so_far(config: &ClusterConfig, runner: &Runner) -> Vec<ServerWork> {
     let world = runner.world();
-    let effort =
-        |server| Effort { server, worked: world.time_worked(server), leads: world.node(server).status().leads };
-    config.server_ids().map(effort).collect()
+    config
+        .server_ids()
+        .map(|server| ServerWork {
+            server,
+            busy_time: world.time_worked(server),
+            leads: world.node(server).status().leads,
+        })
+        .collect()
 }
 
-/// Measures the highest rate that the servers of a store can take. None if they need no time.
-///
-/// Clients that retry too early can overload a store at a lower rate, so here they wait.
-pub fn capacity(store: &ClusterConfig) -> Option<Capacity> {
-    let client = ClientOptions { retries: 0, retry_after: Span::from_secs(60), ..store.client.clone() };
-    let store = &ClusterConfig { client, own_clients: Vec::new(), ..store.clone() };
-    let mut point = measure(store, 20);
-    let mut most = busiest(&point)?;
-    let mut requests = (point.requests * MEASURED.as_us()).checked_div(most.worked.as_us())?;
-    // Comes near the limit in two steps, because busy servers can need fewer messages for a request.
-    for percent in [80, 95] {
-        let next = measure(store, a_second(requests * percent / 100));
-        most = busiest(&next)?;
-        // Servers also work when there are no requests. What counts is how much more they work for more requests.
-        let before = point.efforts.get(most.server.index())?;
-        let more_work = most.worked.as_us().abs_diff(before.worked.as_us());
+/// Estimates the request rate at which the busiest server has no idle time left. Returns `None` if the servers need no
+/// time for their work.
+pub fn capacity(config: &ClusterConfig) -> Option<Capacity> {
+    // Early retries could overload the store at a lower rate, so these clients don't retry.
+    let client = ClientOptions { retries: 0, retry_after: Span::from_secs(60), ..config.client.clone() };
+    let config = &ClusterConfig { client, own_clients: Vec::new(), ..config.clone() };
+
+    // The first estimate assumes that work is proportional to the number of requests.
+    let mut point = measure(config, PROBE_RATE);
+    let mut busiest = busiest_server(&point)?;
+    let mut requests_max = (point.requests * MEASURING_TIME.as_us()).checked_div(busiest.busy_time.as_us())?;
+
+    // Measure again closer to the limit, because busy servers may need fewer messages per request.
+    for percent in REFINEMENT_PERCENTS {
+        let next = measure(config, per_second(requests_max * percent / 100));
+        busiest = busiest_server(&next)?;
+
+        // Servers do some work even without requests, so extrapolate from the difference between two measurements.
+        let before = point.work.get(busiest.server.index())?;
+        let more_work = busiest.busy_time.as_us().abs_diff(before.busy_time.as_us());
         let more_requests = next.requests.abs_diff(point.requests);
-        let time_left = MEASURED.as_us().saturating_sub(most.worked.as_us());
-        requests = next.requests + (time_left * more_requests).checked_div(more_work).unwrap_or(0);
+        let idle_time = MEASURING_TIME.as_us().saturating_sub(busiest.busy_time.as_us());
+        requests_max = next.requests + (idle_time * more_requests).checked_div(more_work).unwrap_or(0);
         point = next;
     }
-    Some(Capacity { rate: a_second(requests), limit: limit(store, most, &point.efforts) })
+    Some(Capacity { rate: per_second(requests_max), limit: describe_bottleneck(config, busiest, &point.work) })
 }
 
-fn busiest(point: &LoadPoint) -> Option<Effort> {
-    point.efforts.iter().copied().max_by_key(|effort| effort.worked)
+fn busiest_server(point: &LoadPoint) -> Option<ServerWork> {
+    point.work.iter().copied().max_by_key(|work| work.busy_time)
 }
 
-/// Names the servers that limit a store, if this one has the most work.
-fn limit(config: &ClusterConfig, most: Effort, efforts: &[Effort]) -> String {
-    // Servers that do nearly nothing are spares. Small differences are chance.
-    let percent = |effort: &Effort| effort.worked.as_us() * 100 / most.worked.as_us().max(1);
-    let alike = efforts.iter().filter(|effort| config.role(effort.server) == config.role(most.server));
-    let are_all = alike.map(percent).all(|percent| !(2..90).contains(&percent));
-    if most.leads {
+/// Names the servers that limit the throughput, such as `the leader` or `one shard`.
+fn describe_bottleneck(config: &ClusterConfig, busiest: ServerWork, servers: &[ServerWork]) -> String {
+    /// The loads that show an imbalance, in percent of the busiest server's load. A server below this range is only a
+    /// spare, and above it the difference is due to chance.
+    const UNBALANCED_PERCENT: Range<u64> = 2..90;
+
+    let role = config.role(busiest.server);
+    let is_unbalanced = servers
+        .iter()
+        .filter(|work| config.role(work.server) == role)
+        .map(|work| work.busy_time.as_us() * 100 / busiest.busy_time.as_us().max(1))
+        .any(|percent| UNBALANCED_PERCENT.contains(&percent));
+
+    if busiest.leads {
         "the leader".into()
-    } else if config.sharding.is_some() && !are_all {
+    } else if config.sharding.is_some() && is_unbalanced {
         "one shard".into()
+    } else if config.servers == 1 {
+        format!("the {}", role.title())
+    } else if is_unbalanced {
+        format!("one {}", role.title())
     } else {
-        let which = if config.servers == 1 {
-            "the"
-        } else if are_all {
-            "every"
-        } else {
-            "one"
-        };
-        format!("{which} {}", config.role(most.server).title())
+        format!("every {}", role.title())
     }
 }

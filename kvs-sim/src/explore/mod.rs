@@ -1,11 +1,13 @@
-//! Looks for runs that break a guarantee: random runs that are then shrunk, or every run of a small cluster.
+//! Generates and checks runs of a store, either to find a bug or to compare stores.
 //!
-//! A [`RandomRuns`] turns a seed into a run of one store, with its own mix of faults. If a [`RunCheck`] finds a violation in
-//! it, the run is a [`Counterexample`], which [`shrink()`] makes smaller. A [`search`](crate::search) does that for
-//! many seeds. [`exhaustive`] tries every order of deliveries, and faults up to a bound.
+//! To find a bug, [`RandomRuns`] turns a seed into a run with its own mix of requests and faults. If a [`RunCheck`]
+//! finds a violation in that run, the result is a [`Counterexample`], which [`shrink()`] makes smaller. Otherwise, a
+//! [`Tally`] records what the run has tested. The [`search`](crate::search) module repeats this for many seeds. For
+//! small clusters, [`exhaustive`] tries every order of events instead.
 //!
-//! A [`ScenarioInputs`] is one workload and one fault scenario for any configuration. [`Measurements`] measure a run.
-//! Together they compare configurations: side by side on the page, or all of them in a [`survey`].
+//! To compare stores, [`ScenarioInputs`] gives them all the same requests and faults, and [`Measurements`] describes
+//! how each one has coped. The playground shows such runs side by side, and [`survey`] rates them for a table.
+//! [`load_curve`] measures how much load a store can take.
 
 mod counterexample;
 mod coverage;
@@ -13,13 +15,13 @@ mod crdt;
 mod custom;
 mod endless;
 pub mod exhaustive;
-mod figures;
 pub mod load_curve;
+mod measurements;
 mod random;
 mod rename;
 mod run_check;
 mod scenario;
-mod scenario_run;
+mod scenario_inputs;
 mod served;
 mod shrink;
 mod stall;
@@ -32,13 +34,13 @@ pub use coverage::Coverage;
 pub use crdt::use_crdt;
 pub use custom::{CustomCheck, specification};
 pub(crate) use endless::ENDLESS;
-pub use figures::{Measure, Measurements, Percentiles, Sample};
-pub(crate) use random::Phase;
+pub use measurements::{Measure, Measurements, Percentiles, Sample};
+pub(crate) use random::{CheckScope, Phase};
 pub use random::{RandomRun, RandomRuns, RequestMix, Style};
 pub use rename::with_plain_data;
 pub use run_check::{CheckTarget, RunCheck, first_found, first_violation, first_violation_of};
 pub use scenario::FaultScenario;
-pub use scenario_run::{FaultPeriod, PeriodFault, ScenarioInputs};
+pub use scenario_inputs::{FaultPeriod, PeriodFault, ScenarioInputs};
 pub use served::{ServedTime, served};
 pub(crate) use shrink::without_needless_inputs;
 pub use shrink::{Shrinking, shrink, shrink_anomaly};

@@ -1,4 +1,8 @@
-//! Checks the safety of a run as it proceeds.
+//! Checks the safety of a run while it is being simulated.
+//!
+//! A [`RunCheck`] looks for panics, for floods of events, for violated *invariants* of the servers' states, and for
+//! broken *guarantees* to clients. A guarantee is checked either because the store *claims* it, or because the user has
+//! made it the *goal* of a search. [`first_found`] applies these checks to a recording.
 
 use alloc::boxed::Box;
 use alloc::string::ToString;
@@ -15,102 +19,105 @@ use crate::check::{CheckedRun, Judge, PANIC, Proof, Property, Violation, have_ca
 use crate::world::Observer;
 use crate::{HistoryEvent, Recording, Runner};
 
-/// Up to this many calls and returns, transactions are judged after every return.
+/// While a history has fewer calls and returns than this, transactions are checked after every return.
 const SHORT_HISTORY: usize = 400;
 
 /// The guarantees that are checked.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum CheckTarget {
-    /// Those that the store claims, each until a fault ends it.
+    /// The guarantees that the store claims. Each is checked until a fault occurs that voids it.
     Claims,
-    /// This one, whether or not the store claims it.
+    /// The given guarantee, whether or not the store claims it.
     Goal(Guarantee),
-    /// None. A search is an error if the store has no invariant either.
+    /// No guarantees, only invariants. A search reports an error if the store has no invariants.
     Invariants,
-    /// None, and the store's only checks may be its own assertions.
+    /// No guarantees. The store needs no invariants either, because its code checks itself with assertions.
     Assertions,
 }
 
 impl From<Option<Guarantee>> for CheckTarget {
-    /// Returns the guarantee that a user has named, or else the store's own.
+    /// Targets the guarantee that the user has named, or else the store's own claims.
     fn from(named: Option<Guarantee>) -> Self {
         named.map_or(Self::Claims, Self::Goal)
     }
 }
 
-/// Checks a run as it proceeds: invariants after every step, guarantees after every return.
+/// Checks a run as it proceeds: invariants after every step, and guarantees whenever an operation returns.
 ///
-/// Two checks would take quadratic time that way: that of transactions, which starts over each time, and a search that
-/// has run out of budget. They wait until the history has grown by some fraction, so a run must end with
-/// [`judge`](Self::judge).
+/// Expensive checks of guarantees are made less often as the history grows. So call [`judge`](Self::judge) at the end
+/// of the run, to cover the last operations.
 pub struct RunCheck {
     target: CheckTarget,
     invariants: Invariants,
-    watches_inside: bool,
+    checks_invariants: bool,
+    /// The checks of a user-defined value type or state machine.
     custom: Option<Box<dyn CustomCheck>>,
     rate: EventRate,
     judge: Judge,
-    judged: usize,
-    /// The number of events from which guarantees are judged again.
-    due: usize,
-    /// The number of events and inputs.
+    /// The number of calls and returns that the history had after the previous step.
+    history_len: usize,
+    /// Guarantees are not checked again until the history has this many calls and returns.
+    next_check_at: usize,
+    /// The number of events and inputs checked so far.
     pub(super) steps: u64,
-    /// Why the last check has not decided the goal, or the guarantee of the store's specification.
+    /// Why the last check could not decide the goal, or the guarantee of a user-defined specification.
     undecided: Option<Undecided>,
     /// Whether the replicas have become equal after the faults, with all acknowledged writes.
     pub(super) has_caught_up: bool,
 }
 
-/// The reason why a run that has not failed says nothing about a guarantee.
-pub(super) enum Gap {
-    /// A fault has ended the claim.
-    Ended,
+/// What a run without a violation says about a guarantee.
+pub(super) enum GuaranteeStatus {
+    Tested,
+    /// A fault has occurred under which the store doesn't claim the guarantee.
+    Voided,
     Undecided(Undecided),
 }
 
 impl RunCheck {
-    /// Creates the checks of a store's claims, and with `watches_inside` also of its invariants.
-    pub fn new(config: &ClusterConfig, watches_inside: bool) -> Self {
-        Self::of(CheckTarget::Claims, config, watches_inside)
-    }
-
-    /// Creates the checks of these guarantees, and with `watches_inside` also of the store's invariants.
-    pub fn of(target: CheckTarget, config: &ClusterConfig, watches_inside: bool) -> Self {
+    /// Creates the checks for the guarantees of `target`. To check invariants too, use [`Self::with_invariants`].
+    pub fn new(target: CheckTarget, config: &ClusterConfig) -> Self {
         Self {
             target,
             invariants: Invariants::new(config),
-            watches_inside,
+            checks_invariants: false,
             custom: custom::checks(config),
             rate: EventRate::default(),
             judge: Judge::new(config),
-            judged: 0,
-            due: 0,
+            history_len: 0,
+            next_check_at: 0,
             steps: 0,
             undecided: None,
             has_caught_up: false,
         }
     }
 
-    /// Creates the check of invariants alone, which goes on after a guarantee has broken.
-    pub fn for_invariants(config: &ClusterConfig) -> Self {
-        Self::of(CheckTarget::Invariants, config, true)
+    /// Sets whether the invariants of the servers' states are checked. They are off by default.
+    #[must_use]
+    pub fn with_invariants(self, checks_invariants: bool) -> Self {
+        Self { checks_invariants, ..self }
     }
 
-    /// Creates the checks that find violations of a property of safety.
+    /// Creates checks for invariants only, so that a broken guarantee doesn't stop the run.
+    pub fn for_invariants(config: &ClusterConfig) -> Self {
+        Self::new(CheckTarget::Invariants, config).with_invariants(true)
+    }
+
+    /// Creates the checks that detect a violation of `property`. They can't detect a lack of progress.
     pub(crate) fn for_property(property: Property, config: &ClusterConfig) -> Self {
         match property {
             Property::Invariant(_) | Property::Progress => Self::for_invariants(config),
-            Property::Claim(_) => Self::new(config, false),
-            Property::Goal(goal) => Self::of(CheckTarget::Goal(goal), config, false),
+            Property::Claim(_) => Self::new(CheckTarget::Claims, config),
+            Property::Goal(goal) => Self::new(CheckTarget::Goal(goal), config),
         }
     }
 
-    /// Copies the checks, for a copy of their run. Those of the store's specification start anew.
+    /// Copies the checks for a copy of the run. User-defined checks can't be cloned, so they start over.
     pub(super) fn fork(&self, config: &ClusterConfig) -> Self {
         Self { invariants: self.invariants.clone(), judge: self.judge.clone(), custom: custom::checks(config), ..*self }
     }
 
-    /// The invariants.
+    /// Returns the checker of the servers' invariants.
     pub fn invariants(&self) -> &Invariants {
         &self.invariants
     }
@@ -125,19 +132,21 @@ impl RunCheck {
         self.undecided.is_some() || !self.out_of_budget().is_empty()
     }
 
-    /// Checks whether a run that has ended with [`judge`](Self::judge) has tested a guarantee.
-    pub(super) fn has_tested(&self, guarantee: Guarantee, runner: &Runner) -> Result<(), Gap> {
+    /// Returns whether a finished run has tested `guarantee`. Call [`judge`](Self::judge) first.
+    pub(super) fn test_status(&self, guarantee: Guarantee, runner: &Runner) -> GuaranteeStatus {
         if self.target == CheckTarget::Claims && !self.judge.is_claimed(guarantee, &CheckedRun::so_far(runner)) {
-            return Err(Gap::Ended);
+            return GuaranteeStatus::Voided;
         }
+
         let is_about_states = guarantee == Guarantee::Durability
             || (guarantee == Guarantee::Convergence && runner.config().has_comparable_replicas());
-        let of_claim = self.judge.undecided().iter().find(|(claimed, _)| *claimed == guarantee);
-        match self.undecided.or(of_claim.map(|(_, why)| *why)) {
-            // The replicas only lack the writes that have come after their comparison.
-            Some(Undecided::NotYet(_)) if is_about_states && self.has_caught_up => Ok(()),
-            Some(why) => Err(Gap::Undecided(why)),
-            None => Ok(()),
+        let undecided_claim =
+            self.judge.undecided().iter().find(|(claimed, _)| *claimed == guarantee).map(|(_, reason)| *reason);
+        match self.undecided.or(undecided_claim) {
+            // The replicas were found equal after the faults. All that they can lack now are writes made since then.
+            Some(Undecided::NotYet(_)) if is_about_states && self.has_caught_up => GuaranteeStatus::Tested,
+            Some(reason) => GuaranteeStatus::Undecided(reason),
+            None => GuaranteeStatus::Tested,
         }
     }
 
@@ -145,7 +154,7 @@ impl RunCheck {
     pub fn after_step(&mut self, runner: &Runner) -> Result<(), Violation> {
         self.steps += 1;
         check_for_panic(runner)?;
-        if self.watches_inside {
+        if self.checks_invariants {
             guarded(runner, || {
                 if let Some(custom) = &mut self.custom {
                     custom.after_step(runner)?;
@@ -153,26 +162,30 @@ impl RunCheck {
                 self.invariants.after_step(runner.world())
             })?;
         }
-        // After the invariants, which may know the cause of a flood.
+        // This comes after the invariants, because a violated invariant may explain a flood of events.
         self.rate.check(runner)?;
-        let new = &runner.history().events()[self.judged..];
-        let has_returned = new.iter().any(|event| matches!(event, HistoryEvent::Returned(_)));
-        self.judged = runner.history().events().len();
-        if has_returned && self.judged >= self.due { self.judge(runner) } else { Ok(()) }
+
+        let new_events = &runner.history().events()[self.history_len..];
+        let has_returned = new_events.iter().any(|event| matches!(event, HistoryEvent::Returned(_)));
+        self.history_len = runner.history().events().len();
+        if has_returned && self.history_len >= self.next_check_at { self.judge(runner) } else { Ok(()) }
     }
 
     /// Whether all servers have equal data, which includes every acknowledged write, and agree on who belongs to the
     /// cluster.
     pub fn have_caught_up(&self, runner: &Runner) -> bool {
         let run = CheckedRun::so_far(runner);
-        have_caught_up(&run) && (!self.watches_inside || self.invariants.are_quiet(run.world))
+        have_caught_up(&run) && (!self.checks_invariants || self.invariants.are_quiet(run.world))
     }
 
     /// Checks the guarantees on the history so far.
     pub fn judge(&mut self, runner: &Runner) -> Result<(), Violation> {
-        if let Some(custom) = self.custom.as_mut().filter(|_| self.watches_inside) {
+        if self.checks_invariants
+            && let Some(custom) = &mut self.custom
+        {
             guarded(runner, || custom.after_return(runner))?;
         }
+
         let run = CheckedRun::so_far(runner);
         let is_out_of_budget = match (self.target, &run.config.custom.specification) {
             (CheckTarget::Goal(goal), _) => self.judge_one(goal, Property::Goal, runner)?,
@@ -180,20 +193,28 @@ impl RunCheck {
                 self.judge_one(specification.guarantee, Property::Claim, runner)?
             }
             (CheckTarget::Claims, None) => {
-                self.judge.violation(&run, Budget::LIVE).map_or(Ok(()), Err)?;
+                if let Some(violation) = self.judge.violation(&run, Budget::LIVE) {
+                    return Err(violation);
+                }
                 !self.out_of_budget().is_empty()
             }
             (CheckTarget::Claims | CheckTarget::Invariants | CheckTarget::Assertions, _) => return Ok(()),
         };
-        self.due = match run.events {
-            events if is_out_of_budget => events + events / 2,
-            events @ SHORT_HISTORY.. if run.config.has_transactions() => events + events / 8,
-            _ => 0,
+
+        // Two checks would take quadratic time if they ran after every return: a check that uses up its whole budget,
+        // and the check of transactions, which always starts over. Both wait until the history has grown by a fraction.
+        self.next_check_at = if is_out_of_budget {
+            run.events + run.events / 2
+        } else if run.events >= SHORT_HISTORY && run.config.has_transactions() {
+            run.events + run.events / 8
+        } else {
+            0
         };
         Ok(())
     }
 
-    /// Judges one guarantee. Returns whether the check has run out of budget.
+    /// Checks a single guarantee, with the user-defined check if that gives a verdict. Returns whether the check has
+    /// run out of budget.
     fn judge_one(
         &mut self,
         guarantee: Guarantee,
@@ -207,8 +228,11 @@ impl RunCheck {
                 Ok(())
             })?;
         }
-        let verdict = verdict
-            .or_else(|| Some(self.judge.judge_only(guarantee, &CheckedRun::so_far(runner), Budget::LIVE)?.verdict));
+        if verdict.is_none() {
+            let judgment = self.judge.judge_only(guarantee, &CheckedRun::so_far(runner), Budget::LIVE);
+            verdict = judgment.map(|judgment| judgment.verdict);
+        }
+
         self.undecided = match verdict {
             Some(Verdict::Broken(proof)) => return Err(Violation::proven(property(guarantee), proof)),
             Some(Verdict::Undecided(why)) => Some(why),
@@ -221,53 +245,59 @@ impl RunCheck {
 
 impl Observer for RunCheck {
     fn saw(&mut self, now: Time, event: WorldEvent<'_>) {
-        if self.watches_inside {
+        if self.checks_invariants {
             self.invariants.saw(now, event);
         }
     }
 }
 
+/// Reports the first panic in a step of any node as a violation.
 pub(super) fn check_for_panic(runner: &Runner) -> Result<(), Violation> {
     let Some((node, what)) = runner.world().first_panic() else { return Ok(()) };
     Err(Violation { node: Some(*node), ..Violation::in_users_words(PANIC, what.clone()) })
 }
 
-/// Makes a check that calls the store's code, which may panic as its steps may.
+/// Runs a check that calls into the store's code. If the store has a panic guard, a panic becomes a violation.
 pub(super) fn guarded(runner: &Runner, mut check: impl FnMut() -> Result<(), Violation>) -> Result<(), Violation> {
     let Some(guard) = &runner.config().custom.guard else { return check() };
-    let mut checked = Ok(());
-    guard
-        .catch(None, &mut || checked = check())
-        .map_err(|panic| Violation::in_users_words(PANIC, panic.to_string()))?;
-    checked
+    let mut result = Ok(());
+    guard.catch(None, &mut || result = check()).map_err(|what| Violation::in_users_words(PANIC, what))?;
+    result
 }
 
-/// Replays a recording up to an instant and returns the first violation: of a claim or, with `watches_inside`, also
-/// of an invariant.
-pub fn first_violation(recording: &Recording, until: Time, watches_inside: bool) -> Option<Counterexample> {
-    first_found(&mut RunCheck::new(&recording.config, watches_inside), recording, until)
+/// Replays a recording up to `until`, and returns the first violation of a guarantee that the store claims. With
+/// `checks_invariants`, a violated invariant counts as well.
+pub fn first_violation(recording: &Recording, until: Time, checks_invariants: bool) -> Option<Counterexample> {
+    let mut check = RunCheck::new(CheckTarget::Claims, &recording.config).with_invariants(checks_invariants);
+    first_found(&mut check, recording, until)
 }
 
-/// Replays a recording up to an instant and returns the first violation of this guarantee, whether or not the store
-/// claims it.
+/// Replays a recording up to `until`, and returns the first violation of `goal`, whether or not the store claims it.
 pub fn first_violation_of(goal: Guarantee, recording: &Recording, until: Time) -> Option<Counterexample> {
-    first_found(&mut RunCheck::of(CheckTarget::Goal(goal), &recording.config, false), recording, until)
+    let mut check = RunCheck::new(CheckTarget::Goal(goal), &recording.config);
+    first_found(&mut check, recording, until)
 }
 
-/// Replays a recording up to an instant and returns the first violation that a new check finds. Afterwards, the check
-/// tells which guarantees it [could not decide](RunCheck::out_of_budget).
-pub fn first_found(watch: &mut RunCheck, recording: &Recording, until: Time) -> Option<Counterexample> {
+/// Replays a recording up to `until`, and returns the first violation that `check` finds.
+///
+/// `check` must not have been used before. Afterward, it knows which guarantees it
+/// [could not decide](RunCheck::out_of_budget).
+pub fn first_found(check: &mut RunCheck, recording: &Recording, until: Time) -> Option<Counterexample> {
+    /// After this many steps, the rest of the run is only checked at its end.
     const STEPS_MAX: u32 = 1_000_000;
-    let mut runner = Runner::new(recording.clone(), watch);
+
+    let mut runner = Runner::new(recording.clone(), check);
     for _ in 0..STEPS_MAX {
-        if let Err(violation) = watch.after_step(&runner) {
+        if let Err(violation) = check.after_step(&runner) {
             return Some(Counterexample::new(violation, &runner));
         }
         if !runner.has_step_by(until) {
             break;
         }
-        runner.step(watch);
+        runner.step(check);
     }
-    runner.advance_to(until, watch);
-    Some(Counterexample::new(watch.judge(&runner).err()?, &runner))
+
+    runner.advance_to(until, check);
+    let violation = check.judge(&runner).err()?;
+    Some(Counterexample::new(violation, &runner))
 }

@@ -1,4 +1,9 @@
-/// A fault scenario.
+//! The fault scenarios under which stores are compared.
+
+/// A pattern of faults that can be applied to any store.
+///
+/// Faults hit *sites*, among which the servers and clients are divided, so a scenario works for any cluster size.
+/// [`ScenarioInputs`](super::ScenarioInputs) turns a scenario into the inputs of a run.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum FaultScenario {
     /// No faults.
@@ -14,9 +19,9 @@ pub enum FaultScenario {
     OneDown,
     /// The servers of two sites crash and restart later.
     MostDown,
-    /// The servers of one of two data centers crash and restart later. It has at least half of all servers.
+    /// One of two data centers, which has at least half of the servers, crashes and restarts later.
     DataCenterDown,
-    /// All kinds of faults.
+    /// A random mix of partitions, crashes, pauses and lossy links.
     All,
 }
 
@@ -33,7 +38,7 @@ impl FaultScenario {
         Self::All,
     ];
 
-    /// The name in links.
+    /// Returns the name that identifies the scenario in URLs.
     pub fn name(self) -> &'static str {
         match self {
             Self::Calm => "calm",
@@ -47,7 +52,7 @@ impl FaultScenario {
         }
     }
 
-    /// The title on the page.
+    /// Returns the title that the playground shows.
     pub fn title(self) -> &'static str {
         match self {
             Self::Calm => "Calm",

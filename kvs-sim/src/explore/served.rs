@@ -1,23 +1,27 @@
-//! Measures for how much of the time clients were served during the faults of a run.
+//! Measures availability: the share of time in which clients were served during the faults of a run.
+//!
+//! A client counts as served unless it is waiting for a reply that comes late or never. If a partition divides the
+//! clients, each side is measured separately, because many stores keep serving only the majority.
 
 use alloc::vec::Vec;
 use core::fmt;
+use core::ops::Range;
 
 use kvs_process::model::Outcome;
 use kvs_process::process::NodeId;
 use kvs_process::store::ClusterConfig;
 use kvs_process::time::{Span, Time};
 
-use crate::{History, Input, Links, Recording};
+use crate::{History, Input, Links, Operation, Recording};
 
-/// A client that waits longer for a reply counts as not served.
-pub(super) const PATIENCE: Span = Span::from_secs(1);
+/// A client that waits longer than this for a reply doesn't count as served.
+pub(super) const REPLY_DEADLINE: Span = Span::from_secs(1);
 
-/// The time in which clients were served. A client counts as served while it has no open request, and if a reply comes
-/// within a second.
+/// The time during which a group of clients was served. Time without an open request counts as served, and so does the
+/// wait for a reply that comes within a second.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct ServedTime {
-    /// The total time of all clients.
+    /// The measured time, added up over all clients.
     pub of: Span,
     /// The part of that time in which they were served.
     pub served: Span,
@@ -26,41 +30,48 @@ pub struct ServedTime {
 impl ServedTime {
     /// Returns the served part in thousandths; None if there are no clients.
     pub fn per_mille(self) -> Option<u32> {
-        let mille = self.served.as_us().saturating_mul(1_000).checked_div(self.of.as_us())?;
-        u32::try_from(mille).ok()
+        let per_mille = self.served.as_us().saturating_mul(1_000).checked_div(self.of.as_us())?;
+        u32::try_from(per_mille).ok()
     }
 }
 
-/// Formats the share as a percentage. Only a full share is 100 %, and only an empty one is 0 %.
+/// Formats the share as a percentage. A partial share is never rounded to 0% or 100%.
 impl fmt::Display for ServedTime {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.per_mille() {
             None => f.write_str("–"),
             Some(0..10) if self.served > Span::ZERO => f.write_str("under 1%"),
             Some(990..) if self.served < self.of => f.write_str("99%"),
-            Some(mille) => write!(f, "{}%", mille.saturating_add(5) / 10),
+            Some(per_mille) => write!(f, "{}%", per_mille.saturating_add(5) / 10),
         }
     }
 }
 
 /// Returns how much of the time clients were served during the faults of a run, or during the whole run if it has none.
-/// If a single partition divides the clients, returns one share for the side with fewer servers and one for the other
-/// side. Otherwise returns one for all clients.
+///
+/// If a single partition divides the clients, the result has an entry for each side, starting with the side that has
+/// fewer servers. Otherwise, it has one entry for all clients. It is empty if there is nothing to measure.
 pub fn served(recording: &Recording, history: &History, until: Time) -> Vec<ServedTime> {
-    let Some((from, until)) = faults(recording, until).or_else(|| requests(history, until)) else { return Vec::new() };
-    sides(recording).iter().map(|clients| share(history, clients, from, until)).collect()
+    let Some(period) = fault_period(recording, until).or_else(|| request_period(history, until)) else {
+        return Vec::new();
+    };
+    let groups = clients_by_side(recording).unwrap_or_else(|| vec![recording.config.client_ids().collect()]);
+    groups.iter().map(|clients| group_served_time(history, clients, &period)).collect()
 }
 
-/// Returns when the first fault began and the last one ended.
-fn faults(recording: &Recording, end: Time) -> Option<(Time, Time)> {
+/// Returns the period from the first fault to the last repair, or up to `until` if no repair follows the last fault.
+fn fault_period(recording: &Recording, until: Time) -> Option<Range<Time>> {
     let config = &recording.config;
     let is_fault = |input: &Input| input.fault().is_some() && !is_repair(input, config);
-    let mut inputs = recording.inputs().iter().filter(|(at, _)| at.time <= end);
-    let (from, _) = inputs.clone().find(|(_, input)| is_fault(input))?;
-    let (last, input) = inputs.rfind(|(_, input)| is_fault(input) || is_repair(input, config))?;
-    Some((from.time, if is_fault(input) { end } else { last.time }))
+    let mut inputs = recording.inputs().iter().filter(|(at, _)| at.time <= until);
+
+    let (first_at, _) = inputs.clone().find(|(_, input)| is_fault(input))?;
+    let (last_at, last_input) = inputs.rfind(|(_, input)| is_fault(input) || is_repair(input, config))?;
+    let end = if is_fault(last_input) { until } else { last_at.time };
+    Some(first_at.time..end)
 }
 
+/// Whether an input ends a fault, or puts a setting back to its normal value.
 fn is_repair(input: &Input, config: &ClusterConfig) -> bool {
     match input {
         Input::Heal(_) | Input::HealAll | Input::Restart(_) | Input::Resume(_) | Input::Release(_) => true,
@@ -73,55 +84,72 @@ fn is_repair(input: &Input, config: &ClusterConfig) -> bool {
     }
 }
 
-/// Returns the time from the first reply, when the store is ready, to the last request.
-fn requests(history: &History, end: Time) -> Option<(Time, Time)> {
-    let replies = history.operations().iter().filter_map(|operation| operation.ended.as_ref());
-    let first = replies.filter(|ended| matches!(ended.outcome, Outcome::Ok(_))).map(|ended| ended.at).min()?;
-    let last = history.operations().last()?.called.min(end);
-    (first < last).then_some((first, last))
+/// Returns the period from the first reply, which shows that the store is ready, to the last request.
+fn request_period(history: &History, until: Time) -> Option<Range<Time>> {
+    let start = history.operations().iter().filter_map(reply_time).min()?;
+    let end = history.operations().last()?.called.min(until);
+    (start < end).then_some(start..end)
 }
 
-/// Returns the clients on each side of the run's only partition, or all clients.
-fn sides(recording: &Recording) -> Vec<Vec<NodeId>> {
-    let config = &recording.config;
+/// Returns the clients on each side of the run's partition. Returns `None` unless the run has exactly one partition,
+/// with two sides that both have clients.
+fn clients_by_side(recording: &Recording) -> Option<Vec<Vec<NodeId>>> {
     let mut cuts = recording.inputs().iter().filter_map(|(_, input)| match input {
         Input::Cut(links) => Some(links),
         _ => None,
     });
-    if let (Some(Links::Between(groups)), None) = (cuts.next(), cuts.next())
-        && let [one, other] = &groups[..]
-    {
-        let servers = |side: &[NodeId]| side.iter().filter(|node| config.is_server(**node)).count();
-        let clients = |side: &[NodeId]| side.iter().copied().filter(|node| !config.is_server(*node)).collect();
-        let in_order = if servers(other) < servers(one) { [other, one] } else { [one, other] };
-        let divided: [Vec<NodeId>; 2] = in_order.map(|side| clients(side));
-        if divided.iter().all(|clients| !clients.is_empty()) {
-            return divided.into();
-        }
+    let Links::Between(sides) = cuts.next()? else { return None };
+    let [first, second] = &sides[..] else { return None };
+    if cuts.next().is_some() {
+        return None;
     }
-    vec![config.client_ids().collect()]
+
+    let config = &recording.config;
+    let server_count = |side: &[NodeId]| side.iter().filter(|node| config.is_server(**node)).count();
+    let clients = |side: &[NodeId]| side.iter().copied().filter(|node| !config.is_server(*node)).collect();
+    let mut groups = vec![clients(first), clients(second)];
+    if server_count(second) < server_count(first) {
+        groups.reverse();
+    }
+    if groups.iter().any(Vec::is_empty) { None } else { Some(groups) }
 }
 
-fn share(history: &History, clients: &[NodeId], from: Time, until: Time) -> ServedTime {
-    let mut share = ServedTime::default();
-    for client in clients {
-        share.of += until.since(from);
-        share.served += until.since(from);
-        // A client has one operation at a time, so these don't overlap.
-        let mut operations = history.operations().iter().filter(|operation| operation.client() == *client).peekable();
-        while let Some(operation) = operations.next() {
-            let answered = operation.ended.as_ref().filter(|ended| matches!(ended.outcome, Outcome::Ok(_)));
-            let is_in_time =
-                answered.is_some_and(|ended| ended.at <= until && ended.at.since(operation.called) <= PATIENCE);
-            // After a timeout, a client is not served until its next request.
-            let over = operations.peek().map_or(until, |next| next.called.min(until));
-            let (start, end) = (operation.called.max(from), answered.map_or(over, |ended| ended.at.min(until)));
-            if !is_in_time && start < end {
-                share.served -= end.since(start);
-            }
+fn group_served_time(history: &History, clients: &[NodeId], period: &Range<Time>) -> ServedTime {
+    let length = period.end.since(period.start);
+    let mut time = ServedTime::default();
+    for &client in clients {
+        time.of += length;
+        time.served += length;
+        time.served -= unserved_time(history, client, period);
+    }
+    time
+}
+
+/// Returns how much of `period` a client has spent waiting for replies that came late or never.
+fn unserved_time(history: &History, client: NodeId, period: &Range<Time>) -> Span {
+    let mut unserved = Span::ZERO;
+    // A client runs one operation at a time, so the waits don't overlap and can be added up.
+    let mut operations = history.operations().iter().filter(|operation| operation.client() == client).peekable();
+    while let Some(operation) = operations.next() {
+        let waited_until = match reply_time(operation) {
+            Some(at) if at <= period.end && at.since(operation.called) <= REPLY_DEADLINE => continue,
+            Some(at) => at,
+            // After a timeout, the client counts as unserved until its next request.
+            None => operations.peek().map_or(period.end, |next| next.called),
+        };
+        let start = operation.called.max(period.start);
+        let end = waited_until.min(period.end);
+        if start < end {
+            unserved += end.since(start);
         }
     }
-    share
+    unserved
+}
+
+/// Returns when an operation got its reply, which may be a refusal.
+fn reply_time(operation: &Operation) -> Option<Time> {
+    let ended = operation.ended.as_ref()?;
+    matches!(ended.outcome, Outcome::Ok(_)).then_some(ended.at)
 }
 
 #[cfg(test)]
@@ -132,10 +160,13 @@ mod tests {
 
     #[test]
     fn partial_shares_are_never_rounded_to_0_or_100_percent() {
-        let of = |served, of| ServedTime { of: Span::from_ms(of), served: Span::from_ms(served) }.to_string();
-        assert_eq!(
-            [of(0, 0), of(0, 9), of(1, 2_000), of(1, 2), of(1_999, 2_000), of(7, 7)],
-            ["–", "0%", "under 1%", "50%", "99%", "100%"]
-        );
+        let percentage =
+            |served, total| ServedTime { of: Span::from_ms(total), served: Span::from_ms(served) }.to_string();
+        assert_eq!(percentage(0, 0), "–");
+        assert_eq!(percentage(0, 9), "0%");
+        assert_eq!(percentage(1, 2_000), "under 1%");
+        assert_eq!(percentage(1, 2), "50%");
+        assert_eq!(percentage(1_999, 2_000), "99%");
+        assert_eq!(percentage(7, 7), "100%");
     }
 }

@@ -1,6 +1,10 @@
-//! Shrinks a counterexample: tells the [shrinker](crate::shrink) which runs break the same guarantee or invariant.
+//! Shrinks a counterexample while preserving its violation.
+//!
+//! The [`Shrinker`] proposes smaller runs, but knows nothing about guarantees or invariants. This module replays each
+//! proposal with the right checks, and limits the total work. The limits count simulation steps rather than real time,
+//! so the result is the same on every machine.
 
-use kvs_process::time::Span;
+use kvs_process::time::{Span, Time};
 
 use super::{Counterexample, RunCheck, first_found, first_violation_of, stall};
 use crate::check::explain::is_small;
@@ -9,108 +13,139 @@ use crate::edit::without_traffic;
 use crate::shrink::Shrinker;
 use crate::{Recording, Runner};
 
+/// After this many steps in all replays, which take a few seconds, shrinking only tries to remove inputs.
+const SOFT_STEP_LIMIT: u64 = 1_500_000;
+/// After this many steps, shrinking stops altogether. Only a run with hundreds of inputs gets this far.
+const HARD_STEP_LIMIT: u64 = 6_000_000;
+
+/// The number of seeds that are tried when random traffic is replaced with explicit calls.
+const SEEDS_FOR_CALLS: u64 = 8;
+/// How much later a run may fail once its random traffic is replaced with explicit calls.
+const SLACK_FOR_CALLS: Span = Span::from_secs(1);
+
 /// The progress of shrinking.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Shrinking {
     /// The number of runs that were tried.
     pub tried: u64,
-    /// The number of their steps, times the [cost](kvs_process::store::Testability::step_cost) of one.
+    /// The number of steps in all tried runs, weighted by the store's [cost per
+    /// step](kvs_process::store::Testability::step_cost).
     pub steps: u64,
     /// The number of inputs of the smallest run so far.
     pub inputs: usize,
 }
 
-/// Shrinks a run while it still fails [in the same way](crate::check::Violation::is_like), until it needs each of its
-/// inputs. Calls `may_go_on` after every attempt; false stops and returns the smallest run so far.
+/// Returns a smaller run that fails in the same way.
+///
+/// Calls `may_go_on` after every attempt. If that returns false, the result is the smallest run found so far.
 pub fn shrink(counterexample: &Counterexample, may_go_on: &mut dyn FnMut(&Shrinking) -> bool) -> Counterexample {
-    shrink_with(counterexample, Goal::Shortest, may_go_on)
+    shrink_with(counterexample, ShrinkGoal::Shortest, may_go_on)
 }
 
-/// Removes inputs of a run, until it needs each one to fail in the same way.
+/// Removes the inputs that a run doesn't need in order to fail in the same way, and changes nothing else.
 pub(crate) fn without_needless_inputs(counterexample: &Counterexample) -> Counterexample {
-    shrink_with(counterexample, Goal::NeededInputs, &mut |_| true)
+    shrink_with(counterexample, ShrinkGoal::NeededInputs, &mut |_| true)
 }
 
-/// Returns a [small](is_small) run that is made of a long one's requests and faults, and that breaks the same guarantee
-/// as its anomaly. It may do so in another way. None if shrinking doesn't find one.
+/// Shrinks a long run with an anomaly until it is [small enough](is_small) to be explained step by step. The result
+/// breaks the same guarantee, but possibly in another way. Returns `None` if no such run is found.
 pub fn shrink_anomaly(recording: &Recording, anomaly: &Anomaly) -> Option<Counterexample> {
     /// The number of events after which shrinking gives up, counted as if each attempt were as long as the run.
     const EVENTS_MAX: u64 = 20_000_000;
+
     let events = Runner::until(recording.clone(), anomaly.at).world().events();
     let found = first_violation_of(anomaly.guarantee, recording, anomaly.at)?;
-    let small = shrink_with(&found, Goal::FewInputs, &mut |progress| progress.tried * events < EVENTS_MAX);
+    let small = shrink_with(&found, ShrinkGoal::FewInputs, &mut |progress| progress.tried * events < EVENTS_MAX);
     (small.anomaly().is_some() && is_small(&small.recording, small.at)).then_some(small)
 }
 
+/// How thoroughly a run is shrunk.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Goal {
-    /// No input can be removed.
+enum ShrinkGoal {
+    /// Only removes inputs.
     NeededInputs,
+    /// Also simplifies the remaining inputs and the cluster.
     FewInputs,
-    /// Few inputs and few events.
+    /// Also searches for a run with fewer events, which takes most of the time.
     Shortest,
+}
+
+impl ShrinkGoal {
+    fn shrinker(self, recording: Recording, at: Time) -> Shrinker {
+        let shrinker = Shrinker::new(recording, at);
+        match self {
+            Self::NeededInputs => shrinker.removing_only(),
+            Self::FewInputs => shrinker.without_tightening(),
+            Self::Shortest => shrinker,
+        }
+    }
 }
 
 fn shrink_with(
     counterexample: &Counterexample,
-    goal: Goal,
+    goal: ShrinkGoal,
     may_go_on: &mut dyn FnMut(&Shrinking) -> bool,
 ) -> Counterexample {
-    /// The budget for the steps of all replays. They take a few seconds. After them, only inputs are removed.
-    const STEPS_MAX: u64 = 1_500_000;
-    /// The most steps with that removal. Only a run with hundreds of inputs needs them.
-    const STEPS_LIMIT: u64 = 6_000_000;
-    /// The number of seeds with which calls are tried in place of random traffic.
-    const SEEDS_FOR_CALLS: u64 = 8;
     if counterexample.violation.property == Property::Progress {
         return stall::shrink(counterexample, may_go_on);
     }
-    let step_cost = counterexample.recording.config.testability().step_cost;
-    let start = |recording, at| match goal {
-        Goal::NeededInputs => Shrinker::new(recording, at).removing_only(),
-        Goal::Shortest => Shrinker::new(recording, at),
-        Goal::FewInputs => Shrinker::new(recording, at).without_tightening(),
-    };
-    let servers_min = servers_min(counterexample);
-    let mut shrinker = start(counterexample.recording.clone(), counterexample.at);
-    let (mut best, mut steps) = (counterexample.clone(), 0);
-    let mut seeds = 0..SEEDS_FOR_CALLS;
-    let mut is_finishing = goal == Goal::NeededInputs;
-    while steps <= STEPS_LIMIT {
-        if steps > STEPS_MAX && !is_finishing {
-            is_finishing = true;
+
+    let mut shrinker = goal.shrinker(counterexample.recording.clone(), counterexample.at);
+    let mut best = counterexample.clone();
+    let mut steps = 0;
+    let mut seed_offsets = 0..SEEDS_FOR_CALLS;
+    let mut only_removes = goal == ShrinkGoal::NeededInputs;
+    while steps <= HARD_STEP_LIMIT {
+        if steps > SOFT_STEP_LIMIT && !only_removes {
+            only_removes = true;
             shrinker = shrinker.removing_only();
         }
         if shrinker.is_done() {
-            let Some(calls) = seeds.next().filter(|_| !is_finishing).and_then(|nth| with_calls_for_traffic(&best, nth))
-            else {
+            if only_removes {
                 break;
-            };
+            }
+            // A run with random traffic can't be explained step by step, so start over with explicit calls.
+            let Some(seed_offset) = seed_offsets.next() else { break };
+            let Some(recording) = with_calls_for_traffic(&best, seed_offset) else { break };
             let replays = shrinker.replays;
-            shrinker = start(calls, best.at + Span::from_secs(1));
+            shrinker = goal.shrinker(recording, best.at + SLACK_FOR_CALLS);
             shrinker.replays = replays;
         }
-        let mut latest = None;
-        shrinker.attempt(&mut |recording, until| {
-            if recording.config.servers < servers_min {
-                return None;
-            }
-            let mut check = RunCheck::for_property(counterexample.violation.property, &recording.config);
-            let found = first_found(&mut check, recording, until);
-            steps += check.steps * step_cost;
-            let found = latest.insert(found.filter(|found| found.violation.is_like(&counterexample.violation))?);
-            found.recording.truncate(found.at.into());
-            Some(found.at)
-        });
-        if let Some(found) = latest.filter(|found| found.at == shrinker.at && found.recording == shrinker.best) {
-            best = found;
+
+        if let Some(smaller) = attempt(&mut shrinker, counterexample, &mut steps) {
+            best = smaller;
         }
-        if !may_go_on(&Shrinking { tried: shrinker.replays, steps, inputs: best.recording.inputs().len() }) {
+        let progress = Shrinking { tried: shrinker.replays, steps, inputs: best.recording.inputs().len() };
+        if !may_go_on(&progress) {
             break;
         }
     }
+
     best.recording.truncate(best.at.into());
     best
+}
+
+/// Lets the shrinker make one attempt, and adds the cost of its replays to `steps`. Returns the new counterexample if
+/// the attempt has succeeded.
+fn attempt(shrinker: &mut Shrinker, original: &Counterexample, steps: &mut u64) -> Option<Counterexample> {
+    let mut latest = None;
+    shrinker.attempt(&mut |recording, until| {
+        if recording.config.servers < servers_min(original) {
+            return None;
+        }
+        let mut check = RunCheck::for_property(original.violation.property, &recording.config);
+        let found = first_found(&mut check, recording, until);
+        *steps += check.steps * original.recording.config.testability().step_cost;
+
+        let mut found = found.filter(|found| found.violation.is_like(&original.violation))?;
+        let at = found.at;
+        found.recording.truncate(at.into());
+        latest = Some(found);
+        Some(at)
+    });
+
+    // The shrinker may reject a run that fails, for example because it has more events.
+    latest.filter(|found| found.at == shrinker.at && found.recording == shrinker.best)
 }
 
 /// Returns the number of servers that a shrunk run must keep. If a store with replicas lacks a guarantee, a run with a
@@ -120,14 +155,15 @@ fn servers_min(counterexample: &Counterexample) -> u32 {
     if is_about_guarantee { counterexample.recording.config.servers.min(2) } else { 1 }
 }
 
-/// Returns a run with calls in place of its random traffic, because only such a run can be told and
-/// explained. The seed is its own if `nth_seed` is 0. None if it has no traffic, or too much.
-fn with_calls_for_traffic(counterexample: &Counterexample, nth_seed: u64) -> Option<Recording> {
+/// Replaces the random traffic of a run with explicit calls, and adds `seed_offset` to its seed. Returns `None` if the
+/// run has no traffic, or if that would take too many calls.
+fn with_calls_for_traffic(counterexample: &Counterexample, seed_offset: u64) -> Option<Recording> {
     const INPUTS_MAX: usize = 500;
+
     if !counterexample.recording.has_traffic(counterexample.at) {
         return None;
     }
-    let mut calls = without_traffic(&counterexample.recording, counterexample.at);
-    calls.seed = calls.seed.wrapping_add(nth_seed);
-    (calls.inputs().len() <= INPUTS_MAX).then_some(calls)
+    let mut recording = without_traffic(&counterexample.recording, counterexample.at);
+    recording.seed = recording.seed.wrapping_add(seed_offset);
+    (recording.inputs().len() <= INPUTS_MAX).then_some(recording)
 }

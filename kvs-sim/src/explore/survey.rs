@@ -1,11 +1,11 @@
 //! Compares stores under the same faults: which guarantees held, and which clients were served. All results come from
 //! runs that can be replayed.
 //!
-//! A [`ScenarioRun`] is one run of a [`ScenarioInputs`], but with random traffic. Clients only read for two seconds after the
-//! faults. Then the store settles, and the run is judged.
+//! [`trial`] combines the faults of a scenario with random traffic. When the faults end, clients stop writing, and keep
+//! reading for two more seconds. Then the store gets time to settle, and the history is checked.
 //!
-//! A trial says nothing about cost, because random traffic differs between stores: with transactions, most of its
-//! operations are steps that need no message. [`cost`] gives every store the same requests.
+//! Such a run can't be used to compare costs, because random traffic differs between stores. With transactions, for
+//! example, most operations need no message. So [`cost`] makes a separate run, with the same requests for every store.
 
 use alloc::vec::Vec;
 
@@ -21,6 +21,10 @@ use crate::{Input, Recording};
 
 /// When the final reads end.
 const READ_UNTIL: Time = Time::from_us(11_000_000);
+/// How long the last requests get to be answered or to time out.
+const DRAIN_TIME: Span = Span::from_secs(20);
+/// The work that the consistency checks may spend on a run.
+const CHECK_BUDGET: Budget = Budget { steps: 2_000_000, ..Budget::LIVE };
 
 /// The fault scenarios that stores are compared under.
 pub const SURVEYED: [FaultScenario; 6] = [
@@ -76,7 +80,7 @@ impl ConsistencyLevel {
     pub const ALL: [Self; 6] =
         [Self::Linearizable, Self::Sequential, Self::Causal, Self::Sessions, Self::Eventual, Self::Nothing];
 
-    /// Returns its name in a table.
+    /// Returns the name of the level, as tables show it.
     pub fn title(self) -> &'static str {
         match self {
             Self::Nothing => "None of these",
@@ -89,7 +93,7 @@ impl ConsistencyLevel {
     }
 
     /// The guarantees that must hold for this level.
-    fn needs(self) -> &'static [Guarantee] {
+    fn required_guarantees(self) -> &'static [Guarantee] {
         match self {
             Self::Nothing => &[],
             Self::Eventual => &[Guarantee::Convergence],
@@ -104,98 +108,121 @@ impl ConsistencyLevel {
             Self::Linearizable => &[Guarantee::Linearizability],
         }
     }
+
+    /// Whether a run with these judgments has reached this level. Returns `None` if a check was undecided.
+    fn is_reached(self, judgments: &[Judgment]) -> Option<bool> {
+        let required = self.required_guarantees();
+        let mut verdicts = Vec::new();
+        for judgment in judgments {
+            // Strictly serializable transactions behave like a single copy, too.
+            let is_equivalent = self == Self::Linearizable && judgment.guarantee == Guarantee::StrictSerializability;
+            if is_equivalent || required.contains(&judgment.guarantee) {
+                verdicts.push(&judgment.verdict);
+            }
+        }
+
+        // A guarantee that doesn't apply to the store has no verdict, which rules out the levels that require it.
+        if verdicts.len() < required.len() || verdicts.iter().any(|verdict| verdict.is_broken()) {
+            Some(false)
+        } else if verdicts.iter().all(|verdict| **verdict == Verdict::Holds) {
+            Some(true)
+        } else {
+            None
+        }
+    }
 }
 
 /// A run under a fault scenario, with its results.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ScenarioRun {
-    /// The run.
+    /// The recording from which the run can be replayed.
     pub recording: Recording,
     /// The strongest level that held.
     pub level: ConsistencyLevel,
-    /// Whether no stronger level is undecided.
+    /// False if the check of a stronger level was undecided, so that `level` may be too low.
     pub is_sure: bool,
-    /// The time in which clients were served: one entry for all clients; for a partition, first the minority side, then
-    /// the rest.
+    /// The time during which clients were served. There is one entry for all clients, except that a partition has two:
+    /// first the minority side, then the majority.
     pub served: Vec<ServedTime>,
     /// Whether every acknowledged write was kept; None if unknown.
     pub durable: Option<bool>,
 }
 
-/// Returns the worst run of a scenario over several seeds, with the served time of all runs added up. A single run may
-/// be lucky.
+impl ScenarioRun {
+    /// Compares the levels first. At the same level, a run that has lost a write is worse than a run that hasn't.
+    fn is_worse_than(&self, other: &Self) -> bool {
+        if self.level != other.level {
+            return self.level < other.level;
+        }
+        self.durable == Some(false) && other.durable != Some(false)
+    }
+}
+
+/// Runs a scenario with several seeds, because a single run may be lucky. Returns the worst run, but with the served
+/// time of all runs added up. Returns `None` if there are no seeds.
 pub fn worst(
     config: &ClusterConfig,
     scenario: FaultScenario,
     seeds: impl IntoIterator<Item = u64>,
 ) -> Option<ScenarioRun> {
-    let mut worst: Option<ScenarioRun> = None;
-    for seed in seeds {
-        let trial = trial(config, scenario, seed);
-        worst = Some(match worst {
-            None => trial,
-            Some(known) => {
-                let is_worse =
-                    (trial.level, trial.durable != Some(false)) < (known.level, known.durable != Some(false));
-                let both = known.served.iter().zip(&trial.served);
-                let served =
-                    both.map(|(one, other)| ServedTime { of: one.of + other.of, served: one.served + other.served });
-                ScenarioRun { served: served.collect(), ..if is_worse { trial.clone() } else { known.clone() } }
-            }
-        });
+    let mut runs = seeds.into_iter().map(|seed| trial(config, scenario, seed));
+    let mut worst = runs.next()?;
+    for run in runs {
+        let served = worst
+            .served
+            .iter()
+            .zip(&run.served)
+            .map(|(sum, time)| ServedTime { of: sum.of + time.of, served: sum.served + time.served })
+            .collect();
+        if run.is_worse_than(&worst) {
+            worst = run;
+        }
+        worst.served = served;
     }
-    worst
+    Some(worst)
 }
 
-/// Runs a store under a fault scenario and judges it.
+/// Runs a store under a fault scenario, and checks which guarantees it has kept.
 pub fn trial(config: &ClusterConfig, scenario: FaultScenario, seed: u64) -> ScenarioRun {
     let recording = ScenarioInputs::new(scenario, seed).recording_with(config, traffic());
-    let (Measurements { served, .. }, mut runner) =
+    let (measurements, mut runner) =
         Measurements::with_runner(recording.clone(), ScenarioInputs::FAULTS_UNTIL, ScenarioInputs::LENGTH);
-    // Open requests are answered or time out; then replicas get time to settle.
-    runner.advance_to(READ_UNTIL + Span::from_secs(20) + settling_time(config), &mut ());
-    let budget = Budget { steps: 2_000_000, ..Budget::LIVE };
-    let judgements = Judge::new(runner.config()).judge(&CheckedRun::so_far(&runner), budget);
-    let (level, is_sure) = level(&judgements);
-    let durable = judgements.iter().find(|judgement| judgement.guarantee == Guarantee::Durability);
-    let durable = durable.and_then(|judgement| match judgement.verdict {
-        Verdict::Holds => Some(true),
-        Verdict::Broken(_) => Some(false),
-        Verdict::Undecided(_) => None,
-    });
-    ScenarioRun { level, is_sure, served, durable, recording }
+    runner.advance_to(READ_UNTIL + DRAIN_TIME + settling_time(config), &mut ());
+    let judgments = Judge::new(runner.config()).judge(&CheckedRun::so_far(&runner), CHECK_BUDGET);
+
+    let level = ConsistencyLevel::ALL
+        .into_iter()
+        .find(|level| level.is_reached(&judgments) == Some(true))
+        .unwrap_or(ConsistencyLevel::Nothing);
+    let mut stronger_levels = ConsistencyLevel::ALL.into_iter().filter(|other| *other > level);
+    let is_sure = stronger_levels.all(|stronger| stronger.is_reached(&judgments) == Some(false));
+    ScenarioRun { recording, level, is_sure, served: measurements.served, durable: is_durable(&judgments) }
 }
 
-/// Measures a store with the requests of a [`ScenarioInputs`], as the page's comparison does.
+/// Measures a store with the fixed requests of [`ScenarioInputs`], which the playground's comparison also uses.
 pub fn cost(config: &ClusterConfig, scenario: FaultScenario, seed: u64) -> Measurements {
     let recording = ScenarioInputs::new(scenario, seed).recording(config);
     Measurements::of(&recording, Time::ZERO + ScenarioInputs::LENGTH, ScenarioInputs::LENGTH)
 }
 
-/// Returns the requests of all clients: random ones until the faults end, then reads. A link to them is short.
+/// Returns the inputs that make clients read and write at random until the faults end, and then only read. Unlike a
+/// list of single requests, these three inputs keep a link to the run short.
 fn traffic() -> impl Iterator<Item = (Time, Input)> {
-    let random = |reads_percent| Some(Traffic { every: Span::from_ms(100), keys: 12, reads_percent });
-    let changes = [(Time::ZERO, random(50)), (ScenarioInputs::FAULTS_UNTIL, random(100)), (READ_UNTIL, None)];
-    changes.into_iter().map(|(at, traffic)| (at, Input::Traffic(traffic)))
+    let mixed = Traffic { every: Span::from_ms(100), keys: 12, reads_percent: 50 };
+    let only_reads = Traffic { reads_percent: 100, ..mixed };
+    let inputs = [
+        (Time::ZERO, Input::Traffic(Some(mixed))),
+        (ScenarioInputs::FAULTS_UNTIL, Input::Traffic(Some(only_reads))),
+        (READ_UNTIL, Input::Traffic(None)),
+    ];
+    inputs.into_iter()
 }
 
-/// Returns the strongest level that holds, and whether no stronger one is undecided.
-fn level(judgements: &[Judgment]) -> (ConsistencyLevel, bool) {
-    let mut is_sure = true;
-    for level in ConsistencyLevel::ALL {
-        // Strictly serializable transactions behave like a single copy, too.
-        let is_strict =
-            |guarantee| level == ConsistencyLevel::Linearizable && guarantee == Guarantee::StrictSerializability;
-        let is_needed = |guarantee| level.needs().contains(&guarantee) || is_strict(guarantee);
-        let of_level = || judgements.iter().filter(|judgement| is_needed(judgement.guarantee));
-        // Guarantees that don't apply to a store are not judged, and the store doesn't reach a level that needs them.
-        if of_level().count() < level.needs().len() || of_level().any(|judgement| judgement.verdict.is_broken()) {
-            continue;
-        }
-        if of_level().all(|judgement| judgement.verdict == Verdict::Holds) {
-            return (level, is_sure);
-        }
-        is_sure = false;
+fn is_durable(judgments: &[Judgment]) -> Option<bool> {
+    let durability = judgments.iter().find(|judgment| judgment.guarantee == Guarantee::Durability)?;
+    match durability.verdict {
+        Verdict::Holds => Some(true),
+        Verdict::Broken(_) => Some(false),
+        Verdict::Undecided(_) => None,
     }
-    (ConsistencyLevel::Nothing, is_sure)
 }

@@ -1,61 +1,79 @@
-//! Runs a schedule as a test: nothing may break that it doesn't expect.
+//! Runs a schedule as a test, which fails on any violation that the schedule doesn't expect.
 
 use alloc::string::ToString;
 
-use super::{Counterexample, RunCheck, first_found, first_violation};
+use kvs_process::store::Guarantee;
+
+use super::{CheckTarget, Counterexample, RunCheck, first_found};
 use crate::check::play;
 use crate::schedule::{LineError, Problem, Schedule, ScheduleOutcome, Statement};
 use crate::world::Observer;
 
-/// Like [`play`], but also checks the store's invariants and guarantees after every step.
+/// Like [`play`], but also checks the store's invariants and guarantees after every step, which is several times
+/// slower.
 ///
-/// The first violated invariant must be named by a line such as `expect invariant "leader completeness" broken`. A
-/// guarantee may break only in a schedule that expects something to be broken, because one mistake often breaks
-/// several. Otherwise the last line fails. This takes some times longer than [`play`].
+/// The first violated invariant must be named by a line such as `expect invariant "leader completeness" broken`. If a
+/// schedule expects anything to be broken, any guarantee may break, because one bug often breaks several. An unexpected
+/// violation is reported as an error on the last line.
 pub fn verify(schedule: &Schedule, observer: &mut dyn Observer) -> ScheduleOutcome {
     let mut outcome = play(schedule, observer);
     if outcome.failure.is_none() {
-        outcome.failure = check_invariants(schedule, &outcome).or_else(|| check_guarantees(schedule, &outcome));
+        outcome.failure = invariant_error(schedule, &outcome).or_else(|| guarantee_error(schedule, &outcome));
     }
     outcome
 }
 
-fn check_invariants(schedule: &Schedule, outcome: &ScheduleOutcome) -> Option<LineError> {
-    let mut watch = RunCheck::for_invariants(&outcome.recording.config);
-    let found = first_found(&mut watch, &outcome.recording, outcome.end);
-    let mut expected = expected_violations(schedule).peekable();
-    if expected.peek().is_none() {
-        return found.map(|found| unexpected(schedule, &found));
+/// Returns an error unless the first violated invariant, if any, is exactly what the schedule expects.
+fn invariant_error(schedule: &Schedule, outcome: &ScheduleOutcome) -> Option<LineError> {
+    let mut check = RunCheck::for_invariants(&outcome.recording.config);
+    let found = first_found(&mut check, &outcome.recording, outcome.end);
+    if !expects_violation(schedule) {
+        return found.map(|found| unexpected_violation(schedule, &found));
     }
-    let (line, id) = expected.find(|(_, id)| found.as_ref().is_none_or(|found| found.violation.name() != *id))?;
-    let found = found.map_or_else(|| "all invariants hold".to_string(), |found| found.describe());
-    Some(LineError { line, problem: Problem::Expected { expected: format!("invariant \"{id}\" broken"), found } })
+
+    let violated = found.as_ref().map(|found| found.violation.name());
+    let (line, name) = expected_violations(schedule).find(|(_, name)| violated != Some(*name))?;
+    let problem = Problem::Expected {
+        expected: format!("invariant \"{name}\" broken"),
+        found: found.map_or_else(|| "all invariants hold".to_string(), |found| found.describe()),
+    };
+    Some(LineError { line, problem })
 }
 
-fn check_guarantees(schedule: &Schedule, outcome: &ScheduleOutcome) -> Option<LineError> {
-    if outcome.verdicts.iter().any(|verdict| !verdict.holds) || expected_violations(schedule).next().is_some() {
+/// Returns an error if a guarantee breaks although the schedule expects nothing to be broken.
+fn guarantee_error(schedule: &Schedule, outcome: &ScheduleOutcome) -> Option<LineError> {
+    let expects_broken_guarantee = outcome.verdicts.iter().any(|verdict| !verdict.holds);
+    if expects_broken_guarantee || expects_violation(schedule) {
         return None;
     }
-    let found = first_violation(&outcome.recording, outcome.end, false)?;
-    // A panic counts as a violated invariant, which `check_invariants` reports.
-    found.violation.property.guarantee().map(|_| unexpected(schedule, &found))
+
+    let mut check = RunCheck::new(CheckTarget::Claims, &outcome.recording.config);
+    let found = first_found(&mut check, &outcome.recording, outcome.end)?;
+    // This check also finds panics, but those count as violated invariants, which `invariant_error` reports.
+    let is_guarantee = found.violation.property.guarantee().is_some();
+    is_guarantee.then(|| unexpected_violation(schedule, &found))
 }
 
-/// Returns the invariants that a schedule expects to be violated, with the numbers of these lines.
+fn expects_violation(schedule: &Schedule) -> bool {
+    expected_violations(schedule).next().is_some()
+}
+
+/// Returns the line number and the name of each invariant that the schedule expects to be violated.
 fn expected_violations(schedule: &Schedule) -> impl Iterator<Item = (u32, &str)> {
     schedule.lines.iter().filter_map(|line| match &line.statement {
-        Statement::ExpectViolation(id) => Some((line.number, id.as_str())),
+        Statement::ExpectViolation(name) => Some((line.number, name.as_str())),
         _ => None,
     })
 }
 
-fn unexpected(schedule: &Schedule, found: &Counterexample) -> LineError {
-    let invariant = format!("invariant \"{}\"", found.violation.name());
-    let (broken, expectation) = match found.violation.property.guarantee() {
-        Some(guarantee) => (format!("“{}”", guarantee.title()), guarantee.name()),
-        None => (invariant.clone(), invariant),
-    };
-    let what = format!("{broken} is broken at {}: {}", found.at, found.what());
-    let problem = Problem::Unexpected { what, expectation: format!("expect {expectation} broken") };
+/// Builds the error for an unexpected violation. It includes the `expect` line that would make the schedule pass.
+fn unexpected_violation(schedule: &Schedule, found: &Counterexample) -> LineError {
+    let guarantee = found.violation.property.guarantee();
+    let invariant = || format!("invariant \"{}\"", found.violation.name());
+    let title = guarantee.map_or_else(invariant, |guarantee| format!("“{}”", guarantee.title()));
+    let name = guarantee.map_or_else(invariant, Guarantee::name);
+
+    let what = format!("{title} is broken at {}: {}", found.at, found.what());
+    let problem = Problem::Unexpected { what, expectation: format!("expect {name} broken") };
     LineError { line: schedule.lines.last().map_or(1, |line| line.number), problem }
 }

@@ -1,72 +1,108 @@
-//! Checks that a store does the same in each replay. Otherwise a report would mix several runs.
+//! Checks that a store behaves the same in every replay of a run.
+//!
+//! Shrinking and reporting replay a run many times. If a user's code isn't deterministic, for example because it
+//! iterates over a `HashMap`, the report would mix up the events of different runs.
 
+use alloc::boxed::Box;
 use alloc::string::String;
 
-use kvs_process::process::NodeId;
 use kvs_process::store::{Guarantee, Names};
 use kvs_process::time::Time;
 
-use crate::check::{PANIC, Property};
+use crate::check::{PANIC, Property, Violation};
 use crate::explore::{Counterexample, RandomRun, RandomRuns, RunCheck, first_found};
 use crate::{Divergence, Recording, Runner, Trace, TraceEvent, first_difference};
 
-/// Two replays can agree by luck, as with a `HashMap` of two entries.
-const REPLAYS: u64 = 12;
-/// The most steps of all replays. A run that has failed because it never ends must not hang here.
+/// The maximum number of replays that are compared with the first. One is not enough, because two replays can agree by
+/// luck, as with a `HashMap` of two entries.
+const REPLAYS_MAX: u64 = 12;
+/// The budget of steps for the replays, and the limit for each one, so that an endless run can't hang the check.
 const STEPS_MAX: u64 = 30_000;
 
-/// Replays a recording up to an instant, several times.
+/// A store has behaved differently in two replays of the same run. The message lists the usual causes.
+#[derive(Debug, thiserror::Error)]
+#[error(
+    "your code isn't deterministic ({0}): take random numbers and the time only from the simulator, share no state \
+     between runs, and don't iterate over a `HashMap` or `HashSet`. In async code, tokio's `select!` and `watch` \
+     repeat only with `RUSTFLAGS=\"--cfg tokio_unstable\"`"
+)]
+pub struct Nondeterminism(ReplayMismatch);
+
+#[derive(Debug, thiserror::Error)]
+enum ReplayMismatch {
+    #[error("{description}")]
+    DifferentTraces { description: String },
+    #[error("the run passes when it is repeated")]
+    FailureVanished,
+    #[error("a run passed, but fails when it is repeated: {0}")]
+    FailureAppeared(Box<Violation>),
+}
+
+/// Replays a recording up to `until` several times, and compares the traces.
 ///
 /// # Errors
 ///
-/// If two replays differ, says where they part, and names the usual causes.
-pub fn check_determinism(recording: &Recording, until: Time) -> Result<(), String> {
+/// Fails if two replays differ. The error describes the first difference.
+pub fn check_determinism(recording: &Recording, until: Time) -> Result<(), Nondeterminism> {
     let (first, steps) = replay(recording, until);
     let cost = steps.max(1) * recording.config.testability().step_cost;
-    for _ in 0..(STEPS_MAX / cost).clamp(1, REPLAYS) {
+    let replays = (STEPS_MAX / cost).clamp(1, REPLAYS_MAX);
+
+    for _ in 0..replays {
         let (other, _) = replay(recording, until);
-        if let Some(difference) = first_difference(first.entries(), other.entries()) {
-            return Err(with_causes(&describe(&difference, &Names::new(&recording.config))));
+        if let Some(divergence) = first_difference(first.entries(), other.entries()) {
+            let description = describe(&divergence, &Names::new(&recording.config));
+            return Err(Nondeterminism(ReplayMismatch::DifferentTraces { description }));
         }
     }
     Ok(())
 }
 
-/// Like [`check_determinism`], and checks that a replay has the same violation.
-///
-/// # Errors
-///
-/// Says how the replays differ, and names the usual causes.
-pub fn check_repeatable(found: &Counterexample) -> Result<(), String> {
+/// Like [`check_determinism`], but also checks that a replay of the counterexample fails again.
+pub(super) fn check_repeatable(found: &Counterexample) -> Result<(), Nondeterminism> {
     check_determinism(&found.recording, found.at)?;
     let property = found.violation.property;
-    // The run of a stall ends long before its verdict, and a condition can panic outside of any step.
-    // The servers' data is judged at the end of a phase, which a replay knows nothing of.
-    if matches!(property, Property::Progress | Property::Invariant(PANIC))
-        || matches!(property.guarantee(), Some(Guarantee::Convergence | Guarantee::Durability))
-    {
+    if !is_detected_by_replay(property) {
         return Ok(());
     }
+
     let mut check = RunCheck::for_property(property, &found.recording.config);
     match first_found(&mut check, &found.recording, found.at) {
         Some(_) => Ok(()),
-        None => Err(with_causes("the run passes when it is repeated")),
+        None => Err(Nondeterminism(ReplayMismatch::FailureVanished)),
     }
 }
 
-/// Checks the run of a seed that has passed.
-pub(super) fn check_seed(hunt: &RandomRuns, seed: u64) -> Result<(), String> {
-    let (hunt, mut observer) = (hunt.with_options_of(seed), ());
-    let mut run = RandomRun::new(&hunt, seed, &mut observer);
+/// Whether a plain replay of a counterexample is enough to detect a violation of `property` again.
+fn is_detected_by_replay(property: Property) -> bool {
+    match property {
+        // The recording of a stall ends long before the stall is certain.
+        Property::Progress => false,
+        // A panic may come from a user's progress condition, which a replay doesn't evaluate.
+        Property::Invariant(name) => name != PANIC,
+        // The servers' data is compared when a phase of the random run ends, and a replay doesn't know the phases.
+        Property::Claim(guarantee) | Property::Goal(guarantee) => {
+            !matches!(guarantee, Guarantee::Convergence | Guarantee::Durability)
+        }
+    }
+}
+
+/// Checks that the random run of a seed, which has passed once, passes again and is deterministic.
+pub(super) fn check_seed(settings: &RandomRuns, seed: u64) -> Result<(), Nondeterminism> {
+    let settings = settings.with_options_of(seed);
+    let mut observer = ();
+    let mut run = RandomRun::new(&settings, seed, &mut observer);
     match run.faults().and_then(|()| run.recover()) {
         Ok(()) => check_determinism(run.runner().recording(), run.runner().now()),
-        Err(violation) => Err(with_causes(&format!("a run passed, but fails when it is repeated: {violation}"))),
+        Err(violation) => Err(Nondeterminism(ReplayMismatch::FailureAppeared(Box::new(violation)))),
     }
 }
 
+/// Replays a recording, and returns its trace and the number of steps taken.
 fn replay(recording: &Recording, until: Time) -> (Trace, u64) {
-    let (mut trace, mut steps) = (Trace::default(), 0);
+    let mut trace = Trace::default();
     let mut runner = Runner::new(recording.clone(), &mut trace);
+    let mut steps = 0;
     while steps < STEPS_MAX && runner.has_step_by(until) {
         runner.step(&mut trace);
         steps += 1;
@@ -74,22 +110,14 @@ fn replay(recording: &Recording, until: Time) -> (Trace, u64) {
     (trace, steps)
 }
 
-fn with_causes(what: &str) -> String {
-    format!(
-        "your code isn't deterministic ({what}): take random numbers and the time only from the simulator, share no \
-         state between runs, and don't iterate over a `HashMap` or `HashSet`. In async code, tokio's `select!` and \
-         `watch` repeat only with `RUSTFLAGS=\"--cfg tokio_unstable\"`"
-    )
-}
-
-fn describe(difference: &Divergence<'_>, names: &Names) -> String {
-    let Some(entry) = difference.one.or(difference.other) else { return "two replays of a run differ".into() };
-    let (node, what): (&NodeId, _) = match &entry.what {
+fn describe(divergence: &Divergence<'_>, names: &Names) -> String {
+    let Some(entry) = divergence.one.or(divergence.other) else { return "two replays of a run differ".into() };
+    let event = match &entry.what {
         TraceEvent::Sent { from, message, .. } | TraceEvent::Lost { from, message, .. } => {
-            (from, format!("sends {}", message.kind()))
+            format!("{} sends {}", names.name(*from), message.kind())
         }
-        TraceEvent::Fired { node, .. } => (node, "times out".into()),
-        _ => return format!("two replays of a run differ at {}", difference.time),
+        TraceEvent::Fired { node, .. } => format!("{} times out", names.name(*node)),
+        _ => return format!("two replays of a run differ at {}", divergence.time),
     };
-    format!("{} {what} differently in two replays of a run, at {}", names.name(*node), difference.time)
+    format!("{event} differently in two replays of a run, at {}", divergence.time)
 }

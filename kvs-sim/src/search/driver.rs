@@ -1,4 +1,8 @@
 //! Hands out the runs of a search, and puts their results back in order.
+//!
+//! Threads and web workers finish their batches in any order. The [`Driver`] counts a result only after all earlier
+//! ones, so the verdict is the same as on a single thread. The types here are serializable so that they can be sent to
+//! web workers.
 
 use alloc::boxed::Box;
 use alloc::string::String;
@@ -12,43 +16,46 @@ use crate::explore::{Counterexample, Tally};
 /// Some runs of a search, for one thread or worker.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SeedBatch {
-    /// Their positions in the search, from 0.
+    /// The indices of the runs in the search, from 0.
     pub(super) runs: Range<u32>,
-    /// False once an earlier run has stalled: a second stall would only cost time.
+    /// Whether the runs look for stalls. False once a run has stalled, because finding another would only cost time.
     pub(super) checks_progress: bool,
 }
 
 /// The result of one seed.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SeedResult {
-    /// Its position in the search, from 0.
+    /// The index of the run in the search, from 0.
     pub(super) index: u32,
-    pub(super) outcome: Outcome,
-    /// The run that has failed or stalled. It stays in its process.
+    pub(super) outcome: SeedOutcome,
+    /// The run, if it has failed or stalled. It is not serialized, because the receiver can recreate it from the seed.
     #[serde(skip)]
     pub(super) counterexample: Option<Box<Counterexample>>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) enum Outcome {
+pub(super) enum SeedOutcome {
     Passed(Box<Tally>),
-    /// It is safe, but has failed in the check of progress.
+    /// The run has passed the safety checks, but failed the progress check.
     Stalled,
+    /// The run has failed a safety check.
     Failed,
     /// Code outside of any step has panicked, with this message.
     Aborted(String),
 }
 
-/// The state of a search. It counts a result only after all earlier ones, so their order of arrival changes nothing.
+/// Tracks which runs of a search are still needed, and collects their results.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Driver {
-    /// The number of runs that are counted, that are handed out, and that are needed.
+    /// The number of runs whose results have been counted.
     counted: u32,
+    /// The number of runs that have been handed out.
     started: u32,
+    /// The number of runs that the verdict needs. It drops when a run fails or stalls.
     needed: u32,
     runs_after_stall: u32,
-    /// The results that wait for earlier ones.
-    early: Vec<SeedResult>,
+    /// The results that have arrived out of order, and can't be counted yet.
+    out_of_order: Vec<SeedResult>,
     pub(super) tally: Tally,
     /// The first run that has failed, or else the first that has stalled.
     pub(super) failure: Option<SeedResult>,
@@ -61,7 +68,7 @@ impl Driver {
             started: 0,
             needed: runs,
             runs_after_stall,
-            early: Vec::new(),
+            out_of_order: Vec::new(),
             tally: Tally::default(),
             failure: None,
         }
@@ -82,18 +89,20 @@ impl Driver {
         self.needed = self.needed.min(self.started);
     }
 
-    /// Takes the results of a batch.
+    /// Records the results of a batch. Batches may arrive in any order.
     pub fn record(&mut self, results: Vec<SeedResult>) {
         for result in results {
-            if matches!(result.outcome, Outcome::Failed | Outcome::Aborted(_)) {
+            // Runs after a failure can't change the verdict, so stop handing them out right away.
+            if matches!(result.outcome, SeedOutcome::Failed | SeedOutcome::Aborted(_)) {
                 self.needed = self.needed.min(result.index + 1);
             }
-            self.early.push(result);
+            self.out_of_order.push(result);
         }
+
         while !self.is_over()
-            && let Some(position) = self.early.iter().position(|result| result.index == self.counted)
+            && let Some(position) = self.out_of_order.iter().position(|result| result.index == self.counted)
         {
-            let result = self.early.swap_remove(position);
+            let result = self.out_of_order.swap_remove(position);
             self.count(result);
         }
     }
@@ -101,22 +110,23 @@ impl Driver {
     fn count(&mut self, result: SeedResult) {
         self.counted += 1;
         match &result.outcome {
-            Outcome::Passed(tally) => self.tally.merge(tally),
-            Outcome::Stalled | Outcome::Aborted(_) if self.failure.is_some() => {}
-            Outcome::Stalled => {
+            SeedOutcome::Passed(tally) => self.tally.merge(tally),
+            SeedOutcome::Stalled | SeedOutcome::Aborted(_) if self.failure.is_some() => {}
+            // Keep searching for a while, because a safety violation would explain the bug better than a stall.
+            SeedOutcome::Stalled => {
                 self.needed = self.needed.min(self.counted.saturating_add(self.runs_after_stall));
                 self.failure = Some(result);
             }
-            Outcome::Failed | Outcome::Aborted(_) => self.failure = Some(result),
+            SeedOutcome::Failed | SeedOutcome::Aborted(_) => self.failure = Some(result),
         }
     }
 
-    /// Whether all results are there that the verdict needs.
+    /// Whether all results that the verdict needs have arrived.
     pub fn is_over(&self) -> bool {
         self.counted >= self.needed
     }
 
-    /// Returns the number of runs that have passed before any has failed.
+    /// Returns the number of runs that have passed, up to the first failure.
     pub fn passed(&self) -> u32 {
         self.failure.as_ref().map_or(self.counted, |failure| failure.index)
     }
@@ -140,13 +150,16 @@ mod tests {
         ) {
             let mut driver = Driver::new(RUNS, RUNS_AFTER_STALL);
             for index in order {
-                let outcome = match index {
-                    _ if failures.contains(&index) => Outcome::Failed,
-                    _ if stalls.contains(&index) => Outcome::Stalled,
-                    _ => Outcome::Passed(Box::default()),
+                let outcome = if failures.contains(&index) {
+                    SeedOutcome::Failed
+                } else if stalls.contains(&index) {
+                    SeedOutcome::Stalled
+                } else {
+                    SeedOutcome::Passed(Box::default())
                 };
                 driver.record(vec![SeedResult { index, outcome, counterexample: None }]);
             }
+
             let expected = match (stalls.first(), failures.first()) {
                 (Some(stall), Some(failure)) if *failure > stall + RUNS_AFTER_STALL => Some(*stall),
                 (stall, failure) => failure.or(stall).copied(),

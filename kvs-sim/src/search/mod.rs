@@ -1,4 +1,4 @@
-//! The search for a run that fails. Tests, the command `kvs`, the labs and the page all use this one.
+//! Searches random runs for a failure. Tests, the `kvs` command, the labs and the playground all use this search.
 //!
 //! A search has three parts, so that its caller can spread the second over threads or web workers:
 //!
@@ -6,7 +6,7 @@
 //! 2. [`Search::simulate`] runs them, and the driver takes the results in any order.
 //! 3. [`Search::conclude`] shrinks the failure with the lowest seed, or says what a pass has tested.
 //!
-//! [`Search::run`] does all three on one thread. The [`SearchVerdict`] depends only on the search, however it is spread.
+//! [`Search::run`] does all three on one thread. The [`SearchVerdict`] doesn't depend on how the work is divided.
 
 mod determinism;
 mod driver;
@@ -16,39 +16,49 @@ mod summary;
 mod threads;
 
 use alloc::boxed::Box;
-use alloc::string::String;
+use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 
 use kvs_process::store::{ClusterConfig, Fault, Guarantee};
 
-pub use self::determinism::{check_determinism, check_repeatable};
-use self::driver::Outcome;
+pub use self::determinism::{Nondeterminism, check_determinism};
+use self::driver::SeedOutcome;
 pub use self::driver::{Driver, SeedBatch, SeedResult};
 pub use self::summary::{Replayed, Summary, Untested, setting};
 #[cfg(feature = "std")]
-pub use self::threads::Limits;
-#[cfg(feature = "std")]
-pub use self::threads::parse_time;
+pub use self::threads::{InvalidVariable, Limits, parse_time};
 use crate::check::Property;
-use crate::explore::{CheckTarget, Counterexample, Phase, RandomRuns, Shrinking, Tally, shrink};
+use crate::explore::{CheckScope, CheckTarget, Counterexample, Phase, RandomRuns, Shrinking, Tally, shrink};
 use crate::story::Story;
 
-/// The least number of clients, unless the user has set one. Many races need a third.
+/// The minimum number of clients, unless the user has set their number. Many races need a third client.
 pub const CLIENTS: u32 = 3;
 
-/// The usual value of [`Search::runs_after_stall`].
+/// The default for [`Search::runs`].
+const RUNS: u32 = 500;
+/// The default for [`Search::runs_after_stall`].
 const RUNS_AFTER_STALL: u32 = 100;
+
+/// If a shrunk failure takes more steps than this to describe, the search looks for a shorter one in later seeds.
+const SHORT_STORY_STEPS: usize = 8;
+/// The maximum number of later seeds that are tried for a shorter failure. Stores with costly steps get fewer.
+const EXTRA_RUNS: u64 = 40;
+/// The maximum number of failures from later seeds that are shrunk.
+const EXTRA_FAILURES: usize = 2;
+/// No further failure is shrunk once shrinking has simulated this many steps, which take about half a second.
+const SHRINKING_STEPS_MAX: u64 = 150_000;
 
 /// A search through the random runs of a store.
 #[derive(Clone, Debug)]
 pub struct Search {
     /// The store, its requests and faults, and what is checked.
     pub hunt: RandomRuns,
-    /// The seed of the first run. Each further one adds 1, and wraps around.
+    /// The seed of the first run. Later runs count up from it, and wrap around on overflow.
     pub first_seed: u64,
-    /// The most runs.
+    /// The maximum number of runs.
     pub runs: u32,
-    /// The most runs after a stall. A mistake of safety can stall a store, too, and a wrong reply then says more.
+    /// The maximum number of further runs after a run has stalled. A safety bug can also make a store stall, and then a
+    /// run with a wrong reply explains the bug better.
     pub runs_after_stall: u32,
     /// Whether a failure is shrunk.
     pub shrinks: bool,
@@ -61,34 +71,68 @@ pub enum SearchVerdict {
     Passed(Box<Summary>),
     /// A run has failed.
     Failed {
-        /// The smallest such run that was found.
+        /// The smallest failing run that was found.
         counterexample: Box<Counterexample>,
-        /// The seed that has led to it.
+        /// The seed of the random run from which the counterexample comes.
         seed: u64,
-        /// The number of runs up to the first that has failed.
+        /// The number of runs up to and including the first failure.
         runs: u32,
-        /// If the run doesn't repeat: where two replays part, and the usual causes. It is then neither shrunk, nor can
-        /// a replay tell its steps.
+        /// The message of a [`Nondeterminism`] error, if replays of the run differ. Such a run is not shrunk, and its
+        /// steps can't be described.
         nondeterminism: Option<String>,
     },
-    /// The search has tested nothing, or makes no sense. The text says why.
+    /// The search could not run, or has tested nothing. The text explains why to the user.
     Invalid(String),
 }
 
-/// The state of a search that is going on.
+/// The progress of a running search.
 #[derive(Clone, Copy, Debug)]
 pub enum SearchProgress<'a> {
     /// This many runs have passed.
     Searching(u32),
-    /// The run of this seed has failed, and is being shrunk.
-    Shrinking(u64, &'a Counterexample, Shrinking),
+    /// A run has failed, and is being shrunk.
+    Shrinking {
+        /// The seed of the run.
+        seed: u64,
+        /// The run as it was before shrinking.
+        found: &'a Counterexample,
+        /// How far shrinking has come.
+        shrinking: Shrinking,
+    },
+}
+
+/// The reason why a search can't start.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum SearchStartError {
+    /// The goal is a guarantee to clients, but the protocol has no clients.
+    #[error("a protocol without clients can't break the guarantee {}: use `check_all()`", .0.name())]
+    NoClients(Guarantee),
+    /// Random runs of this store can't detect a violation of the goal.
+    #[error("no run of this store can break the guarantee {}; choose one of {}", .goal.name(), list_names(.choices))]
+    UntestableGoal {
+        /// The guarantee that the user has asked for.
+        goal: Guarantee,
+        /// The guarantees that can be tested instead.
+        choices: Vec<Guarantee>,
+    },
+    /// The store claims no guarantee, and no invariants are checked.
+    #[error("with these options, the store gives no guarantee to test; name one of {}", list_names(.choices))]
+    NothingToCheck {
+        /// The guarantees that the user can name as a goal.
+        choices: Vec<Guarantee>,
+    },
+}
+
+fn list_names(guarantees: &[Guarantee]) -> String {
+    let names: Vec<_> = guarantees.iter().map(|guarantee| guarantee.name()).collect();
+    names.join(", ")
 }
 
 impl Search {
-    /// Creates the usual search of a store, with 500 runs from seed 1.
+    /// Creates the default search of a store, with 500 runs from seed 1.
     ///
-    /// Some runs vary the options that are marked for it, unless they differ from the store's defaults, the store's
-    /// author has set them, or they are among the `fixed_options`.
+    /// Some runs vary the options that the store marks as variable. An option stays fixed if it differs from its
+    /// default, if the store's author has set it, or if it is listed in `fixed_options`.
     pub fn new(mut config: ClusterConfig, target: CheckTarget, fixed_options: &[&str]) -> Self {
         let by_author = config.custom.fixed_options.clone();
         let mut fixed: Vec<&str> = config.changes().map(|(option, _)| option.name).collect();
@@ -96,21 +140,23 @@ impl Search {
         if !fixed.iter().any(|name| name.eq_ignore_ascii_case("clients")) {
             config.clients = config.clients.max(CLIENTS);
         }
+
         Self {
             // With a safety rule off, the user wants to see the wrong reply, however rare it is.
             runs_after_stall: if config.rules_off().is_empty() { RUNS_AFTER_STALL } else { u32::MAX },
             hunt: RandomRuns::new(config).with_target(target).varying_all_but(&fixed),
             first_seed: 1,
-            runs: 500,
+            runs: RUNS,
             shrinks: true,
         }
     }
 
-    /// Searches on this thread. If `may_go_on` returns false, the present phase ends with what it has.
+    /// Runs the whole search on this thread. If `may_go_on` returns false, the current phase (searching or shrinking)
+    /// ends early with its result so far.
     pub fn run(&self, may_go_on: &mut dyn FnMut(SearchProgress<'_>) -> bool) -> SearchVerdict {
         let mut driver = match self.start() {
             Ok(driver) => driver,
-            Err(why) => return SearchVerdict::Invalid(why),
+            Err(error) => return SearchVerdict::Invalid(error.to_string()),
         };
         while let Some(batch) = driver.next_batch(1) {
             driver.record(self.simulate(&batch));
@@ -125,52 +171,38 @@ impl Search {
     ///
     /// # Errors
     ///
-    /// Returns a sentence if the store has nothing to check, or can't be checked for the goal.
-    pub fn start(&self) -> Result<Driver, String> {
+    /// Fails if the store has nothing to check, or can't be checked for the guarantee that the user has named.
+    pub fn start(&self) -> Result<Driver, SearchStartError> {
         let config = &self.hunt.config;
-        let choices = || RandomRuns::goals(config).map(Guarantee::name).collect::<Vec<_>>().join(", ");
         match self.hunt.target {
-            CheckTarget::Goal(goal) if !config.has_clients() => {
-                return Err(format!(
-                    "a protocol without clients can't break the guarantee {}: use `check_all()`",
-                    goal.name()
-                ));
+            CheckTarget::Goal(goal) => {
+                if !config.has_clients() {
+                    return Err(SearchStartError::NoClients(goal));
+                }
+                let choices: Vec<_> = RandomRuns::goals(config).collect();
+                if !choices.contains(&goal) {
+                    return Err(SearchStartError::UntestableGoal { goal, choices });
+                }
             }
-            CheckTarget::Goal(goal) if !RandomRuns::goals(config).any(|known| known == goal) => {
-                return Err(format!(
-                    "no run of this store can break the guarantee {}; choose one of {}",
-                    goal.name(),
-                    choices()
-                ));
+            CheckTarget::Claims => {
+                let checks_invariants = self.hunt.watches_inside && config.testability().has_invariants;
+                if config.claims().is_empty() && config.has_clients() && !checks_invariants {
+                    return Err(SearchStartError::NothingToCheck { choices: RandomRuns::goals(config).collect() });
+                }
             }
-            CheckTarget::Claims
-                if config.claims().is_empty()
-                    && config.has_clients()
-                    && (!config.testability().has_invariants || !self.hunt.watches_inside) =>
-            {
-                return Err(format!(
-                    "with these options, the store gives no guarantee to test; name one of {}",
-                    choices()
-                ));
-            }
-            _ => {}
+            CheckTarget::Invariants | CheckTarget::Assertions => {}
         }
         Ok(Driver::new(self.runs, self.runs_after_stall))
     }
 
     /// Simulates the seeds of a batch, up to the first that violates safety.
     pub fn simulate(&self, batch: &SeedBatch) -> Vec<SeedResult> {
+        let scope = if batch.checks_progress { CheckScope::SafetyAndProgress } else { CheckScope::SafetyOnly };
         let mut results = Vec::new();
         for index in batch.runs.clone() {
-            let mut tally = Tally::default();
-            let (phase, found) = self.hunt.run_counted(self.seed(index), batch.checks_progress, &mut tally).unzip();
-            let outcome = match phase {
-                None => Outcome::Passed(Box::new(tally)),
-                Some(Phase::Liveness) => Outcome::Stalled,
-                Some(Phase::Safety) => Outcome::Failed,
-            };
-            let has_failed = outcome == Outcome::Failed;
-            results.push(SeedResult { index, outcome, counterexample: found.map(Box::new) });
+            let result = self.simulate_one(index, scope);
+            let has_failed = result.outcome == SeedOutcome::Failed;
+            results.push(result);
             if has_failed {
                 break;
             }
@@ -178,86 +210,91 @@ impl Search {
         results
     }
 
-    /// Gives the verdict on the runs of a driver. If `may_go_on` returns false, shrinking ends with what it has.
+    fn simulate_one(&self, index: u32, scope: CheckScope) -> SeedResult {
+        let mut tally = Tally::default();
+        let Some(failure) = self.hunt.run_counted(self.seed(index), scope, &mut tally) else {
+            return SeedResult { index, outcome: SeedOutcome::Passed(Box::new(tally)), counterexample: None };
+        };
+        let outcome = match failure.check {
+            Phase::Liveness => SeedOutcome::Stalled,
+            Phase::Safety => SeedOutcome::Failed,
+        };
+        SeedResult { index, outcome, counterexample: Some(Box::new(failure.counterexample)) }
+    }
+
+    /// Turns the results that a driver has collected into a verdict. If `may_go_on` returns false, shrinking ends early
+    /// with the smallest run so far.
     pub fn conclude(&self, driver: Driver, may_go_on: &mut dyn FnMut(SearchProgress<'_>) -> bool) -> SearchVerdict {
         let Some(SeedResult { index, outcome, counterexample }) = driver.failure else {
-            return self.pass(&driver.tally);
+            return self.conclude_pass(&driver.tally);
         };
-        if let Outcome::Aborted(why) = outcome {
+        if let SeedOutcome::Aborted(why) = outcome {
             return SearchVerdict::Invalid(why);
         }
-        let (seed, runs) = (self.seed(index), index + 1);
-        // A worker sends only the seed.
+
+        let seed = self.seed(index);
+        let runs = index + 1;
+        // A result from a web worker comes without its counterexample, so that run is simulated again.
         let Some(first) = counterexample.or_else(|| self.hunt.run(seed).map(Box::new)) else {
             return SearchVerdict::Invalid(format!("the run with seed {seed} failed, but passes when it is repeated"));
         };
-        let start = Shrinking { inputs: first.recording.inputs().len(), ..Shrinking::default() };
-        let may_shrink = self.shrinks && may_go_on(SearchProgress::Shrinking(seed, &first, start));
-        let nondeterminism = check_repeatable(&first).err();
+
+        let shrinking = Shrinking { inputs: first.recording.inputs().len(), ..Shrinking::default() };
+        let may_shrink = self.shrinks && may_go_on(SearchProgress::Shrinking { seed, found: &first, shrinking });
+        let nondeterminism = determinism::check_repeatable(&first).err().map(|error| error.to_string());
         if nondeterminism.is_some() || !may_shrink {
             return SearchVerdict::Failed { counterexample: first, seed, runs, nondeterminism };
         }
-        let (seed, smallest) = self.smallest(index, &first, may_go_on);
-        SearchVerdict::Failed {
-            counterexample: Box::new(self.hunt.with_own_options(smallest)),
-            seed,
-            runs,
-            nondeterminism,
+
+        let shortest = self.shortest_failure(index, &first, may_go_on);
+        let counterexample = Box::new(self.hunt.with_own_options(shortest.counterexample));
+        SearchVerdict::Failed { counterexample, seed: shortest.seed, runs, nondeterminism: None }
+    }
+
+    /// Concludes a search without a failure. It only passes if its runs have tested something and are repeatable.
+    fn conclude_pass(&self, tally: &Tally) -> SearchVerdict {
+        if let Err(error) = tally.check(&self.hunt) {
+            return SearchVerdict::Invalid(error.to_string());
         }
+        if let Err(error) = determinism::check_seed(&self.hunt, self.first_seed) {
+            return SearchVerdict::Invalid(error.to_string());
+        }
+        SearchVerdict::Passed(Box::new(Summary::new(&self.hunt, tally)))
     }
 
-    /// Returns the verdict on runs that have all passed.
-    fn pass(&self, tally: &Tally) -> SearchVerdict {
-        let checked = tally.check(&self.hunt).and_then(|()| determinism::check_seed(&self.hunt, self.first_seed));
-        checked
-            .map_or_else(SearchVerdict::Invalid, |()| SearchVerdict::Passed(Box::new(Summary::new(&self.hunt, tally))))
-    }
-
-    /// Shrinks the failure of a run. If that was quick and the result is long, also shrinks the next few runs that
-    /// fail in the same way. Returns the shortest one, with the seed that has led to it.
-    fn smallest(
+    /// Shrinks `first`, the failure of the run at `index`. If that was quick and the result is still long, also shrinks
+    /// the next few runs that fail in the same way, and returns the shortest result.
+    fn shortest_failure(
         &self,
         index: u32,
         first: &Counterexample,
         may_go_on: &mut dyn FnMut(SearchProgress<'_>) -> bool,
-    ) -> (u64, Counterexample) {
-        /// The number of steps of a story.
-        const SHORT: usize = 8;
-        const MORE_RUNS: u64 = 40;
-        const MORE_FAILURES: usize = 2;
-        /// No further run is shrunk after so many steps, which take about half a second.
-        const STEPS_MAX: u64 = 150_000;
-        let mut steps = 0;
-        let mut shrink_one = |seed, found: &Counterexample| {
-            let (before, mut has_time) = (steps, true);
-            let small = shrink(found, &mut |progress| {
-                steps = before + progress.steps;
-                has_time = may_go_on(SearchProgress::Shrinking(seed, found, *progress));
-                has_time
-            });
-            ((Story::new(&small).steps.len(), seed, small), has_time && steps < STEPS_MAX)
-        };
-        let property = first.violation.property;
-        let more_runs = MORE_RUNS / self.hunt.config.testability().step_cost;
-        let seeds = (index + 1..self.runs).zip(0..more_runs).map(|(index, _)| self.seed(index));
-        let mut others = seeds
+    ) -> ShrunkFailure {
+        let mut session = ShrinkSession { may_go_on, steps: 0, is_stopped: false };
+        let mut shortest = session.shrink(self.seed(index), first);
+        if first.violation.property == Property::Progress {
+            return shortest;
+        }
+
+        let extra_runs = EXTRA_RUNS / self.hunt.config.testability().step_cost;
+        let mut similar_failures = (index + 1..self.runs)
+            .take_while(|later| u64::from(later - index) <= extra_runs)
+            .map(|later| self.seed(later))
             .filter_map(|seed| Some((seed, self.hunt.run_for_safety(seed)?)))
             .filter(|(_, other)| other.violation.is_like(&first.violation))
-            .take(if property == Property::Progress { 0 } else { MORE_FAILURES });
-        let (mut best, mut goes_on) = shrink_one(self.seed(index), first);
-        while goes_on
-            && best.0 > SHORT
-            && let Some((seed, other)) = others.next()
-        {
-            let next;
-            (next, goes_on) = shrink_one(seed, &other);
-            best = core::cmp::min_by_key(best, next, |(length, ..)| *length);
+            .take(EXTRA_FAILURES);
+        while session.has_budget() && shortest.story_steps > SHORT_STORY_STEPS {
+            let Some((seed, other)) = similar_failures.next() else { break };
+            let shrunk = session.shrink(seed, &other);
+            if shrunk.story_steps < shortest.story_steps {
+                shortest = shrunk;
+            }
         }
-        (best.1, best.2)
+        shortest
     }
 
-    /// Whether a failure may be told as [moves](crate::moves). They fire timers at any moment, and lose what they
-    /// don't deliver. If the store need not survive that, they could show a failure that it doesn't have.
+    /// Whether a failure may be reduced to [moves](crate::moves), which fire timers at any moment and drop the messages
+    /// that they don't deliver. That is only fair to a store that must tolerate clock drift, message loss and delays.
     pub fn allows_moves(&self) -> bool {
         [Fault::Drift, Fault::Loss, Fault::Delay].into_iter().all(|fault| self.hunt.faults.contains(fault))
     }
@@ -265,4 +302,39 @@ impl Search {
     fn seed(&self, index: u32) -> u64 {
         self.first_seed.wrapping_add(index.into())
     }
+}
+
+/// Shrinks several failures with a shared budget.
+struct ShrinkSession<'a> {
+    may_go_on: &'a mut dyn FnMut(SearchProgress<'_>) -> bool,
+    /// The number of steps simulated for all failures so far.
+    steps: u64,
+    /// Whether `may_go_on` has returned false.
+    is_stopped: bool,
+}
+
+impl ShrinkSession<'_> {
+    fn shrink(&mut self, seed: u64, found: &Counterexample) -> ShrunkFailure {
+        let earlier_steps = self.steps;
+        let counterexample = shrink(found, &mut |&shrinking| {
+            let goes_on = (self.may_go_on)(SearchProgress::Shrinking { seed, found, shrinking });
+            self.steps = earlier_steps + shrinking.steps;
+            self.is_stopped = !goes_on;
+            goes_on
+        });
+        let story_steps = Story::new(&counterexample).steps.len();
+        ShrunkFailure { seed, counterexample, story_steps }
+    }
+
+    fn has_budget(&self) -> bool {
+        !self.is_stopped && self.steps < SHRINKING_STEPS_MAX
+    }
+}
+
+struct ShrunkFailure {
+    /// The seed of the random run that was shrunk.
+    seed: u64,
+    counterexample: Counterexample,
+    /// The number of steps in the [`Story`] that describes the failure to the user.
+    story_steps: usize,
 }

@@ -1,4 +1,7 @@
-//! Says what a search without a failure has tested, and what it has not.
+//! Summarizes a search that has found no failure.
+//!
+//! A pass only means as much as the runs have tested. So a [`Summary`] lists the checks and faults that the runs had,
+//! the runs that don't count, and what was left [`Untested`].
 
 use alloc::collections::BTreeMap;
 use alloc::string::{String, ToString};
@@ -12,7 +15,7 @@ use kvs_process::store::{Claim, ClusterConfig, Fault, Guarantee};
 use crate::explore::{CheckTarget, Coverage, RandomRuns, Tally};
 use crate::{Recording, Runner};
 
-const HASH_ORDER: &str =
+const HASH_ORDER_NOTE: &str =
     "each run's seed chose the order of hash maps; a compiled test needs `BTreeMap` and `BTreeSet` to repeat its runs";
 
 /// The runs and checks of a search that has passed. `Debug` prints the same lines as `Display`.
@@ -27,48 +30,51 @@ pub struct Summary {
     pub servers: u32,
     /// The kinds of fault that have happened.
     pub faults: Vec<Fault>,
-    /// The number of runs that count: each has tested a guarantee, if the search has any.
+    /// The number of runs that count toward the pass. If the search checks guarantees, each of these runs has tested at
+    /// least one.
     pub runs: u32,
-    /// The number of further runs, in which faults have ended all claims. They have tested only invariants, progress,
-    /// and that no code panics.
+    /// The number of additional runs in which faults have voided all guarantees. These runs have only tested
+    /// invariants, progress, and that no code panics.
     pub unclaimed: u32,
-    /// The number of further runs in which a check could not decide, by the reason.
+    /// The number of additional runs that a check could not decide, grouped by the reason.
     pub undecided: BTreeMap<String, u32>,
     /// The number of requests in all runs.
     pub requests: u64,
-    /// The number of those that got a reply that was no refusal.
+    /// The number of requests that got a reply other than a refusal.
     pub answered: u64,
     /// The number of requests in the runs without any fault.
     pub calm_requests: u64,
-    /// The number of those that got no reply.
+    /// The number of `calm_requests` that got no reply.
     pub calm_timeouts: u64,
     /// The number of messages that have arrived, at servers and at clients.
     pub messages: u64,
-    /// The most writes in one run.
+    /// The largest number of writes in a single run.
     pub most_writes: usize,
-    /// The most servers that stayed down or cut off while the others made progress. None if that was not checked.
+    /// The largest number of servers that stayed down or cut off while the others made progress. `None` if progress was
+    /// not checked.
     pub served_without: Option<usize>,
-    /// The number of runs in which progress was checked. In the others, the store has lost more than it must survive,
-    /// or was too busy for the check.
+    /// The number of runs in which progress was checked. In the other runs, the faults were worse than the store
+    /// promises to survive, or the store was too busy for the check.
     pub with_progress: u32,
     /// The elections, dropped entries and actions in all runs, and the rules that never applied.
     pub coverage: Coverage,
-    /// The requests and checks that no run had.
+    /// The kinds of request and the checks that were not part of any run.
     pub untested: Vec<Untested>,
-    /// For a file that is interpreted: the number of its `#[test]` functions that have passed.
+    /// If the store is an interpreted file, the number of its `#[test]` functions that have passed.
     pub passed_tests: usize,
-    /// For such a file: whether it goes through a hash map, whose order has come from the seed of each run.
+    /// Whether the store is an interpreted file that iterates over a hash map. The seed of each run has then chosen the
+    /// iteration order.
     pub has_hash_order: bool,
-    /// For a saved run: whether it happened as it was saved.
+    /// If a saved run was replayed, whether it still happened as it was saved.
     pub replayed: Option<Replayed>,
 }
 
 /// Something that a search has not tested.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Untested {
-    /// Its name, such as `deletes`.
+    /// What was not tested, such as `deletes`.
     pub what: String,
-    /// Why not, or how a programmer gets it tested.
+    /// Why it was not tested, or how to get it tested.
     pub hint: String,
 }
 
@@ -88,32 +94,29 @@ pub enum Replayed {
 }
 
 impl Summary {
-    /// Sums up the runs of a hunt.
-    pub fn new(hunt: &RandomRuns, tally: &Tally) -> Self {
-        let config = &hunt.config;
-        let claims = if hunt.target == CheckTarget::Claims { config.own_claims() } else { Vec::new() };
+    /// Summarizes the runs that were made with `settings` and counted in `tally`.
+    pub fn new(settings: &RandomRuns, tally: &Tally) -> Self {
+        let config = &settings.config;
+        let claims = if settings.target == CheckTarget::Claims { config.own_claims() } else { Vec::new() };
         let mut guarantees = Vec::new();
-        let mut untested = untested(hunt, tally);
-        for guarantee in hunt.guarantees() {
-            let claim = claims.iter().find(|claim| claim.guarantee == guarantee).cloned();
-            match tally.tested.get(&guarantee) {
-                _ if guarantee == Guarantee::Durability && hides_values(config) => {
-                    untested.push(Untested::new("durability", "it needs `Process::values`"));
-                }
-                Some(&runs) => guarantees.push((claim.unwrap_or_else(|| Claim::new(guarantee, &[])), runs)),
-                None => {
-                    untested.push(Untested::new(
-                        guarantee.title(),
-                        "in every run, a fault voided it or the check was undecided",
-                    ));
-                }
+        let mut untested = untested(settings, tally);
+        for guarantee in settings.guarantees() {
+            if guarantee == Guarantee::Durability && hides_values(config) {
+                untested.push(Untested::new("durability", "it needs `Process::values`"));
+            } else if let Some(&runs) = tally.tested.get(&guarantee) {
+                let claim = claims.iter().find(|claim| claim.guarantee == guarantee).cloned();
+                guarantees.push((claim.unwrap_or_else(|| Claim::new(guarantee, &[])), runs));
+            } else {
+                let hint = "in every run, a fault voided it or the check was undecided";
+                untested.push(Untested::new(guarantee.title(), hint));
             }
         }
+
         Self {
             guarantees,
-            has_invariants: tally.has_invariants(hunt),
+            has_invariants: tally.has_invariants(settings),
             servers: config.servers,
-            faults: tally.faults.iter().filter(|fault| hunt.faults.contains(*fault)).collect(),
+            faults: tally.faults.iter().filter(|fault| settings.faults.contains(*fault)).collect(),
             runs: tally.counted(),
             unclaimed: tally.unclaimed,
             undecided: tally.undecided.clone(),
@@ -140,7 +143,7 @@ impl Summary {
             notes.push(format!("{} of the file passed", count(self.passed_tests, "test")));
         }
         if self.has_hash_order {
-            notes.push(HASH_ORDER.into());
+            notes.push(HASH_ORDER_NOTE.into());
         }
         notes
     }
@@ -148,45 +151,67 @@ impl Summary {
     /// Lists what was checked, as in `Linearizable, invariants, progress with 1 server lost`.
     pub fn checked(&self) -> String {
         let mut checked = Vec::new();
-        for (Claim { guarantee, ended_by }, runs) in &self.guarantees {
-            // A search keeps the drift of clocks within what a claim allows.
-            let ends = ended_by.iter().filter(|fault| self.faults.contains(fault) && **fault != Fault::Drift);
-            let ends: Vec<&str> = ends.map(|fault| fault.name()).collect();
-            let title = guarantee.title();
-            checked.push(match ends.is_empty() {
-                false => format!("{title} (in {} without {})", count(runs, "run"), ends.join(" or ")),
-                true if *runs < self.runs => format!("{title} (in {})", count(runs, "run")),
-                true => title.into(),
-            });
+        for (claim, runs) in &self.guarantees {
+            checked.push(self.describe_claim(claim, *runs));
         }
-        checked.extend(self.has_invariants.then(|| "invariants".into()));
-        if let Some(victims) = self.served_without {
-            let lost =
-                if victims == 0 { "all servers up".into() } else { format!("{} lost", count(victims, "server")) };
-            let share = if self.with_progress < self.runs {
-                format!(" (in {})", count(self.with_progress, "run"))
-            } else {
-                String::new()
-            };
-            checked.push(format!("progress with {lost}{share}"));
+        if self.has_invariants {
+            checked.push("invariants".into());
+        }
+        if let Some(lost_servers) = self.served_without {
+            checked.push(self.describe_progress(lost_servers));
         }
         if checked.is_empty() { "only that no code panics".into() } else { checked.join(", ") }
     }
 
-    /// Says that many requests have got no reply in the runs without a fault, if that is so. No guarantee forbids it.
+    /// Names a guarantee. If only some runs could test it, adds their number, and the faults that void it.
+    fn describe_claim(&self, claim: &Claim, runs: u32) -> String {
+        // Clock drift is not listed, because a search keeps it within what the claim allows.
+        let voiding_faults: Vec<&str> = claim
+            .ended_by
+            .iter()
+            .filter(|fault| self.faults.contains(fault) && **fault != Fault::Drift)
+            .map(|fault| fault.name())
+            .collect();
+
+        let title = claim.guarantee.title();
+        if !voiding_faults.is_empty() {
+            format!("{title} (in {} without {})", count(runs, "run"), voiding_faults.join(" or "))
+        } else if runs < self.runs {
+            format!("{title} (in {})", count(runs, "run"))
+        } else {
+            title.into()
+        }
+    }
+
+    fn describe_progress(&self, lost_servers: usize) -> String {
+        let mut text = if lost_servers == 0 {
+            "progress with all servers up".into()
+        } else {
+            format!("progress with {} lost", count(lost_servers, "server"))
+        };
+        if self.with_progress < self.runs {
+            text += &format!(" (in {})", count(self.with_progress, "run"));
+        }
+        text
+    }
+
+    /// Returns a warning if many requests got no reply even in runs without faults. That is suspicious, although it
+    /// breaks no guarantee.
     pub fn warning(&self) -> Option<String> {
-        /// Some requests time out during the first election.
+        /// The share of timeouts that is tolerated, because some requests time out during the first election.
         const PERCENT_MAX: u64 = 20;
-        let Self { calm_requests, calm_timeouts, .. } = *self;
-        (calm_timeouts * 100 > calm_requests * PERCENT_MAX).then(|| {
-            let percent = calm_timeouts * 100 / calm_requests;
-            format!("{percent}% of the requests got no reply in the runs without any fault")
-        })
+
+        if self.calm_timeouts * 100 <= self.calm_requests * PERCENT_MAX {
+            return None;
+        }
+        let percent = self.calm_timeouts * 100 / self.calm_requests;
+        Some(format!("{percent}% of the requests got no reply in the runs without any fault"))
     }
 
     /// Says which servers and faults the runs had.
     pub fn setting(&self) -> String {
-        setting(self.servers, &self.faults.iter().map(|fault| fault.name()).collect::<Vec<_>>())
+        let faults: Vec<_> = self.faults.iter().map(|fault| fault.name()).collect();
+        setting(self.servers, &faults)
     }
 }
 
@@ -197,42 +222,37 @@ pub fn setting(servers: u32, faults: &[impl AsRef<str>]) -> String {
     format!("{}; faults: {faults}", count(servers, "server"))
 }
 
+/// Formats a number with its noun, as in `1 run` or `2 runs`.
 fn count(number: impl fmt::Display, noun: &str) -> String {
     let number = number.to_string();
     format!("{number} {noun}{}", if number == "1" { "" } else { "s" })
 }
 
-fn untested(hunt: &RandomRuns, tally: &Tally) -> Vec<Untested> {
-    let config = &hunt.config;
+/// Lists what the runs have not tested, other than individual guarantees.
+fn untested(settings: &RandomRuns, tally: &Tally) -> Vec<Untested> {
+    let config = &settings.config;
     let mut untested = Vec::new();
     let mut add = |what: &str, hint: &str| untested.push(Untested::new(what, hint));
     for test in &config.custom.file.skipped_tests {
         add(&test.description, &test.reason);
     }
     if tally.served_without.is_none() {
-        let hint = match hunt.demanded_progress() {
-            _ if !config.has_clients() && hunt.checks_progress => "see `Servers::eventually`",
-            _ if config.protocol.survives(config).is_none() => "the store promises none; see `Servers::surviving`",
-            Err(why) => why.as_str(),
-            Ok(_) => "every run lost more than the store must survive",
-        };
-        add("progress", hint);
+        add("progress", progress_hint(settings));
     }
     if !config.has_clients() {
         return untested;
     }
-    if hunt.guarantees().is_empty() {
+
+    if settings.guarantees().is_empty() {
         add("replies", "no guarantee was checked");
     }
     if !tally.has_deletes && config.custom.specification.is_none() && config.workload().has_keys() {
-        add(
-            "deletes",
-            if config.takes(OperationKind::Delete) {
-                "none was sent"
-            } else {
-                "the store takes none; see `Servers::with_deletes()`"
-            },
-        );
+        let hint = if config.takes(OperationKind::Delete) {
+            "none was sent"
+        } else {
+            "the store takes none; see `Servers::with_deletes()`"
+        };
+        add("deletes", hint);
     }
     if config.client.retries == 0 {
         add("retries", "see the option `retries`");
@@ -240,6 +260,21 @@ fn untested(hunt: &RandomRuns, tally: &Tally) -> Vec<Untested> {
     untested
 }
 
+/// Explains why no run has checked progress.
+fn progress_hint(settings: &RandomRuns) -> &'static str {
+    let config = &settings.config;
+    if !config.has_clients() && settings.checks_progress {
+        "see `Servers::eventually`"
+    } else if config.protocol.survives(config).is_none() {
+        "the store promises none; see `Servers::surviving`"
+    } else if let Err(reason) = settings.demanded_progress() {
+        reason.as_str()
+    } else {
+        "every run lost more than the store must survive"
+    }
+}
+
+/// Whether any server doesn't expose its stored values, which the durability check needs.
 fn hides_values(config: &ClusterConfig) -> bool {
     let runner = Runner::new(Recording::new(config.clone(), 0), &mut ());
     config.server_ids().any(|server| runner.world().node(server).as_server().is_some_and(Server::hides_values))
@@ -268,16 +303,21 @@ impl fmt::Display for Summary {
         if let Some(warning) = self.warning() {
             write!(f, "\n  but {warning}")?;
         }
+
         write!(f, "\n  checked: {}\n  {}", self.checked(), self.setting())?;
         for clause in self.coverage.clauses().into_iter().chain(self.file_notes()) {
             write!(f, "\n  {clause}")?;
         }
+
         if self.unclaimed > 0 {
             write!(f, "\n  not counted: {} in which a fault voided the guarantee", count(self.unclaimed, "run"))?;
         }
         for (reason, runs) in &self.undecided {
             write!(f, "\n  not counted: {} ({reason})", count(runs, "undecided run"))?;
         }
-        self.untested.iter().try_for_each(|Untested { what, hint }| write!(f, "\n  not tested: {what} ({hint})"))
+        for Untested { what, hint } in &self.untested {
+            write!(f, "\n  not tested: {what} ({hint})")?;
+        }
+        Ok(())
     }
 }

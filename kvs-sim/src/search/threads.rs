@@ -1,28 +1,34 @@
-//! Runs a search on several threads, and within a time.
+//! Runs a search on several threads, optionally with a limit on real time.
+//!
+//! The threads share one [`Driver`], from which each takes one seed at a time. The calling thread works like the
+//! others, but also reports progress, and shrinks the failure at the end.
 
-use alloc::string::String;
+use alloc::string::ToString;
+use alloc::vec::Vec;
 use core::num::{NonZeroU32, NonZeroUsize};
 use core::time::Duration;
+use std::ffi::OsString;
 use std::sync::{Mutex, PoisonError};
 use std::time::Instant;
 use std::{env, thread};
 
 use kvs_process::store::guard::{SEED, catch, protect, warn};
 
-use super::driver::Outcome;
-use super::{Driver, Search, SearchProgress, SearchVerdict, SeedResult};
+use super::driver::SeedOutcome;
+use super::{Driver, Search, SearchProgress, SearchVerdict, SeedBatch, SeedResult};
 
-/// Shrinking has a budget of steps, which mostly take a few seconds. This limit is for stores with very slow steps.
+/// The time limit for shrinking. It only matters for stores with very slow steps, because shrinking usually uses up its
+/// budget of steps in a few seconds.
 const SHRINKING_TIME_MAX: Duration = Duration::from_secs(120);
-/// That of a main thread on Linux and macOS.
+/// The stack size of the extra threads, which matches that of a main thread on Linux and macOS.
 const STACK_BYTES: usize = 8 << 20;
 
-/// How much to search. None keeps what the [`Search`] says.
+/// Overrides how much a [`Search`] does, and on how many threads. A field that is `None` overrides nothing.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Limits {
     /// The seed of the first run.
     pub seed: Option<u64>,
-    /// The most runs. If only a `time` is given, there is no such limit.
+    /// The maximum number of runs. If only `time` is set, the number is unlimited.
     pub runs: Option<u32>,
     /// The real time after which no further run begins.
     pub time: Option<Duration>,
@@ -35,17 +41,17 @@ impl Limits {
     ///
     /// # Errors
     ///
-    /// Returns a sentence with the name of a variable whose value is invalid.
-    pub fn from_environment() -> Result<Self, String> {
+    /// Fails if a variable has a value that can't be parsed.
+    pub fn from_environment() -> Result<Self, InvalidVariable> {
         Ok(Self {
-            seed: variable("KVS_HUNT_SEED", "a number", |text| text.parse().ok())?,
-            runs: variable("KVS_HUNT_RUNS", "a number from 1", |text| text.parse().ok().map(NonZeroU32::get))?,
-            time: variable("KVS_HUNT_TIME", "a time such as 30s, 10min or 8h", parse_time)?,
-            threads: variable("KVS_HUNT_THREADS", "a number from 1", |text| text.parse().ok())?,
+            seed: parse_variable("KVS_HUNT_SEED", "a number", |text| text.parse().ok())?,
+            runs: parse_variable("KVS_HUNT_RUNS", "a number from 1", |text| text.parse().ok().map(NonZeroU32::get))?,
+            time: parse_variable("KVS_HUNT_TIME", "a time such as 30s, 10min or 8h", parse_time)?,
+            threads: parse_variable("KVS_HUNT_THREADS", "a number from 1", |text| text.parse().ok())?,
         })
     }
 
-    /// Takes what is missing from other limits. The runs and the time count as one setting.
+    /// Fills in the missing limits from `other`. If `self` sets either `runs` or `time`, neither is taken from `other`.
     #[must_use]
     pub fn or(self, other: Self) -> Self {
         let Self { runs, time, .. } = if self.runs.is_some() || self.time.is_some() { self } else { other };
@@ -58,75 +64,116 @@ pub fn parse_time(text: &str) -> Option<Duration> {
     humantime::parse_duration(text).ok()
 }
 
-fn variable<T>(name: &str, rule: &str, parse: fn(&str) -> Option<T>) -> Result<Option<T>, String> {
+/// An environment variable has a value that can't be parsed.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{name} must be {expected}, not `{}`", .value.display())]
+pub struct InvalidVariable {
+    name: &'static str,
+    expected: &'static str,
+    value: OsString,
+}
+
+/// Parses an environment variable, unless it is unset or empty. `expected` describes the valid values for the error.
+fn parse_variable<T>(
+    name: &'static str,
+    expected: &'static str,
+    parse: fn(&str) -> Option<T>,
+) -> Result<Option<T>, InvalidVariable> {
     let Some(value) = env::var_os(name).filter(|value| !value.is_empty()) else { return Ok(None) };
-    value.to_str().and_then(parse).map(Some).ok_or_else(|| format!("{name} must be {rule}, not `{}`", value.display()))
+    match value.to_str().and_then(parse) {
+        Some(parsed) => Ok(Some(parsed)),
+        None => Err(InvalidVariable { name, expected, value }),
+    }
 }
 
 impl Search {
-    /// Searches on this thread and on further ones. A panic in a step fails its run. `show` is called on this thread.
-    pub fn run_on_threads(&self, limits: Limits, show: &mut dyn FnMut(SearchProgress<'_>)) -> SearchVerdict {
+    /// Runs the search on several threads. A panic in a step of the store counts as a failure of that run.
+    /// `on_progress` is only called on the current thread.
+    pub fn run_on_threads(&self, limits: Limits, on_progress: &mut dyn FnMut(SearchProgress<'_>)) -> SearchVerdict {
         let mut search = self.clone();
         search.first_seed = limits.seed.unwrap_or(self.first_seed);
         search.runs = limits.runs.unwrap_or(if limits.time.is_some() { u32::MAX } else { self.runs });
         protect(&mut search.hunt.config);
+
         let verdict = match search.start() {
-            Ok(driver) => search.conclude_in_time(search.drive(driver, limits, show), show),
-            Err(why) => SearchVerdict::Invalid(why),
+            Ok(driver) => {
+                let driver = search.simulate_on_threads(driver, limits, on_progress);
+                search.conclude_in_time(driver, on_progress)
+            }
+            Err(error) => SearchVerdict::Invalid(error.to_string()),
         };
         SEED.set(None);
         verdict
     }
 
-    fn drive(&self, driver: Driver, limits: Limits, show: &mut dyn FnMut(SearchProgress<'_>)) -> Driver {
-        let (driver, start) = (Mutex::new(driver), Instant::now());
+    /// Simulates runs on all threads, until the driver needs no more or the time is up.
+    fn simulate_on_threads(
+        &self,
+        driver: Driver,
+        limits: Limits,
+        on_progress: &mut dyn FnMut(SearchProgress<'_>),
+    ) -> Driver {
+        let start = Instant::now();
+        let driver = Mutex::new(driver);
         let lock = || driver.lock().unwrap_or_else(PoisonError::into_inner);
-        let work = |show: &mut dyn FnMut(SearchProgress<'_>)| loop {
+        let work = |on_progress: &mut dyn FnMut(SearchProgress<'_>)| loop {
             let Some(batch) = lock().next_batch(1) else { return };
-            let (index, seed) = (batch.runs.start, self.seed(batch.runs.start));
-            SEED.set(Some(seed));
-            // The world catches the panics of steps. One that arrives here belongs to no step, as in `random_command`.
-            let results = catch(|| self.simulate(&batch)).unwrap_or_else(|why| {
-                let outcome = Outcome::Aborted(format!("the search can't continue with seed {seed}: {why}"));
-                vec![SeedResult { index, outcome, counterexample: None }]
-            });
+            let results = self.simulate_catching_panics(&batch);
             lock().record(results);
             let passed = lock().passed();
-            show(SearchProgress::Searching(passed));
+            on_progress(SearchProgress::Searching(passed));
             if limits.time.is_some_and(|time| start.elapsed() >= time) {
                 return;
             }
         };
+
         let threads = limits.threads.or_else(|| thread::available_parallelism().ok()).map_or(1, NonZeroUsize::get);
         thread::scope(|scope| {
             for _ in 1..threads.min(self.runs as usize) {
-                // The message about a hang names its thread, and a test's thread has the name of the test.
-                let builder = thread::Builder::new().name(thread::current().name().unwrap_or("search").into());
-                // If the system has no more threads, those that it has do the work.
-                if builder.stack_size(STACK_BYTES).spawn_scoped(scope, || work(&mut |_| {})).is_err() {
+                // The report of a hang names its thread. Reuse this thread's name, which identifies the running test.
+                let name = thread::current().name().unwrap_or("search").into();
+                let builder = thread::Builder::new().name(name).stack_size(STACK_BYTES);
+                let spawned = builder.spawn_scoped(scope, || work(&mut |_| {}));
+                if spawned.is_err() {
+                    // The threads that are already running will do all the work.
                     break;
                 }
             }
-            work(show);
+            work(on_progress);
         });
         driver.into_inner().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn conclude_in_time(&self, driver: Driver, show: &mut dyn FnMut(SearchProgress<'_>)) -> SearchVerdict {
+    /// Simulates a batch of one run. The simulator itself catches panics in steps, so a panic that gets here comes from
+    /// other code, such as a user's generator of requests. It aborts the search.
+    fn simulate_catching_panics(&self, batch: &SeedBatch) -> Vec<SeedResult> {
+        let index = batch.runs.start;
+        let seed = self.seed(index);
+        SEED.set(Some(seed));
+        catch(|| self.simulate(batch)).unwrap_or_else(|why| {
+            let outcome = SeedOutcome::Aborted(format!("the search can't continue with seed {seed}: {why}"));
+            vec![SeedResult { index, outcome, counterexample: None }]
+        })
+    }
+
+    /// Like [`Self::conclude`], but stops shrinking after [`SHRINKING_TIME_MAX`].
+    fn conclude_in_time(&self, driver: Driver, on_progress: &mut dyn FnMut(SearchProgress<'_>)) -> SearchVerdict {
         let start = Instant::now();
         SEED.set(Some(self.first_seed));
         let mut may_go_on = |progress: SearchProgress<'_>| {
-            if let SearchProgress::Shrinking(seed, ..) = progress {
+            if let SearchProgress::Shrinking { seed, .. } = progress {
                 SEED.set(Some(seed));
             }
-            show(progress);
+            on_progress(progress);
             let has_time = start.elapsed() < SHRINKING_TIME_MAX;
             if !has_time {
                 warn(&format!("Shrinking stops after {SHRINKING_TIME_MAX:?}, with the smallest run so far."));
             }
             has_time
         };
-        // Shrinking leads to new states, in which a `status` may panic. The failure must not get lost over that.
+
+        // Shrinking reaches new states, in which the store's `status` method may panic. If so, report the original
+        // failure without shrinking it.
         catch(|| self.conclude(driver.clone(), &mut may_go_on)).unwrap_or_else(|why| {
             warn(&format!("The run can't be shrunk: {why}"));
             self.conclude(driver, &mut |_| false)

@@ -1,7 +1,8 @@
-//! Searches at random for a smaller run that still fails: with fewer inputs and events, and a milder network.
+//! Searches at random for a smaller run that still fails: with fewer inputs, fewer events, and milder link faults.
 //!
-//! Whether a changed run fails is mostly a matter of luck, since it has other latencies and timeouts. So many small
-//! changes are tried, with many seeds, on a script that follows the leader.
+//! Whether a changed run fails is mostly a matter of luck, since it gets different latencies and timeouts. So this
+//! search tries many small mutations, with many seeds. It mutates a [paced script](crate::edit::PacedScript), in which
+//! a step that was aimed at the leader still hits the leader if another server wins the election.
 
 use alloc::vec::Vec;
 
@@ -13,78 +14,62 @@ use super::Fails;
 use crate::edit::{Cue, PacedStep, events, paced_script, play_paced};
 use crate::{Input, Recording};
 
-/// The budget, in events of all attempts. They take a few seconds.
+/// The total number of events that all attempts may simulate, which takes a few seconds.
 const EVENTS_MAX: u64 = 1_000_000;
-/// The search ends after so many attempts without success, for each step of the script.
-const PATIENCE: u64 = 150;
-/// A run with one input and at most so many events can't get shorter in a way that matters.
+/// The search gives up after this many unsuccessful attempts in a row, multiplied by the length of the script.
+const ATTEMPTS_PER_STEP: u64 = 150;
+/// A run with one input and at most this many events is not worth shrinking further.
 const TINY_EVENTS: u64 = 10;
+/// Starting a run is charged to the budget like this many events.
+const STARTUP_EVENTS: u64 = 50;
+/// New seeds are drawn below this bound.
+const SEED_BOUND: u32 = 1_000_000;
 
+/// The state of the random search.
 pub(super) struct Tightening {
     random: Stream,
     /// The script of the smallest run. Empty until the first attempt.
     script: Vec<PacedStep>,
-    size: Option<Size>,
+    /// The size of the smallest run. `None` until the first attempt.
+    size: Option<RunSize>,
     events_spent: u64,
-    failures_in_a_row: u64,
-}
-
-#[derive(Clone, Copy)]
-struct Size {
-    /// The number of inputs. One that changes links counts once for each way in which they are unusual.
-    inputs: u64,
-    events: u64,
-}
-
-impl Size {
-    fn of(recording: &Recording, at: Time) -> Self {
-        let usual = recording.config.links;
-        let weight = |input: &Input| match input {
-            Input::LinksEverywhere(links) | Input::LinksBetween(_, links) => {
-                let milder = (0..LINK_ASPECTS).filter(|aspect| with_usual(*links, usual, *aspect) != *links);
-                milder.count().max(1) as u64
-            }
-            _ => 1,
-        };
-        let inputs = recording.inputs().iter().map(|(_, input)| weight(input)).sum();
-        Self { inputs, events: events(recording, at) }
-    }
-
-    /// A reader is told each input, but only some events. So inputs count more.
-    fn cost(self) -> u64 {
-        (self.inputs + 2).saturating_pow(2).saturating_mul(self.events + 10)
-    }
+    attempts_since_success: u64,
 }
 
 impl Tightening {
     pub(super) fn new(seed: u64) -> Self {
         let random = Stream::new(seed, Purpose::Workload);
-        Self { random, script: Vec::new(), size: None, events_spent: 0, failures_in_a_row: 0 }
+        Self { random, script: Vec::new(), size: None, events_spent: 0, attempts_since_success: 0 }
     }
 
     pub(super) fn is_over(&self) -> bool {
         let Some(size) = self.size else { return false };
         let is_tiny = size.inputs <= 1 && size.events <= TINY_EVENTS;
-        is_tiny || self.events_spent >= EVENTS_MAX || self.failures_in_a_row >= PATIENCE * self.script.len() as u64
+        let is_stuck = self.attempts_since_success >= ATTEMPTS_PER_STEP * self.script.len() as u64;
+        is_tiny || is_stuck || self.events_spent >= EVENTS_MAX
     }
 
-    /// Tries one change of the smallest run. Returns the new run and when it fails, if it is smaller.
+    /// Tries one mutation of `best`, which fails at the time `at`. If the result is smaller and still fails, returns it
+    /// with the time of its failure. The first call only prepares the script.
     pub(super) fn attempt(&mut self, best: &Recording, at: Time, fails: &mut Fails<'_>) -> Option<(Recording, Time)> {
         let Some(size) = self.size else {
             self.keep(best, at);
             return None;
         };
-        self.failures_in_a_row += 1;
-        // The script is played, and then the run is checked. Starting a run takes as long as some events.
-        self.events_spent += 2 * (size.events + 50) * best.config.testability().step_cost;
+        self.attempts_since_success += 1;
+        // Each run is simulated twice: once to play the script, and once to check the result.
+        self.events_spent += 2 * (size.events + STARTUP_EVENTS) * best.config.testability().step_cost;
+
         let mut steps = self.script.clone();
-        self.change(&mut steps, best.config.links);
-        let seed = if self.below(4) == 0 { best.seed } else { self.random.choose(1_000_000).into() };
+        self.mutate(&mut steps, best.config.links);
+        let seed = if self.one_in(4) { best.seed } else { self.random.choose(SEED_BOUND).into() };
+        // The new run may take a quarter longer to fail.
         let until = at + Span::from_us(at.as_us() / 4);
         let mut recording = play_paced(&steps, &best.config, seed, until);
+
         let at = fails(&recording, until)?;
         recording.truncate(at.into());
-        if Size::of(&recording, at).cost() >= size.cost() {
+        if RunSize::measure(&recording, at).cost() >= size.cost() {
             return None;
         }
         self.keep(&recording, at);
@@ -93,97 +78,165 @@ impl Tightening {
 
     fn keep(&mut self, recording: &Recording, at: Time) {
         self.script = paced_script(recording, at);
-        (self.size, self.failures_in_a_row) = (Some(Size::of(recording, at)), 0);
+        self.size = Some(RunSize::measure(recording, at));
+        self.attempts_since_success = 0;
     }
 
-    fn change(&mut self, steps: &mut Vec<PacedStep>, usual: LinkOptions) {
+    /// Applies a random mutation. `usual` is how the store's links behave without faults.
+    fn mutate(&mut self, steps: &mut Vec<PacedStep>, usual: LinkOptions) {
         let index = self.below(steps.len());
+        // The width of each range is the weight of its mutation.
         match self.below(12) {
             0..=2 => self.remove(steps, index),
-            // A fault may be needed only as long as its repair is there.
-            3 | 4 => {
-                let later = index + 1 + self.below(4);
-                self.remove(steps, later);
-                self.remove(steps, index);
-            }
-            5 => {
-                for _ in 0..2 + self.below(steps.len() / 2) {
-                    self.remove(steps, index);
-                }
-            }
-            6 => {
-                for index in (0..steps.len()).rev() {
-                    let cue = steps.get(index).map(|step| &step.cue);
-                    if matches!(cue, Some(Cue::Input { is_unanswered: true, .. })) && self.below(2) == 0 {
-                        self.remove(steps, index);
-                    }
-                }
-            }
-            7 | 8 => self.shorten(&mut steps[index]),
-            9 => {
-                for step in steps {
-                    if self.below(3) == 0 {
-                        self.shorten(step);
-                    }
-                }
-            }
-            10 if index + 1 < steps.len() => {
-                let later = steps[index + 1].cue.clone();
-                steps[index + 1].cue = core::mem::replace(&mut steps[index].cue, later);
-            }
-            // Without a change of links, only the seed changes.
-            _ => {
-                for step in &mut steps[index..] {
-                    if let Cue::Input { step, .. } = &mut step.cue
-                        && let Input::LinksEverywhere(links) | Input::LinksBetween(_, links) = &mut step.input
-                    {
-                        *links = with_usual(*links, usual, self.below(LINK_ASPECTS));
-                        break;
-                    }
-                }
-            }
+            3..=4 => self.remove_pair(steps, index),
+            5 => self.remove_several(steps, index),
+            6 => self.remove_some_unanswered(steps),
+            7..=8 => self.shorten_wait(&mut steps[index]),
+            9 => self.shorten_some_waits(steps),
+            10 if index + 1 < steps.len() => swap_with_next(steps, index),
+            _ => self.soften_link_fault(&mut steps[index..], usual),
         }
     }
 
-    /// Removes a step, if there is one at this index. Later ones keep their times, or come earlier.
+    /// Removes the step at `index`, if there is one. Later steps either keep their times or move up.
     fn remove(&mut self, steps: &mut Vec<PacedStep>, mut index: usize) {
         if index >= steps.len() {
             return;
         }
         let mut removed = steps.remove(index);
-        // A message is mostly waited for only because of the next step.
-        let is_cue = index > 0 && matches!(steps[index - 1].cue, Cue::Sent { .. });
-        if is_cue && steps.get(index).is_none_or(|next| next.gap > Span::ZERO) && self.below(4) > 0 {
+
+        // A step that waits for a message usually only serves to time the step after it, so it can go as well.
+        let follows_wait = index > 0 && matches!(steps[index - 1].cue, Cue::Sent { .. });
+        let next_needs_wait = steps.get(index).is_some_and(|next| next.gap == Span::ZERO);
+        if follows_wait && !next_needs_wait && !self.one_in(4) {
             index -= 1;
             removed = steps.remove(index);
         }
+
         if let Some(next) = steps.get_mut(index) {
-            next.gap = match self.below(3) {
-                0 => next.gap.min(removed.gap),
-                _ => next.gap + removed.gap,
-            };
+            next.gap = if self.one_in(3) { next.gap.min(removed.gap) } else { next.gap + removed.gap };
         }
     }
 
-    fn shorten(&mut self, step: &mut PacedStep) {
-        step.gap = Span::from_us(step.gap.as_us() * self.below(8) as u64 / 8);
+    /// Removes a step and one of the next few, because a fault and its repair may only be removable together.
+    fn remove_pair(&mut self, steps: &mut Vec<PacedStep>, index: usize) {
+        const DISTANCE_MAX: usize = 4;
+
+        let later = index + 1 + self.below(DISTANCE_MAX);
+        self.remove(steps, later);
+        self.remove(steps, index);
+    }
+
+    fn remove_several(&mut self, steps: &mut Vec<PacedStep>, index: usize) {
+        let count = 2 + self.below(steps.len() / 2);
+        for _ in 0..count {
+            self.remove(steps, index);
+        }
+    }
+
+    /// Removes about half of the requests that were refused or got no reply.
+    fn remove_some_unanswered(&mut self, steps: &mut Vec<PacedStep>) {
+        for index in (0..steps.len()).rev() {
+            let cue = steps.get(index).map(|step| &step.cue);
+            if matches!(cue, Some(Cue::Input { is_unanswered: true, .. })) && self.one_in(2) {
+                self.remove(steps, index);
+            }
+        }
+    }
+
+    /// Shortens the pause before a step. If the step waits for several messages, it may also wait for fewer.
+    fn shorten_wait(&mut self, step: &mut PacedStep) {
+        let eighths = self.below(8) as u64;
+        step.gap = Span::from_us(step.gap.as_us() * eighths / 8);
         if let Cue::Sent { nth, .. } = &mut step.cue {
             *nth = 1 + self.below(*nth);
         }
     }
 
+    fn shorten_some_waits(&mut self, steps: &mut [PacedStep]) {
+        for step in steps {
+            if self.one_in(3) {
+                self.shorten_wait(step);
+            }
+        }
+    }
+
+    /// Resets one aspect of the first step that changes links. If there is no such step, the script stays the same,
+    /// and the attempt can only differ in its seed.
+    fn soften_link_fault(&mut self, steps: &mut [PacedStep], usual: LinkOptions) {
+        for step in steps {
+            if let Cue::Input { step, .. } = &mut step.cue
+                && let Input::LinksEverywhere(links) | Input::LinksBetween(_, links) = &mut step.input
+            {
+                let aspect = LinkAspect::ALL[self.below(LinkAspect::ALL.len())];
+                *links = aspect.reset(*links, usual);
+                return;
+            }
+        }
+    }
+
+    /// Draws a random number in `0..bound`.
     fn below(&mut self, bound: usize) -> usize {
         self.random.choose(u32::try_from(bound).unwrap_or(u32::MAX)) as usize
     }
+
+    fn one_in(&mut self, chances: usize) -> bool {
+        self.below(chances) == 0
+    }
 }
 
-/// Loss, duplication and latency.
-const LINK_ASPECTS: usize = 3;
+/// Swaps what happens in two neighboring steps, but not the pauses before them.
+fn swap_with_next(steps: &mut [PacedStep], index: usize) {
+    if let [step, next, ..] = &mut steps[index..] {
+        core::mem::swap(&mut step.cue, &mut next.cue);
+    }
+}
 
-fn with_usual(links: LinkOptions, usual: LinkOptions, aspect: usize) -> LinkOptions {
-    match aspect {
-        0 => LinkOptions { loss: usual.loss, ..links },
-        1 => LinkOptions { duplication: usual.duplication, ..links },
-        _ => LinkOptions { latency_min: usual.latency_min, latency_max: usual.latency_max, ..links },
+#[derive(Clone, Copy)]
+struct RunSize {
+    /// The number of inputs. An input that changes links counts once for each [`LinkAspect`] that it makes unusual.
+    inputs: u64,
+    events: u64,
+}
+
+impl RunSize {
+    fn measure(recording: &Recording, at: Time) -> Self {
+        let usual = recording.config.links;
+        let weight = |input: &Input| match input {
+            Input::LinksEverywhere(links) | Input::LinksBetween(_, links) => {
+                let unusual = LinkAspect::ALL.iter().filter(|aspect| aspect.reset(*links, usual) != *links);
+                unusual.count().max(1) as u64
+            }
+            _ => 1,
+        };
+        let inputs = recording.inputs().iter().map(|(_, input)| weight(input)).sum();
+        Self { inputs, events: events(recording, at) }
+    }
+
+    /// Returns the number that the search minimizes. Inputs weigh more than events, because the report of a failure
+    /// describes every input but only some events.
+    fn cost(self) -> u64 {
+        (self.inputs + 2).saturating_pow(2).saturating_mul(self.events + 10)
+    }
+}
+
+/// One of the ways in which a fault can make links worse.
+#[derive(Clone, Copy)]
+enum LinkAspect {
+    Loss,
+    Duplication,
+    Latency,
+}
+
+impl LinkAspect {
+    const ALL: [Self; 3] = [Self::Loss, Self::Duplication, Self::Latency];
+
+    /// Returns `links` with this aspect set back to its value in `usual`.
+    fn reset(self, links: LinkOptions, usual: LinkOptions) -> LinkOptions {
+        match self {
+            Self::Loss => LinkOptions { loss: usual.loss, ..links },
+            Self::Duplication => LinkOptions { duplication: usual.duplication, ..links },
+            Self::Latency => LinkOptions { latency_min: usual.latency_min, latency_max: usual.latency_max, ..links },
+        }
     }
 }

@@ -74,7 +74,22 @@ impl Default for RequestMix {
     }
 }
 
+/// The kinds of check that are applied to a run.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum CheckScope {
+    SafetyOnly,
+    /// Also checks progress, if the settings demand it.
+    SafetyAndProgress,
+}
+
+/// A random run that has failed a check.
+pub(crate) struct FailedRun {
+    pub(crate) check: Phase,
+    pub(crate) counterexample: Counterexample,
+}
+
 /// The kind of check that a run has failed.
+#[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Phase {
     Safety,
     Liveness,
@@ -158,37 +173,42 @@ impl RandomRuns {
 
     /// Simulates the random run of this seed, and then its [tiny runs](Self::tiny_runs). Returns the first violation.
     pub fn run(&self, seed: u64) -> Option<Counterexample> {
-        self.run_counted(seed, true, &mut Tally::default()).map(|(_, found)| found)
+        let failure = self.run_counted(seed, CheckScope::SafetyAndProgress, &mut Tally::default())?;
+        Some(failure.counterexample)
     }
 
     /// Like [`Self::run`], but skips the tiny runs, and reports each event to `observer`.
     pub fn run_seen_by(&self, seed: u64, observer: &mut dyn Observer) -> Option<Counterexample> {
-        self.with_options_of(seed).simulate(seed, true, observer, &mut Tally::default()).map(|(_, found)| found)
+        let settings = self.with_options_of(seed);
+        let failure = settings.simulate(seed, CheckScope::SafetyAndProgress, observer, &mut Tally::default())?;
+        Some(failure.counterexample)
     }
 
     /// Like [`Self::run`], but skips the tiny runs and the progress check.
     pub(crate) fn run_for_safety(&self, seed: u64) -> Option<Counterexample> {
-        self.with_options_of(seed).simulate(seed, false, &mut (), &mut Tally::default()).map(|(_, found)| found)
+        let settings = self.with_options_of(seed);
+        let failure = settings.simulate(seed, CheckScope::SafetyOnly, &mut (), &mut Tally::default())?;
+        Some(failure.counterexample)
     }
 
     /// Like [`Self::run`], but also records in `tally` what the run has tested. Tiny runs aren't recorded.
-    pub(crate) fn run_counted(
-        &self,
-        seed: u64,
-        checks_progress: bool,
-        tally: &mut Tally,
-    ) -> Option<(Phase, Counterexample)> {
+    pub(crate) fn run_counted(&self, seed: u64, scope: CheckScope, tally: &mut Tally) -> Option<FailedRun> {
         let settings = self.with_options_of(seed);
-        match settings.simulate(seed, checks_progress, &mut (), tally) {
-            found @ Some((Phase::Safety, _)) => found,
-            // A safety violation in a tiny run takes precedence over a stall.
-            stall => settings.tiny_runs(seed).map(|found| (Phase::Safety, found)).or(stall),
+        let failure = settings.simulate(seed, scope, &mut (), tally);
+        if failure.as_ref().is_some_and(|failure| failure.check == Phase::Safety) {
+            return failure;
+        }
+
+        // A safety violation in a tiny run takes precedence over a stall.
+        match settings.tiny_runs(seed) {
+            Some(counterexample) => Some(FailedRun { check: Phase::Safety, counterexample }),
+            None => failure,
         }
     }
 
     /// Creates the checks of a run.
     pub fn checks(&self) -> RunCheck {
-        RunCheck::of(self.target, &self.config, self.watches_inside)
+        RunCheck::new(self.target, &self.config).with_invariants(self.watches_inside)
     }
 
     /// Whether the store has clients that can generate background traffic of plain puts and gets.
@@ -200,18 +220,22 @@ impl RandomRuns {
     fn simulate(
         &self,
         seed: u64,
-        checks_progress: bool,
+        scope: CheckScope,
         observer: &mut dyn Observer,
         tally: &mut Tally,
-    ) -> Option<(Phase, Counterexample)> {
+    ) -> Option<FailedRun> {
         let mut run = RandomRun::new(self, seed, observer);
-        match run.play(checks_progress && self.demanded_progress().is_ok()) {
+        let checks_progress = scope == CheckScope::SafetyAndProgress && self.demanded_progress().is_ok();
+        match run.play(checks_progress) {
             Ok(after_faults) => {
                 tally.add(&run.runner, &run.checks, &self.guarantees());
-                let stall = self.find_stall(after_faults?, tally)?;
-                Some((Phase::Liveness, stall))
+                let counterexample = self.find_stall(after_faults?, tally)?;
+                Some(FailedRun { check: Phase::Liveness, counterexample })
             }
-            Err(violation) => Some((Phase::Safety, Counterexample::new(violation, &run.runner))),
+            Err(violation) => {
+                let counterexample = Counterexample::new(violation, &run.runner);
+                Some(FailedRun { check: Phase::Safety, counterexample })
+            }
         }
     }
 }

@@ -1,0 +1,305 @@
+//! The state space of a simulated cluster, for the exhaustive search.
+//!
+//! Two states are the same if they agree on the nodes, the messages in flight, what clients have observed, and the
+//! remaining [`Bounds`]. A step changes only one node, so the fingerprints of the other parts are cached. There is no
+//! symmetry reduction: servers are not interchangeable, because some protocols compare their IDs.
+
+use alloc::string::String;
+use alloc::sync::Arc;
+use alloc::vec::Vec;
+use core::iter;
+
+use kvs_check::Budget;
+use kvs_check::linearizable::memo::{Memo, fingerprint};
+use kvs_process::message::Call;
+use kvs_process::process::NodeId;
+use kvs_process::store::ClusterConfig;
+use kvs_process::store::invariant::Sequence;
+
+use super::state_space::{StateSpace, fingerprint_of};
+use crate::check::invariants::Invariants;
+use crate::check::{CheckedRun, Judge, Violation};
+use crate::explore::Counterexample;
+use crate::world::{MessageStatus, Moment, World};
+use crate::{Fate, History, Input, Recording, Sim};
+
+/// The seed of the simulation, which a counterexample needs in order to be replayed.
+const SEED: u64 = 0;
+
+/// Limits on the faults and timeouts in each run, and on the size of the whole search.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Bounds {
+    /// The maximum number of lost messages.
+    pub drops: u32,
+    /// The maximum number of duplicated messages.
+    pub duplicates: u32,
+    /// The maximum number of crashes. Each crashed server may restart.
+    pub crashes: u32,
+    /// The maximum number of timers that fire.
+    pub timers: u32,
+    /// The maximum number of states to explore.
+    pub states: u64,
+}
+
+impl Default for Bounds {
+    fn default() -> Self {
+        Self { drops: 0, duplicates: 0, crashes: 0, timers: 0, states: 1_000_000 }
+    }
+}
+
+/// A state of a small cluster.
+#[derive(Clone)]
+pub struct ClusterState {
+    sim: Sim,
+    history: History,
+    /// The faults and timeouts that may still happen.
+    remaining: Bounds,
+    /// Checks the invariants on every step that led to this state.
+    invariants: Invariants,
+    /// The first invariant that was violated on the way to this state.
+    violated_invariant: Option<Violation>,
+    /// A hash of the outcomes that clients got, and of their order.
+    history_fingerprint: u128,
+    /// The inputs that have led to this state.
+    last_input: Option<Arc<InputChain>>,
+    /// The fingerprint of each node, with its timers and its disk.
+    nodes: Vec<u128>,
+    /// The ID and fingerprint of each message in flight, oldest first.
+    envelopes: Vec<(Sequence, u128)>,
+}
+
+/// A linked list of inputs, newest first, so that states can share their common past.
+struct InputChain {
+    input: (Moment, Input),
+    previous: Option<Arc<InputChain>>,
+}
+
+/// Something that can happen next.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Transition {
+    input: Input,
+    /// The only node that the transition can change.
+    node: NodeId,
+    is_client: bool,
+    /// Whether the transition counts toward one of the [`Bounds`].
+    is_bounded: bool,
+}
+
+impl ClusterState {
+    /// Creates the first state, in which the clients have submitted these calls. Each client runs its calls one after
+    /// another.
+    pub fn new(config: &ClusterConfig, calls: &[(NodeId, Call)], bounds: Bounds) -> Self {
+        let mut history = History::default();
+        let mut invariants = Invariants::new(config);
+        let sim = Sim::new(config, SEED, &mut (&mut history, &mut invariants));
+        let mut state = Self {
+            sim,
+            history,
+            remaining: bounds,
+            invariants,
+            violated_invariant: None,
+            history_fingerprint: 0,
+            last_input: None,
+            nodes: Vec::new(),
+            envelopes: Vec::new(),
+        };
+        for (client, call) in calls {
+            state.apply(Input::Call { client: *client, call: call.clone().into() });
+        }
+
+        let world = state.sim.world();
+        state.nodes = world.node_ids().map(|node| fingerprint_of_node(world, node)).collect();
+        state.envelopes = fingerprints_of_envelopes(world, &[]);
+        state
+    }
+
+    /// The inputs that led to this state.
+    pub fn inputs(&self) -> Vec<(Moment, Input)> {
+        let chain = iter::successors(self.last_input.as_ref(), |link| link.previous.as_ref());
+        let mut inputs: Vec<_> = chain.map(|link| link.input.clone()).collect();
+        inputs.reverse();
+        inputs
+    }
+
+    /// The calls and returns that led to this state.
+    pub fn history(&self) -> &History {
+        &self.history
+    }
+
+    fn apply(&mut self, input: Input) {
+        let moment = self.sim.world().moment();
+        let events = self.history.events().len();
+        let mut observers = (&mut self.history, &mut self.invariants);
+        // The search only chooses inputs that are possible, so there is no refusal to handle.
+        let _refused = self.sim.apply(&input, &mut observers);
+        // Completes disk syncs, which take no time here.
+        self.sim.advance_to(moment.time, &mut observers);
+
+        self.last_input = Some(Arc::new(InputChain { input: (moment, input), previous: self.last_input.take() }));
+        if self.history.events().len() > events {
+            self.history_fingerprint = fingerprint_of_history(&self.history);
+        }
+        if let Err(violation) = self.invariants.after_step(self.sim.world()) {
+            self.violated_invariant.get_or_insert(violation);
+        }
+    }
+
+    /// Returns the violation in this state, if any. `bounds` are those of the first state, and `checked_histories`
+    /// holds the fingerprints of the histories that need no second check.
+    pub(super) fn violation(
+        &self,
+        config: &ClusterConfig,
+        bounds: Bounds,
+        checked_histories: &mut Memo,
+    ) -> Option<Violation> {
+        if self.violated_invariant.is_some() {
+            return self.violated_invariant.clone();
+        }
+        // Until an operation ends, only the passing of time could break a guarantee, and time stands still here.
+        if self.history.operations().iter().all(|operation| operation.ended.is_none()) {
+            return None;
+        }
+
+        // Many states share a history, so each history is checked only once. That doesn't work after a crash, when the
+        // verdict also depends on what the crashed server had acknowledged.
+        let has_crashed = self.remaining.crashes < bounds.crashes;
+        if !has_crashed {
+            let is_new = checked_histories.insert(self.history_fingerprint);
+            if !is_new {
+                return None;
+            }
+        }
+
+        let events = self.history.events().len();
+        let inputs = self.inputs();
+        let run = CheckedRun::new(config, self.sim.world(), &self.history, events, &inputs);
+        Judge::new(config).violation(&run, Budget::LIVE)
+    }
+
+    /// Returns the run that leads to this state, as a counterexample.
+    pub(super) fn to_counterexample(&self, config: &ClusterConfig, violation: Violation) -> Counterexample {
+        let mut recording = Recording::new(config.clone(), SEED);
+        recording.swap_tail(0, self.inputs());
+        Counterexample::with_history(violation, recording, self.sim.world().now(), &self.history)
+    }
+}
+
+impl StateSpace for ClusterState {
+    type Choice = Transition;
+
+    /// Ignores the inputs that led to this state.
+    fn fingerprint(&self) -> u128 {
+        let mut envelopes: Vec<u128> = self.envelopes.iter().map(|(_, envelope)| *envelope).collect();
+        envelopes.sort_unstable();
+        let Bounds { drops, duplicates, crashes, timers, .. } = self.remaining;
+        fingerprint(&(&self.nodes, envelopes, self.history_fingerprint, drops, duplicates, crashes, timers))
+    }
+
+    fn add_choices(&self, choices: &mut Vec<Transition>) {
+        let world = self.sim.world();
+        let mut add = |node: NodeId, input: Input| {
+            let is_client = world.node(node).as_client().is_some();
+            let is_bounded = !matches!(input, Input::Message { fate: Fate::Deliver, .. } | Input::Restart(_));
+            choices.push(Transition { input, node, is_client, is_bounded });
+        };
+
+        let mut seen: Vec<u128> = Vec::new();
+        for ((id, status, envelope), (_, fingerprint)) in world.in_flight().into_iter().zip(&self.envelopes) {
+            // A parked message hasn't left yet, because it waits for a disk sync. A copy of an earlier message would
+            // only lead to the same states again.
+            if status == MessageStatus::Parked || seen.contains(fingerprint) {
+                continue;
+            }
+            seen.push(*fingerprint);
+            if !world.would_overtake(id) {
+                add(envelope.to, Input::Message { id, fate: Fate::Deliver });
+            }
+            if self.remaining.drops > 0 {
+                add(envelope.to, Input::Message { id, fate: Fate::Drop });
+            }
+            if self.remaining.duplicates > 0 {
+                add(envelope.to, Input::Message { id, fate: Fate::Duplicate });
+            }
+        }
+
+        for node in world.node_ids() {
+            let is_server = world.node(node).as_client().is_none();
+            if is_server && world.is_up(node) && self.remaining.crashes > 0 {
+                add(node, Input::Crash(node));
+            }
+            if is_server && !world.is_up(node) {
+                add(node, Input::Restart(node));
+            }
+            if self.remaining.timers > 0 {
+                for (timer, _) in world.timers(node) {
+                    add(node, Input::Fire { node, timer: timer.name().into() });
+                }
+            }
+        }
+    }
+
+    fn after(mut self, step: &Transition) -> Self {
+        let remaining = match &step.input {
+            Input::Message { fate: Fate::Drop, .. } => Some(&mut self.remaining.drops),
+            Input::Message { fate: Fate::Duplicate, .. } => Some(&mut self.remaining.duplicates),
+            Input::Crash(_) => Some(&mut self.remaining.crashes),
+            Input::Fire { .. } => Some(&mut self.remaining.timers),
+            _ => None,
+        };
+        if let Some(remaining) = remaining {
+            *remaining = remaining.saturating_sub(1);
+        }
+
+        self.apply(step.input.clone());
+        let world = self.sim.world();
+        self.nodes[step.node.index()] = fingerprint_of_node(world, step.node);
+        self.envelopes = fingerprints_of_envelopes(world, &self.envelopes);
+        self
+    }
+
+    /// Steps at different nodes commute, so they are only tried in the order of node IDs. There are two exceptions: the
+    /// history records the order of steps at clients, and one bounded step may use up the bound of another.
+    fn is_redundant(last: &Transition, step: &Transition) -> bool {
+        let are_both_at_clients = step.is_client && last.is_client;
+        let are_both_bounded = step.is_bounded && last.is_bounded;
+        step.node < last.node && !are_both_at_clients && !are_both_bounded
+    }
+}
+
+/// Returns the ID and fingerprint of each message in flight. Reuses the fingerprints in `known`, which must be sorted
+/// by ID.
+fn fingerprints_of_envelopes(world: &World, known: &[(Sequence, u128)]) -> Vec<(Sequence, u128)> {
+    let envelopes = world.in_flight().into_iter().map(|(id, _, envelope)| {
+        let from = envelope.from;
+        let to = envelope.to;
+        let fingerprint = if world.link_options(from, to).fifo {
+            // On a FIFO link, the message's position is part of the state. It can change, so it isn't cached.
+            let position = world.messages_before(id, from, to) as u64;
+            fingerprint_of(&(from, to, &envelope.message, position))
+        } else if let Ok(index) = known.binary_search_by_key(&id, |(id, _)| *id) {
+            known[index].1
+        } else {
+            fingerprint_of(&(from, to, &envelope.message))
+        };
+        (id, fingerprint)
+    });
+    envelopes.collect()
+}
+
+fn fingerprint_of_node(world: &World, node: NodeId) -> u128 {
+    let mut timers: Vec<String> = world.timers(node).iter().map(|(timer, _)| format!("{timer:?}")).collect();
+    timers.sort_unstable();
+    let disk = world.disk(node);
+    let files: Vec<_> = disk.files().map(|file| (file, disk.read(file))).collect();
+    fingerprint_of(&(world.node(node), world.is_up(node), timers, files, disk.durable()))
+}
+
+/// Returns a hash of the outcomes that clients got, and of their order.
+fn fingerprint_of_history(history: &History) -> u128 {
+    let outcomes: Vec<_> = history
+        .operations()
+        .iter()
+        .map(|operation| (operation.id, operation.ended.as_ref().map(|ended| &ended.outcome)))
+        .collect();
+    fingerprint_of(&(outcomes, history.events()))
+}
