@@ -275,7 +275,7 @@ impl RandomOptions {
         };
         let verdict = search.run_on_threads(limits, &mut |progress| match progress {
             SearchProgress::Searching(runs) => bar.set_position(runs.into()),
-            SearchProgress::Shrinking(.., shrinking) => {
+            SearchProgress::Shrinking { shrinking, .. } => {
                 bar.set_message(format!("shrinking: {} inputs left", shrinking.inputs));
             }
         });

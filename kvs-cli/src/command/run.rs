@@ -14,7 +14,7 @@ use kvs_process::store::ClusterConfig;
 use kvs_process::time::Time;
 use kvs_sim::check::explain::Experiment;
 use kvs_sim::check::{Anomaly, LiveCheck, play};
-use kvs_sim::explore::{Counterexample, RunCheck, first_found, shrink_anomaly, verify};
+use kvs_sim::explore::{CheckTarget, Counterexample, RunCheck, first_found, shrink_anomaly, verify};
 use kvs_sim::schedule::{Narration, Schedule, ScheduleOutcome};
 use kvs_sim::story::Report;
 use kvs_sim::{Runner, Trace, describe, export};
@@ -273,7 +273,7 @@ impl RunFinding {
 /// Explains the first violation and the first anomaly of a run. If both are the same problem, it is reported once.
 fn findings(outcome: &ScheduleOutcome, library: &Library) -> Vec<RunFinding> {
     let _spinner = progress(0, "{spinner} checking the guarantees, {elapsed}");
-    let mut check = RunCheck::new(&outcome.recording.config, true);
+    let mut check = RunCheck::new(CheckTarget::Claims, &outcome.recording.config).with_invariants(true);
     let violation = first_found(&mut check, &outcome.recording, outcome.end);
     let violation_subject = violation.as_ref().and_then(Counterexample::anomaly).map(|anomaly| anomaly.subject);
 

@@ -53,8 +53,7 @@ impl TestRun {
     pub(crate) fn automatic(setup: &TestSetup) -> Result<Self, LabFailure> {
         let config = setup.build_config(CLIENTS)?;
         let connected = config.server_ids().map(TestServer).collect();
-        let checks_invariants = true;
-        let mut checks = RunCheck::of(CheckTarget::Goal(Guarantee::Linearizability), &config, checks_invariants);
+        let mut checks = RunCheck::new(CheckTarget::Goal(Guarantee::Linearizability), &config).with_invariants(true);
         let runner = Runner::new(Recording::new(config, setup.seed), &mut checks);
 
         let mut run = Self { runner, checks, connected, is_manual: false, requests_sent: 0 };

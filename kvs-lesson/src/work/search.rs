@@ -122,7 +122,7 @@ impl SearchJob {
         let verdict = work(&search, &mut |progress| {
             report(match progress {
                 SearchProgress::Searching(runs) => JobReport::Searching(runs),
-                SearchProgress::Shrinking(.., shrinking) => {
+                SearchProgress::Shrinking { shrinking, .. } => {
                     JobReport::Shrinking { tried: shrinking.tried, inputs: shrinking.inputs }
                 }
             });

@@ -83,7 +83,7 @@ impl Counterexample {
         };
         let runner = Runner::until(self.recording.clone(), self.at);
         let operations = self.violation.operations.clone();
-        let (_, subject) = last_answer(runner.history().events(), &operations)?;
+        let subject = last_answer(runner.history().events(), &operations)?.operation;
         Some(Anomaly { kind, operations, subject, guarantee, at: self.at })
     }
 

@@ -261,7 +261,7 @@ pub(super) fn check_for_panic(runner: &Runner) -> Result<(), Violation> {
 pub(super) fn guarded(runner: &Runner, mut check: impl FnMut() -> Result<(), Violation>) -> Result<(), Violation> {
     let Some(guard) = &runner.config().custom.guard else { return check() };
     let mut result = Ok(());
-    guard.catch(None, &mut || result = check()).map_err(|what| Violation::in_users_words(PANIC, what))?;
+    guard.catch(None, &mut || result = check()).map_err(|panic| Violation::in_users_words(PANIC, panic.to_string()))?;
     result
 }
 
