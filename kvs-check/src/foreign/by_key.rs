@@ -1,16 +1,26 @@
-//! Judges stores of texts, and counters. Their operations are about one key each, so all keys are independent.
+//! Judges histories of the models `kv` (strings with appends) and `counter`.
+//!
+//! Each of their operations touches a single key, so the keys can be searched independently. [`judge`] runs the search,
+//! and [`TextTranslator`] and [`translate_counter`] turn calls into the operations of the two models.
 
 use alloc::borrow::Cow;
 use alloc::collections::BTreeMap;
+use alloc::string::String;
 use alloc::vec::Vec;
 
-use super::call::{KeySource, ModelCall};
-use super::error::Error;
-use super::event::{Datum, Function, shown};
-use super::history::{DatumId, End, ForeignHistory};
+use super::call::ModelCall;
+use super::datum_table::DatumId;
+use super::error::{Error, datum_excerpt};
+use super::event::Function;
+use super::history::{ForeignHistory, OperationEnd};
+use super::keys::KeySource;
 use crate::linearizable::{Linearizability, NotLinearizable};
 use crate::model::{CounterOp, Model, TextOp, TextSeen, TextState};
-use crate::{Budget, CheckProgress, Verdict};
+use crate::{Budget, CheckProgress, Datum, Verdict};
+
+/// Marks a value that is not a string, so that the number 1 differs from `"1"`. This is a Unicode noncharacter, which
+/// real strings are not expected to contain.
+const NON_TEXT_PREFIX: char = '\u{10ffff}';
 
 /// Searches for an order of the operations on each key. `translate` returns None for an operation that says nothing
 /// about the data.
@@ -23,53 +33,66 @@ pub(super) fn judge<M: Model>(
     mut translate: impl FnMut(&ModelCall<'_>) -> Result<Option<M::Op>, Error>,
 ) -> Result<Verdict<NotLinearizable>, Error> {
     let mut search = Linearizability::new(model);
-    let mut parts = BTreeMap::new();
-    // The call behind each operation of the search, and the operation of the search for each call.
-    let (mut calls, mut numbers) = (Vec::new(), Vec::with_capacity(history.operations().len()));
+    let mut key_numbers = BTreeMap::new();
+    // The search leaves out some operations, so it numbers them differently. These lists convert in both directions.
+    let mut to_history_index = Vec::new();
+    let mut to_search_index = vec![None; history.operations().len()];
+
     for event in history.events() {
-        let operation = &history.operations()[event.operation as usize];
+        let index = event.operation as usize;
+        let operation = &history.operations()[index];
         if event.is_call {
-            let call = ModelCall::new(history, operation, keys)?;
-            let op = if operation.end == End::Failed { None } else { translate(&call)? };
-            numbers.push(op.map(|op| {
-                let next = u32::try_from(parts.len()).unwrap_or(u32::MAX);
-                calls.push(event.operation);
-                search.call(*parts.entry(call.key).or_insert(next), op)
-            }));
-        } else if let Some(number) = numbers[event.operation as usize] {
+            let call = ModelCall::new(operation, keys, &history.datums)?;
+            if operation.end == OperationEnd::Failed {
+                continue;
+            }
+            let Some(op) = translate(&call)? else { continue };
+
+            let next_key_number = u32::try_from(key_numbers.len()).unwrap_or(u32::MAX);
+            let key_number = *key_numbers.entry(call.key).or_insert(next_key_number);
+            to_search_index[index] = Some(search.call(key_number, op));
+            to_history_index.push(event.operation);
+        } else if let Some(search_index) = to_search_index[index] {
             match operation.end {
-                End::Done => search.returned_as_called(number),
-                End::Open if history.is_closed(operation) => search.returned_unknown(number),
-                End::Open | End::Failed => {}
+                OperationEnd::Done => search.returned_as_called(search_index),
+                OperationEnd::Open if history.is_closed(operation) => search.returned_unknown(search_index),
+                OperationEnd::Open | OperationEnd::Failed => {}
             }
         }
     }
-    Ok(search.judge_watched(budget, watch).map(|found| found.renumbered(|number| calls[number as usize])))
+
+    let verdict = search.judge_watched(budget, watch);
+    Ok(verdict.map(|proof| proof.renumbered(|search_index| to_history_index[search_index as usize])))
 }
 
-pub(super) struct Texts {
-    /// Texts that were read, by number. Each text is stored only once.
+/// Translates the calls of the model `kv`.
+pub(super) struct TextTranslator {
+    /// The strings that have been read. Reads of the same string share one copy.
     seen: BTreeMap<DatumId, TextSeen>,
-    /// Whether the history has appends. Then every written value must be a text.
+    /// Whether the history has appends. If so, every written value must be a string.
     has_appends: bool,
 }
 
-impl Texts {
-    pub(super) fn new(has_appends: bool) -> Self {
-        Self { seen: BTreeMap::new(), has_appends }
+impl TextTranslator {
+    pub(super) fn new(history: &ForeignHistory) -> Self {
+        Self { seen: BTreeMap::new(), has_appends: history.has(Function::Append) }
     }
 
+    /// Returns None for a `get` without an answer.
     pub(super) fn translate(&mut self, call: &ModelCall<'_>) -> Result<Option<TextOp>, Error> {
         if call.operation.function == Function::Get {
-            let seen = |(id, text)| self.seen.entry(id).or_insert_with(|| TextSeen::new(&text_of(text))).clone();
-            return Ok(call.answer().map(seen).map(TextOp::Get));
+            let Some(answer) = call.answer else { return Ok(None) };
+            let seen = self.seen.entry(answer.id).or_insert_with(|| TextSeen::new(&to_text(answer.datum)));
+            return Ok(Some(TextOp::Get(seen.clone())));
         }
-        call.expect_acknowledgment()?;
-        let argument = call.argument();
+
+        call.check_acknowledgment()?;
+        let argument = call.argument.datum;
         if self.has_appends && !matches!(argument, Datum::Nil | Datum::Text(_)) {
-            return Err(call.argument_error(call.expected("a text, because the history has appends", argument)));
+            return Err(call.wrong_argument("a text, because the history has appends"));
         }
-        let text = TextState::new(&text_of(argument));
+
+        let text = TextState::new(&to_text(argument));
         Ok(Some(match call.operation.function {
             Function::Append => TextOp::Append(text),
             Function::Delete => TextOp::Put(TextState::EMPTY),
@@ -78,27 +101,32 @@ impl Texts {
     }
 }
 
-/// Returns a text, or any other value as it is written after a character that texts don't contain.
-fn text_of(datum: &Datum) -> Cow<'_, str> {
+/// Returns the string that stands for a value in the model `kv`.
+fn to_text(datum: &Datum) -> Cow<'_, str> {
     match datum {
         Datum::Nil => Cow::Borrowed(""),
         Datum::Text(text) => Cow::Borrowed(text),
-        other => Cow::Owned(format!("\u{10ffff}{other}")),
+        other => Cow::Owned(format!("{NON_TEXT_PREFIX}{other}")),
     }
 }
 
-pub(super) fn counter(call: &ModelCall<'_>) -> Result<Option<CounterOp>, Error> {
-    let whole = |datum: &Datum| match datum {
-        Datum::Int(number) => Ok(*number),
-        other => Err(format!("a counter needs 64-bit integers, not {}", shown(other))),
-    };
-    Ok(match (call.operation.function, call.answer()) {
-        (Function::Add, _) => {
-            let amount = whole(call.argument()).map_err(|cause| call.argument_error(cause))?;
-            call.expect_acknowledgment()?;
-            Some(CounterOp::Add(amount, None))
-        }
-        (_, None | Some((_, Datum::Nil))) => None,
-        (_, Some((_, sum))) => Some(CounterOp::Read(whole(sum).map_err(|cause| call.answer_error(cause))?)),
-    })
+/// Translates a call of the model `counter`. Returns None for a read whose answer is missing or `nil`.
+pub(super) fn translate_counter(call: &ModelCall<'_>) -> Result<Option<CounterOp>, Error> {
+    if call.operation.function == Function::Add {
+        let Datum::Int(amount) = call.argument.datum else {
+            return Err(call.argument_error(not_an_integer(call.argument.datum)));
+        };
+        call.check_acknowledgment()?;
+        return Ok(Some(CounterOp::Add(*amount, None)));
+    }
+
+    match call.answer_datum() {
+        None | Some(Datum::Nil) => Ok(None),
+        Some(Datum::Int(sum)) => Ok(Some(CounterOp::Read(*sum))),
+        Some(other) => Err(call.answer_error(not_an_integer(other))),
+    }
+}
+
+fn not_an_integer(found: &Datum) -> String {
+    format!("a counter needs 64-bit integers, not {}", datum_excerpt(found))
 }

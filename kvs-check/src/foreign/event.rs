@@ -1,124 +1,111 @@
-use alloc::string::{String, ToString};
+//! The events that every file format is parsed into.
+//!
+//! Jepsen records an operation as two events: the call, when a client process invokes it, and the return, when the
+//! process learns the result or gives up.
+
 use alloc::vec::Vec;
 
-use super::error::{short, unknown_workload};
-pub use crate::Datum;
+use strum::{EnumString, IntoStaticStr, VariantArray};
+
+use crate::Datum;
 use crate::transactions::MicroOp;
 
-pub(super) fn shown(datum: &Datum) -> String {
-    short(&datum.to_string())
-}
-
-/// A call or a return, as it was read.
+/// A call or a return that has been parsed, but not yet matched with its counterpart.
 #[derive(Debug)]
 pub(super) struct RawEvent {
     pub(super) process: Datum,
     pub(super) kind: EventType,
     pub(super) function: Function,
     pub(super) key: Option<Datum>,
+    /// The argument of a call, or the result of a return. Nil for a transaction.
     pub(super) value: Datum,
-    /// The requests of a transaction, in place of the value.
+    /// The reads and writes of a transaction.
     pub(super) requests: Option<Vec<MicroOp>>,
     pub(super) error: Option<Datum>,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+/// The field `type` of an event.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, EnumString)]
+#[strum(serialize_all = "lowercase")]
 pub(super) enum EventType {
+    /// The operation is called.
     Invoke,
+    /// The operation took effect.
     Ok,
     /// The operation did not happen.
     Fail,
+    /// The outcome is unknown, for example after a timeout.
     Info,
 }
 
 impl EventType {
-    pub(super) fn parse(word: &str) -> Result<Self, String> {
-        match word {
-            "invoke" => Ok(Self::Invoke),
-            "ok" => Ok(Self::Ok),
-            "fail" => Ok(Self::Fail),
-            "info" => Ok(Self::Info),
-            _ => Err(format!("unknown type `{}`: expected invoke, ok, fail or info", short(word))),
-        }
+    pub(super) fn is_fail_or_info(self) -> bool {
+        matches!(self, Self::Fail | Self::Info)
     }
 }
 
-/// Returns the number or name of a client process. None for the nemesis, which injects faults.
-pub(super) fn client(process: Datum) -> Result<Option<Datum>, String> {
-    let is_fraction = |word: &str| word.contains('.') && word.parse::<f64>().is_ok();
-    match process {
-        Datum::Int(_) => Ok(Some(process)),
-        Datum::Text(name) => Ok(named(&name)),
-        Datum::Other(name) if !is_fraction(&name) => Ok(named(&name)),
-        Datum::Nil => Err("`process` is missing".into()),
-        other => Err(format!("`process` must be a whole number or a name, not {}", shown(&other))),
-    }
-}
-
-fn named(name: &str) -> Option<Datum> {
-    let name = name.strip_prefix(':').unwrap_or(name);
-    (!name.eq_ignore_ascii_case("nemesis")).then(|| Datum::Other(name.into()))
-}
-
-macro_rules! functions {
-    ($($function:ident $name:literal $([$alias:literal])?)*) => {
-        /// The type of an operation.
-        #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-        pub enum Function { $(#[doc = concat!("`", $name, "`")] $function,)* }
-
-        impl Function {
-            pub(super) const ALL: &[Self] = &[$(Self::$function),*];
-
-            /// Returns the name that is used in histories.
-            pub fn name(self) -> &'static str {
-                match self { $(Self::$function => $name),* }
-            }
-
-            fn named(word: &str) -> Option<Self> {
-                match word { $($name $(| $alias)? => Some(Self::$function),)* _ => None }
-            }
-        }
-    };
-}
-
-functions! {
-    Read "read" ["r"]
-    Write "write" ["w"]
-    Cas "cas"
-    Get "get"
-    Put "put"
-    Append "append"
-    Delete "delete"
-    Set "set"
-    Exists "exists"
-    Size "size"
-    List "list" ["keys"]
-    Clear "clear"
-    Add "add" ["broadcast"]
-    PutFor "put-for"
-    GetMany "mget"
-    GetAll "getall"
-    Batch "batch"
-    Txn "txn"
+/// What an operation does: the field `f` of its events.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, EnumString, IntoStaticStr, VariantArray)]
+#[strum(serialize_all = "kebab-case")]
+pub enum Function {
+    /// Reads a register, a counter or a set.
+    #[strum(to_string = "read", serialize = "r")]
+    Read,
+    /// Overwrites a register.
+    #[strum(to_string = "write", serialize = "w")]
+    Write,
+    /// Compare-and-swap: overwrites a register only if it has the expected value.
+    Cas,
+    /// Reads the value of a key.
+    Get,
+    /// Overwrites the value of a key.
+    Put,
+    /// Appends to the string that is stored under a key.
+    Append,
+    /// Removes a key.
+    Delete,
+    /// Another name for [`Put`](Self::Put) in the models `store` and `cache`.
+    Set,
+    /// Asks whether a key has a value.
+    Exists,
+    /// Counts the keys.
+    Size,
+    /// Lists the keys.
+    #[strum(to_string = "list", serialize = "keys")]
+    List,
+    /// Removes all keys.
+    Clear,
+    /// Adds a number to a counter, or an element to a set.
+    #[strum(to_string = "add", serialize = "broadcast")]
+    Add,
+    /// Writes a value that may expire.
+    PutFor,
+    /// Reads several keys.
+    #[strum(to_string = "mget")]
+    GetMany,
+    /// Reads all keys with their values.
+    #[strum(to_string = "getall")]
+    GetAll,
+    /// Runs several operations atomically.
+    Batch,
+    /// Runs a transaction.
+    Txn,
 }
 
 impl Function {
-    pub(super) fn parse(word: &str) -> Result<Self, String> {
-        Self::named(word).ok_or_else(|| {
-            let all: Vec<&str> = Self::ALL.iter().map(|function| function.name()).collect();
-            unknown_workload(&format!("`{}` is none of the operations {}", short(word), all.join(", ")))
-        })
+    /// Returns the name that is used in histories.
+    pub fn name(self) -> &'static str {
+        self.into()
     }
+
+    /// Whether the operation is about a single key.
     pub(super) fn has_key(self) -> bool {
         !matches!(self, Self::Size | Self::List | Self::Clear | Self::GetMany | Self::GetAll | Self::Batch | Self::Txn)
     }
 
-    /// Whether an operation returns something about the data.
-    pub(super) fn asks(self) -> bool {
+    /// Whether the operation takes no argument other than a key, and may return information about the data. A `delete`
+    /// counts, because it may return whether the key existed.
+    pub(super) fn is_query(self) -> bool {
         matches!(self, Self::Read | Self::Get | Self::Exists | Self::Delete | Self::Size | Self::List)
-    }
-
-    pub(super) fn expected(self, shape: &str, found: &Datum) -> String {
-        format!("the value of `{}` must be {shape}, not {}", self.name(), shown(found))
     }
 }

@@ -1,83 +1,35 @@
+//! A parsed history, independent of its file format and of the model that will judge it.
+//!
+//! The parsers add calls and returns one by one. A process runs only one operation at a time, so each return belongs to
+//! the pending call of its process, and the two become a [`ForeignOperation`]. The order of the events is kept as well,
+//! because it shows which operations overlapped in time.
+
 use alloc::collections::BTreeMap;
-use alloc::string::{String, ToString};
+use alloc::string::String;
 use alloc::vec::Vec;
 
-use hashbrown::HashTable;
-
+use super::datum_table::{DatumId, DatumTable};
 use super::error::Error;
-use super::event::{Datum, EventType, Function, RawEvent};
+use super::event::{EventType, Function, RawEvent};
 use super::model::ModelName;
-use super::transactions::Transactions;
-use crate::linearizable::memo::fingerprint;
+use super::transactions::{Transactions, describe_request};
+use crate::Datum;
 use crate::transactions::count;
 
-/// The maximum number of operations. It keeps a history below some 500 MB.
+/// The maximum number of operations. It keeps a history below about 500 MB of memory.
 const OPERATIONS_MAX: usize = 4_000_000;
-
-/// The index of a value in the history's table of values.
-pub(super) type DatumId = u32;
 
 /// The calls and returns of several processes, in order.
 #[derive(Default)]
 pub struct ForeignHistory {
     operations: Vec<ForeignOperation>,
     events: Vec<ForeignEvent>,
-    open_operations: BTreeMap<DatumId, u32>,
-    data: Vec<Datum>,
-    /// The IDs of these values, by the hash of the value.
-    known: HashTable<DatumId>,
-    /// The model that the history names.
-    pub(super) model: Option<ModelName>,
+    /// For each process that is waiting for a return, the index of its operation.
+    pending_calls: BTreeMap<DatumId, u32>,
+    pub(super) datums: DatumTable,
+    /// The model that a comment in the file names.
+    pub(super) declared_model: Option<ModelName>,
     pub(super) transactions: Transactions,
-}
-
-/// An operation that a process has called.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct ForeignOperation {
-    /// The type of operation.
-    pub function: Function,
-    /// How it ended.
-    pub end: End,
-    /// The line number of its call.
-    pub called: u64,
-    /// The line number of its return.
-    pub returned: Option<u64>,
-    pub(super) process: DatumId,
-    pub(super) key: Option<DatumId>,
-    /// For a transaction: its index among the transactions.
-    pub(super) argument: DatumId,
-    pub(super) answered: Option<DatumId>,
-    pub(super) error: Option<DatumId>,
-}
-
-impl ForeignOperation {
-    /// Says where it is in the text: `lines 3 to 5`.
-    pub(super) fn lines(&self) -> String {
-        match self.returned {
-            Some(returned) if returned == self.called => format!("line {returned}"),
-            Some(returned) => format!("lines {} to {returned}", self.called),
-            None => format!("line {}, no return", self.called),
-        }
-    }
-}
-
-/// How an operation ended.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum End {
-    /// The outcome is unknown: it may take effect at any time after its call, or never.
-    Open,
-    /// It took effect.
-    Done,
-    /// It did not happen.
-    Failed,
-}
-
-/// A call or a return.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct ForeignEvent {
-    /// The operation, as an index among the calls.
-    pub(super) operation: u32,
-    pub(super) is_call: bool,
 }
 
 impl ForeignHistory {
@@ -86,169 +38,242 @@ impl ForeignHistory {
         &self.operations
     }
 
-    pub(super) fn events(&self) -> &[ForeignEvent] {
-        &self.events
-    }
-
-    /// Returns the process that called an operation: its number or name.
-    pub(super) fn process(&self, operation: &ForeignOperation) -> &Datum {
-        self.datum(operation.process)
-    }
-
-    /// Returns the error that an operation ended with, and its argument, as in `[:version 3]`.
-    pub(super) fn error(&self, operation: &ForeignOperation) -> Option<[&Datum; 2]> {
-        match self.datum(operation.error?) {
-            Datum::List(items) => Some([0, 1].map(|index| items.get(index).unwrap_or(&Datum::Nil))),
-            word => Some([word, &Datum::Nil]),
-        }
-    }
-
-    /// Whether an operation with an unknown outcome can no longer take effect.
-    pub(super) fn is_closed(&self, operation: &ForeignOperation) -> bool {
-        self.error(operation).is_some_and(|[error, _]| error.word() == Some("maybe-closed"))
-    }
-
     /// Describes an operation: `put "x" "1"`, `read → 3`.
     pub fn describe(&self, operation: &ForeignOperation) -> String {
         let mut text = String::from(operation.function.name());
         if let Some(key) = operation.key {
-            text += &format!(" {}", self.datum(key));
+            text += &format!(" {}", self.datums.get(key));
         }
-        let argument = self.datum(operation.argument);
+
+        let argument = self.datums.get(operation.argument);
         if operation.function == Function::Txn {
-            let transaction = self.transactions.all.get(operation.argument as usize);
-            for request in transaction.iter().flat_map(|transaction| &transaction.requests) {
-                text += &format!(" {}", self.describe_request(request));
+            for request in self.transactions.requests_of(operation.argument) {
+                text += &format!(" {}", describe_request(request, &self.datums));
             }
         } else if *argument != Datum::Nil || operation.function == Function::Write {
             text += &format!(" {argument}");
         }
-        match (operation.end, operation.answered) {
-            (End::Open, _) => text += " → ?",
-            (End::Failed, _) => text += " → failed",
-            (End::Done, Some(answered)) if answered != operation.argument || *argument == Datum::Nil => {
-                text += &format!(" → {}", self.datum(answered));
+
+        match operation.end {
+            OperationEnd::Open => text += " → ?",
+            OperationEnd::Failed => text += " → failed",
+            OperationEnd::Done => {
+                let echoes_argument = operation.answer == Some(operation.argument) && *argument != Datum::Nil;
+                if !echoes_argument && let Some(answer) = operation.answer {
+                    text += &format!(" → {}", self.datums.get(answer));
+                }
             }
-            (End::Done, _) => {}
         }
         text
     }
 
-    pub(super) fn datum(&self, id: DatumId) -> &Datum {
-        self.data.get(id as usize).unwrap_or(&Datum::Nil)
+    pub(super) fn events(&self) -> &[ForeignEvent] {
+        &self.events
     }
 
-    pub(super) fn id(&mut self, datum: Datum) -> DatumId {
-        if let Some(id) = self.find(&datum) {
-            return id;
+    pub(super) fn has(&self, function: Function) -> bool {
+        self.operations.iter().any(|operation| operation.function == function)
+    }
+
+    pub(super) fn has_transactions(&self) -> bool {
+        !self.transactions.all.is_empty()
+    }
+
+    /// Returns the number or name of the process that called an operation.
+    pub(super) fn process(&self, operation: &ForeignOperation) -> &Datum {
+        self.datums.get(operation.process)
+    }
+
+    /// Returns the name of the error that an operation ended with: `version` for both `:version` and `[:version 3]`.
+    pub(super) fn error_name(&self, operation: &ForeignOperation) -> Option<&str> {
+        match self.datums.get(operation.error?) {
+            Datum::List(items) => items.first()?.word(),
+            error => error.word(),
         }
-        // Also add the elements, so that they can be looked up.
-        let add = |item: &Datum| {
-            if self.find(item).is_none() {
-                self.id(item.clone());
-            }
+    }
+
+    /// Returns the argument of the error that an operation ended with: 3 for `[:version 3]`.
+    pub(super) fn error_argument(&self, operation: &ForeignOperation) -> Option<&Datum> {
+        match self.datums.get(operation.error?) {
+            Datum::List(items) => items.get(1),
+            _ => None,
+        }
+    }
+
+    /// Whether an operation with an unknown outcome can no longer take effect after its return.
+    pub(super) fn is_closed(&self, operation: &ForeignOperation) -> bool {
+        self.error_name(operation) == Some("maybe-closed")
+    }
+
+    /// Appends a call or a return. Fails if it doesn't fit the previous event of its process.
+    pub(super) fn add(&mut self, mut event: RawEvent, line: u64) -> Result<(), Error> {
+        let process = self.datums.intern(event.process.clone());
+        if event.kind == EventType::Invoke {
+            return self.add_call(process, event, line);
+        }
+
+        let called = self.pending_calls.get(&process).map(|index| self.operations[*index as usize].function);
+        if called == Some(Function::Txn) && event.kind.is_fail_or_info() {
+            // Such a return may lack the requests by which the parser recognizes a transaction.
+            event.function = Function::Txn;
+        } else if called.is_none() && event.function == Function::Txn {
+            self.add_implied_call(process, &event, line)?;
+        }
+        self.add_return(process, event, line)
+    }
+
+    /// Adds a call for a transaction that has only a return. Elle, Jepsen's transaction checker, accepts those too.
+    fn add_implied_call(&mut self, process: DatumId, returned: &RawEvent, line: u64) -> Result<(), Error> {
+        let call = RawEvent {
+            process: returned.process.clone(),
+            kind: EventType::Invoke,
+            function: Function::Txn,
+            key: None,
+            value: Datum::Nil,
+            requests: returned.requests.clone(),
+            error: None,
         };
-        match &datum {
-            Datum::List(items) | Datum::Set(items) => items.iter().for_each(add),
-            Datum::Map(entries) => entries.iter().flat_map(|(key, value)| [key, value]).for_each(add),
-            _ => {}
+        self.add_call(process, call, line)?;
+
+        // The transaction may have begun at any time, so assume the earliest.
+        if let Some(transaction) = self.transactions.all.last_mut() {
+            transaction.began = 0;
         }
-        let id = self.data();
-        let Self { data, known, .. } = self;
-        known.insert_unique(hash(&datum), id, |id| hash(&data[*id as usize]));
-        data.push(datum);
-        id
+        Ok(())
     }
 
-    pub(super) fn find(&self, datum: &Datum) -> Option<DatumId> {
-        self.known.find(hash(datum), |id| self.data[*id as usize] == *datum).copied()
-    }
-
-    /// Returns the number of different values.
-    pub(super) fn data(&self) -> u32 {
-        u32::try_from(self.data.len()).unwrap_or(u32::MAX)
-    }
-
-    pub(super) fn add(&mut self, mut record: RawEvent, line: u64) -> Result<(), Error> {
-        let process = self.id(record.process.clone());
-        if record.kind != EventType::Invoke {
-            match self.open_operations.get(&process).map(|call| self.operations[*call as usize].function) {
-                Some(Function::Txn) if record.kind != EventType::Ok => record.function = Function::Txn,
-                // Elle also reads histories without calls. Such a transaction may have begun at any time.
-                None if record.function == Function::Txn => {
-                    let (process, requests) = (record.process.clone(), record.requests.clone());
-                    let (kind, key, value, error) = (EventType::Invoke, None, Datum::Nil, None);
-                    self.add(RawEvent { process, kind, function: Function::Txn, key, value, requests, error }, line)?;
-                    if let Some(transaction) = self.transactions.all.last_mut() {
-                        transaction.began = 0;
-                    }
-                }
-                _ => {}
-            }
+    fn add_call(&mut self, process: DatumId, event: RawEvent, line: u64) -> Result<(), Error> {
+        if self.operations.len() >= OPERATIONS_MAX {
+            return Err(Error::new(line, format!("a history can have at most {OPERATIONS_MAX} operations")));
         }
-        let is_transaction = record.function == Function::Txn;
-        let name = |history: &Self| history.datum(process).to_string();
-        let wrong = |cause| Err(Error::new(line, cause));
-        let key = record.key.map(|key| self.id(key));
-        let value = if is_transaction { count(self.transactions.all.len()) } else { self.id(record.value) };
-        if record.kind == EventType::Invoke {
-            if self.operations.len() >= OPERATIONS_MAX {
-                return wrong(format!("a history can have at most {OPERATIONS_MAX} operations"));
-            }
-            let number = u32::try_from(self.operations.len()).unwrap_or(u32::MAX);
-            if let Some(other) = self.open_operations.insert(process, number) {
-                let other = self.operations[other as usize].called;
-                let name = name(self);
-                return wrong(format!("process {name} has not returned yet from its call in line {other}"));
-            }
-            self.operations.push(ForeignOperation {
-                function: record.function,
-                end: End::Open,
-                called: line,
-                returned: None,
-                process,
-                key,
-                argument: value,
-                answered: None,
-                error: None,
-            });
-            if is_transaction {
-                self.note_transaction(value, record.kind, record.requests);
-            }
-            self.events.push(ForeignEvent { operation: number, is_call: true });
-            return Ok(());
+        let index = count(self.operations.len());
+        if let Some(pending) = self.pending_calls.insert(process, index) {
+            let called = self.operations[pending as usize].called;
+            let cause = format!("process {} has not returned yet from its call in line {called}", event.process);
+            return Err(Error::new(line, cause));
         }
-        let Some(number) = self.open_operations.remove(&process) else {
-            return wrong(format!("process {} returns without a call", name(self)));
+
+        let key = event.key.map(|key| self.datums.intern(key));
+        let argument = if event.function == Function::Txn {
+            self.transactions.begin(event.requests.unwrap_or_default(), self.now())
+        } else {
+            self.datums.intern(event.value)
         };
-        let error = record.error.map(|error| self.id(error));
-        let ForeignOperation { called, function, key: called_with, argument, .. } = self.operations[number as usize];
-        if function != record.function {
-            let (name, returns, had_called) = (name(self), record.function.name(), function.name());
-            return wrong(format!("process {name} returns from {returns}, but called {had_called} in line {called}"));
+        self.operations.push(ForeignOperation {
+            function: event.function,
+            end: OperationEnd::Open,
+            called: line,
+            returned: None,
+            process,
+            key,
+            argument,
+            answer: None,
+            error: None,
+        });
+        self.events.push(ForeignEvent { operation: index, is_call: true });
+        Ok(())
+    }
+
+    fn add_return(&mut self, process: DatumId, event: RawEvent, line: u64) -> Result<(), Error> {
+        let Some(index) = self.pending_calls.remove(&process) else {
+            return Err(Error::new(line, format!("process {} returns without a call", event.process)));
+        };
+        let now = self.now();
+        let operation = &mut self.operations[index as usize];
+        if operation.function != event.function {
+            let cause = format!(
+                "process {} returns from {}, but called {} in line {}",
+                event.process,
+                event.function.name(),
+                operation.function.name(),
+                operation.called
+            );
+            return Err(Error::new(line, cause));
         }
-        if key.is_some() && called_with.is_some() && key != called_with {
-            return wrong(format!("the key differs from that of the call in line {called}"));
+        let key = event.key.map(|key| self.datums.intern(key));
+        if key.is_some() && operation.key.is_some() && key != operation.key {
+            let cause = format!("the key differs from that of the call in line {}", operation.called);
+            return Err(Error::new(line, cause));
         }
-        if is_transaction {
-            self.note_transaction(argument, record.kind, record.requests);
+
+        if event.function == Function::Txn {
+            self.transactions.end(operation.argument, event.kind, event.requests.unwrap_or_default(), now);
+        } else {
+            operation.answer = Some(self.datums.intern(event.value));
         }
-        let operation = &mut self.operations[number as usize];
-        operation.end = match record.kind {
-            EventType::Ok => End::Done,
-            EventType::Fail => End::Failed,
-            EventType::Info | EventType::Invoke => End::Open,
+        operation.end = match event.kind {
+            EventType::Ok => OperationEnd::Done,
+            EventType::Fail => OperationEnd::Failed,
+            EventType::Info | EventType::Invoke => OperationEnd::Open,
         };
         operation.key = operation.key.or(key);
-        operation.answered = (!is_transaction).then_some(value);
-        operation.error = error;
+        operation.error = event.error.map(|error| self.datums.intern(error));
         operation.returned = Some(line);
-        self.events.push(ForeignEvent { operation: number, is_call: false });
+        self.events.push(ForeignEvent { operation: index, is_call: false });
         Ok(())
+    }
+
+    /// Returns the logical time of the next event, which is its position in the history.
+    fn now(&self) -> u32 {
+        count(self.events.len())
     }
 }
 
-#[expect(clippy::cast_possible_truncation, reason = "half of a fingerprint is a good hash of it")]
-fn hash(datum: &Datum) -> u64 {
-    fingerprint(datum) as u64
+/// An operation that a process has called.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct ForeignOperation {
+    /// The type of operation.
+    pub function: Function,
+    /// How the operation ended.
+    pub end: OperationEnd,
+    /// The line number of the call.
+    pub called: u64,
+    /// The line number of the return, if the history has one.
+    pub returned: Option<u64>,
+    pub(super) process: DatumId,
+    pub(super) key: Option<DatumId>,
+    /// The value of the call. For a transaction, this is an index into [`Transactions::all`] instead.
+    pub(super) argument: DatumId,
+    /// The value of the return. Always None for a transaction.
+    pub(super) answer: Option<DatumId>,
+    pub(super) error: Option<DatumId>,
+}
+
+impl ForeignOperation {
+    /// Describes where the operation is in the file: `lines 3 to 5`.
+    pub(super) fn location(&self) -> String {
+        match self.returned {
+            Some(returned) if returned == self.called => format!("line {returned}"),
+            Some(returned) => format!("lines {} to {returned}", self.called),
+            None => format!("line {}, no return", self.called),
+        }
+    }
+
+    /// Returns the line number of the return, or of the call if there is no return.
+    pub(super) fn last_line(&self) -> u64 {
+        self.returned.unwrap_or(self.called)
+    }
+
+    pub(super) fn is_successful_read(&self) -> bool {
+        self.function == Function::Read && self.end == OperationEnd::Done
+    }
+}
+
+/// How an operation ended.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum OperationEnd {
+    /// The outcome is unknown: the operation may take effect at any time after its call, or never.
+    Open,
+    /// The operation took effect.
+    Done,
+    /// The operation did not happen.
+    Failed,
+}
+
+/// A call or a return.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct ForeignEvent {
+    /// An index into [`ForeignHistory::operations`].
+    pub(super) operation: u32,
+    pub(super) is_call: bool,
 }

@@ -15,97 +15,144 @@ use alloc::string::String;
 
 use super::error::Error;
 use super::event::{EventType, RawEvent};
+use super::fields::{FieldError, OperationFields};
 use super::history::ForeignHistory;
-use super::operation_map::{OperationFields, event};
+use super::requests;
 use super::syntax::{Scanner, Syntax};
 
-/// The loggers that write operations: before Jepsen 0.3.12, and since.
+/// The loggers that write operations: `jepsen.util` before Jepsen 0.3.12, and `jepsen.print` since then.
 pub(super) const LOGGERS: [&str; 2] = ["jepsen.util", "jepsen.print"];
 
+const EXPECTED_OPERATION: &str = "expected an operation such as `0 :invoke :write 3`";
+
+/// Parses a file line by line. The variant is the kind of file, as far as the lines so far have revealed it.
 #[derive(Clone, Copy)]
-pub(super) enum LogFormat {
-    /// Unknown so far. Contains the number of the first line that was no operation, if there was one.
-    Unknown(Option<u64>),
-    /// A log. Lines of other loggers are ignored.
+pub(super) enum LineParser {
+    /// The file may still be of either kind.
+    Undecided {
+        /// The first line that was not an operation. It is an error if the file turns out to be a `history.txt`.
+        first_stray_line: Option<u64>,
+    },
+    /// A log, in which all lines other than the operations of the [`LOGGERS`] are ignored.
     Log,
-    /// Only operations. `has_remark` is whether the last one had a remark, which may continue in the next line.
-    Operations { has_remark: bool },
+    /// A `history.txt`, which consists only of operations.
+    Operations {
+        /// Whether the last operation may spill over into the next lines, as a remark with a stack trace does.
+        may_continue: bool,
+    },
 }
 
-impl LogFormat {
+impl LineParser {
+    pub(super) fn new() -> Self {
+        Self::Undecided { first_stray_line: None }
+    }
+
+    /// Parses the line with the given number. If it is a client's call or return, adds it to `history`.
     pub(super) fn read(&mut self, line: &str, number: u64, history: &mut ForeignHistory) -> Result<(), Error> {
         let line = without_colors(line);
-        let wrong = |cause| Error::new(number, cause);
+        let mut text = &*line;
         if !matches!(self, Self::Operations { .. })
-            && let Some(message) = logged(&line)
+            && let Some(message) = log_message(text)
         {
             *self = Self::Log;
-            return match operation(message, history).map_err(wrong)?.flatten() {
-                Some(record) => history.add(record, number),
-                None => Ok(()),
-            };
-        }
-        if matches!(self, Self::Log) || line.trim().is_empty() {
+            text = message;
+        } else if matches!(self, Self::Log) || text.trim().is_empty() {
             return Ok(());
         }
-        let expected = "expected an operation such as `0 :invoke :write 3`";
-        match (operation(&line, history).map_err(wrong)?, &mut *self) {
-            (Some(_), Self::Unknown(Some(before))) => return Err(Error::new(*before, expected)),
-            (Some(record), _) => {
-                let has_remark = record.as_ref().is_none_or(|record| record.error.is_some());
-                *self = Self::Operations { has_remark };
-                if let Some(record) = record {
-                    history.add(record, number)?;
-                }
-            }
-            (None, Self::Unknown(before)) => *before = before.or(Some(number)),
-            (None, Self::Operations { has_remark: false }) => return Err(wrong(expected.into())),
-            (None, Self::Operations { .. } | Self::Log) => {}
+
+        let parsed = parse_line(text, history).map_err(|error| Error::new(number, error))?;
+        *self = self.next_state(&parsed, number)?;
+        if let Some(event) = parsed.into_event() {
+            history.add(event, number)?;
         }
         Ok(())
     }
+
+    fn next_state(self, line: &ParsedLine, number: u64) -> Result<Self, Error> {
+        match (self, line) {
+            (Self::Log, _) | (Self::Operations { may_continue: true }, ParsedLine::Other) => Ok(self),
+            (Self::Operations { may_continue: false }, ParsedLine::Other) => {
+                Err(Error::new(number, EXPECTED_OPERATION))
+            }
+            (Self::Undecided { first_stray_line }, ParsedLine::Other) => {
+                Ok(Self::Undecided { first_stray_line: first_stray_line.or(Some(number)) })
+            }
+            (Self::Undecided { first_stray_line: Some(stray) }, _) => Err(Error::new(stray, EXPECTED_OPERATION)),
+            (_, ParsedLine::Client(event)) => Ok(Self::Operations { may_continue: event.error.is_some() }),
+            (_, ParsedLine::Nemesis) => Ok(Self::Operations { may_continue: true }),
+        }
+    }
 }
 
-/// Returns the message of a log line that the operation logger wrote.
-fn logged(line: &str) -> Option<&str> {
-    let splits = LOGGERS.iter().filter_map(|logger| line.split_once(logger));
-    let (_, after) = splits.min_by_key(|(before, _)| before.len())?;
+/// The content of a line.
+pub(super) enum ParsedLine {
+    /// A client's call or return.
+    Client(RawEvent),
+    /// An operation of the process that injects faults.
+    Nemesis,
+    /// Text that is not an operation.
+    Other,
+}
+
+impl ParsedLine {
+    pub(super) fn into_event(self) -> Option<RawEvent> {
+        match self {
+            Self::Client(event) => Some(event),
+            Self::Nemesis | Self::Other => None,
+        }
+    }
+}
+
+/// Parses a line without a log prefix, such as `0 :invoke :write 3`.
+pub(super) fn parse_line(text: &str, history: &mut ForeignHistory) -> Result<ParsedLine, FieldError> {
+    let (process, rest) = split_word(text.trim_start());
+    let (kind, rest) = split_word(rest);
+    let (function, rest) = split_word(rest);
+    if !looks_like_operation(process, kind) {
+        return Ok(ParsedLine::Other);
+    }
+
+    let mut scanner = Scanner::new(Syntax::Edn, rest);
+    let requests = requests::try_parse(&mut scanner, history);
+    let value = if requests.is_some() { Ok(scanner.text_since(0)) } else { scanner.skip_value() };
+    // Without a well-formed value, the rest of the line serves as both value and remark. `into_event` then decides
+    // whether that is an error.
+    let remark = if value.is_ok() { scanner.rest().trim() } else { rest };
+    let fields = OperationFields {
+        process: Some(process),
+        kind: Some(kind),
+        function: Some(function),
+        value: Some(value.unwrap_or(rest)),
+        requests,
+        error: (!remark.is_empty()).then_some(remark),
+        ..OperationFields::default()
+    };
+
+    let Some(event) = fields.into_event(Syntax::Edn, history).transpose() else { return Ok(ParsedLine::Nemesis) };
+    if rest.is_empty() {
+        return Err(FieldError::TruncatedLine);
+    }
+    event.map(ParsedLine::Client)
+}
+
+/// Whether a line that begins with these two words is meant as an operation. After a process number, any keyword
+/// counts, so that a misspelled type is reported and not skipped.
+fn looks_like_operation(process: &str, kind: &str) -> bool {
+    kind.strip_prefix(':').is_some_and(|kind| kind.parse::<EventType>().is_ok() || process.parse::<i64>().is_ok())
+}
+
+/// Returns the message of a log line, if one of the [`LOGGERS`] wrote it.
+fn log_message(line: &str) -> Option<&str> {
+    // The message may mention a logger, too, so the leftmost name counts.
+    let (_, after) =
+        LOGGERS.iter().filter_map(|logger| line.split_once(logger)).min_by_key(|(before, _)| before.len())?;
     let message = after.strip_prefix(':').unwrap_or(after);
     let message = message.strip_prefix(char::is_whitespace)?.trim_start();
     Some(message.strip_prefix("- ").unwrap_or(message))
 }
 
-/// Reads `0 :invoke :write 3`. Returns None if the text is no operation, and Some(None) if its process is the nemesis.
-pub(super) fn operation(text: &str, history: &mut ForeignHistory) -> Result<Option<Option<RawEvent>>, String> {
-    let (process, rest) = word(text.trim_start());
-    let (kind, rest) = word(rest);
-    let (function, rest) = word(rest);
-    let Some(parsed) = kind.strip_prefix(':').map(EventType::parse) else { return Ok(None) };
-    if parsed.is_err() && process.parse::<i64>().is_err() {
-        return Ok(None);
-    }
-    let mut scanner = Scanner::new(Syntax::Edn, rest, true);
-    let requests = history.requests_if_next(&mut scanner);
-    // If no value can be found, all the rest stands for it, and `event` says whether that is an error.
-    let is_value = requests.is_some() || scanner.skip().is_ok();
-    let (value, remark) = rest.split_at(if is_value { scanner.at() } else { rest.len() });
-    let fields = OperationFields {
-        process: Some(process),
-        kind: Some(kind),
-        function: Some(function),
-        value: Some(value),
-        requests,
-        error: Some(if is_value { remark.trim() } else { rest }).filter(|remark| !remark.is_empty()),
-        ..OperationFields::default()
-    };
-    let event = event(Syntax::Edn, fields, history);
-    if rest.is_empty() && !matches!(event, Ok(None)) {
-        return Err("the line ends before the value".into());
-    }
-    event.map(Some)
-}
-
-fn word(text: &str) -> (&str, &str) {
+/// Splits a string into its first word and the rest.
+fn split_word(text: &str) -> (&str, &str) {
     let (word, rest) = text.split_once(char::is_whitespace).unwrap_or((text, ""));
     (word, rest.trim_start())
 }

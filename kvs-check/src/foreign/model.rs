@@ -1,13 +1,15 @@
-//! The available models.
+//! The names of the models, and the operations that each model has.
+//!
+//! A model says how the data behaves when operations run one at a time. The docs of [`foreign`](super) describe the
+//! arguments and results of the operations.
 
-use alloc::string::String;
 use alloc::vec::Vec;
 use core::fmt;
 use core::str::FromStr;
 
 use strum::{IntoStaticStr, VariantArray};
 
-use super::error::short;
+use super::error::{CheckOptionError, excerpt};
 use super::event::Function;
 
 /// A model that a history can be judged by.
@@ -18,19 +20,19 @@ pub enum ModelName {
     Register,
     /// A register that also has compare-and-swap.
     CasRegister,
-    /// A store of texts: get, put, append, delete.
+    /// A key-value store of strings, with get, put, append and delete.
     Kv,
-    /// A store of values. Reads of several keys aren't atomic.
+    /// A key-value store of arbitrary values. Reads of several keys aren't atomic.
     Map,
     /// A counter.
     Counter,
     /// A set that only grows.
     Set,
-    /// A store of versioned values.
+    /// A store in which a put succeeds only if it names the current version of its key.
     Versioned,
     /// A store whose keys can be counted and listed, with atomic batches.
     Store,
-    /// The same store, but it may evict values to make room.
+    /// Like [`Store`](Self::Store), but values may be evicted to make room.
     Cache,
     /// Transactions that append to lists and read them.
     ListAppend,
@@ -49,7 +51,7 @@ impl ModelName {
 
     /// Whether the model has the operation with this name.
     pub fn has(self, operation: &str) -> bool {
-        Function::parse(operation).is_ok_and(|function| self.functions().contains(&function))
+        Function::from_str(operation).is_ok_and(|function| self.functions().contains(&function))
     }
 
     pub(super) fn functions(self) -> &'static [Function] {
@@ -71,16 +73,18 @@ impl ModelName {
         }
     }
 
+    /// Whether an operation on several keys, or on all elements of a set, takes effect at a single instant.
     pub(super) fn is_atomic(self) -> bool {
         matches!(self, Self::Set | Self::Store | Self::Cache)
     }
 
-    /// Whether its histories have an isolation level, in place of being linearizable or not.
+    /// Whether histories of this model are checked for an isolation level instead of linearizability.
     pub(super) fn has_transactions(self) -> bool {
         matches!(self, Self::ListAppend | Self::RwRegister)
     }
 
-    pub(super) fn has_initial(self) -> bool {
+    /// Whether [`CheckOptions::initial`](super::CheckOptions::initial) applies to this model.
+    pub(super) fn allows_initial_value(self) -> bool {
         matches!(self, Self::Register | Self::CasRegister) || self.has_transactions()
     }
 }
@@ -92,12 +96,12 @@ impl fmt::Display for ModelName {
 }
 
 impl FromStr for ModelName {
-    type Err = String;
+    type Err = CheckOptionError;
 
-    fn from_str(word: &str) -> Result<Self, String> {
+    fn from_str(word: &str) -> Result<Self, Self::Err> {
         Self::ALL.iter().copied().find(|model| model.name() == word).ok_or_else(|| {
             let names: Vec<&str> = Self::ALL.iter().map(|model| model.name()).collect();
-            format!("unknown model `{}`: expected one of {}", short(word), names.join(", "))
+            CheckOptionError::Model { found: excerpt(word), expected: names.join(", ") }
         })
     }
 }

@@ -1,140 +1,168 @@
+//! Reads a history incrementally, so that the text of a large file never has to be in memory as a whole.
+//!
+//! [`Reader`] detects the file format from the first characters, and passes the text to the parser for that format.
+//! The parser stops at an incomplete line or operation, which stays in a buffer until more text arrives.
+
 use alloc::vec::Vec;
+use core::{mem, str};
 
-use super::error::{Error, LENGTH_MAX, too_long};
-use super::forms::Forms;
+use super::error::{Error, LENGTH_MAX};
 use super::history::ForeignHistory;
-use super::log::LogFormat;
-use super::syntax::{Syntax, is_blank, lines_in};
+use super::log::LineParser;
+use super::maps::MapParser;
+use super::syntax::{Syntax, TextEnd, count_newlines, is_blank};
 
-/// The number of bytes that are parsed at once.
-const PIECE: usize = 1 << 16;
+/// The number of bytes that are added to the buffer at a time.
+const CHUNK_SIZE: usize = 1 << 16;
 
 /// Reads a history: pass the text in pieces of any size, then call [`finish`](Reader::finish).
 #[derive(Default)]
 pub struct Reader {
-    format: Option<Format>,
-    /// Text that was passed and not yet parsed.
+    /// None until there is enough text to detect the format.
+    parser: Option<FormatParser>,
+    /// Text that has been received but not yet parsed.
     pending: Vec<u8>,
     /// The number of lines before `pending`.
-    lines: u64,
+    parsed_lines: u64,
     history: ForeignHistory,
 }
 
-#[derive(Clone, Copy)]
-enum Format {
-    Maps(Forms),
-    Lines(LogFormat),
-}
-
 impl Reader {
-    /// Parses the next piece of the text.
+    /// Parses the next piece of the text. The piece may end anywhere, even within a UTF-8 character.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the text is malformed, or if its calls and returns don't match up.
     pub fn read(&mut self, text: &[u8]) -> Result<(), Error> {
-        for piece in text.chunks(PIECE) {
-            self.pending.extend_from_slice(piece);
-            self.parse_pending(false)?;
+        for chunk in text.chunks(CHUNK_SIZE) {
+            self.pending.extend_from_slice(chunk);
+            self.parse_pending(TextEnd::MayContinue)?;
         }
         Ok(())
     }
 
-    /// Ends the text and returns the history.
+    /// Parses the remaining text and returns the history.
+    ///
+    /// # Errors
+    ///
+    /// Fails like [`read`](Self::read), and if the text is cut off or doesn't look like a history at all.
     pub fn finish(mut self) -> Result<ForeignHistory, Error> {
-        self.parse_pending(true)?;
+        self.parse_pending(TextEnd::Final)?;
+
         // The history may be empty if the text is an empty list, or an export of a run in which no client did anything.
-        let mut may_be_empty = self.history.model.is_some();
-        if let Some(Format::Maps(forms)) = &self.format {
-            forms.end(self.lines + 1)?;
-            may_be_empty |= forms.has_list();
+        let mut may_be_empty = self.history.declared_model.is_some();
+        if let Some(FormatParser::Maps(parser)) = &self.parser {
+            parser.check_closed(self.current_line())?;
+            may_be_empty |= parser.has_list();
         }
         if self.history.operations().is_empty() && !may_be_empty {
             return Err(Error::new(
-                self.lines.max(1),
+                self.parsed_lines.max(1),
                 "no operation found: expected maps in EDN or JSON, or lines of Jepsen's log or `history.txt`",
             ));
         }
         Ok(self.history)
     }
 
-    /// Parses the pending text as far as it is complete.
-    fn parse_pending(&mut self, is_last: bool) -> Result<(), Error> {
-        let mut pending = core::mem::take(&mut self.pending);
-        let whole = match core::str::from_utf8(&pending) {
-            Ok(text) => text.len(),
-            // The piece may end within a character.
-            Err(error) if !is_last && error.error_len().is_none() => error.valid_up_to(),
+    /// Parses as much of the pending text as possible, and keeps the rest.
+    fn parse_pending(&mut self, end: TextEnd) -> Result<(), Error> {
+        let mut pending = mem::take(&mut self.pending);
+        let text = match str::from_utf8(&pending) {
+            Ok(text) => text,
             Err(error) => {
-                // Parse the text before the invalid byte first, so that the same error is reported wherever the text
-                // was split.
-                let text = core::str::from_utf8(&pending[..error.valid_up_to()]).unwrap_or_default();
-                self.parse(text, false)?;
-                let before = pending[..error.valid_up_to()].iter().filter(|byte| **byte == b'\n').count();
-                return Err(Error::new(self.lines + before as u64 + 1, "this is not valid UTF-8"));
+                let valid = str::from_utf8(&pending[..error.valid_up_to()]).unwrap_or_default();
+                let is_split_character = end == TextEnd::MayContinue && error.error_len().is_none();
+                if !is_split_character {
+                    // Parse the text before the invalid byte first, so that the same error is reported wherever the
+                    // text was split.
+                    self.parse(valid, TextEnd::MayContinue)?;
+                    return Err(Error::new(self.current_line() + count_newlines(valid), "this is not valid UTF-8"));
+                }
+                valid
             }
         };
-        let text = core::str::from_utf8(&pending[..whole]).unwrap_or_default();
-        let parsed = whole - self.parse(text, is_last)?;
-        self.lines += lines_in(&text[..parsed]);
+
+        let unparsed = self.parse(text, end)?;
+        let parsed = text.len() - unparsed;
+        self.parsed_lines += count_newlines(&text[..parsed]);
         self.pending = pending.split_off(parsed);
         if self.pending.len() > LENGTH_MAX {
-            return Err(too_long(self.lines + 1));
+            return Err(Error::too_long(self.current_line()));
         }
         Ok(())
     }
 
-    /// Parses the text. Returns the number of bytes at its end that must wait for more.
-    fn parse(&mut self, text: &str, is_last: bool) -> Result<usize, Error> {
-        let Some(mut format) = self.format.or_else(|| detect(text, is_last)) else { return Ok(text.len()) };
-        let (history, lines) = (&mut self.history, self.lines);
-        let left = match &mut format {
-            Format::Maps(forms) => forms.read(text, is_last, lines, history),
-            Format::Lines(kind) => by_lines(text, is_last, lines, |line, number| kind.read(line, number, history)),
-        }?;
-        self.format = Some(format);
-        Ok(left)
+    /// Parses all complete lines or operations. Returns the number of unparsed bytes at the end of `text`.
+    fn parse(&mut self, text: &str, end: TextEnd) -> Result<usize, Error> {
+        let Some(mut parser) = self.parser.or_else(|| FormatParser::detect(text, end)) else { return Ok(text.len()) };
+        let unparsed = match &mut parser {
+            FormatParser::Maps(parser) => parser.read(text, end, self.current_line(), &mut self.history)?,
+            FormatParser::Lines(parser) => self.parse_lines(parser, text, end)?,
+        };
+        self.parser = Some(parser);
+        Ok(unparsed)
+    }
+
+    fn parse_lines(&mut self, parser: &mut LineParser, text: &str, end: TextEnd) -> Result<usize, Error> {
+        let mut rest = text;
+        let mut number = self.current_line();
+        while let Some((line, after)) = rest.split_once('\n') {
+            parser.read(line.trim_matches(is_blank), number, &mut self.history)?;
+            number += 1;
+            rest = after;
+        }
+
+        // The last line of a file doesn't need a newline.
+        if end == TextEnd::Final && !rest.trim().is_empty() {
+            parser.read(rest.trim_matches(is_blank), number, &mut self.history)?;
+            return Ok(0);
+        }
+        Ok(rest.len())
+    }
+
+    /// Returns the number of the line in which the pending text begins.
+    fn current_line(&self) -> u64 {
+        self.parsed_lines + 1
     }
 }
 
-/// Detects the format. Returns None if the text is still too short for that.
-fn detect(text: &str, is_last: bool) -> Option<Format> {
-    let maps = |syntax| Some(Format::Maps(Forms::new(syntax)));
-    let mut rest = text.trim_start_matches(is_blank);
-    let is_list = rest.starts_with('[');
-    if is_list {
-        rest = rest[1..].trim_start();
-    }
-    let mut next = rest.chars();
-    match next.next() {
-        None if !is_last => None,
-        None if !is_list => None,
-        Some('{') => match next.as_str().trim_start().chars().next() {
-            None if !is_last => None,
-            Some('"') => maps(Syntax::Json),
-            _ => maps(Syntax::Edn),
-        },
-        // A log line that begins with the time, the level or the thread in brackets.
-        Some(first) if is_list && first.is_ascii_alphanumeric() => Some(Format::Lines(LogFormat::Unknown(None))),
-        Some('(' | ';' | '#' | ',') => maps(Syntax::Edn),
-        _ if is_list => maps(Syntax::Edn),
-        _ => Some(Format::Lines(LogFormat::Unknown(None))),
-    }
+#[derive(Clone, Copy)]
+enum FormatParser {
+    Maps(MapParser),
+    Lines(LineParser),
 }
 
-/// Passes each complete line to `read`. Returns the number of bytes that are left.
-fn by_lines(
-    text: &str,
-    is_last: bool,
-    before: u64,
-    mut read: impl FnMut(&str, u64) -> Result<(), Error>,
-) -> Result<usize, Error> {
-    let mut left = text;
-    let mut number = before;
-    while let Some((line, rest)) = left.split_once('\n') {
-        number += 1;
-        read(line.trim_matches(is_blank), number)?;
-        left = rest;
+impl FormatParser {
+    /// Chooses a parser by the beginning of a file. Returns None if the text is still too short to decide.
+    fn detect(text: &str, end: TextEnd) -> Option<Self> {
+        let text = text.trim_start_matches(is_blank);
+        match text.chars().next()? {
+            '[' => Self::detect_after_bracket(text[1..].trim_start(), end),
+            '{' => Self::detect_after_brace(&text[1..], end),
+            '(' | ';' | '#' | ',' => Some(Self::maps(Syntax::Edn)),
+            _ => Some(Self::Lines(LineParser::new())),
+        }
     }
-    if is_last && !left.trim().is_empty() {
-        read(left.trim_matches(is_blank), number + 1)?;
-        left = "";
+
+    fn detect_after_bracket(text: &str, end: TextEnd) -> Option<Self> {
+        match text.chars().next() {
+            None if end == TextEnd::MayContinue => None,
+            Some('{') => Self::detect_after_brace(&text[1..], end),
+            // This is not a list, but a log line that begins with the time, the level or the thread in brackets.
+            Some(first) if first.is_ascii_alphanumeric() => Some(Self::Lines(LineParser::new())),
+            _ => Some(Self::maps(Syntax::Edn)),
+        }
     }
-    Ok(left.len())
+
+    fn detect_after_brace(text: &str, end: TextEnd) -> Option<Self> {
+        match text.trim_start().chars().next() {
+            None if end == TextEnd::MayContinue => None,
+            Some('"') => Some(Self::maps(Syntax::Json)),
+            _ => Some(Self::maps(Syntax::Edn)),
+        }
+    }
+
+    fn maps(syntax: Syntax) -> Self {
+        Self::Maps(MapParser::new(syntax))
+    }
 }

@@ -1,18 +1,25 @@
-//! Judges a history of any model, and puts the result in words.
+//! Judges a history of any model, and explains the verdict in words.
+//!
+//! The checkers prove a violation with a list of operation indices. A [`HistoryReport`] presents these operations with
+//! the line numbers, processes and values of the original file. If a history passes, the report points out what could
+//! not be checked.
 
-use alloc::string::{String, ToString};
+use alloc::string::String;
 use alloc::vec::Vec;
 use core::fmt;
 
-use super::call::KeySource;
+use super::datum_table::DatumId;
 use super::error::Error;
-use super::event::{Datum, Function};
-use super::history::{End, ForeignHistory, ForeignOperation};
+use super::event::Function;
+use super::history::{ForeignHistory, ForeignOperation, OperationEnd};
+use super::initial_values::InitialValues;
 use super::judge::CheckOptions;
+use super::keys::KeySource;
 use super::model::ModelName;
+use super::transactions::decode_value;
 use crate::linearizable::NotLinearizable;
 use crate::transactions::{CycleStep, Dependency, Findings, IsolationAnomaly, IsolationLevel, Phenomenon, analyze};
-use crate::{Budget, CheckProgress, Undecided, Verdict};
+use crate::{Budget, CheckProgress, Datum, Undecided, Verdict};
 
 /// The verdict on a history, with its reasons. It is displayed as the headline, followed by indented paragraphs.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -28,12 +35,12 @@ pub struct HistoryReport {
     pub paragraphs: Vec<Paragraph>,
 }
 
-/// A finding.
+/// One finding of a report, such as an anomaly or a warning.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Paragraph {
     /// The finding in one line.
     pub title: String,
-    /// Its operations or dependencies, one in each line.
+    /// The operations or dependencies that support the finding, one per line.
     pub lines: Vec<String>,
 }
 
@@ -42,20 +49,24 @@ impl fmt::Display for HistoryReport {
         f.write_str(&self.headline)?;
         for Paragraph { title, lines } in &self.paragraphs {
             write!(f, "\n  {title}")?;
-            lines.iter().try_for_each(|line| write!(f, "\n    {line}"))?;
+            for line in lines {
+                write!(f, "\n    {line}")?;
+            }
         }
         Ok(())
     }
 }
 
-impl From<String> for Paragraph {
-    fn from(title: String) -> Self {
-        Self { title, lines: Vec::new() }
+impl Paragraph {
+    /// Creates a paragraph that consists only of its title.
+    fn note(title: impl Into<String>) -> Self {
+        Self { title: title.into(), lines: Vec::new() }
     }
 }
 
 impl ForeignHistory {
-    /// Judges the isolation of transactions, or else linearizability. A long search tells `watch` how far it is.
+    /// Checks the isolation level if the history consists of transactions, and linearizability otherwise. A long search
+    /// reports its progress to `watch`.
     ///
     /// A history in which nothing has succeeded is [undecided](Undecided::NothingTested).
     ///
@@ -72,53 +83,61 @@ impl ForeignHistory {
         let mut report = if model.has_transactions() {
             let level = options.level.unwrap_or_default();
             let initial = options.initial.as_ref();
-            let findings = analyze(&self.transactions_of(model, initial)?, level, budget, watch);
+            let findings = analyze(&self.checked_transactions(model, initial)?, level, budget, watch);
             self.isolation_report(model, level, initial, &findings)
         } else {
             self.linearizability_report(model, options, budget, watch)?
         };
+
         if report.verdict == Verdict::Holds {
             if let Some(why) = self.why_untested(model, options) {
                 report.verdict = Verdict::Undecided(Undecided::NothingTested);
                 report.headline = undecided(Undecided::NothingTested);
-                report.paragraphs = vec![why.to_string().into()];
+                report.paragraphs = vec![Paragraph::note(why)];
             }
-            report.paragraphs.extend(self.caveat(model, options).map(Paragraph::from));
+            if let Some(caveat) = self.caveat(model, options) {
+                report.paragraphs.push(Paragraph::note(caveat));
+            }
         }
         Ok(report)
     }
 
-    /// Says why the history tests nothing, if that is so.
+    /// If the history passes only because it has no results to check, returns the explanation.
     fn why_untested(&self, model: ModelName, options: &CheckOptions) -> Option<&'static str> {
-        let has_initial = options.initial.as_ref().is_some_and(|initial| *initial != Datum::Nil);
-        let has_keys = has_initial && self.has_keys_in_values(model, options);
-        let is_checked = |operation: &ForeignOperation| match operation.function {
-            Function::GetAll => model.is_atomic(),
-            _ => !has_initial || self.value_read(operation, has_keys) != Some(&Datum::Nil),
-        };
-        let mut succeeded = self.operations().iter().filter(|operation| operation.end == End::Done).peekable();
         if self.operations().is_empty() {
-            Some("The history has no operations.")
-        } else if succeeded.peek().is_none() {
-            Some("No operation succeeded.")
-        } else if succeeded.any(is_checked) {
-            None
-        } else {
-            Some("Only reads succeeded, and their results can't be checked.")
+            return Some("The history has no operations.");
         }
+        let mut succeeded = self.operations().iter().filter(|operation| operation.end == OperationEnd::Done).peekable();
+        if succeeded.peek().is_none() {
+            return Some("No operation succeeded.");
+        }
+
+        let ignores_nil_reads = options.has_initial_value();
+        let has_keys = ignores_nil_reads && self.has_keys_in_values(model, options);
+        let are_all_ignored = succeeded.all(|operation| match operation.function {
+            Function::GetAll => !model.is_atomic(),
+            _ => ignores_nil_reads && self.value_read(operation, has_keys) == Some(&Datum::Nil),
+        });
+        are_all_ignored.then_some("Only reads succeeded, and their results can't be checked.")
     }
 
-    /// Says why "holds" means less than it seems to, if it does.
+    /// Returns a warning if the check has ignored a part of the history.
     fn caveat(&self, model: ModelName, options: &CheckOptions) -> Option<String> {
-        let all = self.operations();
-        if let Some(changed) = self.transactions.first_changed.and_then(|number| all.get(number as usize)) {
-            let lines = changed.lines();
+        if let Some(index) = self.transactions.first_mismatch
+            && let Some(transaction) = self.operations().get(index as usize)
+        {
+            let lines = transaction.location();
             return Some(format!("The call and the return in {lines} have different writes. Only returns count."));
         }
-        options.initial.as_ref().filter(|initial| **initial != Datum::Nil)?;
+        if !options.has_initial_value() {
+            return None;
+        }
+
         let has_keys = self.has_keys_in_values(model, options);
-        let mut reads = all.iter().filter(|operation| self.value_read(operation, has_keys) == Some(&Datum::Nil));
-        let (first, count) = (reads.next()?.lines(), 1 + reads.count());
+        let mut nil_reads =
+            self.operations().iter().filter(|operation| self.value_read(operation, has_keys) == Some(&Datum::Nil));
+        let first = nil_reads.next()?.location();
+        let count = 1 + nil_reads.count();
         let why = "with an initial value, nil means that the answer is unknown";
         Some(format!("Reads of nil were not checked ({count}, the first in {first}): {why}."))
     }
@@ -130,24 +149,32 @@ impl ForeignHistory {
         budget: Budget,
         watch: &mut dyn FnMut(CheckProgress),
     ) -> Result<HistoryReport, Error> {
-        let mut last = CheckProgress::default();
+        let mut last_progress = CheckProgress::default();
         let verdict = self.search(model, options, budget, &mut |progress| {
-            last = progress;
+            last_progress = progress;
             watch(progress);
         })?;
-        let (headline, paragraphs) = match &verdict {
-            Verdict::Holds => ("linearizable".into(), Vec::new()),
+
+        let mut paragraphs = Vec::new();
+        let headline = match &verdict {
+            Verdict::Holds => "linearizable".into(),
             Verdict::Broken(proof) => {
-                let mut paragraphs = self.proof_paragraphs(model, proof);
-                paragraphs.extend(self.hint_at_initial_value(model, options, proof, budget).map(Paragraph::from));
-                ("not linearizable".into(), paragraphs)
+                paragraphs = self.proof_paragraphs(model, proof);
+                if let Some(hint) = self.hint_at_initial_value(model, options, proof, budget) {
+                    paragraphs.push(Paragraph::note(hint));
+                }
+                "not linearizable".into()
             }
-            Verdict::Undecided(why) => (undecided(*why), vec![format!("No violation was found: {last}.").into()]),
+            Verdict::Undecided(why) => {
+                paragraphs.push(Paragraph::note(format!("No violation was found: {last_progress}.")));
+                undecided(*why)
+            }
         };
         Ok(HistoryReport { model, verdict: verdict.map(|proof| proof.operations), headline, paragraphs })
     }
 
-    /// Names the initial value with which the history is linearizable, if the proof is one read of that value.
+    /// Suggests the option `initial` if the proof is a single read, and the history would be linearizable had it
+    /// started with the value of that read.
     fn hint_at_initial_value(
         &self,
         model: ModelName,
@@ -155,19 +182,24 @@ impl ForeignHistory {
         proof: &NotLinearizable,
         budget: Budget,
     ) -> Option<String> {
-        let (&[only], None) = (&proof.operations[..], &options.initial) else { return None };
-        let value = self.value_read(&self.operations()[only as usize], self.has_keys_in_values(model, options))?;
+        if options.initial.is_some() {
+            return None;
+        }
+        let [read] = proof.operations[..] else { return None };
+        let value = self.value_read(&self.operations()[read as usize], self.has_keys_in_values(model, options))?;
+
         let with_value = CheckOptions { initial: Some(value.clone()), ..options.clone() };
         let holds = matches!(self.search(model, &with_value, budget, &mut |_| {}), Ok(Verdict::Holds));
         holds.then(|| format!("If {value} is the initial value, the history is linearizable: add `--initial {value}`."))
     }
 
-    /// Returns the value that an operation has read, without its key. None if it is no read that has succeeded.
+    /// Returns the result of a successful `read`, or None for any other operation. If `has_keys` is set, results are
+    /// `[key value]`, and only the value is returned.
     fn value_read(&self, operation: &ForeignOperation, has_keys: bool) -> Option<&Datum> {
-        if (operation.function, operation.end) != (Function::Read, End::Done) {
+        if !operation.is_successful_read() {
             return None;
         }
-        let answer = self.datum(operation.answered?);
+        let answer = self.datums.get(operation.answer?);
         match answer.pair() {
             Some([_, value]) if has_keys => Some(value),
             _ => Some(answer),
@@ -175,58 +207,34 @@ impl ForeignHistory {
     }
 
     fn has_keys_in_values(&self, model: ModelName, options: &CheckOptions) -> bool {
-        options.keys.or_else(|| KeySource::of(self, model).ok()) == Some(KeySource::InValues)
+        self.key_source(model, options) == Ok(KeySource::InValues)
     }
 
-    fn proof_line(&self, number: u32) -> String {
-        let operation = &self.operations()[number as usize];
-        format!("{}, process {}: {}", operation.lines(), self.process(operation), self.describe(operation))
+    fn operation_line(&self, index: u32) -> String {
+        let operation = &self.operations()[index as usize];
+        format!("{}, process {}: {}", operation.location(), self.process(operation), self.describe(operation))
     }
 
     fn proof_paragraphs(&self, model: ModelName, proof: &NotLinearizable) -> Vec<Paragraph> {
-        let title = match proof.operations[..] {
-            [_] => format!("No write explains the result of this operation, in the model {model}."),
-            _ => format!("These operations contradict each other: no order of them fits the model {model}."),
+        let is_single = proof.operations.len() == 1;
+        let title = if is_single {
+            format!("No write explains the result of this operation, in the model {model}.")
+        } else {
+            format!("These operations contradict each other: no order of them fits the model {model}.")
         };
-        let mut paragraphs =
-            vec![Paragraph { title, lines: proof.operations.iter().map(|number| self.proof_line(*number)).collect() }];
-        if !proof.is_minimal {
-            paragraphs.push(String::from("The check stopped early, so some of them may be irrelevant.").into());
-        }
-        if proof.operations.len() == 1 {
-            return paragraphs;
-        }
-        let last = &self.operations()[proof.cannot_be_placed as usize];
-        let line = last.returned.unwrap_or(last.called);
-        let before = line.saturating_sub(1);
-        paragraphs
-            .push(format!("These operations have an order up to line {before}, but not up to line {line}.").into());
-        paragraphs
-    }
+        let lines = proof.operations.iter().map(|index| self.operation_line(*index)).collect();
+        let mut paragraphs = vec![Paragraph { title, lines }];
 
-    /// Tells an anomaly in sentences, and then lists its transactions with their keys and values.
-    fn anomaly_lines(&self, anomaly: &IsolationAnomaly, initial: Option<&Datum>) -> Vec<String> {
-        let name = |number: u32| {
-            let operation = &self.operations()[number as usize];
-            format!("process {} (line {})", self.process(operation), operation.called)
-        };
-        let key_name = |key: u32| format!("key {}", self.datum(key));
-        let mut lines = anomaly.sentences(name, key_name);
-        if let (Phenomenon::Invented, &[CycleStep { to, why: Dependency::Read(key), .. }]) =
-            (anomaly.kind, &anomaly.steps[..])
-        {
-            let (reader, read) = (name(to), key_name(key));
-            if let Some(value) = self.unwritten(to, key, initial) {
-                lines =
-                    vec![format!("{reader} read the value {value} from {read}, but no transaction wrote it there.")];
-            } else if let Some(first) = self.missed_initial(to, key, initial) {
-                lines = vec![format!("{reader} read {read} as if it had not begun with {first}.")];
-            }
+        if !proof.is_minimal {
+            paragraphs.push(Paragraph::note("The check stopped early, so some of them may be irrelevant."));
         }
-        let mut named = anomaly.clone();
-        named.witnesses.truncate(IsolationAnomaly::NAMED_MAX);
-        lines.extend(named.transactions().into_iter().map(|number| self.proof_line(number)));
-        lines
+        if !is_single {
+            let line = self.operations()[proof.cannot_be_placed as usize].last_line();
+            let before = line.saturating_sub(1);
+            let note = format!("These operations have an order up to line {before}, but not up to line {line}.");
+            paragraphs.push(Paragraph::note(note));
+        }
+        paragraphs
     }
 
     fn isolation_report(
@@ -242,29 +250,79 @@ impl ForeignHistory {
             Verdict::Broken(_) => format!("{} is broken", level.title()),
             Verdict::Undecided(why) => undecided(why),
         };
+
+        // The forbidden anomalies come first, because they are the reason for the verdict.
         let mut paragraphs = Vec::new();
-        for is_forbidden in [true, false] {
-            for anomaly in findings.anomalies.iter().filter(|anomaly| level.forbids(anomaly) == is_forbidden) {
-                let kind = anomaly.kind.title();
-                let title = if is_forbidden {
-                    format!("{kind}, which {} forbids", anomaly.level.title())
-                } else {
-                    format!("{kind}, which {} allows", level.title())
-                };
-                paragraphs.push(Paragraph { title, lines: self.anomaly_lines(anomaly, initial) });
-            }
+        for anomaly in findings.anomalies.iter().filter(|anomaly| level.forbids(anomaly)) {
+            let title = format!("{}, which {} forbids", anomaly.kind.title(), anomaly.level.title());
+            paragraphs.push(Paragraph { title, lines: self.anomaly_lines(anomaly, initial) });
+        }
+        for anomaly in findings.anomalies.iter().filter(|anomaly| !level.forbids(anomaly)) {
+            let title = format!("{}, which {} allows", anomaly.kind.title(), level.title());
+            paragraphs.push(Paragraph { title, lines: self.anomaly_lines(anomaly, initial) });
         }
         if verdict != Verdict::Holds {
-            let line = |(level, verdict): &(IsolationLevel, Verdict<()>)| match verdict {
-                Verdict::Holds => format!("{}: holds", level.name()),
-                Verdict::Broken(()) => format!("{}: broken", level.name()),
-                Verdict::Undecided(why) => format!("{}: {}", level.name(), undecided(*why)),
-            };
-            paragraphs
-                .push(Paragraph { title: "levels".to_string(), lines: findings.levels.iter().map(line).collect() });
+            paragraphs.push(levels_paragraph(findings));
         }
         HistoryReport { model, verdict, headline, paragraphs }
     }
+
+    /// Describes an anomaly in sentences, and then lists its transactions with their keys and values.
+    fn anomaly_lines(&self, anomaly: &IsolationAnomaly, initial: Option<&Datum>) -> Vec<String> {
+        let mut lines = match self.describe_invented_read(anomaly, initial) {
+            Some(sentence) => vec![sentence],
+            None => anomaly.sentences(|index| self.transaction_name(index), |key| self.key_name(key)),
+        };
+
+        let mut shortened = anomaly.clone();
+        shortened.witnesses.truncate(IsolationAnomaly::NAMED_MAX);
+        lines.extend(shortened.transactions().into_iter().map(|index| self.operation_line(index)));
+        lines
+    }
+
+    /// If the anomaly is a read that no write explains, describes it with the value at fault. The isolation checker
+    /// can't name that value, because it sees only numeric codes.
+    fn describe_invented_read(&self, anomaly: &IsolationAnomaly, initial: Option<&Datum>) -> Option<String> {
+        if anomaly.kind != Phenomenon::Invented {
+            return None;
+        }
+        let [CycleStep { to: reader, why: Dependency::Read(key), .. }] = anomaly.steps[..] else { return None };
+        let name = self.transaction_name(reader);
+        let key_name = self.key_name(key);
+        let initial = InitialValues::new(initial.unwrap_or(&Datum::Nil), &self.datums);
+
+        let invented = self
+            .transactions
+            .unwritten_reads(reader, key)
+            .map(|code| decode_value(code, &self.datums))
+            .find(|value| !initial.contains(key, value));
+        if let Some(value) = invented {
+            return Some(format!("{name} read the value {value} from {key_name}, but no transaction wrote it there."));
+        }
+
+        let requests = self.transactions.requests_of(reader);
+        let misses_initial = requests.iter().any(|request| request.key() == key && initial.is_missed_by(request));
+        misses_initial.then(|| format!("{name} read {key_name} as if it had not begun with {}.", initial.get(key)))
+    }
+
+    fn transaction_name(&self, index: u32) -> String {
+        let operation = &self.operations()[index as usize];
+        format!("process {} (line {})", self.process(operation), operation.called)
+    }
+
+    fn key_name(&self, key: DatumId) -> String {
+        format!("key {}", self.datums.get(key))
+    }
+}
+
+/// Lists the verdict for each isolation level.
+fn levels_paragraph(findings: &Findings) -> Paragraph {
+    let lines = findings.levels.iter().map(|(level, verdict)| match verdict {
+        Verdict::Holds => format!("{}: holds", level.name()),
+        Verdict::Broken(()) => format!("{}: broken", level.name()),
+        Verdict::Undecided(why) => format!("{}: {}", level.name(), undecided(*why)),
+    });
+    Paragraph { title: "levels".into(), lines: lines.collect() }
 }
 
 fn undecided(why: Undecided) -> String {

@@ -1,18 +1,35 @@
-//! Translates calls to operations on the [model of a store](crate::model::StoreModel).
+//! Judges histories of registers, sets and key-value stores by the [general store model](crate::model::StoreModel).
+//!
+//! In that model, an operation on a key is an [`Access`]: what the operation found under the key, and how it changed
+//! it. The [`Translator`] expresses each call in these terms. A register is treated as a store with a single key, and a
+//! set as a store whose keys are the elements.
 
 use alloc::string::{String, ToString};
 use alloc::sync::Arc;
 use alloc::vec::Vec;
+use core::iter;
 
-use super::call::{KeySource, ModelCall};
+use super::call::{ModelCall, ShapeError};
+use super::datum_table::InternedDatum;
 use super::error::Error;
-use super::event::{Datum, Function};
-use super::history::{DatumId, End, ForeignHistory, ForeignOperation};
+use super::event::Function;
+use super::history::{ForeignHistory, ForeignOperation, OperationEnd};
+use super::keys::KeySource;
 use super::model::ModelName;
 use crate::linearizable::NotLinearizable;
 use crate::model::{Access, Id, Modification, Observed, StoreOp, Version};
 use crate::store::{Semantics, StoreHistory};
-use crate::{Budget, CheckProgress, Verdict};
+use crate::{Budget, CheckProgress, Datum, Verdict};
+
+/// The key of the only register in a history without keys.
+const DEFAULT_KEY: Id = Id::MAX;
+
+/// The value that is stored under each element of a set. Only its presence matters.
+const SET_MEMBER: Id = 0;
+
+// How error messages describe the expected values.
+const MAP_SHAPE: &str = "{key value, …}";
+const VERSIONED_SHAPE: &str = "[value version]";
 
 /// Searches for an order of all operations.
 pub(super) fn judge(
@@ -25,316 +42,402 @@ pub(super) fn judge(
 ) -> Result<Verdict<NotLinearizable>, Error> {
     let semantics = Semantics { is_atomic: model.is_atomic(), evicts: model == ModelName::Cache };
     let translator = Translator::new(history, model, initial);
-    let translate = |operation: &ForeignOperation| translator.translate(&ModelCall::new(history, operation, keys)?);
+    let translate =
+        |operation: &ForeignOperation| translator.translate(&ModelCall::new(operation, keys, &history.datums)?);
+
+    // Keys that one atomic operation touches must be searched together. Grouping them later would reset the search.
     let mut search = StoreHistory::new(semantics);
     if semantics.is_atomic {
         for operation in history.operations() {
             search.group(&translate(operation)?);
         }
     }
+
     for event in history.events() {
-        let (call, operation) = (event.operation as usize, &history.operations()[event.operation as usize]);
-        match operation.end {
-            // Only in a versioned store, the error of a failed operation depends on the data.
-            End::Failed if model != ModelName::Versioned && event.is_call => search.call(StoreOp::nothing()),
-            // Until its return, it may have had an effect.
-            End::Failed if event.is_call => {
-                search.call(translate(&ForeignOperation { end: End::Open, ..*operation })?);
+        let index = event.operation as usize;
+        let operation = &history.operations()[index];
+        if event.is_call {
+            let op = match operation.end {
+                OperationEnd::Done | OperationEnd::Open => translate(operation)?,
+                // In a versioned store, the error of a failed operation says something about the data, so the operation
+                // takes part in the search. Until it returns, its outcome counts as unknown.
+                OperationEnd::Failed if model == ModelName::Versioned => {
+                    translate(&ForeignOperation { end: OperationEnd::Open, ..*operation })?
+                }
+                OperationEnd::Failed => StoreOp::nothing(),
+            };
+            search.call(op);
+        } else {
+            match operation.end {
+                OperationEnd::Done => search.returned_as_called(index),
+                OperationEnd::Failed => search.returned(index, translate(operation)?),
+                OperationEnd::Open if history.is_closed(operation) => search.returned_unknown(index),
+                OperationEnd::Open => {}
             }
-            End::Failed => search.returned(call, translate(operation)?),
-            End::Done | End::Open if event.is_call => search.call(translate(operation)?),
-            End::Done => search.returned_as_called(call),
-            End::Open if history.is_closed(operation) => search.returned_unknown(call),
-            End::Open => {}
         }
     }
     Ok(search.judge_watched(budget, watch))
 }
 
-type NumberedDatum<'a> = (DatumId, &'a Datum);
-
-/// What the meaning of a call depends on.
+/// Translates the calls of one history into [`StoreOp`]s.
 struct Translator<'a> {
     history: &'a ForeignHistory,
     model: ModelName,
-    /// The content of a key at the beginning: nil or the initial value of a register. The model takes it for no value.
-    absent: &'a Datum,
-    /// Whether the history has only versions of the first generation. Then each key is created with version 1.
+    /// The initial value of every key, or nil. The model's keys start out empty, so this is translated as "no value".
+    initial: &'a Datum,
+    /// Whether all versions belong to the first [generation](Version::generation). If so, creating a key is known to
+    /// give it version 1.
     is_one_generation: bool,
-    /// Whether answers have maps from keys to values.
+    /// Whether the history has operations that return a map from keys to values.
     has_maps: bool,
 }
 
 impl<'a> Translator<'a> {
     fn new(history: &'a ForeignHistory, model: ModelName, initial: Option<&'a Datum>) -> Self {
-        let is_later = |version: Version| version.generation != 0;
-        let has_later = (0..history.data()).any(|id| version_of(history.datum(id)).is_some_and(is_later));
-        let has_maps = history.has(Function::GetMany) || history.has(Function::GetAll);
-        Self { history, model, absent: initial.unwrap_or(&Datum::Nil), is_one_generation: !has_later, has_maps }
-    }
-
-    fn said<'b>(&self, datum: &'b Datum) -> NumberedDatum<'b> {
-        (self.history.find(datum).unwrap_or(self.history.data()), datum)
-    }
-
-    fn id(&self, datum: &Datum) -> Id {
-        self.said(datum).0.into()
-    }
-
-    /// Returns the ID of a key. JSON writes the key 1 of a map as `"1"`, so with maps, both are the same key.
-    fn key(&self, datum: &Datum) -> Id {
-        if self.has_maps
-            && let Some(word) = datum.word()
-            && let Ok(number) = word.parse::<i64>()
-            && number.to_string() == word
-            && let Some(id) = self.history.find(&Datum::Int(number))
-        {
-            return id.into();
-        }
-        self.id(datum)
-    }
-
-    /// Returns the value that a datum stands for, or None for no value.
-    fn value(&self, (id, datum): NumberedDatum<'_>) -> Option<Id> {
-        (datum != self.absent).then_some(id.into())
-    }
-
-    /// Returns what a read found. If a register had an initial value, a read of nil may mean that the answer is
-    /// unknown.
-    fn found(&self, answer: Option<NumberedDatum<'_>>) -> Observed {
-        match answer {
-            None => Observed::Anything,
-            Some((_, Datum::Nil)) if *self.absent != Datum::Nil => Observed::Anything,
-            Some(answer) => self.value(answer).map_or(Observed::Nothing, Observed::Value),
+        Self {
+            history,
+            model,
+            initial: initial.unwrap_or(&Datum::Nil),
+            is_one_generation: history.datums.iter().filter_map(parse_version).all(|version| version.generation == 0),
+            has_maps: history.has(Function::GetMany) || history.has(Function::GetAll),
         }
     }
 
     /// Translates a call, with its answer if it has one.
     fn translate(&self, call: &ModelCall<'_>) -> Result<StoreOp, Error> {
+        if self.model == ModelName::Set && call.key.is_some() {
+            return Err(call.argument_error("the model set has no keys: check each key's operations apart"));
+        }
         let key = match call.key {
-            Some(key) if self.has_maps => self.key(self.history.datum(key)),
-            key => key.map_or(Id::MAX, Id::from),
+            Some(key) if self.has_maps => self.key_id(self.history.datums.get(key)),
+            Some(key) => key.into(),
+            None => DEFAULT_KEY,
         };
-        let access = |found, change| StoreOp::One(Access { key, found, change });
-        let (argument, answer) = (call.argument(), call.answer());
-        let wrong = |shape: &str, found: &Datum| call.answer_error(call.expected(shape, found));
-        Ok(match call.operation.function {
-            _ if self.model == ModelName::Set && call.key.is_some() => {
-                return Err(call.argument_error("the model set has no keys: check each key's operations apart".into()));
-            }
-            // A set is a store whose keys are its elements.
+
+        match call.operation.function {
             Function::Add => {
-                call.expect_acknowledgment()?;
-                StoreOp::write(self.key(argument), Some(0))
+                call.check_acknowledgment()?;
+                Ok(StoreOp::write(self.key_id(call.argument.datum), Some(SET_MEMBER)))
             }
-            Function::Read if self.model == ModelName::Set => match answer {
-                None => StoreOp::List(None),
-                Some((_, Datum::List(elements) | Datum::Set(elements))) => self.list(elements.iter()),
-                Some((_, Datum::Nil)) => self.list([].iter()),
-                Some((_, other)) => return Err(wrong("a list or a set", other)),
-            },
-            Function::Get if self.model == ModelName::Versioned => match answer {
-                Some((_, seen)) if *seen != Datum::Nil => {
-                    let (value, version) = self.versioned(seen).ok_or_else(|| wrong("[value version]", seen))?;
-                    access(Observed::ValueAt(value, version), Modification::None)
-                }
-                answer => access(self.found(answer), Modification::None),
-            },
-            Function::Put if self.model == ModelName::Versioned => self.put_at(key, call)?,
-            Function::Cas => {
-                let pair = argument.pair().map(|pair| pair.map(|datum| self.value(self.said(datum))));
-                let [from, to] = pair.ok_or_else(|| call.argument_error(call.expected("[from to]", argument)))?;
-                call.expect_acknowledgment()?;
-                access(
-                    from.map_or(Observed::Nothing, Observed::Value),
-                    to.map_or(Modification::Delete, Modification::Put),
-                )
-            }
-            Function::GetMany => {
-                if let Some((_, other)) = answer.filter(|(_, answer)| !matches!(answer, Datum::Map(_))) {
-                    return Err(wrong("{key value, …}", other));
-                }
-                // The answer may have other keys than the call.
-                let entries = match call.operation.answered.map(|id| self.history.datum(id)) {
-                    Some(Datum::Map(entries)) => &entries[..],
-                    _ => &[],
-                };
-                let asked = requested_keys(argument);
-                let is_same = |one: &Datum, other: &Datum| self.key(one) == self.key(other);
-                let others = entries.iter().map(|(key, _)| key).filter(|key| !asked.iter().any(|it| is_same(it, key)));
-                let read = |key: &Datum| {
-                    let value =
-                        entries.iter().find(|(other, _)| is_same(other, key)).map_or(&Datum::Nil, |(_, value)| value);
-                    let found = self.found(answer.map(|_| self.said(value)));
-                    StoreOp::One(Access { key: self.key(key), found, change: Modification::None })
-                };
-                StoreOp::Batch(asked.iter().copied().chain(others).map(read).collect())
-            }
-            // Without atomic operations, it returned the data of one server, which may be stale.
-            Function::GetAll if !self.model.is_atomic() => StoreOp::nothing(),
-            Function::GetAll => match answer {
-                None => StoreOp::List(None),
-                Some((_, Datum::Map(entries))) => {
-                    let list = self.list(entries.iter().map(|(key, _)| key));
-                    let reads = entries.iter();
-                    let reads = reads.map(|(key, value)| StoreOp::read(self.key(key), self.value(self.said(value))));
-                    StoreOp::Batch([list].into_iter().chain(reads).collect())
-                }
-                Some((_, other)) => return Err(wrong("{key value, …}", other)),
-            },
-            Function::Batch => {
-                let commands = list_of(argument).map_err(|cause| call.argument_error(cause))?;
-                let results = answer.map(|(_, answer)| list_of(answer)).transpose();
-                let results = results.map_err(|cause| call.answer_error(cause))?;
-                if results.is_some_and(|results| results.len() != commands.len()) {
-                    return Err(call.answer_error("a batch must return one result per operation".into()));
-                }
-                let command = |(index, command)| self.command(command, results.map(|results| &results[index]));
-                let commands: Result<Arc<[_]>, _> = commands.iter().enumerate().map(command).collect();
-                StoreOp::Batch(commands.map_err(|cause| match answer {
-                    None => call.argument_error(cause),
-                    Some(_) => call.answer_error(cause),
-                })?)
-            }
-            // Only a store with batches says whether a deleted key existed.
-            Function::Delete if !(self.model.is_atomic() && matches!(answer, Some((_, Datum::Bool(_))))) => {
-                call.expect_acknowledgment()?;
-                access(Observed::Anything, Modification::Delete)
-            }
+            Function::Read if self.model == ModelName::Set => self.read_set(call),
+            Function::Get if self.model == ModelName::Versioned => self.versioned_get(key, call),
+            Function::Put if self.model == ModelName::Versioned => self.versioned_put(key, call),
+            Function::Cas => self.compare_and_swap(key, call),
+            Function::Delete => self.delete(key, call),
+            Function::GetMany => self.get_many(call),
+            Function::GetAll => self.get_all(call),
+            Function::Batch => self.batch(call),
             function => {
-                if !function.asks() {
-                    call.expect_acknowledgment()?;
+                if !function.is_query() {
+                    call.check_acknowledgment()?;
                 }
-                let op = self.simple(function, key, (call.argument, argument), answer);
-                op.map_err(|cause| call.answer_error(cause))?
+                self.basic_operation(function, key, call.argument, call.answer)
+                    .map_err(|error| call.answer_error(error))
             }
-        })
+        }
     }
 
-    /// Translates an operation that can also be part of a batch.
-    fn simple(
+    fn read_set(&self, call: &ModelCall<'_>) -> Result<StoreOp, Error> {
+        match call.answer_datum() {
+            None => Ok(StoreOp::List(None)),
+            Some(Datum::List(elements) | Datum::Set(elements)) => Ok(self.list_keys(elements.iter())),
+            Some(Datum::Nil) => Ok(self.list_keys(iter::empty())),
+            Some(other) => Err(call.wrong_answer("a list or a set", other)),
+        }
+    }
+
+    fn versioned_get(&self, key: Id, call: &ModelCall<'_>) -> Result<StoreOp, Error> {
+        let found = match call.answer_datum() {
+            None | Some(Datum::Nil) => self.observed_value(call.answer),
+            Some(answer) => {
+                let (value, version) =
+                    self.parse_versioned(answer).ok_or_else(|| call.wrong_answer(VERSIONED_SHAPE, answer))?;
+                Observed::ValueAt(value, version)
+            }
+        };
+        Ok(read_only(key, found))
+    }
+
+    /// Translates a put that succeeds only if the key has the expected version.
+    fn versioned_put(&self, key: Id, call: &ModelCall<'_>) -> Result<StoreOp, Error> {
+        let (value, expected) =
+            self.parse_versioned(call.argument.datum).ok_or_else(|| call.wrong_argument(VERSIONED_SHAPE))?;
+        if call.operation.end == OperationEnd::Failed {
+            return Ok(read_only(key, self.observed_by_failed_put(call.operation, expected)));
+        }
+
+        // A put returns either its value with the new version, or just an acknowledgment.
+        let new_version = if let Some(answer) = call.answer
+            && answer.id != call.argument.id
+            && answer.datum.pair().is_some()
+        {
+            let (returned_value, version) =
+                self.parse_versioned(answer.datum).ok_or_else(|| call.wrong_answer(VERSIONED_SHAPE, answer.datum))?;
+            if returned_value != value {
+                call.check_acknowledgment()?;
+            }
+            Some(version)
+        } else {
+            call.check_acknowledgment()?;
+            let creates_key = expected.number == 0;
+            (creates_key && self.is_one_generation).then_some(Version::new(1))
+        };
+        Ok(StoreOp::put_at(key, value, expected, new_version))
+    }
+
+    /// Returns what the error of a failed versioned put reveals about the key.
+    fn observed_by_failed_put(&self, put: &ForeignOperation, expected: Version) -> Observed {
+        let creates_key = expected.number == 0;
+        match self.history.error_name(put) {
+            Some("no-key") if creates_key => Observed::Impossible,
+            Some("no-key") => Observed::Nothing,
+            Some("version") => match self.history.error_argument(put).and_then(parse_version) {
+                Some(actual) if actual == expected => Observed::Impossible,
+                Some(actual) => Observed::Version(actual),
+                // Without the actual version and its generation, the error says only that the key exists.
+                None if creates_key || !self.is_one_generation => Observed::Something,
+                None => Observed::NotVersion(expected),
+            },
+            _ => Observed::Anything,
+        }
+    }
+
+    fn compare_and_swap(&self, key: Id, call: &ModelCall<'_>) -> Result<StoreOp, Error> {
+        let [from, to] = call.argument.datum.pair().ok_or_else(|| call.wrong_argument("[from to]"))?;
+        call.check_acknowledgment()?;
+
+        let found = self.value_id(self.identify(from)).map_or(Observed::Nothing, Observed::Value);
+        let change = self.value_id(self.identify(to)).map_or(Modification::Delete, Modification::Put);
+        Ok(StoreOp::One(Access { key, found, change }))
+    }
+
+    fn delete(&self, key: Id, call: &ModelCall<'_>) -> Result<StoreOp, Error> {
+        // Only the atomic stores return whether the key existed. In the others, `true` is just an acknowledgment.
+        let answer = call.answer_datum();
+        let found = if self.model.is_atomic() && matches!(answer, Some(Datum::Bool(_))) {
+            observed_existence(answer)
+        } else {
+            call.check_acknowledgment()?;
+            Observed::Anything
+        };
+        Ok(StoreOp::One(Access { key, found, change: Modification::Delete }))
+    }
+
+    fn get_many(&self, call: &ModelCall<'_>) -> Result<StoreOp, Error> {
+        if let Some(answer) = call.answer_datum()
+            && !matches!(answer, Datum::Map(_))
+        {
+            return Err(call.wrong_answer(MAP_SHAPE, answer));
+        }
+        let entries = match call.operation.answer.map(|id| self.history.datums.get(id)) {
+            Some(Datum::Map(entries)) => entries.as_slice(),
+            _ => &[],
+        };
+
+        // The answer may contain keys that the call didn't ask for. They count as read too.
+        let requested = self.requested_keys(call.argument.datum);
+        let unrequested = entries.iter().map(|(key, _)| self.key_id(key)).filter(|key| !requested.contains(key));
+        let reads = requested.iter().copied().chain(unrequested).map(|key| {
+            if call.answer.is_none() {
+                return read_only(key, Observed::Anything);
+            }
+            let entry = entries.iter().find(|(other, _)| self.key_id(other) == key);
+            let value = entry.map_or(&Datum::Nil, |(_, value)| value);
+            read_only(key, self.observed_value(Some(self.identify(value))))
+        });
+        Ok(StoreOp::Batch(reads.collect()))
+    }
+
+    /// Returns the keys that an `mget` asks for: the elements of a list or set, or the keys of a map.
+    fn requested_keys(&self, argument: &Datum) -> Vec<Id> {
+        match argument {
+            Datum::List(keys) | Datum::Set(keys) => keys.iter().map(|key| self.key_id(key)).collect(),
+            Datum::Map(entries) => entries.iter().map(|(key, _)| self.key_id(key)).collect(),
+            _ => Vec::new(),
+        }
+    }
+
+    fn get_all(&self, call: &ModelCall<'_>) -> Result<StoreOp, Error> {
+        // A store that isn't atomic returns the data of one server, which may be stale, so there is nothing to check.
+        if !self.model.is_atomic() {
+            return Ok(StoreOp::nothing());
+        }
+        let Some(answer) = call.answer_datum() else { return Ok(StoreOp::List(None)) };
+        let Datum::Map(entries) = answer else { return Err(call.wrong_answer(MAP_SHAPE, answer)) };
+
+        let list = self.list_keys(entries.iter().map(|(key, _)| key));
+        let reads =
+            entries.iter().map(|(key, value)| StoreOp::read(self.key_id(key), self.value_id(self.identify(value))));
+        Ok(StoreOp::Batch(iter::once(list).chain(reads).collect()))
+    }
+
+    fn batch(&self, call: &ModelCall<'_>) -> Result<StoreOp, Error> {
+        let commands = batch_items(call.argument.datum).map_err(|error| call.argument_error(error))?;
+        let results = call.answer_datum().map(batch_items).transpose().map_err(|error| call.answer_error(error))?;
+        if results.is_some_and(|results| results.len() != commands.len()) {
+            return Err(call.answer_error("a batch must return one result per operation"));
+        }
+
+        let ops: Result<Arc<[StoreOp]>, _> = commands
+            .iter()
+            .enumerate()
+            .map(|(index, command)| self.batch_command(command, results.map(|results| &results[index])))
+            .collect();
+        match ops {
+            Ok(ops) => Ok(StoreOp::Batch(ops)),
+            Err(error) if results.is_some() => Err(call.answer_error(error)),
+            Err(error) => Err(call.argument_error(error)),
+        }
+    }
+
+    /// Translates an operation of a batch, such as `[:put "a" "1"]`. Its `result` has the same form, with the answer in
+    /// place of the argument.
+    fn batch_command(&self, command: &Datum, result: Option<&Datum>) -> Result<StoreOp, TranslationError> {
+        let BatchItem { name, key, value } = BatchItem::new(command);
+        let name = name.word().ok_or_else(|| TranslationError::MalformedCommand(command.clone()))?;
+        let function: Function = name.parse().map_err(|_| TranslationError::UnknownCommand(name.into()))?;
+        if function.has_key() && *key == Datum::Nil {
+            return Err(TranslationError::MalformedCommand(command.clone()));
+        }
+
+        let answer = result.map(|result| self.identify(BatchItem::new(result).value));
+        self.basic_operation(function, self.key_id(key), self.identify(value), answer)
+    }
+
+    /// Translates an operation that can stand alone or be part of a batch.
+    fn basic_operation(
         &self,
         function: Function,
         key: Id,
-        argument: NumberedDatum<'_>,
-        answer: Option<NumberedDatum<'_>>,
-    ) -> Result<StoreOp, String> {
-        let access = |found, change| StoreOp::One(Access { key, found, change });
-        let put = |put: fn(Id) -> Modification| {
-            access(Observed::Anything, self.value(argument).map_or(Modification::Delete, put))
+        argument: InternedDatum<'_>,
+        answer: Option<InternedDatum<'_>>,
+    ) -> Result<StoreOp, TranslationError> {
+        let write = |put: fn(Id) -> Modification| {
+            let change = self.value_id(argument).map_or(Modification::Delete, put);
+            StoreOp::One(Access { key, found: Observed::Anything, change })
         };
-        let wrong = |shape: &str, found| Err(function.expected(shape, found));
-        let is_there = match answer {
-            Some((_, Datum::Bool(true))) => Observed::Something,
-            Some((_, Datum::Bool(false))) => Observed::Nothing,
-            _ => Observed::Anything,
-        };
-        Ok(match (function, answer.map(|(_, answer)| answer)) {
-            (Function::Read | Function::Get, _) => access(self.found(answer), Modification::None),
-            (Function::Write | Function::Put | Function::Set, _) => put(Modification::Put),
-            (Function::PutFor, _) => put(Modification::PutFor),
-            (Function::Delete, _) => access(is_there, Modification::Delete),
-            (Function::Exists, None | Some(Datum::Bool(_))) => access(is_there, Modification::None),
-            (Function::Exists, Some(other)) => return wrong("true or false", other),
-            (Function::Size | Function::List, None) => StoreOp::List(None),
-            (Function::Size, Some(Datum::Int(size))) if *size >= 0 => StoreOp::Size(size.unsigned_abs()),
-            (Function::Size, Some(other)) => return wrong("a number of keys", other),
-            (Function::List, Some(Datum::List(keys) | Datum::Set(keys))) => self.list(keys.iter()),
-            (Function::List, Some(other)) => return wrong("a list of keys", other),
-            (Function::Clear, _) => StoreOp::Clear,
-            _ => return Err(format!("a batch has no operation `{}`", function.name())),
-        })
-    }
+        let wrong_shape = |expected, found| Err(ShapeError::new(function, expected, found).into());
 
-    /// Translates an operation of a batch, such as `[:put "a" "1"]`. The result has the same form.
-    fn command(&self, command: &Datum, result: Option<&Datum>) -> Result<StoreOp, String> {
-        let unknown = || format!("expected [name key value] in a batch, not {command}");
-        let name = item(command, 0).word().ok_or_else(unknown)?;
-        let function = Function::parse(name).map_err(|_| format!("a batch has no operation `{name}`"))?;
-        let key = item(command, 1);
-        if function.has_key() && *key == Datum::Nil {
-            return Err(unknown());
+        let returned = answer.map(|answer| answer.datum);
+        match (function, returned) {
+            (Function::Read | Function::Get, _) => Ok(read_only(key, self.observed_value(answer))),
+            (Function::Write | Function::Put | Function::Set, _) => Ok(write(Modification::Put)),
+            (Function::PutFor, _) => Ok(write(Modification::PutFor)),
+            (Function::Delete, _) => {
+                Ok(StoreOp::One(Access { key, found: observed_existence(returned), change: Modification::Delete }))
+            }
+            (Function::Exists, None | Some(Datum::Bool(_))) => Ok(read_only(key, observed_existence(returned))),
+            (Function::Exists, Some(other)) => wrong_shape("true or false", other),
+            (Function::Size | Function::List, None) => Ok(StoreOp::List(None)),
+            (Function::Size, Some(Datum::Int(size))) if *size >= 0 => Ok(StoreOp::Size(size.unsigned_abs())),
+            (Function::Size, Some(other)) => wrong_shape("a number of keys", other),
+            (Function::List, Some(Datum::List(keys) | Datum::Set(keys))) => Ok(self.list_keys(keys.iter())),
+            (Function::List, Some(other)) => wrong_shape("a list of keys", other),
+            (Function::Clear, _) => Ok(StoreOp::Clear),
+            _ => Err(TranslationError::UnknownCommand(function.name().into())),
         }
-        let answer = result.map(|result| self.said(item(result, 2)));
-        self.simple(function, self.key(key), self.said(item(command, 2)), answer)
     }
 
-    fn list<'b>(&self, keys: impl Iterator<Item = &'b Datum>) -> StoreOp {
-        let mut keys: Vec<Id> = keys.map(|key| self.key(key)).collect();
+    /// Returns an operation that finds exactly these keys in the store.
+    fn list_keys<'b>(&self, keys: impl Iterator<Item = &'b Datum>) -> StoreOp {
+        let mut keys: Vec<Id> = keys.map(|key| self.key_id(key)).collect();
         keys.sort_unstable();
         StoreOp::List(Some(keys.into()))
     }
 
-    /// Translates a put that names the version that it replaces.
-    fn put_at(&self, key: Id, call: &ModelCall<'_>) -> Result<StoreOp, Error> {
-        let expected = |found| call.expected("[value version]", found);
-        let argument = call.argument();
-        let (value, version) = self.versioned(argument).ok_or_else(|| call.argument_error(expected(argument)))?;
-        if call.operation.end == End::Failed {
-            let [error, actual] = self.history.error(call.operation).unwrap_or([&Datum::Nil; 2]);
-            let found = match (error.word(), version_of(actual)) {
-                (Some("no-key"), _) if version.number > 0 => Observed::Nothing,
-                (Some("version"), Some(actual)) if actual != version => Observed::Version(actual),
-                (Some("no-key"), _) | (Some("version"), Some(_)) => Observed::Impossible,
-                // Without the actual version and its generation, the error says only that the key exists.
-                (Some("version"), None) if version.number == 0 || !self.is_one_generation => Observed::Something,
-                (Some("version"), None) => Observed::NotVersion(version),
-                _ => Observed::Anything,
-            };
-            return Ok(StoreOp::One(Access { key, found, change: Modification::None }));
+    /// Returns what a read with this answer found.
+    fn observed_value(&self, answer: Option<InternedDatum<'_>>) -> Observed {
+        let Some(answer) = answer else { return Observed::Anything };
+        // If the register has an initial value, a read of nil means that the result is unknown, as it does in Knossos.
+        if *answer.datum == Datum::Nil && *self.initial != Datum::Nil {
+            return Observed::Anything;
         }
-        // A put returns its argument or the version that it made.
-        let made = match call.answer().filter(|(id, answer)| *id != call.argument && answer.pair().is_some()) {
-            Some((_, answer)) => {
-                let (same, made) = self.versioned(answer).ok_or_else(|| call.answer_error(expected(answer)))?;
-                if same != value {
-                    call.expect_acknowledgment()?;
-                }
-                Some(made)
-            }
-            None => {
-                call.expect_acknowledgment()?;
-                (version.number == 0 && self.is_one_generation).then_some(Version::new(1))
-            }
-        };
-        Ok(StoreOp::put_at(key, value, version, made))
+        self.value_id(answer).map_or(Observed::Nothing, Observed::Value)
     }
 
-    /// Reads `[value version]`.
-    fn versioned(&self, datum: &Datum) -> Option<(Id, Version)> {
+    /// Returns the ID of a key. JSON has to write the map key 1 as `"1"`, so both get the same ID if answers have maps.
+    fn key_id(&self, key: &Datum) -> Id {
+        if self.has_maps
+            && let Some(word) = key.word()
+            && let Ok(number) = word.parse::<i64>()
+            && number.to_string() == word
+            && let Some(id) = self.history.datums.find(&Datum::Int(number))
+        {
+            return id.into();
+        }
+        self.identify(key).id.into()
+    }
+
+    /// Returns the ID of a value, or None for the initial value.
+    fn value_id(&self, value: InternedDatum<'_>) -> Option<Id> {
+        (value.datum != self.initial).then_some(value.id.into())
+    }
+
+    /// Parses `[value version]`.
+    fn parse_versioned(&self, datum: &Datum) -> Option<(Id, Version)> {
         let [value, version] = datum.pair()?;
-        Some((self.id(value), version_of(version)?))
+        Some((self.identify(value).id.into(), parse_version(version)?))
+    }
+
+    fn identify<'b>(&self, datum: &'b Datum) -> InternedDatum<'b> {
+        self.history.datums.identify(datum)
     }
 }
 
-/// Reads `3`, or `3/1.0` for a version of a later generation.
-fn version_of(datum: &Datum) -> Option<Version> {
+fn read_only(key: Id, found: Observed) -> StoreOp {
+    StoreOp::One(Access { key, found, change: Modification::None })
+}
+
+/// Interprets an answer that says whether a key existed.
+fn observed_existence(answer: Option<&Datum>) -> Observed {
+    match answer {
+        Some(Datum::Bool(true)) => Observed::Something,
+        Some(Datum::Bool(false)) => Observed::Nothing,
+        _ => Observed::Anything,
+    }
+}
+
+/// Parses a version such as `3`, or `3/1.0` in a later generation.
+fn parse_version(datum: &Datum) -> Option<Version> {
     match datum {
         Datum::Int(number) => Some(Version::new(u64::try_from(*number).ok()?)),
         other => Version::parse(other.word()?),
     }
 }
 
-/// Returns the keys that a read of several keys asks for: a list, or the keys of a map.
-fn requested_keys(argument: &Datum) -> Vec<&Datum> {
-    match argument {
-        Datum::List(keys) | Datum::Set(keys) => keys.iter().collect(),
-        Datum::Map(entries) => entries.iter().map(|(key, _)| key).collect(),
-        _ => Vec::new(),
-    }
-}
-
-fn list_of(batch: &Datum) -> Result<&[Datum], String> {
+fn batch_items(batch: &Datum) -> Result<&[Datum], TranslationError> {
     match batch {
-        Datum::List(commands) => Ok(commands),
-        other => Err(format!("a batch must be a list of operations, not {other}")),
+        Datum::List(items) => Ok(items),
+        other => Err(TranslationError::MalformedBatch(other.clone())),
     }
 }
 
-/// Returns an item of a list, or nil if there is none.
-fn item(datum: &Datum, index: usize) -> &Datum {
-    match datum {
-        Datum::List(items) => items.get(index).unwrap_or(&Datum::Nil),
-        _ => &Datum::Nil,
+/// The parts of a `[name key value]` in a batch. Missing parts are nil.
+struct BatchItem<'a> {
+    name: &'a Datum,
+    key: &'a Datum,
+    value: &'a Datum,
+}
+
+impl<'a> BatchItem<'a> {
+    fn new(item: &'a Datum) -> Self {
+        let part = |index: usize| match item {
+            Datum::List(parts) => parts.get(index).unwrap_or(&Datum::Nil),
+            _ => &Datum::Nil,
+        };
+        Self { name: part(0), key: part(1), value: part(2) }
     }
+}
+
+/// Why an operation can't be translated. The caller adds the line number.
+#[derive(Debug, thiserror::Error)]
+enum TranslationError {
+    #[error(transparent)]
+    Shape(#[from] ShapeError),
+    #[error("a batch must be a list of operations, not {0}")]
+    MalformedBatch(Datum),
+    #[error("expected [name key value] in a batch, not {0}")]
+    MalformedCommand(Datum),
+    #[error("a batch has no operation `{0}`")]
+    UnknownCommand(String),
 }

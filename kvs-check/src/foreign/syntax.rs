@@ -1,14 +1,20 @@
-//! Reads values in EDN and JSON.
+//! Parses values in JSON and in EDN, the data notation of Clojure.
 //!
-//! Accepts everything that Clojure prints, even what EDN readers reject (`#<Timeout …>`). Keeps numbers of any length
-//! exactly.
+//! The two are similar enough to share one [`Scanner`]. Its caller can skip a value, parse it into a [`Datum`], or walk
+//! through it token by token. The scanner accepts everything that Clojure prints, even what EDN parsers reject
+//! (`#<Timeout …>`), and it keeps numbers of any length exactly.
 
-use alloc::borrow::Cow;
-use alloc::string::{String, ToString};
+use alloc::string::String;
 use alloc::vec::Vec;
 
-use super::error::short;
-use super::event::Datum;
+use super::error::{datum_excerpt, excerpt};
+use crate::Datum;
+
+/// The maximum nesting depth of a parsed value, which bounds the recursion. Skipped values may be nested deeper.
+const DEPTH_MAX: u32 = 8;
+
+/// The number of hex digits after `\u` in a string.
+const UNICODE_ESCAPE_DIGITS: usize = 4;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Syntax {
@@ -16,29 +22,96 @@ pub(super) enum Syntax {
     Json,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum DataToken<'a> {
-    Open(Nest),
-    Close(char),
-    /// The text between quotes, with escapes.
-    Text(&'a str),
-    /// A number or a word.
-    Atom(&'a str),
-    /// A tag, which says what type the next value has.
-    Tag,
-    /// The next value must be ignored.
-    Discard,
+impl Syntax {
+    /// Parses the first value of `text`, and ignores the rest.
+    pub(super) fn parse_first(self, text: &str) -> Result<Datum, ScanError> {
+        Scanner::new(self, text).read_value()
+    }
+
+    /// Parses `text` as exactly one value. Returns None if it is invalid, or if anything follows the value.
+    pub(super) fn parse_single(self, text: &str) -> Option<Datum> {
+        let mut scanner = Scanner::new(self, text);
+        let datum = scanner.read_value().ok()?;
+        scanner.rest().trim().is_empty().then_some(datum)
+    }
+
+    /// Returns the [word](DataToken::word) that `text` begins with.
+    pub(super) fn first_word(self, text: &str) -> Option<&str> {
+        let token = Scanner::new(self, text).begin_value(None).ok()?;
+        token.and_then(DataToken::word)
+    }
+
+    /// Removes leading blanks. Commas count as blanks, and so do the colons of JSON.
+    pub(super) fn trim_separators(self, text: &str) -> &str {
+        text.trim_start_matches(|c| is_blank(c) || c == ',' || (self == Self::Json && c == ':'))
+    }
+
+    fn ends_word(self, c: char) -> bool {
+        match c {
+            ',' | '"' | '[' | ']' | '{' | '}' => true,
+            ':' => self == Self::Json,
+            ';' | '(' | ')' => self == Self::Edn,
+            _ => c.is_whitespace(),
+        }
+    }
+
+    fn example_operation(self) -> &'static str {
+        match self {
+            Self::Edn => "{:process 0, :type :invoke, …}",
+            Self::Json => "{\"process\": 0, \"type\": \"invoke\", …}",
+        }
+    }
+}
+
+/// Whether more input may follow a piece of text. If so, a word at its very end may be incomplete.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum TextEnd {
+    MayContinue,
+    Final,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Nest {
+pub(super) enum DataToken<'a> {
+    Open(Bracket),
+    Close(char),
+    /// The content of a string, with its escape sequences still in place.
+    Text(&'a str),
+    /// A number or a word.
+    Atom(&'a str),
+    /// A tag such as `#inst`, which names the type of the next value.
+    Tag,
+    /// A prefix such as `#_`, which means that the next value must be ignored.
+    Discard,
+}
+
+impl<'a> DataToken<'a> {
+    /// Returns an atom or a string without its punctuation: `read` for both `:read` and `"read"`.
+    pub(super) fn word(self) -> Option<&'a str> {
+        match self {
+            Self::Atom(word) | Self::Text(word) => Some(keyword_name(word)),
+            _ => None,
+        }
+    }
+
+    /// Returns the bracket if this token opens a vector or a list.
+    pub(super) fn list_bracket(self) -> Option<Bracket> {
+        match self {
+            Self::Open(bracket @ (Bracket::Vector | Bracket::List)) => Some(bracket),
+            _ => None,
+        }
+    }
+}
+
+/// The kind of collection that an opening bracket begins.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Bracket {
     Vector,
     List,
     Map,
     Set,
 }
 
-impl Nest {
+impl Bracket {
     pub(super) fn close(self) -> char {
         match self {
             Self::Vector => ']',
@@ -48,139 +121,172 @@ impl Nest {
     }
 }
 
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum ReadStop {
-    /// The text ends within the value, or may continue.
-    End,
-    /// The text is invalid, for this reason.
-    Wrong(String),
+/// Why the text at a scanner's position is not the value that was expected.
+#[derive(Debug, PartialEq, Eq, thiserror::Error)]
+pub(super) enum ScanError {
+    /// The text ends before the value does. If more input follows, the caller can try again with it.
+    #[error("a value is missing")]
+    Incomplete,
+    #[error("expected a value, not `{0}`")]
+    ExpectedValue(char),
+    #[error("unmatched `{0}`")]
+    UnmatchedBracket(char),
+    #[error("a value is nested deeper than {DEPTH_MAX} levels")]
+    TooDeep,
+    #[error("`{0}` has no value")]
+    KeyWithoutValue(String),
+    #[error("`#` needs a tag")]
+    MissingTag,
+    #[error("`{0}` is not valid JSON")]
+    InvalidJson(String),
+    #[error("`\\u` needs four hex digits, as in `\\u00e9`")]
+    InvalidUnicodeEscape,
+    #[error("unknown escape `\\{0}`")]
+    UnknownEscape(String),
+    #[error("expected a map such as {}, not `{found}`", .syntax.example_operation())]
+    ExpectedMap { syntax: Syntax, found: String },
+    #[error("a transaction must be a list of [r key value], [w key value] and [append key value]")]
+    MalformedTransaction,
+    #[error("a transaction has r, w and append, but no `{0}`")]
+    UnknownRequest(String),
+    #[error("unexpected `{0}` after the end of the history")]
+    TrailingText(char),
 }
 
-impl ReadStop {
-    /// Returns the error message for a text that is complete.
-    pub(super) fn message(self) -> String {
-        match self {
-            Self::End => "a value is missing".into(),
-            Self::Wrong(cause) => cause,
-        }
-    }
-}
-
-/// The maximum depth of nested values, except in values that are skipped.
-const DEPTH_MAX: u32 = 8;
-
+/// A cursor in a piece of text. Clone it to look ahead.
 #[derive(Clone)]
 pub(super) struct Scanner<'a> {
     pub(super) syntax: Syntax,
     text: &'a str,
-    at: usize,
-    /// Whether the text is complete.
-    is_last: bool,
+    position: usize,
+    end: TextEnd,
 }
 
 impl<'a> Scanner<'a> {
-    pub(super) fn new(syntax: Syntax, text: &'a str, is_last: bool) -> Self {
-        Self { syntax, text, at: 0, is_last }
+    /// Creates a scanner for text that is complete.
+    pub(super) fn new(syntax: Syntax, text: &'a str) -> Self {
+        Self::with_end(syntax, text, TextEnd::Final)
     }
 
-    /// Returns the number of bytes that were read.
-    pub(super) fn at(&self) -> usize {
-        self.at
+    pub(super) fn with_end(syntax: Syntax, text: &'a str, end: TextEnd) -> Self {
+        Self { syntax, text, position: 0, end }
+    }
+
+    /// Returns the number of bytes that have been read.
+    pub(super) fn position(&self) -> usize {
+        self.position
+    }
+
+    pub(super) fn text_since(&self, start: usize) -> &'a str {
+        &self.text[start..self.position]
     }
 
     pub(super) fn rest(&self) -> &'a str {
-        &self.text[self.at..]
+        &self.text[self.position..]
+    }
+
+    pub(super) fn peek(&self) -> Result<char, ScanError> {
+        self.rest().chars().next().ok_or(ScanError::Incomplete)
+    }
+
+    pub(super) fn advance(&mut self, bytes: usize) {
+        self.position += bytes;
     }
 
     /// Skips the next value, however deeply nested, and returns its text.
-    pub(super) fn skip(&mut self) -> Result<&'a str, ReadStop> {
-        let before = self.at;
-        let mut open: Vec<char> = Vec::new();
-        let mut values = 1_usize;
-        while values > 0 {
+    pub(super) fn skip_value(&mut self) -> Result<&'a str, ScanError> {
+        let start = self.position;
+        let mut closing_brackets = Vec::new();
+        let mut values_left = 1_usize;
+        while values_left > 0 {
             match self.token()? {
-                DataToken::Open(nest) => {
-                    open.push(nest.close());
-                    continue;
+                DataToken::Open(bracket) => closing_brackets.push(bracket.close()),
+                DataToken::Close(found) => {
+                    let expected = closing_brackets.pop();
+                    if expected != Some(found) {
+                        return Err(ScanError::UnmatchedBracket(found));
+                    }
+                    if closing_brackets.is_empty() {
+                        values_left -= 1;
+                    }
                 }
-                DataToken::Close(found) if open.pop() != Some(found) => return Err(unmatched(found)),
-                DataToken::Discard if open.is_empty() => {
-                    values += 1;
-                    continue;
-                }
-                DataToken::Tag | DataToken::Discard => continue,
-                DataToken::Close(_) | DataToken::Text(_) | DataToken::Atom(_) => {}
+                DataToken::Text(_) | DataToken::Atom(_) if closing_brackets.is_empty() => values_left -= 1,
+                // A discarded value doesn't count, so the value after it must be skipped too.
+                DataToken::Discard if closing_brackets.is_empty() => values_left += 1,
+                DataToken::Text(_) | DataToken::Atom(_) | DataToken::Tag | DataToken::Discard => {}
             }
-            values -= usize::from(open.is_empty());
         }
-        Ok(&self.text[before..self.at])
+        Ok(self.text_since(start))
     }
 
-    /// Reads the first token of the next value. None if the surrounding value ends here.
+    /// Reads the next key of a map. Returns None at the end of the map, and "" if the key is a collection.
+    pub(super) fn field_name(&mut self) -> Result<Option<&'a str>, ScanError> {
+        let start = self.position;
+        let Some(token) = self.begin_value(Some(Bracket::Map))? else { return Ok(None) };
+        if let Some(name) = token.word() {
+            return Ok(Some(name));
+        }
+
+        self.position = start;
+        self.skip_value()?;
+        Ok(Some(""))
+    }
+
+    /// Reads the first token of the next value. Returns None if the enclosing collection, `within`, ends instead.
     #[inline]
-    pub(super) fn begin(&mut self, within: Option<Nest>) -> Result<Option<DataToken<'a>>, ReadStop> {
+    pub(super) fn begin_value(&mut self, within: Option<Bracket>) -> Result<Option<DataToken<'a>>, ScanError> {
         loop {
             match self.token()? {
                 DataToken::Tag => {}
                 DataToken::Discard => {
-                    self.skip()?;
+                    self.skip_value()?;
                 }
-                DataToken::Close(found) if within.is_some_and(|nest| nest.close() == found) => return Ok(None),
-                DataToken::Close(found) => return Err(unmatched(found)),
+                DataToken::Close(found) if within.is_some_and(|bracket| bracket.close() == found) => return Ok(None),
+                DataToken::Close(found) => return Err(ScanError::UnmatchedBracket(found)),
                 token => return Ok(Some(token)),
             }
         }
     }
 
-    pub(super) fn datum(&mut self) -> Result<Datum, ReadStop> {
-        self.datum_within(None, DEPTH_MAX)?.ok_or(ReadStop::End)
+    /// Reads the rest of the value whose first token [`begin_value`](Self::begin_value) has returned.
+    pub(super) fn finish_value(&mut self, token: DataToken<'_>) -> Result<Datum, ScanError> {
+        self.finish_nested(token, DEPTH_MAX)
     }
 
-    /// Returns the value that a text consists of. None if the text is invalid, or has more than that.
-    pub(super) fn only_datum(syntax: Syntax, text: &'a str) -> Option<Datum> {
-        let mut scanner = Self::new(syntax, text, true);
-        let datum = scanner.datum().ok()?;
-        scanner.rest().trim().is_empty().then_some(datum)
-    }
-
-    fn datum_within(&mut self, within: Option<Nest>, depth: u32) -> Result<Option<Datum>, ReadStop> {
-        self.begin(within)?.map(|token| self.datum_at(token, depth)).transpose()
-    }
-
-    /// Reads the rest of the value whose first token [`begin`](Self::begin) has returned.
-    pub(super) fn datum_from(&mut self, token: DataToken<'_>) -> Result<Datum, ReadStop> {
-        self.datum_at(token, DEPTH_MAX)
+    fn read_value(&mut self) -> Result<Datum, ScanError> {
+        let token = self.begin_value(None)?.ok_or(ScanError::Incomplete)?;
+        self.finish_value(token)
     }
 
     #[inline]
-    fn datum_at(&mut self, token: DataToken<'_>, depth: u32) -> Result<Datum, ReadStop> {
+    fn finish_nested(&mut self, token: DataToken<'_>, depth_left: u32) -> Result<Datum, ScanError> {
         match token {
-            DataToken::Text(raw) => Ok(Datum::Text(unescaped(raw)?.into_owned())),
-            DataToken::Atom(word) => word.parse().map(Datum::Int).or_else(|_| atom(self.syntax, word)),
-            DataToken::Open(nest) => self.collection(nest, depth),
-            DataToken::Close(_) | DataToken::Tag | DataToken::Discard => Err(ReadStop::End),
+            DataToken::Text(raw) => unescape(raw).map(Datum::Text),
+            DataToken::Atom(word) => word.parse().map(Datum::Int).or_else(|_| parse_atom(self.syntax, word)),
+            DataToken::Open(bracket) => self.finish_collection(bracket, depth_left),
+            DataToken::Close(_) | DataToken::Tag | DataToken::Discard => Err(ScanError::Incomplete),
         }
     }
 
-    fn collection(&mut self, nest: Nest, depth: u32) -> Result<Datum, ReadStop> {
-        let too_deep = || ReadStop::Wrong(format!("a value is nested deeper than {DEPTH_MAX} levels"));
-        let depth = depth.checked_sub(1).ok_or_else(too_deep)?;
+    fn finish_collection(&mut self, bracket: Bracket, depth_left: u32) -> Result<Datum, ScanError> {
+        let depth_left = depth_left.checked_sub(1).ok_or(ScanError::TooDeep)?;
         let mut items = Vec::new();
-        while let Some(item) = self.datum_within(Some(nest), depth)? {
-            items.push(item);
+        while let Some(token) = self.begin_value(Some(bracket))? {
+            items.push(self.finish_nested(token, depth_left)?);
         }
-        Ok(match nest {
-            Nest::Vector | Nest::List => Datum::List(items),
-            Nest::Set => {
+
+        // Sets and maps are sorted, so that they compare equal in whatever order they were written.
+        Ok(match bracket {
+            Bracket::Vector | Bracket::List => Datum::List(items),
+            Bracket::Set => {
                 items.sort_unstable();
                 Datum::Set(items)
             }
-            Nest::Map => {
+            Bracket::Map => {
                 let mut entries = Vec::new();
                 let mut items = items.into_iter();
                 while let Some(key) = items.next() {
-                    let missing = || ReadStop::Wrong(format!("`{}` has no value", short(&key.to_string())));
-                    let value = items.next().ok_or_else(missing)?;
+                    let value = items.next().ok_or_else(|| ScanError::KeyWithoutValue(datum_excerpt(&key)))?;
                     entries.push((key, value));
                 }
                 entries.sort_unstable();
@@ -191,22 +297,24 @@ impl<'a> Scanner<'a> {
 
     /// Reads the next token. Skips blanks and comments.
     ///
-    /// Most of the time of a check is spent here, so this handles brackets and plain words byte by byte.
+    /// A check spends most of its time here, so the most common tokens take a fast path that works on bytes. All others
+    /// are left to [`any_token`](Self::any_token).
     #[inline]
-    fn token(&mut self) -> Result<DataToken<'a>, ReadStop> {
+    fn token(&mut self) -> Result<DataToken<'a>, ScanError> {
         let bytes = self.text.as_bytes();
         let separator = if self.syntax == Syntax::Json { b':' } else { b' ' };
         let is_separator = |byte: u8| byte == b' ' || byte == b',' || byte == separator;
-        let mut start = self.at;
+        let mut start = self.position;
         while bytes.get(start).is_some_and(|byte| is_separator(*byte)) {
             start += 1;
         }
+
         let (token, end) = match bytes.get(start) {
-            Some(b'[') => (DataToken::Open(Nest::Vector), start + 1),
+            Some(b'[') => (DataToken::Open(Bracket::Vector), start + 1),
             Some(b']') => (DataToken::Close(']'), start + 1),
             Some(b'"') => {
-                self.at = start;
-                self.text(1).map(|(token, length)| (token, start + length))?
+                self.position = start;
+                self.string_token(1).map(|(token, length)| (token, start + length))?
             }
             Some(b'0'..=b'9' | b'a'..=b'z' | b':') => {
                 let mut end = start + 1;
@@ -220,147 +328,147 @@ impl<'a> Scanner<'a> {
             }
             _ => return self.any_token(),
         };
-        self.at = end;
+        self.position = end;
         Ok(token)
     }
 
-    fn any_token(&mut self) -> Result<DataToken<'a>, ReadStop> {
+    fn any_token(&mut self) -> Result<DataToken<'a>, ScanError> {
         self.skip_blanks();
         let rest = self.rest();
-        let first = rest.chars().next().ok_or(ReadStop::End)?;
+        let first = self.peek()?;
         let (token, length) = match (first, self.syntax) {
-            ('[', _) => (DataToken::Open(Nest::Vector), 1),
-            ('{', _) => (DataToken::Open(Nest::Map), 1),
-            ('(', Syntax::Edn) => (DataToken::Open(Nest::List), 1),
+            ('[', _) => (DataToken::Open(Bracket::Vector), 1),
+            ('{', _) => (DataToken::Open(Bracket::Map), 1),
+            ('(', Syntax::Edn) => (DataToken::Open(Bracket::List), 1),
             (']' | '}', _) | (')', Syntax::Edn) => (DataToken::Close(first), 1),
-            ('"', _) => self.text(1)?,
-            ('#', Syntax::Edn) => self.dispatch()?,
+            ('"', _) => self.string_token(1)?,
+            ('#', Syntax::Edn) => self.hash_token()?,
+            // Clojure's metadata, which annotates the value after it.
             ('^', Syntax::Edn) => (DataToken::Discard, 1),
-            // A character literal. The character may be one that otherwise ends a word.
+            // A character literal such as `\newline`. Its first character may be a delimiter, as in `\]`.
             ('\\', Syntax::Edn) => {
-                let own = 1 + rest.chars().nth(1).ok_or(ReadStop::End)?.len_utf8();
-                let length = own + self.word_length(own)?;
+                let prefix = 1 + rest.chars().nth(1).ok_or(ScanError::Incomplete)?.len_utf8();
+                let length = prefix + self.word_length(prefix)?;
                 (DataToken::Atom(&rest[..length]), length)
             }
             _ => {
                 let length = self.word_length(0)?;
                 if length == 0 {
-                    return Err(ReadStop::Wrong(format!("expected a value, not `{first}`")));
+                    return Err(ScanError::ExpectedValue(first));
                 }
                 (DataToken::Atom(&rest[..length]), length)
             }
         };
-        self.at += length;
+        self.position += length;
         Ok(token)
     }
 
     /// Skips blanks and comments, including an incomplete comment at the end of the text.
     fn skip_blanks(&mut self) {
         loop {
-            let rest = self.rest();
-            let is_json = self.syntax == Syntax::Json;
-            let after = rest.trim_start_matches(|c| is_blank(c) || c == ',' || (is_json && c == ':'));
-            self.at = self.text.len() - after.len();
-            if is_json || !after.starts_with(';') {
+            let after = self.syntax.trim_separators(self.rest());
+            self.position = self.text.len() - after.len();
+            if self.syntax == Syntax::Json || !after.starts_with(';') {
                 return;
             }
-            self.at = after.find('\n').map_or(self.text.len(), |end| self.at + end);
+            self.position = after.find('\n').map_or(self.text.len(), |end| self.position + end);
         }
     }
 
-    /// Reads a token that begins with `#`.
-    fn dispatch(&self) -> Result<(DataToken<'a>, usize), ReadStop> {
+    /// Returns the next token, which begins with `#`, and its length in bytes.
+    fn hash_token(&self) -> Result<(DataToken<'a>, usize), ScanError> {
         let rest = self.rest();
-        Ok(match rest[1..].chars().next().ok_or(ReadStop::End)? {
-            '{' => (DataToken::Open(Nest::Set), 2),
-            '(' => (DataToken::Open(Nest::List), 2),
+        Ok(match rest[1..].chars().next().ok_or(ScanError::Incomplete)? {
+            '{' => (DataToken::Open(Bracket::Set), 2),
+            '(' => (DataToken::Open(Bracket::List), 2),
             '_' | '^' => (DataToken::Discard, 2),
             '\'' => (DataToken::Tag, 2),
             // A regular expression.
             '"' => {
-                let (_, length) = self.text(2)?;
+                let (_, length) = self.string_token(2)?;
                 (DataToken::Atom(&rest[..length]), length)
             }
             // An object that can't be read back, such as `#<Timeout java.net.SocketTimeoutException: Read timed out>`.
             '<' => {
-                let mut open = 0_u32;
-                let end = rest.char_indices().find(|(_, c)| {
-                    open = open + u32::from(*c == '<') - u32::from(*c == '>' && open > 0);
-                    *c == '>' && open == 0
-                });
-                let length = end.ok_or(ReadStop::End)?.0 + 1;
+                let length = angle_brackets_length(rest).ok_or(ScanError::Incomplete)?;
                 (DataToken::Atom(&rest[..length]), length)
             }
+            // A symbolic value such as `##Inf`.
             '#' => {
                 let length = 2 + self.word_length(2)?;
                 (DataToken::Atom(&rest[..length]), length)
             }
             _ => match self.word_length(1)? {
-                0 => return Err(ReadStop::Wrong("`#` needs a tag".into())),
+                0 => return Err(ScanError::MissingTag),
                 length => (DataToken::Tag, 1 + length),
             },
         })
     }
 
-    /// Reads a text in quotes. `before` is the number of bytes up to and including the opening quote.
-    fn text(&self, before: usize) -> Result<(DataToken<'a>, usize), ReadStop> {
-        let rest = &self.rest()[before..];
+    /// Returns the next token, a string, and its length in bytes. `prefix` is the number of bytes up to and including
+    /// the opening quote.
+    fn string_token(&self, prefix: usize) -> Result<(DataToken<'a>, usize), ScanError> {
+        let rest = &self.rest()[prefix..];
         let mut is_escaped = false;
-        let end = rest.bytes().position(|byte| {
-            let is_end = byte == b'"' && !is_escaped;
+        for (index, byte) in rest.bytes().enumerate() {
+            if byte == b'"' && !is_escaped {
+                return Ok((DataToken::Text(&rest[..index]), prefix + index + 1));
+            }
             is_escaped = byte == b'\\' && !is_escaped;
-            is_end
-        });
-        let end = end.ok_or(ReadStop::End)?;
-        Ok((DataToken::Text(&rest[..end]), before + end + 1))
+        }
+        Err(ScanError::Incomplete)
     }
 
-    fn word_length(&self, from: usize) -> Result<usize, ReadStop> {
-        let rest = &self.rest()[from..];
-        let is_json = self.syntax == Syntax::Json;
-        let ends = |c: char| {
-            c.is_whitespace()
-                || matches!(c, ',' | '"' | '[' | ']' | '{' | '}')
-                || if is_json { c == ':' } else { matches!(c, ';' | '(' | ')') }
-        };
-        match rest.find(ends) {
+    /// Returns the length of the word that begins `offset` bytes after the current position.
+    fn word_length(&self, offset: usize) -> Result<usize, ScanError> {
+        let rest = &self.rest()[offset..];
+        match rest.find(|c| self.syntax.ends_word(c)) {
             Some(length) => Ok(length),
-            None if self.is_last => Ok(rest.len()),
-            None => Err(ReadStop::End),
+            None if self.end == TextEnd::Final => Ok(rest.len()),
+            None => Err(ScanError::Incomplete),
         }
     }
 }
 
-fn unmatched(close: char) -> ReadStop {
-    ReadStop::Wrong(format!("unmatched `{close}`"))
+/// Returns the length of `text` up to and including the `>` that matches its first `<`.
+fn angle_brackets_length(text: &str) -> Option<usize> {
+    let mut depth = 0_u32;
+    for (index, c) in text.char_indices() {
+        match c {
+            '<' => depth += 1,
+            '>' if depth > 1 => depth -= 1,
+            '>' => return Some(index + 1),
+            _ => {}
+        }
+    }
+    None
 }
 
-/// Converts a number or a word. The value of a keyword is its name.
-fn atom(syntax: Syntax, word: &str) -> Result<Datum, ReadStop> {
-    if let Some(number) = whole_number(syntax, word) {
+/// Parses a number or a word. The keyword `:x` and the symbol `x` become the same value.
+fn parse_atom(syntax: Syntax, word: &str) -> Result<Datum, ScanError> {
+    if let Some(number) = parse_integer(syntax, word) {
         return Ok(number);
     }
     match (word, syntax) {
         ("nil", Syntax::Edn) | ("null", Syntax::Json) => Ok(Datum::Nil),
         ("true", _) => Ok(Datum::Bool(true)),
         ("false", _) => Ok(Datum::Bool(false)),
-        (_, Syntax::Edn) => Ok(Datum::Other(word.strip_prefix(':').unwrap_or(word).into())),
+        (_, Syntax::Edn) => Ok(Datum::Other(keyword_name(word).into())),
         (_, Syntax::Json) => {
             let is_number = word.starts_with(|c: char| c == '-' || c.is_ascii_digit());
-            // Python writes NaN and Infinity.
+            // NaN and Infinity are not valid JSON, but Python writes them anyway.
             if is_number || matches!(word, "NaN" | "Infinity") {
                 return Ok(Datum::Other(word.into()));
             }
-            Err(ReadStop::Wrong(format!("`{}` is not valid JSON", short(word))))
+            Err(ScanError::InvalidJson(excerpt(word)))
         }
     }
 }
 
-/// Parses a whole number, so that equal numbers become equal data however they are written. Keeps numbers of any
-/// length.
-fn whole_number(syntax: Syntax, word: &str) -> Option<Datum> {
+/// Parses an integer of any length into a canonical form, so that `1`, `+1`, `1N` and `1.0` are all equal.
+fn parse_integer(syntax: Syntax, word: &str) -> Option<Datum> {
     let word = if syntax == Syntax::Edn { word.strip_suffix('N').unwrap_or(word) } else { word };
-    // JSON has only one type of number, so 1.0 equals 1 in every form.
+    // JSON has only one type of number, so 1.0 equals 1. EDN follows suit, to get the same verdicts.
     let word = match word.split_once('.') {
         Some((whole, decimals)) if !decimals.is_empty() && decimals.bytes().all(|digit| digit == b'0') => whole,
         _ => word,
@@ -369,54 +477,64 @@ fn whole_number(syntax: Syntax, word: &str) -> Option<Datum> {
     if digits.is_empty() || !digits.bytes().all(|digit| digit.is_ascii_digit()) {
         return None;
     }
+
+    if let Ok(number) = word.parse() {
+        return Some(Datum::Int(number));
+    }
+    // The number doesn't fit into 64 bits, so keep its digits.
     let sign = if word.starts_with('-') { "-" } else { "" };
-    let long = || Datum::Other(format!("{sign}{}", digits.trim_start_matches('0')));
-    Some(word.parse().map_or_else(|_| long(), Datum::Int))
+    Some(Datum::Other(format!("{sign}{}", digits.trim_start_matches('0'))))
 }
 
-fn unescaped(raw: &str) -> Result<Cow<'_, str>, ReadStop> {
+/// Resolves the escape sequences in the content of a string.
+fn unescape(raw: &str) -> Result<String, ScanError> {
     if !raw.contains('\\') {
-        return Ok(Cow::Borrowed(raw));
+        return Ok(raw.into());
     }
+
+    // A `\u` escape is a UTF-16 code unit, which may be only half of a character. So decode only at the end.
     let mut units: Vec<u16> = Vec::with_capacity(raw.len());
-    let mut rest = raw.chars();
-    while let Some(c) = rest.next() {
-        let plain = if c == '\\' {
-            match rest.next() {
-                Some('n') => '\n',
-                Some('r') => '\r',
-                Some('t') => '\t',
-                Some('b') => '\u{8}',
-                Some('f') => '\u{c}',
-                Some(plain @ ('"' | '\\' | '/')) => plain,
-                Some('u') => {
-                    let digits = rest.as_str().get(..4);
-                    let unit = digits.and_then(|digits| u16::from_str_radix(digits, 16).ok());
-                    units.push(
-                        unit.ok_or_else(|| ReadStop::Wrong("`\\u` needs four hex digits, as in `\\u00e9`".into()))?,
-                    );
-                    rest = rest.as_str()[4..].chars();
-                    continue;
-                }
-                other => {
-                    let what = other.map_or(String::new(), String::from);
-                    return Err(ReadStop::Wrong(format!("unknown escape `\\{what}`")));
-                }
-            }
-        } else {
-            c
-        };
-        units.extend(plain.encode_utf16(&mut [0; 2]).iter());
+    let mut rest = raw;
+    while let Some((plain, escape)) = rest.split_once('\\') {
+        units.extend(plain.encode_utf16());
+        let (unit, after) = parse_escape(escape)?;
+        units.push(unit);
+        rest = after;
     }
-    // Replace unpaired surrogates.
-    Ok(Cow::Owned(String::from_utf16_lossy(&units)))
+    units.extend(rest.encode_utf16());
+    Ok(String::from_utf16_lossy(&units))
 }
 
-/// Whether a character is blank. Some editors begin a text with an invisible byte order mark.
+/// Parses what follows a backslash. Returns the UTF-16 code unit that it stands for, and the remaining text.
+fn parse_escape(text: &str) -> Result<(u16, &str), ScanError> {
+    if let Some(hex) = text.strip_prefix('u') {
+        let (digits, rest) = hex.split_at_checked(UNICODE_ESCAPE_DIGITS).ok_or(ScanError::InvalidUnicodeEscape)?;
+        let unit = u16::from_str_radix(digits, 16).map_err(|_| ScanError::InvalidUnicodeEscape)?;
+        return Ok((unit, rest));
+    }
+
+    let byte = match text.bytes().next() {
+        Some(b'n') => b'\n',
+        Some(b'r') => b'\r',
+        Some(b't') => b'\t',
+        Some(b'b') => b'\x08',
+        Some(b'f') => b'\x0c',
+        Some(byte @ (b'"' | b'\\' | b'/')) => byte,
+        _ => return Err(ScanError::UnknownEscape(text.chars().take(1).collect())),
+    };
+    Ok((byte.into(), &text[1..]))
+}
+
+/// Removes the leading colon from a keyword such as `:read`. Other words are returned unchanged.
+pub(super) fn keyword_name(word: &str) -> &str {
+    word.strip_prefix(':').unwrap_or(word)
+}
+
+/// Whether a character is whitespace, or the byte order mark that some editors put at the start of a file.
 pub(super) fn is_blank(c: char) -> bool {
     c.is_whitespace() || c == '\u{feff}'
 }
 
-pub(super) fn lines_in(text: &str) -> u64 {
+pub(super) fn count_newlines(text: &str) -> u64 {
     text.bytes().filter(|byte| *byte == b'\n').count() as u64
 }

@@ -1,0 +1,174 @@
+//! Turns the fields of an operation into an event.
+//!
+//! The parsers of maps and of log lines only cut their input into [`OperationFields`]. What the fields mean is decided
+//! here, so the same history gets the same verdict in every file format.
+
+use alloc::string::String;
+use alloc::vec::Vec;
+
+use strum::VariantArray;
+
+use super::error::{datum_excerpt, excerpt, unsupported_workload};
+use super::event::{EventType, Function, RawEvent};
+use super::history::ForeignHistory;
+use super::requests;
+use super::syntax::{ScanError, Scanner, Syntax, keyword_name};
+use crate::Datum;
+use crate::transactions::MicroOp;
+
+/// The source text of each field that the checker uses.
+#[derive(Default)]
+pub(super) struct OperationFields<'a> {
+    pub(super) process: Option<&'a str>,
+    /// The field `type`.
+    pub(super) kind: Option<&'a str>,
+    /// The field `f`.
+    pub(super) function: Option<&'a str>,
+    pub(super) key: Option<&'a str>,
+    pub(super) value: Option<&'a str>,
+    /// The parsed `value`, if it has the form of a transaction.
+    pub(super) requests: Option<Vec<MicroOp>>,
+    pub(super) error: Option<&'a str>,
+    /// The name of the first field that was given twice.
+    pub(super) duplicate: Option<&'a str>,
+}
+
+impl OperationFields<'_> {
+    /// Interprets the fields. Returns None for an operation of the nemesis, the process that injects Jepsen's faults.
+    pub(super) fn into_event(
+        self,
+        syntax: Syntax,
+        history: &mut ForeignHistory,
+    ) -> Result<Option<RawEvent>, FieldError> {
+        let Some(process) = self.parse_client(syntax, history)? else { return Ok(None) };
+        if let Some(name) = self.duplicate {
+            return Err(FieldError::Duplicate(name.into()));
+        }
+
+        let kind = required_word(syntax, "type", self.kind)?;
+        let kind = kind.parse().map_err(|_| FieldError::UnknownType(excerpt(kind)))?;
+        let function = self.parse_function(syntax, kind, history)?;
+        let error = self.parse_error(syntax);
+
+        let mut value = Datum::Nil;
+        let mut requests = None;
+        if function != Function::Txn {
+            value = self.parse_value(syntax, kind)?;
+        } else if self.requests.is_some() || kind.is_fail_or_info() {
+            requests = self.requests;
+        } else {
+            // The value wasn't recognized as a transaction. Either it is an empty list, or this reports its mistake.
+            let text = self.value.ok_or(FieldError::Missing("value"))?;
+            requests = Some(requests::parse(&mut Scanner::new(syntax, text), history)?);
+        }
+
+        let key = self.key.map(|key| syntax.parse_first(key)).transpose()?.filter(|key| *key != Datum::Nil);
+        Ok(Some(RawEvent { process, kind, function, key, value, requests, error }))
+    }
+
+    /// Returns the number or name of the process, or None for the nemesis.
+    fn parse_client(&self, syntax: Syntax, history: &ForeignHistory) -> Result<Option<Datum>, FieldError> {
+        let process = match self.process {
+            Some(text) => syntax.parse_first(text)?,
+            // The examples of Elle, Jepsen's transaction checker, don't name their processes.
+            None if self.requests.is_some() || history.has_transactions() => Datum::Int(0),
+            None => Datum::Nil,
+        };
+
+        let name = match &process {
+            Datum::Int(_) => return Ok(Some(process)),
+            Datum::Text(name) => keyword_name(name),
+            Datum::Other(name) if !is_fraction(name) => keyword_name(name),
+            Datum::Nil => return Err(FieldError::Missing("process")),
+            other => return Err(FieldError::InvalidProcess(datum_excerpt(other))),
+        };
+        if name.eq_ignore_ascii_case("nemesis") {
+            return Ok(None);
+        }
+        Ok(Some(Datum::Other(name.into())))
+    }
+
+    fn parse_function(
+        &self,
+        syntax: Syntax,
+        kind: EventType,
+        history: &ForeignHistory,
+    ) -> Result<Function, FieldError> {
+        if self.is_transaction_by_value(syntax, kind, history) {
+            return Ok(Function::Txn);
+        }
+        let name = required_word(syntax, "f", self.function)?;
+        name.parse().map_err(|_| FieldError::UnknownFunction(excerpt(name)))
+    }
+
+    /// Whether the event counts as a transaction even if its `f` is missing or is not `txn`.
+    fn is_transaction_by_value(&self, syntax: Syntax, kind: EventType, history: &ForeignHistory) -> bool {
+        if let Some(function) = self.function {
+            // The value of a batch can look just like that of a transaction.
+            return self.requests.is_some() && syntax.first_word(function) != Some("batch");
+        }
+        if self.requests.is_some() {
+            return true;
+        }
+        // A transaction that didn't succeed doesn't have to repeat its requests when it returns.
+        if kind.is_fail_or_info() && history.has_transactions() {
+            return true;
+        }
+        self.value.is_some_and(|value| syntax.parse_first(value) == Ok(Datum::List(Vec::new())))
+    }
+
+    fn parse_value(&self, syntax: Syntax, kind: EventType) -> Result<Datum, ScanError> {
+        let Some(text) = self.value else { return Ok(Datum::Nil) };
+        let value = syntax.parse_first(text);
+        // An operation that didn't succeed may have a free-form explanation in place of its value.
+        if value.is_err() && kind.is_fail_or_info() {
+            return Ok(Datum::Nil);
+        }
+        value
+    }
+
+    /// Parses the field `error`. It may hold any text, so whatever can't be parsed is kept as it is.
+    fn parse_error(&self, syntax: Syntax) -> Option<Datum> {
+        let text = self.error?;
+        match syntax.parse_single(text) {
+            Some(Datum::Nil) => None,
+            Some(error) => Some(error),
+            None => Some(Datum::Other(text.into())),
+        }
+    }
+}
+
+fn required_word<'a>(syntax: Syntax, field: &'static str, text: Option<&'a str>) -> Result<&'a str, FieldError> {
+    let text = text.ok_or(FieldError::Missing(field))?;
+    syntax.first_word(text).ok_or_else(|| FieldError::NotAWord { field, found: excerpt(text.trim()) })
+}
+
+fn is_fraction(word: &str) -> bool {
+    word.contains('.') && word.parse::<f64>().is_ok()
+}
+
+/// Why the fields of a map or a log line don't make an event.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum FieldError {
+    #[error(transparent)]
+    Syntax(#[from] ScanError),
+    #[error("`{0}` is missing")]
+    Missing(&'static str),
+    #[error("the line ends before the value")]
+    TruncatedLine,
+    #[error("`{0}` is given twice")]
+    Duplicate(String),
+    #[error("`{field}` must be a word, not {found}")]
+    NotAWord { field: &'static str, found: String },
+    #[error("`process` must be a whole number or a name, not {0}")]
+    InvalidProcess(String),
+    #[error("unknown type `{0}`: expected invoke, ok, fail or info")]
+    UnknownType(String),
+    #[error("{}", unknown_function_message(.0))]
+    UnknownFunction(String),
+}
+
+fn unknown_function_message(name: &str) -> String {
+    let known: Vec<&str> = Function::VARIANTS.iter().map(|function| function.name()).collect();
+    unsupported_workload(&format!("`{name}` is none of the operations {}", known.join(", ")))
+}

@@ -1,0 +1,155 @@
+//! Detects where a history writes its keys.
+//!
+//! Some tools give each operation a field `key`. Others write `[key value]` in place of the value, which can look just
+//! like a value that happens to be a pair. The arguments of the calls usually settle the question. The docs of
+//! [`foreign`](super) describe the rule.
+
+use alloc::vec::Vec;
+use core::str::FromStr;
+
+use super::error::{CheckOptionError, Error, excerpt};
+use super::event::Function;
+use super::history::ForeignHistory;
+use super::model::ModelName;
+use crate::Datum;
+
+/// Where a history contains its keys.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum KeySource {
+    /// In the values, which are `[key value]`, as written by Jepsen's independent generator and Maelstrom's `lin-kv`.
+    InValues,
+    /// In a field of their own, or there are no keys.
+    Apart,
+}
+
+impl KeySource {
+    const ALL: [Self; 2] = [Self::InValues, Self::Apart];
+
+    fn name(self) -> &'static str {
+        match self {
+            Self::InValues => "in-values",
+            Self::Apart => "apart",
+        }
+    }
+
+    /// Detects where the keys are. Fails if the calls disagree, or if they are ambiguous in a way that matters.
+    pub(super) fn detect(history: &ForeignHistory, model: ModelName) -> Result<Self, Error> {
+        if history.operations().iter().any(|operation| operation.key.is_some()) {
+            return Ok(Self::Apart);
+        }
+
+        let mut line_with_key = None;
+        let mut line_without_key = None;
+        let mut ambiguous_line = None;
+        for operation in history.operations() {
+            let first_line = match KeyEvidence::new(model, operation.function, history.datums.get(operation.argument)) {
+                KeyEvidence::HasKey => &mut line_with_key,
+                KeyEvidence::HasNoKey => &mut line_without_key,
+                KeyEvidence::AmbiguousRead => &mut ambiguous_line,
+                KeyEvidence::Neutral => continue,
+            };
+            first_line.get_or_insert(operation.called);
+        }
+
+        match (line_with_key, line_without_key, ambiguous_line) {
+            (Some(with), Some(without), _) => {
+                let cause = format!("line {with} has a [key value], but this one does not: give it a key");
+                Err(Error::new(without, cause))
+            }
+            (None, None, Some(line)) => {
+                Err(Error::new(line, "this value can be a pair or [key value]: call reads with nil or [key nil]"))
+            }
+            (None, Some(_), _) => Ok(Self::Apart),
+            (None, None, None) if model == ModelName::Set => Ok(Self::Apart),
+            (_, None, _) => Ok(Self::InValues),
+        }
+    }
+
+    /// Extends an error of [`detect`](Self::detect) by suggesting the key sources that `validate` accepts.
+    ///
+    /// If it accepts neither, setting the option wouldn't help, so its error for [`InValues`](Self::InValues) is
+    /// returned instead.
+    pub(super) fn add_suggestion(mut error: Error, validate: impl Fn(Self) -> Result<(), Error>) -> Error {
+        let results = Self::ALL.map(validate);
+        if let [Err(in_values_error), Err(_)] = results {
+            return in_values_error;
+        }
+
+        let accepted: Vec<&str> = Self::ALL
+            .into_iter()
+            .zip(&results)
+            .filter(|(_, result)| result.is_ok())
+            .map(|(source, _)| source.name())
+            .collect();
+        error.cause += &format!(", or set the option `keys` to {}", accepted.join(" or "));
+        error
+    }
+}
+
+impl FromStr for KeySource {
+    type Err = CheckOptionError;
+
+    fn from_str(word: &str) -> Result<Self, Self::Err> {
+        Self::ALL.into_iter().find(|source| source.name() == word).ok_or_else(|| {
+            let expected = Self::ALL.map(Self::name).join(" or ");
+            CheckOptionError::Keys { found: excerpt(word), expected }
+        })
+    }
+}
+
+/// What the argument of one call reveals about whether values contain keys.
+enum KeyEvidence {
+    /// The argument contains a key, as in a `read` of `[3 nil]`.
+    HasKey,
+    /// The argument contains no key, as in a `write` of `5`.
+    HasNoKey,
+    /// A `read` of `[3 5]` can be understood either way, and the verdict may depend on the choice.
+    AmbiguousRead,
+    /// The call fits whatever the other calls do, like a `write` of `[3 5]`.
+    Neutral,
+}
+
+impl KeyEvidence {
+    fn new(model: ModelName, function: Function, argument: &Datum) -> Self {
+        let adds_to_set = model == ModelName::Set && function == Function::Add;
+        if !function.has_key() || adds_to_set {
+            return Self::Neutral;
+        }
+
+        let is_versioned_put = model == ModelName::Versioned && function == Function::Put;
+        let takes_pair = function == Function::Cas || is_versioned_put;
+        // `[key from to]` is malformed, but it was clearly meant to contain a key.
+        if takes_pair && matches!(argument, Datum::List(parts) if parts.len() == 3) {
+            return Self::HasKey;
+        }
+
+        // Only a number, a string or a word can be a key.
+        let Some([Datum::Int(_) | Datum::Text(_) | Datum::Other(_), value]) = argument.pair() else {
+            return Self::HasNoKey;
+        };
+        if takes_pair {
+            if value.pair().is_some() { Self::HasKey } else { Self::HasNoKey }
+        } else if !function.is_query() {
+            Self::Neutral
+        } else if *value == Datum::Nil {
+            Self::HasKey
+        } else {
+            Self::AmbiguousRead
+        }
+    }
+}
+
+/// Fails if only some operations have a field `key`. The others would be judged as if they shared an extra key.
+pub(super) fn check_key_fields(history: &ForeignHistory) -> Result<(), Error> {
+    let operations = history.operations();
+    let with_key = operations.iter().find(|operation| operation.key.is_some());
+    let without_key = operations.iter().find(|operation| operation.function.has_key() && operation.key.is_none());
+    if let Some(with_key) = with_key
+        && let Some(without_key) = without_key
+    {
+        let name = without_key.function.name();
+        let cause = format!("`{name}` needs a `key`, since the operation in line {} has one", with_key.called);
+        return Err(Error::new(without_key.called, cause));
+    }
+    Ok(())
+}
