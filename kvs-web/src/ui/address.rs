@@ -14,6 +14,16 @@ const UPDATE_DELAY_MS: u32 = 300;
 /// The state of a history entry that has been shown before. A new entry has the state `null`.
 const VISITED: JsValue = JsValue::TRUE;
 
+/// Returns the current URL, including its fragment.
+pub(super) fn current_url() -> String {
+    web_sys::window().and_then(|window| window.location().href().ok()).unwrap_or_default()
+}
+
+/// Returns the current URL without its fragment.
+pub(super) fn page_url() -> String {
+    current_url().split('#').next().unwrap_or_default().to_owned()
+}
+
 /// Returns the fragment of the current URL, without the `#`.
 pub(super) fn current_fragment() -> String {
     let hash = web_sys::window().and_then(|window| window.location().hash().ok()).unwrap_or_default();
@@ -28,11 +38,16 @@ pub(super) fn update_address(fragment: impl FnOnce() -> String + 'static) -> Tim
         if current_fragment() != old_fragment {
             return;
         }
-        if let Some(history) = history() {
-            // If the browser refuses the change, the user can still get the link from the share panel.
-            let _refused = history.replace_state_with_url(&VISITED, "", Some(&format!("#{}", fragment())));
-        }
+        replace_url(&format!("#{}", fragment()));
     })
+}
+
+/// Replaces the URL at once, without adding a history entry.
+pub(super) fn replace_url(url: &str) {
+    if let Some(history) = history() {
+        // If the browser refuses the change, the user can still get a link through the share buttons.
+        let _refused = history.replace_state_with_url(&VISITED, "", Some(url));
+    }
 }
 
 /// Marks the current history entry as visited. Returns true if the entry is new, and false if the user has gone back or

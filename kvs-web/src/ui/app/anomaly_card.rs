@@ -19,7 +19,7 @@ use crate::model::guide::GuideStep;
 use crate::model::work::{ExplainJob, WorkerJob};
 use crate::ui::compare::fix_dialog::FixDialog;
 use crate::ui::focus::{focus_near, scroll_to};
-use crate::ui::panels::emphasis::with_terms;
+use crate::ui::panels::emphasis::rich_text;
 use crate::ui::saved::{load_setting, save_setting};
 use crate::ui::shared_player::SharedPlayer;
 use crate::ui::worker::Worker;
@@ -189,7 +189,7 @@ fn step_row(step: &ExplainedStep, on_point: &Callback<Evidence>) -> Html {
         <li tabindex={(step.evidence != Evidence::default()).then_some("0")}
             onpointerenter={enter.reform(|_| ())} onpointerleave={leave.reform(|_| ())}
             onfocusin={enter.reform(|_| ())} onfocusout={leave.reform(|_| ())}>
-            { with_terms(&step.text) }
+            { rich_text(&step.text) }
         </li>
     }
 }

@@ -24,7 +24,7 @@ use crate::model::guide::GuidedPlayer;
 use crate::ui::canvas::DomCanvas;
 use crate::ui::gesture::PRIMARY_BUTTON;
 use crate::ui::panels::shards::shards;
-use crate::ui::panels::{open_list, value_of};
+use crate::ui::panels::{field_value, open_list};
 
 /// A pressed pointer that moves farther than this is dragging, not clicking.
 const DRAG_THRESHOLD_PX: i32 = 4;
@@ -57,7 +57,7 @@ impl App {
             }
         });
 
-        let onchange = ctx.link().callback(|event: Event| Msg::Figure(Figure::named(&value_of(&event))));
+        let onchange = ctx.link().callback(|event: Event| Msg::Figure(Figure::named(&field_value(&event))));
         html! {
             <header>
                 <select class="title" aria-label="Figure" data-testid="choose-figure" onkeydown={open_list} {onchange}>

@@ -17,8 +17,9 @@ use crate::model::code::latest;
 use crate::model::front::FIRST_CHAPTER;
 use crate::model::guide::{GuideStep, GuidedPlayer};
 use crate::model::problem_report::ProblemReport;
+use crate::ui::address::current_url;
 use crate::ui::panels::scene_texts::{ReservedSpace, TextPosition, text_above, text_below};
-use crate::ui::panels::workbench::{WorkbenchView, address};
+use crate::ui::panels::workbench::WorkbenchView;
 use crate::ui::panels::{experiment, listing, order, problem_report, puzzle};
 
 impl App {
@@ -259,7 +260,7 @@ impl<'a> SceneView<'a> {
                 }
                 // A workbench has its own link, which adds the reader's code to the report.
                 if !has_workbench {
-                    { problem_report::link(self.on_problem_report().reform(|_| address())) }
+                    { problem_report::link(self.on_problem_report().reform(|_| current_url())) }
                 }
                 if can_take_over { { take_over } }
             </p>

@@ -10,8 +10,8 @@ use yew::prelude::*;
 
 use super::{App, Msg};
 use crate::model::guide::GuidedPlayer;
-use crate::ui::panels::emphasis::with_people;
-use crate::ui::panels::value_of;
+use crate::ui::panels::emphasis::rich_text_with_clients;
+use crate::ui::panels::field_value;
 
 /// Renders the controls for the current state of a scene.
 pub(super) struct SceneControls<'a> {
@@ -73,7 +73,7 @@ impl SceneControls<'_> {
         html! {
             <div class="scene-path" data-testid="scene-path">
                 { self.step_button(previous, "◀", "Previous step") }
-                <p aria-live="polite">{ with_people(&sentence, self.clients) }</p>
+                <p aria-live="polite">{ rich_text_with_clients(&sentence, self.clients) }</p>
                 { self.step_button(next, "▶", "Next step") }
             </div>
         }
@@ -95,7 +95,7 @@ impl SceneControls<'_> {
                 continue;
             }
             let onclick = self.on_step.reform(move |_: MouseEvent| SceneStep::Press(index));
-            let label = with_people(label.as_deref().unwrap_or_default(), self.clients);
+            let label = rich_text_with_clients(label.as_deref().unwrap_or_default(), self.clients);
             controls.push(html! { <button data-testid="scene-button" {disabled} {onclick}>{ label }</button> });
         }
 
@@ -163,7 +163,7 @@ impl ControlState {
     fn slider(&self, name: &'static str, label: &str, values: &[String]) -> Html {
         let on_move = self.on_move.clone();
         let oninput = move |event: InputEvent| {
-            if let Ok(position) = value_of(&event).parse() {
+            if let Ok(position) = field_value(&event).parse() {
                 on_move.emit(position);
             }
         };

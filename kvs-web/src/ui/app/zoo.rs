@@ -14,7 +14,7 @@ use yew::prelude::*;
 use super::panel_cache::PanelGroup;
 use super::{App, Drawer, Msg};
 use crate::model::guide::{GuideStep, GuidedPlayer};
-use crate::ui::panels::emphasis::with_terms;
+use crate::ui::panels::emphasis::rich_text;
 use crate::ui::panels::overview::Overview;
 use crate::ui::panels::request::RequestPanel;
 use crate::ui::panels::run_controls::RunControls;
@@ -80,7 +80,7 @@ impl App {
             let onclick = ctx.link().callback(|_: MouseEvent| Msg::Command(Command::RestoreReplaced));
             html! {
                 <div class="note">
-                    <p data-testid="caption">{ with_terms(&words) }</p>
+                    <p data-testid="caption">{ rich_text(&words) }</p>
                     if self.player.guided(|run| run.example().is_some()) {
                         <button data-testid="leave-example" {onclick}>{ "Back to your run" }</button>
                     }

@@ -19,7 +19,7 @@ use crate::ui::frame::prefers_reduced_motion;
 use crate::ui::library;
 use crate::ui::nav::nav;
 use crate::ui::panels::load::LoadCurves;
-use crate::ui::panels::{notice, open_list, value_of};
+use crate::ui::panels::{field_value, notice, open_list};
 
 /// Properties of [`ComparisonPage`].
 #[derive(Clone, Properties)]
@@ -166,7 +166,7 @@ impl ComparisonPage {
 
     fn add_store_menu(&self, ctx: &Context<Self>) -> Html {
         let onchange = ctx.link().callback(|event: Event| {
-            let name = value_of(&event);
+            let name = field_value(&event);
             // Resets the menu, so that it shows its label and not the store that was just added.
             if let Some(menu) = event.target_dyn_into::<HtmlSelectElement>() {
                 menu.set_value("");

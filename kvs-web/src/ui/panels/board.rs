@@ -143,7 +143,7 @@ impl Component for BoardView {
 
 impl BoardView {
     fn press(&mut self, target: &Element) -> Option<Turn> {
-        let (attribute, index) = button_of(target)?;
+        let (attribute, index) = diagram_button(target)?;
         Turn::press(&mut self.board, attribute, index)
     }
 
@@ -176,7 +176,7 @@ impl BoardView {
 }
 
 /// If `target` is a button in the diagram, returns the attribute that gives its kind, and its index.
-pub(super) fn button_of(target: &Element) -> Option<(&'static str, usize)> {
+pub(super) fn diagram_button(target: &Element) -> Option<(&'static str, usize)> {
     Turn::BUTTONS.into_iter().find_map(|name| Some((name, target.get_attribute(name)?.parse().ok()?)))
 }
 

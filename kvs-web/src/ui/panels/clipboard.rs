@@ -20,7 +20,7 @@ enum CopyStatus {
 /// Returns a status line to render, and a callback that copies a text. The callback takes the text and the confirmation
 /// to show afterward, such as "Link copied."
 #[hook]
-pub fn use_copied() -> (Html, Callback<(String, &'static str)>) {
+pub fn use_clipboard() -> (Html, Callback<(String, &'static str)>) {
     let status = use_state(|| CopyStatus::Idle);
     let status_line = html! { <>
         <p class="hint" role="status">

@@ -3,7 +3,7 @@
 use kvs_lesson::scene::Still;
 use yew::prelude::*;
 
-use super::clipboard::use_copied;
+use super::clipboard::use_clipboard;
 use super::file::download;
 use crate::model::snippet;
 use crate::ui::shared_player::SharedPlayer;
@@ -16,7 +16,7 @@ pub struct EmbedPanelProps {
 /// Offers an HTML tag that embeds the current run, and an SVG picture of the path of the request being followed.
 #[component]
 pub fn EmbedPanel(props: &EmbedPanelProps) -> Html {
-    let (copy_status, copy) = use_copied();
+    let (copy_status, copy) = use_clipboard();
     let tag = props.player.guided(|run| {
         // If the run is still the one that the store opens with, the store's name is enough.
         let link = (!run.is_opening()).then(|| run.link());

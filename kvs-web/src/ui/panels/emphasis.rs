@@ -6,17 +6,17 @@ use yew::prelude::*;
 use crate::model::emphasis::{InlineStyle, spans};
 
 /// Renders a text with its inline markup.
-pub fn with_terms(text: &str) -> Html {
-    with_people(text, &[])
+pub fn rich_text(text: &str) -> Html {
+    rich_text_with_clients(text, &[])
 }
 
-/// Like [`with_terms`], but also shows each name from `clients` in that client's color.
-pub fn with_people(text: &str, clients: &[String]) -> Html {
+/// Like [`rich_text`], but also shows each name from `clients` in that client's color.
+pub fn rich_text_with_clients(text: &str, clients: &[String]) -> Html {
     let mut parts = Vec::new();
     for (style, text) in spans(text) {
         match style {
             InlineStyle::None => add_plain(text, clients, &mut parts),
-            InlineStyle::Term => parts.push(html! { <b class="term">{ with_terms(text) }</b> }),
+            InlineStyle::Term => parts.push(html! { <b class="term">{ rich_text(text) }</b> }),
             InlineStyle::Name => parts.push(html! { <i>{ text }</i> }),
             InlineStyle::Code => parts.push(html! { <code>{ text }</code> }),
         }

@@ -11,7 +11,7 @@ use kvs_lesson::words::sentence;
 use kvs_lesson::work::{JobReport, RUNS, SearchJob};
 use yew::prelude::*;
 
-use super::emphasis::with_people;
+use super::emphasis::rich_text_with_clients;
 use super::puzzle;
 use crate::ui::worker::WorkerPool;
 
@@ -59,8 +59,8 @@ fn verdict(what: &str, clients: &[String]) -> Html {
     let (first, rest) = what.split_once('\n').unwrap_or((what, ""));
     html! {
         <p>
-            <b class="trouble">{ "✕ " }</b>{ with_people(&sentence(first), clients) }
-            if !rest.is_empty() { <small>{ with_people(rest, clients) }</small> }
+            <b class="trouble">{ "✕ " }</b>{ rich_text_with_clients(&sentence(first), clients) }
+            if !rest.is_empty() { <small>{ rich_text_with_clients(rest, clients) }</small> }
         </p>
     }
 }

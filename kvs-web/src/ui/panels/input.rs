@@ -26,7 +26,7 @@ pub fn open_list(event: KeyboardEvent) {
 }
 
 /// Returns the value of the form field that an event comes from.
-pub fn value_of(event: &Event) -> String {
+pub fn field_value(event: &Event) -> String {
     let Some(target) = event.target() else { return String::new() };
     if let Some(input) = target.dyn_ref::<HtmlInputElement>() {
         return input.value();
@@ -40,5 +40,5 @@ pub fn value_of(event: &Event) -> String {
 /// Returns an `oninput` handler that copies the field's text into `state`.
 pub(super) fn bind(state: &UseStateHandle<String>) -> Callback<InputEvent> {
     let state = state.clone();
-    Callback::from(move |event: InputEvent| state.set(value_of(&event)))
+    Callback::from(move |event: InputEvent| state.set(field_value(&event)))
 }

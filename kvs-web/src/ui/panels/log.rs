@@ -8,9 +8,9 @@ use kvs_draw::command::Command;
 use web_sys::Element;
 use yew::prelude::*;
 
-use super::clipboard::use_copied;
+use super::clipboard::use_clipboard;
+use super::field_value;
 use super::file::download;
-use super::value_of;
 use crate::model::transcript::{self, FILTERS, Filter, LineKind, LogLine};
 use crate::ui::shared_player::SharedPlayer;
 
@@ -39,7 +39,7 @@ pub fn Log(props: &LogProps) -> Html {
     let filter = use_state(|| Filter::KeyEvents);
     let lines_max = use_state(|| LINES_INITIAL);
     let AutoScroll { list, onscroll, is_at_end } = use_auto_scroll();
-    let (copy_status, copy_text) = use_copied();
+    let (copy_status, copy_text) = use_clipboard();
     let show_earlier = {
         let lines_max = lines_max.clone();
         Callback::from(move |_: MouseEvent| lines_max.set(*lines_max + LINES_ADDED))
@@ -119,7 +119,7 @@ fn use_auto_scroll() -> AutoScroll {
 
 fn filter_select(selected: &UseStateHandle<Filter>) -> Html {
     let setter = selected.setter();
-    let onchange = move |event: Event| setter.set(Filter::from_label(&value_of(&event)));
+    let onchange = move |event: Event| setter.set(Filter::from_label(&field_value(&event)));
     html! {
         <select aria-label="Show in the log" data-testid="log-filter" {onchange}>
             { for FILTERS.iter().map(|(filter, label)| html! {

@@ -57,4 +57,4 @@ pub mod with_element;
 pub mod workbench;
 pub mod workshop;
 
-pub use input::{open_list, value_of};
+pub use input::{field_value, open_list};

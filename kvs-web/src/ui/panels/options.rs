@@ -8,7 +8,7 @@ use kvs_process::options::{OptionKind, OptionSpec, OptionValue};
 use kvs_process::store::ClusterConfig;
 use yew::prelude::*;
 
-use super::{open_list, value_of};
+use super::{field_value, open_list};
 use crate::ui::shared_player::SharedPlayer;
 
 #[derive(Properties, PartialEq)]
@@ -132,7 +132,7 @@ fn row(
 }
 
 fn control(option: &OptionSpec, value: OptionValue, id: String, help_id: String, change: &Callback<String>) -> Html {
-    let onchange = change.reform(|event: Event| value_of(&event));
+    let onchange = change.reform(|event: Event| field_value(&event));
     match (option.kind, value) {
         (OptionKind::Switch, OptionValue::Switch(on)) => {
             let onclick = change.reform(move |_: MouseEvent| String::from(if on { "off" } else { "on" }));
@@ -157,7 +157,7 @@ fn control(option: &OptionSpec, value: OptionValue, id: String, help_id: String,
         (OptionKind::Percent, value) => {
             // Let the user omit the percent sign.
             let onchange = change.reform(|event: Event| {
-                let text = value_of(&event);
+                let text = field_value(&event);
                 if text.trim_end().ends_with('%') { text } else { text + "%" }
             });
             html! {

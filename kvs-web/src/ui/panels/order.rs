@@ -11,7 +11,7 @@ use wasm_bindgen::JsCast;
 use web_sys::Element;
 use yew::prelude::*;
 
-use super::emphasis::with_people;
+use super::emphasis::rich_text_with_clients;
 use crate::ui::canvas::DomCanvas;
 
 /// Renders a game with its task and buttons. `is_last` means that the scene continues with its stage after this game.
@@ -26,7 +26,9 @@ pub fn frame(game: &OrderGame, is_last: bool, clients: &[String], on_step: &Call
     html! {
         <div class="scene-box scene-order">
             <header>
-                <div class="scene-texts"><p aria-live="polite">{ with_people(&game.task().text, clients) }</p></div>
+                <div class="scene-texts">
+                    <p aria-live="polite">{ rich_text_with_clients(&game.task().text, clients) }</p>
+                </div>
                 <div class="scene-verbs">
                     <button data-testid="order-deny" disabled={is_over} onclick={deny}>{ "No order exists" }</button>
                     <button data-testid="scene-show" onclick={show}>{ "Show me" }</button>
@@ -79,7 +81,7 @@ fn verdict(game: &OrderGame, clients: &[String]) -> Html {
         (OrderStatus::Shown, false) => "✓ No order exists. ",
     };
     let (class, conclusion) = if game.is_over() { ("scene-done", game.task().done.as_str()) } else { ("trouble", "") };
-    html! { <p {class}><b>{ verdict }</b>{ with_people(conclusion, clients) }</p> }
+    html! { <p {class}><b>{ verdict }</b>{ rich_text_with_clients(conclusion, clients) }</p> }
 }
 
 #[derive(PartialEq, Properties)]

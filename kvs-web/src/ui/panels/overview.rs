@@ -11,7 +11,7 @@ use kvs_lesson::work::JobReport;
 use kvs_process::store::{Claim, ClusterConfig, Fault, Guarantee};
 use yew::prelude::*;
 
-use super::emphasis::with_terms;
+use super::emphasis::rich_text;
 use super::term::term;
 use crate::model::guide::{GuideStep, GuidedPlayer};
 use crate::model::work::{GuaranteeResult, Verdicts};
@@ -132,7 +132,7 @@ fn example_steps(run: &GuidedPlayer) -> Option<Html> {
     let steps = run.example()?.steps(run.player.now());
     Some(html! { <>
         <h2>{ "A run that shows it" }</h2>
-        <ol>{ for steps.map(|step| html! { <li>{ with_terms(step) }</li> }) }</ol>
+        <ol>{ for steps.map(|step| html! { <li>{ rich_text(step) }</li> }) }</ol>
     </> })
 }
 

@@ -18,7 +18,7 @@ use kvs_sim::words::counted;
 use yew::prelude::*;
 
 use super::board::BoardView;
-use super::emphasis::with_people;
+use super::emphasis::rich_text_with_clients;
 
 /// The time for which each move of an ending is shown.
 const ENDING_MOVE_MS: u32 = 1_100;
@@ -107,7 +107,7 @@ fn body(
     html! { <>
         <div class="board-words">
             <p class="board-status" role="status" tabindex="0" data-testid="board-status">
-                { with_people(status, clients) }
+                { rich_text_with_clients(status, clients) }
             </p>
             { legend(diagram, clients) }
         </div>
@@ -129,7 +129,9 @@ fn legend(diagram: &RunDiagram, clients: &[String]) -> Html {
         <details class="board-moves">
             <summary>{ "Legend" }</summary>
             <div role="group" aria-label="Legend" tabindex="0">
-                <ol>{ for moves.iter().map(|caption| html! { <li>{ with_people(caption, clients) }</li> }) }</ol>
+                <ol>
+                    { for moves.iter().map(|caption| html! { <li>{ rich_text_with_clients(caption, clients) }</li> }) }
+                </ol>
                 <p>{ symbols }</p>
             </div>
         </details>
@@ -159,13 +161,15 @@ fn puzzle_text(attempt: &Attempt, success: Option<Success>, clients: &[String]) 
     let puzzle = attempt.puzzle();
     let caption = |(index, text): (usize, &str)| {
         let title = format!("Setup, {} of {}. ", index + 1, puzzle.captions.len());
-        html! { <p><b>{ title }</b>{ with_people(text, clients) }</p> }
+        html! { <p><b>{ title }</b>{ rich_text_with_clients(text, clients) }</p> }
     };
-    let task = html! { <p class="scene-task"><b>{ "Your turn. " }</b>{ with_people(&puzzle.task.text, clients) }</p> };
+    let task = html! {
+        <p class="scene-task"><b>{ "Your turn. " }</b>{ rich_text_with_clients(&puzzle.task.text, clients) }</p>
+    };
     let done = html! {
         <p data-testid={(attempt.is_won() && !attempt.is_ending()).then_some("scene-done")}>
             <b class="fine">{ if success == Some(Success::Author) { "✓ My solution. " } else { "✓ You did it. " } }</b>
-            { with_people(puzzle.task.done.as_deref().unwrap_or_default(), clients) }
+            { rich_text_with_clients(puzzle.task.done.as_deref().unwrap_or_default(), clients) }
         </p>
     };
 

@@ -13,7 +13,7 @@ use kvs_sim::path::{PathStep, RequestPath, Urgency};
 use kvs_sim::words::counted;
 use yew::prelude::*;
 
-use super::emphasis::with_terms;
+use super::emphasis::rich_text;
 use crate::model::guide::{GuideStep, GuidedPlayer};
 use crate::model::zoo::cost::{RequestCost, RequestKind};
 use crate::ui::library;
@@ -113,10 +113,10 @@ fn explanation(followed: Followed<'_>, headline: &str) -> Html {
     html! {
         <p class="explanation" data-testid="explanation">
             if let Some(step) = followed.step() {
-                { with_terms(&step.detail) }
+                { rich_text(&step.detail) }
             } else {
-                if conclusion != headline { { with_terms(conclusion) }{ " " } }
-                if !reason.is_empty() { <b>{ "Why? " }</b>{ with_terms(reason) } }
+                if conclusion != headline { { rich_text(conclusion) }{ " " } }
+                if !reason.is_empty() { <b>{ "Why? " }</b>{ rich_text(reason) } }
             }
         </p>
     }

@@ -10,12 +10,12 @@ use kvs_lesson::scene::{Question, Scene};
 use kvs_sim::schedule::QuizAnswer;
 use yew::prelude::*;
 
-use super::emphasis::with_people;
+use super::emphasis::rich_text_with_clients;
 use crate::ui::focus::focus_near;
 
 /// Renders the caption, and the question or the task.
 pub fn text_above(above: TextAbove<'_>, clients: &[String]) -> Html {
-    let text = |text| with_people(text, clients);
+    let text = |text| rich_text_with_clients(text, clients);
     html! { <>
         if above.is_fixed {
             <p class="scene-part">{ if above.is_other_ending { "Another ending" } else { "With the fix" } }</p>
@@ -35,17 +35,19 @@ pub fn text_below(below: TextBelow<'_>, clients: &[String], on_answer: Option<&C
         if let Some((success, text)) = below.done {
             <p class="scene-done" data-testid={testid("scene-done")}>
                 <b>{ if success == Success::Reader { "✓ You did it. " } else { "✓ " } }</b>
-                { with_people(text, clients) }
+                { rich_text_with_clients(text, clients) }
             </p>
         }
         if let Some(miss) = below.miss {
             <p class={if below.was_won { "scene-rule" } else { "scene-miss" }} data-testid="scene-miss">
                 <b>{ if below.was_won { "That setting changes the outcome. " } else { "Not yet. " } }</b>
-                { with_people(miss, clients) }
+                { rich_text_with_clients(miss, clients) }
             </p>
         }
         if let Some(question) = below.question {
-            if below.done.is_some() { <p class="scene-question">{ with_people(&question.text, clients) }</p> }
+            if below.done.is_some() {
+                <p class="scene-question">{ rich_text_with_clients(&question.text, clients) }</p>
+            }
             if below.has_reasons {
                 <div class="scene-reasons" data-testid={testid("scene-reasons")}>
                     { reasons(question, below.chosen, clients) }
@@ -55,7 +57,7 @@ pub fn text_below(below: TextBelow<'_>, clients: &[String], on_answer: Option<&C
             }
         }
         if let Some(rule) = below.rule {
-            <p class="scene-rule" data-testid={testid("scene-rule")}>{ with_people(rule, clients) }</p>
+            <p class="scene-rule" data-testid={testid("scene-rule")}>{ rich_text_with_clients(rule, clients) }</p>
         }
     </> }
 }
@@ -76,7 +78,9 @@ fn answers(
         });
         html! {
             <button disabled={chosen.is_some()} aria-pressed={(chosen == Some(index)).to_string()} {onclick}
-                data-testid={on_answer.map(|_| "scene-answer")}>{ with_people(&answer.text, clients) }</button>
+                data-testid={on_answer.map(|_| "scene-answer")}>
+                { rich_text_with_clients(&answer.text, clients) }
+            </button>
         }
     };
     question.answers.iter().enumerate().map(button).collect()
@@ -95,8 +99,8 @@ fn reasons(question: &Question, chosen: Option<usize>, clients: &[String]) -> Ht
         };
         html! {
             <p {class}>
-                <b class="answer">{ sign }{ with_people(&answer.text, &[]) }</b>
-                { " — " }{ with_people(&answer.why, clients) }
+                <b class="answer">{ sign }{ rich_text_with_clients(&answer.text, &[]) }</b>
+                { " — " }{ rich_text_with_clients(&answer.why, clients) }
             </p>
         }
     };

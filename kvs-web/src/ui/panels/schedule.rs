@@ -11,7 +11,7 @@ use kvs_sim::check::play_within;
 use kvs_sim::schedule::{LineError, ParseError, RunLimits, Schedule};
 use yew::prelude::*;
 
-use super::clipboard::use_copied;
+use super::clipboard::use_clipboard;
 use super::dialog::Dialog;
 use super::file::{FileInput, read_text};
 use super::input::bind;
@@ -46,7 +46,7 @@ pub fn ScheduleDialog(props: &ScheduleDialogProps) -> Html {
     let text = use_draft("schedule");
     let status = use_state(|| None::<ScheduleStatus>);
     let preview = use_preview(&text);
-    let (copy_status, copy_text) = use_copied();
+    let (copy_status, copy_text) = use_clipboard();
 
     // Editing the text makes the status obsolete.
     let status_setter = status.setter();

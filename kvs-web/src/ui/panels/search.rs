@@ -19,7 +19,7 @@ use kvs_sim::explore::RandomRuns;
 use kvs_sim::schedule::SceneHeader;
 use yew::prelude::*;
 
-use super::{open_list, puzzle, value_of};
+use super::{field_value, open_list, puzzle};
 use crate::model::guide::GuideStep;
 use crate::model::zoo::guarantees::given;
 use crate::ui::frame::elapsed_ms;
@@ -232,7 +232,7 @@ fn use_goal(config: &ClusterConfig) -> (Option<Guarantee>, Html) {
     let setter = chosen.setter();
     use_effect_with(config.clone(), move |_| setter.set(None));
 
-    let onchange = Callback::from(move |event: Event| chosen.set(Guarantee::named(&value_of(&event))));
+    let onchange = Callback::from(move |event: Event| chosen.set(Guarantee::named(&field_value(&event))));
     let list = html! {
         <label class="search-goal">{ "Guarantee to break" }
             <select data-testid="search-goal" onkeydown={open_list} {onchange}>

@@ -10,12 +10,13 @@ use kvs_process::store::Figure;
 use kvs_sim::{History, Runner, export};
 use yew::prelude::*;
 
-use super::clipboard::use_copied;
+use super::clipboard::use_clipboard;
+use super::field_value;
 use super::file::download;
 use super::picture_files::save_picture_buttons;
-use super::value_of;
 use crate::model::guide::GuidedPlayer;
 use crate::model::snippet;
+use crate::ui::address::page_url;
 use crate::ui::shared_player::SharedPlayer;
 
 #[derive(Properties, PartialEq)]
@@ -42,7 +43,7 @@ const PICTURE_CHOICES: [PictureChoice; 3] = [
 /// Shows the link to the run, and the buttons for the other formats.
 #[component]
 pub fn SharePanel(props: &SharePanelProps) -> Html {
-    let (copy_status, copy_text) = use_copied();
+    let (copy_status, copy_text) = use_clipboard();
     let copy = |text: String, confirmation| copy_text.reform(move |_: MouseEvent| (text.clone(), confirmation));
 
     let choice = use_state(|| PICTURE_CHOICES[0]);
@@ -90,7 +91,7 @@ pub fn SharePanel(props: &SharePanelProps) -> Html {
 fn picture_select(selected: &UseStateHandle<PictureChoice>) -> Html {
     let setter = selected.setter();
     let onchange = move |event: Event| {
-        let name = value_of(&event);
+        let name = field_value(&event);
         let choice = PICTURE_CHOICES.into_iter().find(|choice| choice.name == name);
         setter.set(choice.unwrap_or(PICTURE_CHOICES[0]));
     };
@@ -162,11 +163,4 @@ fn history(player: &Player) -> Cow<'_, History> {
     }
     let (_, history) = Runner::until(player.recording().clone(), player.now()).finish();
     Cow::Owned(history)
-}
-
-/// Returns the URL of the page, without its fragment.
-fn page_url() -> String {
-    let location = web_sys::window().map(|window| window.location());
-    let href = location.and_then(|location| location.href().ok()).unwrap_or_default();
-    href.split('#').next().unwrap_or_default().to_owned()
 }

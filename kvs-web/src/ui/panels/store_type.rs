@@ -7,7 +7,7 @@ use kvs_draw::command::Command;
 use kvs_process::store::{ClusterConfig, Store};
 use yew::prelude::*;
 
-use super::clipboard::use_copied;
+use super::clipboard::use_clipboard;
 use super::menu::menu;
 use crate::model::zoo::PRESETS;
 use crate::model::zoo::parts::{PartChoice, Slot, StoreType};
@@ -32,7 +32,7 @@ impl PartialEq for TypeBarProps {
 /// Shows the presets and the store's type. A store that can't be written as such a type gets a description instead.
 #[component]
 pub fn TypeBar(TypeBarProps { config, send, on_open }: &TypeBarProps) -> Html {
-    let (copy_status, copy) = use_copied();
+    let (copy_status, copy) = use_clipboard();
     let contents = if let Some(store_type) = StoreType::of(config, library().catalog()) {
         let program = store_type.program();
         let onclick = copy.reform(move |_: MouseEvent| (program.clone(), "Copied."));

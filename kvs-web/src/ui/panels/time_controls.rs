@@ -6,7 +6,7 @@ use kvs_draw::command::Speed;
 use kvs_process::time::Time;
 use yew::prelude::*;
 
-use super::value_of;
+use super::field_value;
 
 const STEP_ICON: &str = "▶︎❘";
 const STEP_BACK_ICON: &str = "❘◀︎";
@@ -54,7 +54,7 @@ pub fn TimeControls(props: &TimeControlsProps) -> Html {
     let id = |name: &str| format!("{}{name}", props.id_prefix);
     let on_click = |action: TimeAction| on_action.reform(move |_: MouseEvent| action);
     let on_speed = on_action.reform(|event: Event| {
-        let chosen = value_of(&event);
+        let chosen = field_value(&event);
         TimeAction::SetSpeed(Speed::all().find(|speed| speed.label() == chosen).unwrap_or_default())
     });
     let (icon, word, title) =
@@ -89,7 +89,7 @@ fn seek_bar(props: &TimeControlsProps) -> Html {
     let TimeControlsProps { now, end, ref on_action, .. } = *props;
     let id = |name: &str| format!("{}{name}", props.id_prefix);
     let on_slide = on_action.reform(|event: InputEvent| {
-        let us = value_of(&event).parse().unwrap_or_default();
+        let us = field_value(&event).parse().unwrap_or_default();
         TimeAction::Seek(Time::from_us(us))
     });
     let on_key = {

@@ -7,7 +7,7 @@ use kvs_process::random::Probability;
 use kvs_sim::Input;
 use yew::prelude::*;
 
-use crate::ui::panels::value_of;
+use crate::ui::panels::field_value;
 use crate::ui::shared_player::SharedPlayer;
 
 /// Probabilities are stored in parts per million.
@@ -45,14 +45,14 @@ fn LossSlider(props: &LossSliderProps) -> Html {
     let parse_percent = |text: String| text.parse().ok().map(Probability::from_percent);
     let oninput = {
         let dragged = dragged.clone();
-        Callback::from(move |event: InputEvent| dragged.set(parse_percent(value_of(&event))))
+        Callback::from(move |event: InputEvent| dragged.set(parse_percent(field_value(&event))))
     };
     let onchange = {
         let dragged = dragged.clone();
         let on_change = props.on_change.clone();
         Callback::from(move |event: Event| {
             dragged.set(None);
-            if let Some(loss) = parse_percent(value_of(&event)) {
+            if let Some(loss) = parse_percent(field_value(&event)) {
                 on_change.emit(loss);
             }
         })

@@ -26,7 +26,7 @@ pub use replies::client_reasoning;
 use sender::RequestSender;
 use yew::prelude::*;
 
-use super::value_of;
+use super::field_value;
 use crate::ui::shared_player::SharedPlayer;
 
 #[derive(Properties, PartialEq)]
@@ -113,7 +113,7 @@ fn count_writes(player: &Player) -> usize {
 
 fn client_select(player: &Player, client_index: u32, setter: UseStateSetter<u32>) -> Html {
     let names = player.names();
-    let onchange = move |event: Event| setter.set(value_of(&event).parse().unwrap_or(0));
+    let onchange = move |event: Event| setter.set(field_value(&event).parse().unwrap_or(0));
     html! {
         <label>{ "Client" }
             <select data-testid="client" {onchange}>
@@ -132,7 +132,7 @@ fn target_select(
     setter: UseStateSetter<Option<NodeId>>,
 ) -> Html {
     let names = player.names();
-    let onchange = move |event: Event| setter.set(value_of(&event).parse().ok().map(NodeId));
+    let onchange = move |event: Event| setter.set(field_value(&event).parse().ok().map(NodeId));
     html! {
         <label>{ "asks" }
             <select data-testid="target" {onchange}>

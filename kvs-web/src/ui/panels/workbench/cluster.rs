@@ -1,5 +1,10 @@
-//! Shows the [cluster](kvs_lesson::workbench::live) that a worker holds. It asks for one picture at a time, and
-//! clicks wait for the next request, so none is lost.
+//! A [live cluster](kvs_lesson::workbench::live) that runs the reader's code.
+//!
+//! In [`LiveMode::Running`], time passes on an animated stage, and the reader injects faults. In [`LiveMode::Network`],
+//! time stands still, and the reader delivers each message by hand in a diagram.
+//!
+//! The simulation runs on a worker. This component requests one frame at a time, and paints the reply. Clicks that
+//! happen while a request is pending are collected and sent with the next request.
 
 use std::mem;
 
@@ -13,28 +18,30 @@ use kvs_lesson::workbench::{Submission, TaskReply, TestVerdict, WorkerTask};
 use web_sys::{Element, HtmlInputElement};
 use yew::prelude::*;
 
-use super::assistant::Assistant;
-use super::tools::{Head, button};
+use super::banner::{Banner, BannerKind};
+use super::task_queue::TaskQueue;
+use super::widgets::{button, caption};
 use crate::ui::canvas::DomCanvas;
 use crate::ui::focus::focus_on;
 use crate::ui::frame::{FrameLoop, prefers_reduced_motion};
 use crate::ui::gesture::{Gesture, key_on_stage, part_of};
-use crate::ui::panels::board::{button_of, is_on_handle, keep_focus, target};
-use crate::ui::panels::emphasis::with_people;
+use crate::ui::panels::board::{diagram_button, is_on_handle, keep_focus, target};
 
 #[derive(PartialEq, Properties)]
-pub struct ClusterProps {
+pub struct LiveClusterProps {
     pub code: Submission,
-    /// None while it is hidden.
+    /// `None` hides the cluster, but keeps the state of its simulation.
     pub mode: Option<LiveMode>,
-    /// Whether the code is that in the editor.
+    /// Whether `code` is the editor's current text, rather than an earlier version.
     pub is_current: bool,
-    pub people: Vec<String>,
-    pub on_news: Callback<News>,
+    /// The names of the clients.
+    pub clients: Vec<String>,
+    pub on_event: Callback<ClusterEvent>,
 }
 
-pub enum News {
-    /// See [`LiveStatus::values`].
+/// An event that the cluster reports to its parent component.
+pub enum ClusterEvent {
+    /// The name of the server that took the last step, and the values to show next to its code.
     Values(Option<(String, Vec<LineValues>)>),
     /// The reader wants to step through a failure.
     Explained(TestVerdict),
@@ -42,86 +49,91 @@ pub enum News {
 
 pub enum Msg {
     Click(Click),
-    /// A key has pressed a button of the diagram, which may vanish with the focus.
+    /// Like `Click`, but from the keyboard. The next frame may remove the focused button, so focus must be restored.
     Press(Click),
-    /// A person was clicked, whose request the reader can now type.
-    Address(String),
+    /// The reader has clicked the client with this name. Fills the input field with a sample request from that client.
+    SelectClient(String),
     Resized,
-    /// The browser is ready for a picture, at this time in milliseconds.
+    /// The browser is ready for an animation frame. Contains the timestamp in milliseconds.
     Frame(f64),
     Report(JobReport),
 }
 
-pub struct Cluster {
-    worker: Assistant,
+pub struct LiveCluster {
+    worker: TaskQueue,
     canvas: DomCanvas,
+    /// The input field in which the reader types a request or a fault.
     field: NodeRef,
     frames: FrameLoop,
+    /// The clicks that haven't been sent to the worker yet.
     clicks: Vec<Click>,
-    /// The last request, without its clicks and its time.
-    asked: Option<FrameRequest>,
+    /// The last request without its clicks and its time, kept to detect a change of the code, the mode or the size.
+    last_request: Option<FrameRequest>,
+    /// Whether the worker has yet to answer the last request.
     is_waiting: bool,
     needs_focus: bool,
     status: LiveStatus,
-    /// Why the worker has ended. A click or a new text starts another.
-    trouble: Option<String>,
+    /// Why the worker was stopped. The next click or change of the code clears this, and starts a new worker.
+    worker_error: Option<String>,
     _on_resize: Option<EventListener>,
 }
 
-impl Component for Cluster {
+impl Component for LiveCluster {
     type Message = Msg;
-    type Properties = ClusterProps;
+    type Properties = LiveClusterProps;
 
     fn create(ctx: &Context<Self>) -> Self {
         let link = ctx.link().clone();
         Self {
-            worker: Assistant::new(link.callback(Msg::Report)),
+            worker: TaskQueue::new(link.callback(Msg::Report)),
             canvas: DomCanvas::default(),
             field: NodeRef::default(),
             frames: FrameLoop::default(),
             clicks: Vec::new(),
-            asked: None,
+            last_request: None,
             is_waiting: false,
             needs_focus: false,
             status: LiveStatus::default(),
-            trouble: None,
+            worker_error: None,
             _on_resize: web_sys::window()
-                .map(|it| EventListener::new(&it, "resize", move |_| link.send_message(Msg::Resized))),
+                .map(|window| EventListener::new(&window, "resize", move |_| link.send_message(Msg::Resized))),
         }
     }
 
-    fn changed(&mut self, ctx: &Context<Self>, old: &ClusterProps) -> bool {
+    fn changed(&mut self, ctx: &Context<Self>, old: &LiveClusterProps) -> bool {
         if ctx.props().mode != old.mode {
-            (self.asked, self.status, self.clicks) = Default::default();
+            self.last_request = None;
+            self.status = LiveStatus::default();
+            self.clicks.clear();
         }
         if ctx.props().code != old.code {
-            self.trouble = None;
+            self.worker_error = None;
         }
         true
     }
 
     fn update(&mut self, ctx: &Context<Self>, msg: Msg) -> bool {
-        self.needs_focus |= matches!(msg, Msg::Press(_));
         match msg {
-            Msg::Click(click) | Msg::Press(click) => {
-                self.clicks.retain(|earlier| !matches!((earlier, &click), (Click::Point(..), Click::Point(..))));
-                self.clicks.push(click);
-                self.trouble = None;
+            Msg::Click(click) => self.queue_click(click),
+            Msg::Press(click) => {
+                self.needs_focus = true;
+                self.queue_click(click);
             }
-            Msg::Address(person) => {
+            Msg::SelectClient(client) => {
                 if let Some(field) = self.field.cast::<HtmlInputElement>() {
-                    field.set_value(&format!("{person}: put y=1"));
+                    field.set_value(&format!("{client}: put y=1"));
                     focus_on(&field);
                 }
             }
             Msg::Frame(now_ms) => {
-                self.ask(ctx.props(), now_ms);
+                self.request_frame(ctx.props(), now_ms);
                 return false;
             }
-            Msg::Report(JobReport::Workbench(TaskReply::Played(frame))) => return self.show(ctx, *frame),
-            Msg::Report(JobReport::Refused(why)) => {
+            Msg::Report(JobReport::Workbench(TaskReply::Played(frame))) => return self.show_frame(ctx, *frame),
+            Msg::Report(JobReport::Refused(reason)) => {
                 self.worker.stop();
-                (self.is_waiting, self.trouble) = (false, Some(sentence(&why)));
+                self.is_waiting = false;
+                self.worker_error = Some(sentence(&reason));
             }
             Msg::Report(_) | Msg::Resized => {}
         }
@@ -129,30 +141,18 @@ impl Component for Cluster {
     }
 
     fn view(&self, ctx: &Context<Self>) -> Html {
-        let ClusterProps { mode: Some(mode), is_current, people, .. } = ctx.props() else { return Html::default() };
-        let (picture, controls, first) = match mode {
-            LiveMode::Running => {
-                let label = if self.status.is_playing { "Pause" } else { "Play" };
-                let onclick = self.status.failure.is_none().then(|| on(ctx, Click::TogglePlay));
-                (self.stage(ctx), self.statements(ctx), button(label, "toggle-play", onclick))
-            }
-            LiveMode::Network => {
-                (self.board(ctx), self.people(ctx), button("Undo", "scene-undo", Some(on(ctx, Click::Undo))))
-            }
+        let LiveClusterProps { mode: Some(mode), clients, .. } = ctx.props() else { return Html::default() };
+        let (picture, controls) = match mode {
+            LiveMode::Running => (self.stage(ctx), self.statement_form(ctx)),
+            LiveMode::Network => (self.diagram(ctx), self.client_controls(ctx)),
         };
-        let explain = (self.status.failure.is_some() && *is_current).then(|| on(ctx, Click::Explain));
+
         html! { <>
-            { self.head(*mode, ctx.props()).view(false, people) }
+            { self.banner(*mode, ctx.props()).view(clients) }
             { picture }
-            <p class="bench-caption" role="status" tabindex="0" data-testid="caption">
-                { with_people(&self.status.caption, people) }
-            </p>
+            { caption(&self.status.caption, clients) }
             { controls }
-            <footer>
-                { first }
-                { button("Restart", "scene-again", Some(on(ctx, Click::Restart))) }
-                if explain.is_some() { { button("Step through it", "explain", explain) } }
-            </footer>
+            { self.footer(ctx, *mode) }
         </> }
     }
 
@@ -161,73 +161,108 @@ impl Component for Cluster {
     }
 }
 
-impl Cluster {
-    /// Asks for a picture, if it can differ from the last one.
-    fn ask(&mut self, props: &ClusterProps, now_ms: f64) {
+impl LiveCluster {
+    fn queue_click(&mut self, click: Click) {
+        // During a drag, only the latest position matters.
+        if matches!(click, Click::Point(..)) {
+            self.clicks.retain(|earlier| !matches!(earlier, Click::Point(..)));
+        }
+        self.clicks.push(click);
+        self.worker_error = None;
+    }
+
+    /// Asks the worker for the next frame, unless it would look the same as the last frame.
+    fn request_frame(&mut self, props: &LiveClusterProps, now_ms: f64) {
         #[expect(clippy::cast_possible_truncation, reason = "the player limits the time of a frame")]
         let elapsed_ms = self.frames.begin_frame(now_ms).round() as u32;
-        let (Some(mode), Some(room)) = (props.mode, self.canvas.node.cast::<Element>()) else { return };
-        let size = (room.client_width().unsigned_abs(), room.client_height().unsigned_abs());
-        let order = FrameRequest { code: props.code.clone(), mode, clicks: Vec::new(), elapsed_ms: None, size };
-        let is_due = self.status.is_moving || !self.clicks.is_empty() || self.asked.as_ref() != Some(&order);
-        if !is_due || self.is_waiting || self.trouble.is_some() || size.0 == 0 {
-            return self.frames.pause();
+        let Some(mode) = props.mode else { return };
+        let Some(canvas) = self.canvas.node.cast::<Element>() else { return };
+
+        let width = canvas.client_width().unsigned_abs();
+        let height = canvas.client_height().unsigned_abs();
+        let mut request = FrameRequest {
+            code: props.code.clone(),
+            mode,
+            clicks: Vec::new(),
+            elapsed_ms: None,
+            size: (width, height),
+        };
+
+        let may_differ =
+            self.status.is_moving || !self.clicks.is_empty() || self.last_request.as_ref() != Some(&request);
+        let is_worker_ready = !self.is_waiting && self.worker_error.is_none();
+        let is_visible = width > 0;
+        if !(may_differ && is_worker_ready && is_visible) {
+            self.frames.pause();
+            return;
         }
-        (self.asked, self.is_waiting) = (Some(order.clone()), true);
-        let elapsed_ms = (!prefers_reduced_motion()).then_some(elapsed_ms);
-        self.worker.ask(WorkerTask::Play(FrameRequest { clicks: mem::take(&mut self.clicks), elapsed_ms, ..order }));
+
+        self.last_request = Some(request.clone());
+        self.is_waiting = true;
+
+        request.clicks = mem::take(&mut self.clicks);
+        if !prefers_reduced_motion() {
+            request.elapsed_ms = Some(elapsed_ms);
+        }
+        self.worker.push(WorkerTask::Play(request));
     }
 
-    /// Paints a picture. Returns whether the parts around it have changed.
-    fn show(&mut self, ctx: &Context<Self>, LiveFrame { picture, status, verdict }: LiveFrame) -> bool {
-        self.worker.next();
+    /// Paints a frame. Returns true if the texts and buttons around the picture need to be rendered again.
+    fn show_frame(&mut self, ctx: &Context<Self>, LiveFrame { picture, status, verdict }: LiveFrame) -> bool {
+        self.worker.start_next();
         self.is_waiting = false;
         self.frames.request(ctx.link().callback(Msg::Frame));
-        // The mode has changed meanwhile.
-        if self.asked.is_none() {
+
+        // Discard a frame that was requested before the reader switched modes.
+        if self.last_request.is_none() {
             return false;
         }
+
         let painted = self.canvas.paint(|_, _| picture);
         debug_assert!(painted.is_ok(), "a picture has only valid names");
-        if self.clicks.is_empty() && mem::take(&mut self.needs_focus) {
+        if self.clicks.is_empty() && self.needs_focus {
+            self.needs_focus = false;
             keep_focus(&self.canvas);
         }
+
         if ctx.props().mode == Some(LiveMode::Network) {
-            ctx.props().on_news.emit(News::Values(status.values.clone()));
+            ctx.props().on_event.emit(ClusterEvent::Values(status.values.clone()));
         }
         if let Some(verdict) = verdict {
-            ctx.props().on_news.emit(News::Explained(verdict));
+            ctx.props().on_event.emit(ClusterEvent::Explained(verdict));
         }
-        mem::replace(&mut self.status, status) != self.status
+
+        let has_changed = status != self.status;
+        self.status = status;
+        has_changed
     }
 
-    fn head(&self, mode: LiveMode, props: &ClusterProps) -> Head {
-        let is_current = props.is_current;
-        let (task, hint) = match mode {
-            LiveMode::Running => {
-                ("**The servers run your code.** Can you break it?", "Click a link to cut it, or a server to crash it.")
-            }
-            LiveMode::Network => (
-                "**You are the network.** Send a request, and deliver messages in any order.",
-                match props.code.scene {
-                    Some(_) => "You can also fire timers, and reboot servers.",
-                    None => "You can also fire a timer early, though your store may not be designed for that.",
-                },
-            ),
-        };
-        let remark = if is_current { hint } else { "The servers are still running your last version without errors." };
-        match (&self.trouble, &self.status.failure) {
-            (Some(why), _) => Head::new("error", why, ""),
-            (None, Some(failure)) => {
-                Head::new("fails", failure, if is_current { "" } else { "This run was before your last change." })
-            }
-            (None, None) => Head::new("task", task, remark),
+    fn banner(&self, mode: LiveMode, props: &LiveClusterProps) -> Banner {
+        if let Some(error) = &self.worker_error {
+            return Banner::new(BannerKind::Error, error, "");
         }
+        if let Some(failure) = &self.status.failure {
+            let remark = if props.is_current { "" } else { "This run was before your last change." };
+            return Banner::new(BannerKind::Fails, failure, remark);
+        }
+
+        let task = match mode {
+            LiveMode::Running => "**The servers run your code.** Can you break it?",
+            LiveMode::Network => "**You are the network.** Send a request, and deliver messages in any order.",
+        };
+        let hint = match mode {
+            LiveMode::Running => "Click a link to cut it, or a server to crash it.",
+            LiveMode::Network if props.code.scene.is_some() => "You can also fire timers, and reboot servers.",
+            LiveMode::Network => "You can also fire a timer early, though your store may not be designed for that.",
+        };
+        let remark =
+            if props.is_current { hint } else { "The servers are still running your last version without errors." };
+        Banner::new(BannerKind::Task, task, remark)
     }
 
     fn stage(&self, ctx: &Context<Self>) -> Html {
         let click = |event: &Event| match target(event)?.closest(".person").ok()? {
-            Some(person) => person.get_attribute("data-node").map(Msg::Address),
+            Some(client) => client.get_attribute("data-node").map(Msg::SelectClient),
             None => Some(Msg::Click(Click::Stage(part_of(event)?))),
         };
         let onclick = ctx.link().batch_callback(move |event: MouseEvent| click(&event));
@@ -235,18 +270,20 @@ impl Cluster {
             Gesture::Click(..) => click(&event),
             _ => None,
         });
+
         html! {
             <div key="stage" class="canvas" data-testid="stage" ref={self.canvas.node.clone()}
                 {onclick} {onkeydown}></div>
         }
     }
 
-    fn statements(&self, ctx: &Context<Self>) -> Html {
+    fn statement_form(&self, ctx: &Context<Self>) -> Html {
         let field = self.field.clone();
         let onsubmit = ctx.link().batch_callback(move |event: SubmitEvent| {
             event.prevent_default();
             Some(Msg::Click(Click::Statements(field.cast::<HtmlInputElement>()?.value())))
         });
+
         html! {
             <form class="cluster-controls" {onsubmit}>
                 <input type="text" ref={self.field.clone()} aria-label="A request or a fault" data-testid="statements"
@@ -256,8 +293,9 @@ impl Cluster {
         }
     }
 
-    fn board(&self, ctx: &Context<Self>) -> Html {
-        let press = |event: &Event| button_of(&target(event)?).map(|(name, index)| Click::Board(name.into(), index));
+    fn diagram(&self, ctx: &Context<Self>) -> Html {
+        let press =
+            |event: &Event| diagram_button(&target(event)?).map(|(name, index)| Click::Board(name.into(), index));
         let onclick = ctx.link().batch_callback(move |event: MouseEvent| press(&event).map(Msg::Click));
         let onkeydown = ctx.link().batch_callback(move |event: KeyboardEvent| {
             let click = match event.key().as_str() {
@@ -271,44 +309,72 @@ impl Cluster {
             event.prevent_default();
             Some(Msg::Press(click))
         });
+
+        // The reader moves through time by dragging a handle. The SVG captures the pointer during the drag.
         let onpointerdown = |event: PointerEvent| {
             if is_on_handle(&event)
-                && let Some(picture) = picture_of(&event)
+                && let Some(picture) = enclosing_svg(&event)
             {
-                // This fails only if the pointer is up again.
+                // Capturing only fails if the pointer has already been released, and then there is no drag.
                 let _is_dragging = picture.set_pointer_capture(event.pointer_id());
             }
         };
         let onpointermove = ctx.link().batch_callback(|event: PointerEvent| {
-            let is_dragging = picture_of(&event)?.has_pointer_capture(event.pointer_id());
+            let is_dragging = enclosing_svg(&event)?.has_pointer_capture(event.pointer_id());
             is_dragging.then(|| Msg::Click(Click::Point(event.offset_x(), event.offset_y())))
         });
+
         html! {
             <div key="board" class="board" data-testid="board" ref={self.canvas.node.clone()} {onclick} {onkeydown}
                 {onpointerdown} {onpointermove}></div>
         }
     }
 
-    fn people(&self, ctx: &Context<Self>) -> Html {
+    /// Renders each client with the outcome of its last request, and buttons for its next move.
+    fn client_controls(&self, ctx: &Context<Self>) -> Html {
         let LiveStatus { people, outcomes, .. } = &self.status;
-        let people = (0..).zip(people).zip(outcomes).map(|((index, (name, offers)), outcome)| {
+        let rows = (0..).zip(people).zip(outcomes).map(|((index, (name, offers)), outcome)| {
             let buttons = offers
                 .iter()
-                .map(|(label, action)| button(label, "board-offer", Some(on(ctx, Click::Move(action.clone())))));
+                .map(|(label, action)| button(label, "board-offer", Some(on_click(ctx, Click::Move(action.clone())))));
             html! {
                 <span class="board-person" role="group" aria-label={name.clone()}>
-                    <b class={format!("f-{}", hue(index))}>{ name }</b><span>{ outcome.clone() }</span>{ for buttons }
+                    <b class={format!("f-{}", hue(index))}>{ name }</b>
+                    <span>{ outcome.clone() }</span>
+                    { for buttons }
                 </span>
             }
         });
-        html! { <div class="cluster-controls">{ for people }</div> }
+
+        html! { <div class="cluster-controls">{ for rows }</div> }
+    }
+
+    fn footer(&self, ctx: &Context<Self>, mode: LiveMode) -> Html {
+        let has_failed = self.status.failure.is_some();
+        let mode_button = match mode {
+            LiveMode::Running => {
+                let label = if self.status.is_playing { "Pause" } else { "Play" };
+                let onclick = (!has_failed).then(|| on_click(ctx, Click::TogglePlay));
+                button(label, "toggle-play", onclick)
+            }
+            LiveMode::Network => button("Undo", "scene-undo", Some(on_click(ctx, Click::Undo))),
+        };
+        let can_explain = has_failed && ctx.props().is_current;
+
+        html! {
+            <footer>
+                { mode_button }
+                { button("Restart", "scene-again", Some(on_click(ctx, Click::Restart))) }
+                if can_explain { { button("Step through it", "explain", Some(on_click(ctx, Click::Explain))) } }
+            </footer>
+        }
     }
 }
 
-fn on(ctx: &Context<Cluster>, click: Click) -> Callback<MouseEvent> {
+fn on_click(ctx: &Context<LiveCluster>, click: Click) -> Callback<MouseEvent> {
     ctx.link().callback(move |_| Msg::Click(click.clone()))
 }
 
-fn picture_of(event: &Event) -> Option<Element> {
+fn enclosing_svg(event: &Event) -> Option<Element> {
     target(event)?.closest("svg").ok()?
 }

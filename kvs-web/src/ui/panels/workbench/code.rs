@@ -1,141 +1,200 @@
-//! The side with the code: the instruction, the editor, the suggestions, and the ways to take the code along.
+//! The code pane of the workbench: the instructions, the editor, and a footer with the test button and two drawers.
+//!
+//! One drawer offers suggestions and the book's answer. The other lists the reader's saved versions, and the ways to
+//! export the code.
 
 use kvs_lesson::workbench::{Answer, TextOrigin};
 use yew::prelude::*;
 
 use super::editor::EditorState;
-use super::tools::{ShareButton, whose_values};
-use super::{Drawer, Frame, Msg, Tab};
-use crate::ui::panels::emphasis::with_terms;
+use super::tools::values_caption;
+use super::widgets::{ShareButton, button};
+use super::{EditorDrawer, Msg, WorkbenchPanel, WorkbenchTab};
+use crate::ui::panels::emphasis::rich_text;
 
-/// The most characters with which a version is listed.
+/// The maximum number of characters of code in the preview of a saved version.
 const PREVIEW_MAX: usize = 200;
 
-impl Frame {
-    pub(super) fn code(&self) -> Html {
-        let (exercise, has_values) = (self.bench.exercise(), self.shown().is_some() || self.bench.session().is_some());
-        let state = EditorState {
+impl WorkbenchPanel {
+    pub(super) fn code_pane(&self) -> Html {
+        let rule_list = if self.is_ending() { self.rule_list() } else { Html::default() };
+        let editor = if self.bench.origin() == TextOrigin::Skipped {
+            self.skipped_rule()
+        } else {
+            self.tools.editor(self.editor_state())
+        };
+
+        // Absent parts are rendered as empty nodes. If the number of siblings changed, Yew would recreate the editor.
+        html! { <>
+            { rule_list }
+            <p class="bench-prompt">{ rich_text(self.prompt()) }<small>{ self.describe_values() }</small></p>
+            { editor }
+            { self.origin_note().unwrap_or_default() }
+            { self.lattice_checklist().unwrap_or_default() }
+            { self.code_footer() }
+        </> }
+    }
+
+    fn prompt(&self) -> &str {
+        match self.tab {
+            WorkbenchTab::Scene if self.bench.chapter().open > 0 => {
+                "You will write the marked lines. While you attack, the book supplies the other rules."
+            }
+            WorkbenchTab::Scene => "The servers run this code. You will write the marked lines.",
+            WorkbenchTab::Code | WorkbenchTab::Run | WorkbenchTab::Cluster(_) => &self.bench.exercise().hole.text,
+        }
+    }
+
+    fn editor_state(&self) -> EditorState {
+        let exercise = self.bench.exercise();
+        let values = if self.shows_values() { self.bench.values() } else { Vec::new() };
+        EditorState {
             functions: exercise.functions.clone(),
             is_whole: self.is_whole_file,
             has_hole: true,
             folds: exercise.folds.clone(),
             error: self.bench.error(),
-            ..self.tools.editor_state(&self.bench, if has_values { self.bench.values() } else { Vec::new() })
-        };
-        let whose = match self.shown().map(|(replay, step)| &replay.steps[step]) {
-            _ if self.bench.culprit().is_some() => None,
-            // A run on the real gossip doesn't record the lines of a value that merges.
-            Some(_) if self.bench.is_lattice() => None,
-            Some(step) if step.server.is_none() => Some(format!("Your lines don't run {}.", step.place)),
-            _ if has_values => whose_values(&self.bench),
-            _ => None,
-        };
-        let prompt = match self.tab {
-            Tab::Scene if self.bench.chapter().open > 0 => {
-                "You will write the marked lines. While you attack, the book supplies the other rules."
-            }
-            Tab::Scene => "The servers run this code. You will write the marked lines.",
-            Tab::Code | Tab::Run | Tab::Cluster(_) => &exercise.hole.text,
-        };
-        let toggle = |drawer: Drawer, testid: &'static str, label: &'static str| {
-            html! {
-                <button aria-expanded={(self.drawer == Some(drawer)).to_string()} data-testid={testid}
-                    onclick={self.on(move || Msg::Toggle(drawer))}>{ label }</button>
-            }
-        };
-        let open = self.drawer;
-        let onkeydown = self
-            .link
-            .batch_callback(move |event: KeyboardEvent| (event.key() == "Escape").then_some(Msg::Toggle(open?)));
-        html! { <>
-            { if self.is_ending() { self.rule_list() } else { Html::default() } }
-            <p class="bench-prompt">{ with_terms(prompt) }<small>{ whose }</small></p>
-            { if self.bench.origin() == TextOrigin::Skipped { self.skipped_rule() } else { self.tools.editor(state) } }
-            // A missing sibling would make Yew create the editor anew.
-            { self.origin().unwrap_or_default() }
-            { self.demands().unwrap_or_default() }
-            <footer {onkeydown}>
-                { self.tools.test_button() }
-                { toggle(Drawer::Suggestions, "suggestions", "Show suggestions") }
-                if self.drawer == Some(Drawer::Suggestions) { { self.suggestions() } }
-                { toggle(Drawer::More, "more", "More") }
-                if self.drawer == Some(Drawer::More) { { self.more() } }
-            </footer>
-        </> }
+            ..self.tools.editor_state(&self.bench, values)
+        }
     }
 
-    /// Says whose code this is, unless it is the reader's, and offers the way back.
-    fn origin(&self) -> Option<Html> {
-        let own = self.versions.latest_first().first().copied().cloned();
-        let words = match self.bench.origin() {
-            TextOrigin::Reader | TextOrigin::Skipped => return None,
-            TextOrigin::Start => own.as_ref().map(|_| "The scene begins with this code.".into())?,
+    /// Whether the editor shows values next to its lines, from the current step of the debugger or the lattice figure.
+    fn shows_values(&self) -> bool {
+        self.visible_run().is_some() || self.bench.session().is_some()
+    }
+
+    /// Describes where the values next to the lines come from, or why the current step has none.
+    fn describe_values(&self) -> Option<String> {
+        if !self.shows_values() || self.bench.culprit().is_some() {
+            return None;
+        }
+
+        if let Some((replay, index)) = self.visible_run() {
+            // When a lattice runs inside a whole store, the values of its lines are not recorded.
+            if self.bench.is_lattice() {
+                return None;
+            }
+            let step = &replay.steps[index];
+            if step.server.is_none() {
+                return Some(format!("Your lines don't run {}.", step.place));
+            }
+        }
+        values_caption(&self.bench)
+    }
+
+    /// If the reader didn't write the code in the editor, says where it comes from, and offers to restore the reader's
+    /// own code.
+    fn origin_note(&self) -> Option<Html> {
+        let own_code = self.saved_work.latest_first().first().copied().cloned();
+        let text = match self.bench.origin() {
+            TextOrigin::Start if own_code.is_some() => "The scene begins with this code.".into(),
+            TextOrigin::Start | TextOrigin::Reader | TextOrigin::Skipped => return None,
             TextOrigin::Book => "This is the book's answer.".into(),
             TextOrigin::Link => "This code came from a link.".into(),
             TextOrigin::Suggestion(_) => format!("Suggestion: {}.", self.bench.suggestion()?.answer.text),
         };
+        let has_hidden_changes = self.bench.has_changes_outside() && !self.is_whole_file;
+        let on_restore = own_code.map(|answer| self.on_click(move || Msg::Restore(answer.clone())));
+
         Some(html! {
             <p class="bench-origin">
-                { words }
-                if self.bench.has_changes_outside() && !self.is_whole_file {
-                    <button class="quiet" onclick={self.on(|| Msg::ToggleWholeFile)}>
+                { text }
+                if has_hidden_changes {
+                    <button class="quiet" onclick={self.on_click(|| Msg::ToggleWholeFile)}>
                         { "It changes other lines, too" }
                     </button>
                 }
-                if let Some(own) = own {
-                    <button class="quiet" data-testid="own-code" onclick={self.on(move || Msg::Restore(own.clone()))}>
-                        { "Back to my code" }
-                    </button>
+                if let Some(onclick) = on_restore {
+                    <button class="quiet" data-testid="own-code" {onclick}>{ "Back to my code" }</button>
                 }
             </p>
         })
     }
 
-    fn suggestions(&self) -> Html {
+    fn code_footer(&self) -> Html {
+        let open_drawer = self.drawer;
+        let close_on_escape =
+            self.link.batch_callback(
+                move |event: KeyboardEvent| {
+                    if event.key() == "Escape" { open_drawer.map(Msg::ToggleDrawer) } else { None }
+                },
+            );
+
+        html! {
+            <footer onkeydown={close_on_escape}>
+                { self.tools.test_button() }
+                { self.drawer_button(EditorDrawer::Suggestions, "suggestions", "Show suggestions") }
+                if open_drawer == Some(EditorDrawer::Suggestions) { { self.suggestions_drawer() } }
+                { self.drawer_button(EditorDrawer::More, "more", "More") }
+                if open_drawer == Some(EditorDrawer::More) { { self.more_drawer() } }
+            </footer>
+        }
+    }
+
+    fn drawer_button(&self, drawer: EditorDrawer, testid: &'static str, label: &'static str) -> Html {
+        let is_open = self.drawer == Some(drawer);
+        let onclick = self.on_click(move || Msg::ToggleDrawer(drawer));
+        html! { <button aria-expanded={is_open.to_string()} data-testid={testid} {onclick}>{ label }</button> }
+    }
+
+    fn suggestions_drawer(&self) -> Html {
         let suggestions = &self.bench.exercise().hole.suggestions;
         html! {
             <div class="bench-drawer">
-                // A single suggestion is the answer.
+                // If there is only one suggestion, it is the book's answer, which has its own button below.
                 if suggestions.len() > 1 {
                     <p>{ "Not all of these work. Your own code is kept." }</p>
                     for (index, suggestion) in suggestions.iter().enumerate() {
-                        <button data-testid="suggestion" onclick={self.on(move || Msg::TrySuggestion(index))}>
+                        <button data-testid="suggestion" onclick={self.on_click(move || Msg::TrySuggestion(index))}>
                             { &suggestion.answer.text }
                         </button>
                     }
                 }
-                <button class="quiet" data-testid="show-code" onclick={self.on(|| Msg::ShowSolution)}>
+                <button class="quiet" data-testid="show-code" onclick={self.on_click(|| Msg::ShowSolution)}>
                     { "Show the book's answer" }
                 </button>
             </div>
         }
     }
 
-    fn more(&self) -> Html {
-        let versions = self.versions.latest_first();
+    fn more_drawer(&self) -> Html {
+        let versions = self.saved_work.latest_first();
         let link = self.link_to_answer();
-        let version = |answer: &Answer| {
-            let words = answer.code.split_whitespace().flat_map(|word| word.chars().chain([' ']));
-            let more = if answer.patch.is_empty() { "" } else { "// and other lines" };
-            let (preview, answer) = (words.take(PREVIEW_MAX).collect::<String>() + more, answer.clone());
-            html! {
-                <button class="bench-version" data-testid="version"
-                    onclick={self.on(move || Msg::Restore(answer.clone()))}>
-                    { if preview.is_empty() { "// nothing" } else { &preview } }
-                </button>
-            }
-        };
         html! {
             <div class="bench-drawer">
-                <button data-testid="whole-file" onclick={self.on(|| Msg::ToggleWholeFile)}>
+                <button data-testid="whole-file" onclick={self.on_click(|| Msg::ToggleWholeFile)}>
                     { if self.is_whole_file { "Close the file" } else { "Edit the whole file" } }
                 </button>
-                <button data-testid="reset-code" onclick={self.on(|| Msg::Reset)}>{ "Start over" }</button>
-                { for self.ways_out() }
+                <button data-testid="reset-code" onclick={self.on_click(|| Msg::StartOver)}>{ "Start over" }</button>
+                { for self.export_buttons() }
                 if !self.bench.chapter().is_revisiting() { <ShareButton {link} /> }
                 if !versions.is_empty() { <p>{ "Your versions, newest first:" }</p> }
-                { for versions.into_iter().map(version) }
+                { for versions.into_iter().map(|answer| self.version_button(answer)) }
             </div>
         }
     }
+
+    pub(super) fn export_buttons(&self) -> [Html; 2] {
+        [
+            button("Download", "download-code", Some(self.on_click(|| Msg::Download))),
+            button("Open in the Workshop", "to-workshop", Some(self.on_click(|| Msg::OpenWorkshop))),
+        ]
+    }
+
+    fn version_button(&self, answer: &Answer) -> Html {
+        let label = preview(answer);
+        let answer = answer.clone();
+        let onclick = self.on_click(move || Msg::Restore(answer.clone()));
+        html! { <button class="bench-version" data-testid="version" {onclick}>{ label }</button> }
+    }
+}
+
+/// Returns the beginning of a saved version's code, on a single line.
+fn preview(answer: &Answer) -> String {
+    let single_line = answer.code.split_whitespace().flat_map(|word| word.chars().chain([' ']));
+    let mut preview: String = single_line.take(PREVIEW_MAX).collect();
+    if !answer.patch.is_empty() {
+        preview.push_str("// and other lines");
+    }
+    if preview.is_empty() { "// nothing".into() } else { preview }
 }

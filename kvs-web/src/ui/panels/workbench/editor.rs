@@ -1,4 +1,7 @@
-//! Connects the workbench to the element `<kvs-editor>` of `code/editor.js`.
+//! A Yew wrapper for the custom element `<kvs-editor>`, which is defined in `code/editor.js`.
+//!
+//! An [`EditorState`] goes to the element through its `show` method, and [`EditorEvent`]s come back as DOM events named
+//! `action`. Both are converted with serde, so their names and shapes must match the script.
 
 use gloo_events::EventListener;
 use kvs_interpreter::{Completion, Error, LineValues};
@@ -16,34 +19,38 @@ extern "C" {
     fn show(this: &EditorElement, state: JsValue);
 }
 
-/// All that the editor shows.
+/// Everything that the editor shows.
 #[derive(Clone, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct EditorState {
     pub draft: Draft,
-    /// The editor takes the draft only when this changes. Otherwise its own text is the same, or newer.
+    /// The editor only replaces its text with `draft` when this number changes. Otherwise, a render could overwrite
+    /// what the reader has just typed.
     pub revision: u32,
-    /// The functions that are shown, unless the whole file is.
+    /// The functions to show if `is_whole` is false.
     pub functions: Vec<String>,
+    /// Whether to show the whole file.
     pub is_whole: bool,
-    /// False if all lines are the reader's.
+    /// Whether the file has a marked region for the reader to fill in. False in the Workshop.
     pub has_hole: bool,
+    /// The pieces of code to fold away, each with the label to show in its place.
     pub folds: Vec<(String, String)>,
+    /// The values to show next to the lines, from the current step of a run.
     pub values: Vec<LineValues>,
     pub error: Option<Error>,
-    /// The text up to a word, and the words that can follow.
+    /// The reply to the last [`EditorEvent::Complete`]: the text before the word, and the possible completions.
     pub completions: (String, Vec<Completion>),
 }
 
-/// An action of the reader in the editor.
+/// Something that the reader has done in the editor.
 #[derive(Deserialize)]
 pub enum EditorEvent {
     Edit(Draft),
-    /// A word begins between these two parts of the file.
+    /// Requests completions for a word. Contains the text before the word, and the rest of the file.
     Complete(String, String),
-    /// Ctrl+Enter.
+    /// The reader has asked for a test, for example by pressing Ctrl+Enter.
     Test,
-    /// An edit was refused for its size.
+    /// An edit was rejected because it would make the text too long.
     TooLong,
 }
 
@@ -55,21 +62,28 @@ pub struct EditorProps {
 
 #[component]
 pub fn Editor(props: &EditorProps) -> Html {
-    let (node, on_event) = (use_node_ref(), props.on_event.clone());
+    let node = use_node_ref();
+
+    let on_event = props.on_event.clone();
     use_effect_with(node.clone(), |node| {
         let listener = node.cast::<Element>().map(|element| {
             EventListener::new(&element, "action", move |event| {
-                if let Ok(action) = serde_wasm_bindgen::from_value(event.unchecked_ref::<CustomEvent>().detail()) {
-                    on_event.emit(action);
+                let detail = event.unchecked_ref::<CustomEvent>().detail();
+                if let Ok(editor_event) = serde_wasm_bindgen::from_value(detail) {
+                    on_event.emit(editor_event);
                 }
             })
         });
         move || drop(listener)
     });
+
     use_effect_with((node.clone(), props.state.clone()), |(node, state)| {
-        if let (Some(element), Ok(state)) = (node.cast::<Element>(), serde_wasm_bindgen::to_value(state)) {
+        if let Some(element) = node.cast::<Element>()
+            && let Ok(state) = serde_wasm_bindgen::to_value(state)
+        {
             element.unchecked_ref::<EditorElement>().show(state);
         }
     });
+
     html! { <kvs-editor ref={node} /> }
 }

@@ -1,4 +1,8 @@
-//! The frame that ends a chapter: the reader's program against all attacks, and on the stage.
+//! The workbench that ends a chapter.
+//!
+//! In each of the chapter's exercises, the reader has written one rule of a store. This workbench combines the rules
+//! into one program, with the book's version of any rule that the reader has skipped. The reader can test the program
+//! against all of the chapter's attacks, play with it in a live cluster, and change any rule.
 
 use kvs_lesson::work::RUNS;
 use kvs_lesson::workbench::TestPhase;
@@ -6,28 +10,37 @@ use kvs_lesson::workbench::live::LiveMode;
 use kvs_sim::schedule::ChapterRole;
 use yew::prelude::*;
 
-use super::cluster::{Cluster, News};
+use super::banner::{Banner, BannerKind};
+use super::cluster::{ClusterEvent, LiveCluster};
 use super::editor::EditorEvent;
-use super::tools::{Action, Head, button};
-use super::{Activity, Frame, Msg, Tab};
+use super::tools::ToolMsg;
+use super::widgets::button;
+use super::{Msg, TestActivity, WorkbenchPanel, WorkbenchTab};
 
-impl Frame {
+impl WorkbenchPanel {
+    /// Whether this is the workbench that ends its chapter.
     pub(super) fn is_ending(&self) -> bool {
         self.scene.header.carry == Some(ChapterRole::All)
     }
 
     pub(super) fn ending_tabs(&self) -> [Html; 3] {
-        let cluster = |mode, testid, label| {
-            self.tab_button(Tab::Cluster(mode), self.tab == Tab::Cluster(mode), "", testid, label)
+        let cluster_tab = |mode, testid, label| {
+            self.tab_button(WorkbenchTab::Cluster(mode), self.tab == WorkbenchTab::Cluster(mode), "", testid, label)
         };
         [
-            self.tab_button(Tab::Run, !matches!(self.tab, Tab::Cluster(_)), "", "to-verdict", "Attacks"),
-            cluster(LiveMode::Running, "to-cluster", "Cluster"),
-            cluster(LiveMode::Network, "to-network", "Be the network"),
+            self.tab_button(
+                WorkbenchTab::Run,
+                !matches!(self.tab, WorkbenchTab::Cluster(_)),
+                "",
+                "to-verdict",
+                "Attacks",
+            ),
+            cluster_tab(LiveMode::Running, "to-cluster", "Cluster"),
+            cluster_tab(LiveMode::Network, "to-network", "Be the network"),
         ]
     }
 
-    /// Renders a button for each rule.
+    /// Renders a button for each rule, which opens that rule in the editor.
     pub(super) fn rule_list(&self) -> Html {
         let chapter = self.bench.chapter();
         html! {
@@ -35,7 +48,7 @@ impl Frame {
                 for (index, rule) in chapter.rules.iter().enumerate() {
                     <button class={rule.answer.is_some().then_some("own")} title={chapter.label(index)}
                         aria-pressed={(index == chapter.open).to_string()} data-testid="rule"
-                        onclick={self.on(move || Msg::OpenRule(index))}>
+                        onclick={self.on_click(move || Msg::OpenRule(index))}>
                         <b>{ rule.number.to_string() }</b><span>{ &rule.topic }</span>
                     </button>
                 }
@@ -43,76 +56,88 @@ impl Frame {
         }
     }
 
-    /// Renders the offer that takes the place of the editor while the book's answer stands in.
+    /// Renders an offer to write a skipped rule. It replaces the editor, which would give away the book's answer.
     pub(super) fn skipped_rule(&self) -> Html {
         html! {
             <div class="bench-checks">
                 { "You haven't written this rule yet, so the book's version is used." }
-                { button("Write it now", "write-rule", Some(self.on(|| Msg::Reset))) }
+                { button("Write it now", "write-rule", Some(self.on_click(|| Msg::StartOver))) }
             </div>
         }
     }
 
-    pub(super) fn cluster(&self, mode: LiveMode, people: &[String]) -> Html {
-        let on_news = self.link.batch_callback(|news| match news {
-            News::Explained(verdict) => Some(Msg::Explained(verdict)),
-            News::Values(_) => None,
+    pub(super) fn cluster(&self, mode: LiveMode, clients: &[String]) -> Html {
+        let on_event = self.link.batch_callback(|event| match event {
+            ClusterEvent::Explained(verdict) => Some(Msg::Explained(verdict)),
+            ClusterEvent::Values(_) => None,
         });
-        html! { <Cluster code={self.bench.submission()} {mode} is_current=true people={people.to_vec()} {on_news} /> }
+        let code = self.bench.submission();
+        html! { <LiveCluster {code} {mode} is_current=true clients={clients.to_vec()} {on_event} /> }
     }
 
-    /// Renders the attacks and the search, as long as none of them has broken the program.
-    pub(super) fn report(&self) -> Html {
-        let is_current = !self.bench.is_stale();
-        let has_survived =
-            is_current && self.bench.test().is_some_and(|test| test.runs_of(TestPhase::Scenes).is_some());
-        let (attacks, authors) = (self.attacks.len(), self.authors());
-        let head = match &self.activity {
-            Activity::Searched(runs, tested) if is_current => Head::new(
-                "passes",
-                &format!("**Your program survived all {attacks} attacks, and {runs} random runs.** {authors}"),
-                &format!("Tested: {tested} That is not a proof."),
-            ),
-            _ if self.is_busy() && has_survived => {
-                let headline = format!("**Your program survived all {attacks} attacks.** {authors}");
-                Head::new("won", &headline, "The search keeps running while you read or attack the cluster.")
-            }
-            _ if self.is_busy() => Head::new("testing", "Testing your program…", &authors),
-            _ => Head::new("task", "**Each of these attacks has broken a store. Does yours survive them?**", &authors),
-        };
-        let test = self.on(|| Msg::Tool(Action::Editor(EditorEvent::Test)));
+    /// Renders the checklist of attacks and random runs. It is shown as long as none of them has broken the program.
+    pub(super) fn attack_checklist(&self) -> Html {
+        let banner = self.ending_banner();
+        let attack_class = self.has_survived_attacks().then_some("done");
+        let search_class = (banner.kind == BannerKind::Passes).then_some("done");
+        let test = self.on_click(|| Msg::Tool(ToolMsg::Editor(EditorEvent::Test)));
+
         html! { <>
-            { head.view(false, &[]) }
+            { banner.view(&[]) }
             <div class="bench-checks bench-attacks" data-testid="checks" role="group" aria-label="Attacks" tabindex="0">
-                if head.kind == "task" {
+                if banner.kind == BannerKind::Task {
                     <button class="primary" data-testid="test-program" onclick={test}>{ "Test it" }</button>
                 }
-                { self.progress() }
+                { self.search_progress() }
                 <ul>
-                    for title in &self.attacks { <li class={has_survived.then_some("done")}>{ title }</li> }
-                    <li class={(head.kind == "passes").then_some("done")}>
-                        { format!("{RUNS} random runs with faults") }
-                    </li>
+                    for title in &self.attack_titles { <li class={attack_class}>{ title }</li> }
+                    <li class={search_class}>{ format!("{RUNS} random runs with faults") }</li>
                 </ul>
             </div>
-            <footer>{ for self.ways_out() }</footer>
+            <footer>{ for self.export_buttons() }</footer>
         </> }
     }
 
-    /// Renders the buttons that take the program along.
-    pub(super) fn ways_out(&self) -> [Html; 2] {
-        [
-            button("Download", "download-code", Some(self.on(|| Msg::Download))),
-            button("Open in the Workshop", "to-workshop", Some(self.on(|| Msg::ToWorkshop))),
-        ]
+    fn has_survived_attacks(&self) -> bool {
+        !self.bench.is_stale() && self.bench.test().is_some_and(|test| test.runs_of(TestPhase::Scenes).is_some())
     }
 
-    fn authors(&self) -> String {
+    fn ending_banner(&self) -> Banner {
+        let attacks = self.attack_titles.len();
+        let authors = self.describe_authors();
+
+        if let TestActivity::Searched { runs, coverage } = &self.activity
+            && !self.bench.is_stale()
+        {
+            let headline =
+                format!("**Your program survived all {attacks} attacks, and {runs} random runs.** {authors}");
+            Banner::new(BannerKind::Passes, &headline, &format!("Tested: {coverage} That is not a proof."))
+        } else if !self.is_busy() {
+            Banner::new(
+                BannerKind::Task,
+                "**Each of these attacks has broken a store. Does yours survive them?**",
+                &authors,
+            )
+        } else if self.has_survived_attacks() {
+            let headline = format!("**Your program survived all {attacks} attacks.** {authors}");
+            Banner::new(BannerKind::Won, &headline, "The search keeps running while you read or attack the cluster.")
+        } else {
+            Banner::new(BannerKind::Testing, "Testing your program…", &authors)
+        }
+    }
+
+    /// Describes how much of the program the reader has written, and how much comes from the book.
+    fn describe_authors(&self) -> String {
         let rules = &self.bench.chapter().rules;
-        match (rules.iter().filter(|rule| rule.answer.is_some()).count(), rules.len()) {
-            (0, _) => "So far, all of its rules come from the book. You can change them here.".into(),
-            (own, all) if own == all => format!("You have filled all {all} holes."),
-            (own, all) => format!("You have filled {own} of {all} holes, and the book has filled the rest."),
+        let total = rules.len();
+        let filled = rules.iter().filter(|rule| rule.answer.is_some()).count();
+
+        if filled == 0 {
+            "So far, all of its rules come from the book. You can change them here.".into()
+        } else if filled == total {
+            format!("You have filled all {total} holes.")
+        } else {
+            format!("You have filled {filled} of {total} holes, and the book has filled the rest.")
         }
     }
 }

@@ -1,174 +1,121 @@
-//! The side with the run, for a value that merges: the task or the verdict, the figure, and each replica's buttons.
+//! The parts of the workbench that are specific to lattice exercises.
+//!
+//! In these exercises, the reader writes a value that replicas merge, and the scene lists the checks that it must
+//! pass. The run pane shows an [interactive figure](super::lattice_figure). On the first tab, the banner above the
+//! figure gives the scene's task, and on the other tabs it gives the verdict.
 
-use kvs_draw::colors::hue;
-use kvs_lesson::workbench::Bench;
-use kvs_lesson::workbench::lattice::{Help, LatticeMove, LatticeSession, LatticeVerdict, ReplicaView};
-use kvs_sim::schedule::{LatticeCheck, LatticeScene};
+use kvs_lesson::workbench::TestState;
+use kvs_lesson::workbench::lattice::{Help, LatticeSession, LatticeVerdict};
+use kvs_sim::schedule::LatticeScene;
 use yew::prelude::*;
 
-use super::tools::{Action, Head, Tools, button};
-use super::{Frame, Msg, Tab};
-use crate::ui::panels::emphasis::with_people;
+use super::banner::{Banner, BannerKind};
+use super::widgets::button;
+use super::{Msg, WorkbenchPanel, WorkbenchTab};
 
-impl Frame {
-    /// Whether the figure shows the goal of its puzzle.
-    pub(super) fn is_lattice_broken(&self) -> bool {
+impl WorkbenchPanel {
+    /// Returns the lattice exercise and the run in its figure, if the run pane currently shows that figure.
+    pub(super) fn visible_lattice(&self) -> Option<(&LatticeScene, &LatticeSession)> {
+        self.scene.header.lattice.as_ref().zip(self.bench.session())
+    }
+
+    pub(super) fn is_lattice_puzzle_won(&self) -> bool {
         self.bench.session().and_then(LatticeSession::view).is_some_and(|view| view.is_won)
     }
 
-    pub(super) fn lattice(&self, scene: &LatticeScene, session: &LatticeSession, clients: &[String]) -> Html {
-        let head = if self.tab == Tab::Scene { self.lattice_task(scene, session) } else { self.lattice_verdict(scene) };
-        let mut help = Vec::new();
-        if self.tab == Tab::Scene && scene.goal.is_some() {
-            let hint = (!self.is_lattice_broken()).then(|| self.on(|| Msg::Help(Help::Hint)));
-            help.push(button("Hint", "scene-hint", hint));
-            help.push(button("Show me", "scene-show", Some(self.on(|| Msg::Help(Help::Solution)))));
+    pub(super) fn lattice_pane(&self, scene: &LatticeScene, session: &LatticeSession, clients: &[String]) -> Html {
+        let is_playing = self.tab == WorkbenchTab::Scene;
+        let banner =
+            if is_playing { self.lattice_task_banner(scene, session) } else { self.lattice_verdict_banner(scene) };
+
+        let mut help_buttons = Vec::new();
+        if is_playing && scene.goal.is_some() {
+            let on_hint = (!self.is_lattice_puzzle_won()).then(|| self.on_click(|| Msg::Help(Help::Hint)));
+            help_buttons.push(button("Hint", "scene-hint", on_hint));
+            help_buttons.push(button("Show me", "scene-show", Some(self.on_click(|| Msg::Help(Help::Solution)))));
         }
-        self.tools.lattice(&head, session, &scene.checks, clients, help)
+
+        self.tools.lattice_figure(&banner, session, &scene.checks, clients, help_buttons)
     }
 
-    fn lattice_task(&self, scene: &LatticeScene, session: &LatticeSession) -> Head {
-        let is_original = *self.bench.draft() == self.bench.exercise().start;
-        let changed = if is_original { "" } else { "The replicas run your version of the code." };
-        let remark = self.tools.notice.clone().unwrap_or_else(|| changed.into());
-        match &scene.goal {
-            Some((_, done)) if self.is_lattice_broken() => {
-                let who = if session.is_readers() { "You did it." } else { "My solution." };
-                Head::new("won", &format!("**{who}** {}", if is_original { done } else { "" }), &remark)
-            }
-            _ => Head::new("task", &scene.text, &remark),
+    fn lattice_task_banner(&self, scene: &LatticeScene, session: &LatticeSession) -> Banner {
+        let is_starting_code = *self.bench.draft() == self.bench.exercise().start;
+        let default_remark = if is_starting_code { "" } else { "The replicas run your version of the code." };
+        let remark = self.tools.notice.as_deref().unwrap_or(default_remark);
+
+        if let Some((_, explanation)) = &scene.goal
+            && self.is_lattice_puzzle_won()
+        {
+            let credit = if session.is_readers() { "You did it." } else { "My solution." };
+            // The scene explains why the starting code fails, which may not apply to the reader's code.
+            let explanation = if is_starting_code { explanation } else { "" };
+            Banner::new(BannerKind::Won, &format!("**{credit}** {explanation}"), remark)
+        } else {
+            Banner::new(BannerKind::Task, &scene.text, remark)
         }
     }
 
-    fn lattice_verdict(&self, scene: &LatticeScene) -> Head {
-        let head = verdict(&self.bench, self.is_busy(), scene.searched);
-        match (self.bench.suggestion(), judgment(&self.bench)) {
-            (Some(suggestion), Some(_)) => Head { remark: suggestion.answer.why.clone(), ..head },
-            _ => head,
-        }
-    }
-
-    pub(super) fn demands(&self) -> Option<Html> {
-        let scene = self.scene.header.lattice.as_ref()?;
-        (self.tab != Tab::Scene).then(|| demands(&scene.checks, &self.bench))
-    }
-}
-
-impl Tools {
-    /// Renders the side with the figure. `more` ends its footer.
-    pub fn lattice(
-        &self,
-        head: &Head,
-        session: &LatticeSession,
-        checks: &[LatticeCheck],
-        clients: &[String],
-        more: Vec<Html>,
-    ) -> Html {
-        let (view, shown) = (session.view(), session.shown());
-        let violation = view.and_then(|view| view.violation.as_deref()).filter(|words| *words != head.headline);
-        let caption = view.map(|view| [&view.caption, " ", violation.unwrap_or_default()].concat()).unwrap_or_default();
-        let replicas = view.iter().flat_map(|view| &view.replicas);
-        let legend = match (session.is_full(), checks.contains(&LatticeCheck::Monotonic)) {
-            (true, _) => "This run has reached its maximum length.",
-            (false, true) => "Green: a replica makes a promise.",
-            (false, false) => "Each dot marks an update that has arrived.",
-        };
-        let show = |moves| self.on(move || Action::Show(moves));
-        html! { <>
-            { head.view(false, clients) }
-            <div class={classes!("bench-picture", session.is_stale().then_some("stale"))} ref={self.room.clone()}
-                data-testid="lattice" role="group" aria-label="The lattice" tabindex="0">
-                // Its texts are escaped.
-                { view.map(|view| Html::from_html_unchecked(view.svg.clone().into())) }
-            </div>
-            <p class="bench-caption" role="status" tabindex="0" data-testid="caption">
-                { with_people(&caption, clients) }
-            </p>
-            <div class="bench-replicas">{ for replicas.map(|it| self.replica(it, session, clients)) }</div>
-            <footer>
-                { button("Back", "step-before", shown.checked_sub(1).map(show)) }
-                { button("Next", "step-after", (shown < session.moves().len()).then(|| show(shown + 1))) }
-                { button("Reset", "scene-again", (!session.moves().is_empty()).then(|| self.on(|| Action::Clear))) }
-                <span class="bench-key">{ legend }</span>
-                { for more }
-            </footer>
-        </> }
-    }
-
-    fn replica(
-        &self,
-        ReplicaView { name, heard, buttons }: &ReplicaView,
-        session: &LatticeSession,
-        people: &[String],
-    ) -> Html {
-        let dots =
-            (0..).zip(heard).zip(people).filter(|((_, count), _)| **count > 0).map(|((client, count), person)| {
-                let words = format!("{count} of {person}'s updates");
-                let dots = if *count > 3 { format!("{count}×●") } else { "●".repeat(*count as usize) };
-                html! { <i class={format!("f-{}", hue(client))} role="img" aria-label={words}>{ dots }</i> }
-            });
-        let button = |(label, words, next): &(String, String, Option<LatticeMove>)| {
-            let class = match next {
-                Some(LatticeMove::Update { replica, .. }) => Some(format!("f-{}", hue(*replica as u64))),
-                _ => None,
+    fn lattice_verdict_banner(&self, scene: &LatticeScene) -> Banner {
+        let Some(verdict) = self.lattice_verdict() else {
+            return if self.is_busy() {
+                Banner::new(BannerKind::Testing, "Testing your code…", "")
+            } else {
+                Banner::for_untested_lattice(&self.bench)
             };
-            let onclick = next.map(|next| self.on(move || Action::Make(next)));
-            html! {
-                <button title={words.clone()} disabled={next.is_none() || session.is_full()} {onclick}>
-                    <span {class}>{ label }</span>
-                </button>
-            }
         };
-        html! {
-            <div role="group" aria-label={name.clone()} data-testid="replica">
-                <b>{ name }<span>{ for dots }</span></b>{ for buttons.iter().map(button) }
-            </div>
+
+        let mut banner = if let Some(counterexample) = &verdict.counterexample {
+            Banner::new(BannerKind::Fails, &counterexample.headline, "")
+        } else if let Some(replay) = self.bench.test().and_then(TestState::replay) {
+            // The code has failed in a run of a whole store, but the reader has left the debugger for the figure.
+            Banner::new(BannerKind::Fails, &replay.headline, "")
+        } else {
+            success_banner(verdict, scene.searched)
+        };
+        if let Some(suggestion) = self.bench.suggestion() {
+            banner.remark.clone_from(&suggestion.answer.why);
         }
+        banner
+    }
+
+    /// Returns the result of the last test, unless the code has changed since then.
+    fn lattice_verdict(&self) -> Option<&LatticeVerdict> {
+        if self.bench.is_stale() { None } else { self.bench.test()?.judgment.as_ref() }
+    }
+
+    /// Renders the checks that the code must pass, each with its result.
+    pub(super) fn lattice_checklist(&self) -> Option<Html> {
+        let scene = self.scene.header.lattice.as_ref()?;
+        if self.tab == WorkbenchTab::Scene {
+            return None;
+        }
+
+        let has_error = self.bench.error().is_some();
+        let verdict = if has_error { None } else { self.lattice_verdict() };
+        let items = scene.checks.iter().enumerate().map(|(index, check)| {
+            // The verdict only counts the checks up to the first failure, so the later checks have no result.
+            let class = match verdict {
+                Some(verdict) if index < verdict.passed => "done",
+                Some(verdict) if index == verdict.passed => "failed",
+                _ => "open",
+            };
+            html! { <li {class}>{ check.title() }</li> }
+        });
+        Some(html! { <ul class="bench-demands" data-testid="checks">{ for items }</ul> })
     }
 }
 
-fn judgment(bench: &Bench) -> Option<&LatticeVerdict> {
-    bench.test()?.judgment.as_ref().filter(|_| !bench.is_stale())
-}
-
-/// Returns the verdict of a search whose short runs have `searched` updates.
-fn verdict(bench: &Bench, is_busy: bool, searched: u8) -> Head {
-    let Some(judgment) = judgment(bench) else {
-        return match bench.error() {
-            _ if is_busy => Head::new("testing", "Testing your code…", ""),
-            Some(_) => Head::new("error", "The code can't run here. See the marked line.", ""),
-            None => Head::new("none", "The figure updates as you type. Test it to search other runs.", ""),
-        };
-    };
-    if let Some(found) = &judgment.counterexample {
-        return Head::new("fails", &found.headline, "");
-    }
-    // The reader has gone back to the figure, and the run that fails is on the other tab.
-    if let Some(replay) = bench.test().and_then(|test| test.replay()) {
-        return Head::new("fails", &replay.headline, "");
-    }
-    // Without the laws, gossip alone can lead to ever new states.
-    let short = if judgment.is_exhaustive && !judgment.breaks_other_law { "all" } else { "some" };
-    let longer = match judgment.random_runs {
+/// Describes a test that has passed. `max_updates` is the limit on updates per run in its exhaustive search.
+fn success_banner(verdict: &LatticeVerdict, max_updates: u8) -> Banner {
+    // If the merge breaks a lattice law, merging can produce new states forever, so no search covers all runs.
+    let extent = if verdict.is_exhaustive && !verdict.breaks_other_law { "all" } else { "some" };
+    let random_runs = match verdict.random_runs {
         0 => String::new(),
         runs => format!(", and {runs} random runs of a store that gossips"),
     };
-    let tested = format!("The test tried {short} runs with up to {searched} updates{longer}. That is not a proof.");
-    let more = if judgment.breaks_other_law { " But it breaks a law that we'll get to later." } else { "" };
-    Head::new("passes", &format!("**Your code passes this scene's checks.**{more}"), &tested)
-}
+    let remark =
+        format!("The test tried {extent} runs with up to {max_updates} updates{random_runs}. That is not a proof.");
 
-/// Renders checks, each with its result.
-fn demands(checks: &[LatticeCheck], bench: &Bench) -> Html {
-    let judgment = judgment(bench);
-    let has_panicked = bench.error().is_some();
-    let item = |(index, check): (usize, &LatticeCheck)| {
-        let class = match judgment {
-            Some(judgment) if !has_panicked && index < judgment.passed => "done",
-            Some(judgment) if !has_panicked && index == judgment.passed => "failed",
-            _ => "open",
-        };
-        html! { <li {class}>{ check.title() }</li> }
-    };
-    html! { <ul class="bench-demands" data-testid="checks">{ for checks.iter().enumerate().map(item) }</ul> }
+    let caveat = if verdict.breaks_other_law { " But it breaks a law that we'll get to later." } else { "" };
+    Banner::new(BannerKind::Passes, &format!("**Your code passes this scene's checks.**{caveat}"), &remark)
 }

@@ -1,4 +1,8 @@
-//! Carries a reader's rules from one frame to the next.
+//! Carries the reader's rules from one workbench of a chapter to the next.
+//!
+//! In some chapters, each exercise is one rule of the same program. Code that passes its test is *kept*: it is saved as
+//! the reader's version of that rule, and later workbenches use it instead of the book's version. If a later test
+//! fails because of a kept rule, that rule is the *culprit*, and the reader can reopen it in the same workbench.
 
 use std::mem;
 
@@ -6,155 +10,213 @@ use kvs_lesson::scene::Scene;
 use kvs_lesson::workbench::{Answer, Chapter, Rule, TestVerdict, TextOrigin, Workbench};
 use yew::prelude::*;
 
-use super::tools::button;
-use super::versions::{Versions, kept_rule};
-use super::{Activity, Frame, Msg, Tab};
+use super::saved_work::{SavedWork, kept_rule};
+use super::widgets::button;
+use super::{Msg, TestActivity, WorkbenchPanel, WorkbenchTab};
 
-/// The event of the window by which a frame tells the others that a rule has changed.
+/// The window event with which a workbench tells the others on the page that a rule has changed. The browser's own
+/// `storage` event only reaches other tabs.
 pub(super) const RULE_EVENT: &str = "kvs-zoo:rule";
 
-/// The answer that a rule had before the present test.
-pub(super) struct Replaced(Option<Answer>);
+/// The answer that a rule had before the current test replaced it. `None` if the book's version was in use.
+pub(super) struct PreviousAnswer(Option<Answer>);
 
-/// Returns a chapter with the reader's answers.
+/// Fills a chapter's rules with the answers that the reader has kept.
 pub(super) fn with_kept_rules(chapter: Chapter, scene: &Scene) -> Chapter {
     chapter.with_answers(|rule| kept_rule(scene.config().name(), &rule.name))
 }
 
-impl Frame {
-    /// Puts the rules of other frames and tabs around the text in the editor.
+impl WorkbenchPanel {
+    /// Finds the rules of this workbench's chapter in the book's scenes. `scenes` is empty if the download has failed.
+    pub(super) fn load_chapter(&mut self, scenes: &[String]) {
+        self.is_loading = false;
+        self.load_rules(Chapter::of(&self.scene, scenes).unwrap_or_default());
+        if scenes.is_empty() {
+            self.tools.notice = Some("The chapter can't be loaded, so this rule won't carry over.".into());
+        }
+    }
+
+    /// Rebuilds the program around the code in the editor if the kept rules have changed.
     pub(super) fn load_rules(&mut self, chapter: Chapter) {
         let chapter = with_kept_rules(chapter, &self.scene);
         if chapter == *self.bench.chapter() {
             return;
         }
-        let Some(old) = self.exchange(chapter) else { return };
-        // A suggestion that has passed was chosen after the versions that an earlier visit has left.
-        let is_outdated = old.chapter().rules.is_empty() && matches!(self.bench.origin(), TextOrigin::Suggestion(_));
-        let stays = match old.origin() {
-            TextOrigin::Link => true,
-            _ if old.chapter().is_revisiting() => false,
-            TextOrigin::Reader => !is_outdated,
-            TextOrigin::Suggestion(_) | TextOrigin::Book => old.test().is_some(),
-            TextOrigin::Start | TextOrigin::Skipped => false,
-        };
-        if stays {
+
+        let Some(old) = self.replace_bench(chapter) else { return };
+        if self.should_carry_over_code(&old) {
             self.bench.replace(self.bench.exercise().with_answer(&old.answer()), old.origin());
         }
-        if self.tab == Tab::Scene && self.bench.origin() != TextOrigin::Start {
-            self.tab = Tab::Code;
+        if self.tab == WorkbenchTab::Scene && self.bench.origin() != TextOrigin::Start {
+            self.tab = WorkbenchTab::Code;
         }
+
+        // Test again if the change may have fixed the culprit, or if it has interrupted a test.
         if old.culprit().is_some() || old.test().is_some_and(|test| test.verdict.is_none()) {
-            self.test();
+            self.start_test();
+        }
+    }
+
+    /// Whether the code from the `old` bench should stay in the editor, instead of the new bench's code.
+    fn should_carry_over_code(&self, old: &Workbench) -> bool {
+        if old.chapter().is_revisiting() {
+            return old.origin() == TextOrigin::Link;
+        }
+
+        match old.origin() {
+            TextOrigin::Link => true,
+            TextOrigin::Reader => {
+                // Until the chapter is loaded, the editor holds the code that the reader typed on an earlier visit. If
+                // the kept rule is a suggestion, assume that the reader picked it more recently, and prefer it.
+                let is_first_load = old.chapter().rules.is_empty();
+                let has_kept_suggestion = matches!(self.bench.origin(), TextOrigin::Suggestion(_));
+                !(is_first_load && has_kept_suggestion)
+            }
+            TextOrigin::Suggestion(_) | TextOrigin::Book => old.test().is_some(),
+            TextOrigin::Start | TextOrigin::Skipped => false,
         }
     }
 
     /// Puts the rule with this index into the editor.
-    pub(super) fn open_rule(&mut self, open: usize) {
-        let is_culprit = self.bench.culprit() == Some(open);
+    pub(super) fn open_rule(&mut self, index: usize) {
+        let is_culprit = self.bench.culprit() == Some(index);
         if is_culprit && !self.bench.is_stale() {
-            // The run that fails may need this text, too.
-            self.keep(self.bench.answer_to_keep());
+            // Keep the code that is about to leave the editor, because the failing run may depend on it.
+            self.keep_rule(self.bench.answer_to_keep());
         }
-        let activity = mem::replace(&mut self.activity, Activity::None);
-        let Some(old) = self.exchange(Chapter { open, ..self.bench.chapter().clone() }) else { return };
-        self.versions = Versions::new(self.scene.config().name(), &self.bench.chapter().rules[open].name);
-        self.tab = Tab::Code;
+
+        // Set the workers aside, so that they can continue if the test also applies to the new bench.
+        let activity = mem::replace(&mut self.activity, TestActivity::Idle);
+        let Some(old) = self.replace_bench(Chapter { open: index, ..self.bench.chapter().clone() }) else { return };
+        self.saved_work = SavedWork::new(self.scene.config().name(), &self.bench.chapter().rules[index].name);
+        self.tab = WorkbenchTab::Code;
+
         if is_culprit || self.is_ending() {
             self.bench.adopt_test(old);
         }
         if self.bench.test().is_some() {
             self.activity = activity;
         } else if is_culprit || !self.is_ending() {
-            self.test();
+            self.start_test();
         }
     }
 
-    /// Replaces the bench, and returns the old one.
-    fn exchange(&mut self, chapter: Chapter) -> Option<Workbench> {
-        let bench = Workbench::in_chapter(&self.scene, chapter).inspect_err(|why| self.give_up(why)).ok()?;
+    /// Builds a new bench for `chapter`, and returns the old bench. On failure, shows a notice and returns `None`.
+    fn replace_bench(&mut self, chapter: Chapter) -> Option<Workbench> {
+        let bench = match Workbench::in_chapter(&self.scene, chapter) {
+            Ok(bench) => bench,
+            Err(error) => {
+                self.abort_test(&error.to_string());
+                return None;
+            }
+        };
+
         self.tools.replace_text();
-        (self.activity, self.drawer, self.replaced) = (Activity::None, None, None);
+        self.activity = TestActivity::Idle;
+        self.drawer = None;
+        self.previous_answer = None;
         Some(mem::replace(&mut self.bench, bench))
     }
 
-    /// Keeps the tested code as the reader's rule, or takes that back when the long search refutes it.
-    pub(super) fn follow_verdict(&mut self) {
-        let verdict = self.bench.test().and_then(|test| test.verdict.as_ref());
-        let has_passed = matches!(verdict, Some(TestVerdict::ActsAlike(_) | TestVerdict::Differs(_)));
+    /// Keeps the tested code as the reader's rule if it has passed. Restores the previous answer if the long search
+    /// later finds a failure in that code.
+    pub(super) fn update_kept_rule(&mut self) {
+        let has_passed = matches!(self.latest_verdict(), Some(TestVerdict::ActsAlike(_) | TestVerdict::Differs(_)));
         let is_wrong = self.bench.suggestion().is_some_and(|suggestion| !suggestion.answer.is_right);
-        let is_chosen = !is_wrong && !self.is_unproven();
-        if has_passed && is_chosen && self.replaced.is_none() && self.bench.chapter().open_rule().is_some() {
-            self.replaced = Some(self.keep(self.bench.answer_to_keep()));
+        let should_keep = has_passed && !is_wrong && !self.is_unproven();
+
+        if should_keep && self.previous_answer.is_none() && self.bench.chapter().open_rule().is_some() {
+            self.previous_answer = Some(self.keep_rule(self.bench.answer_to_keep()));
         } else if !has_passed
             && self.bench.culprit().is_none()
-            && let Some(Replaced(answer)) = self.replaced.take()
+            && let Some(PreviousAnswer(answer)) = self.previous_answer.take()
         {
-            self.keep(answer);
+            self.keep_rule(answer);
         }
     }
 
-    pub(super) fn keep(&mut self, answer: Option<Answer>) -> Replaced {
-        if !self.versions.keep_rule(answer.clone()) {
+    /// Saves `answer` as the open rule, and notifies the other workbenches. `None` goes back to the book's version.
+    pub(super) fn keep_rule(&mut self, answer: Option<Answer>) -> PreviousAnswer {
+        let is_saved = self.saved_work.save_rule(answer.clone());
+        if !is_saved {
             self.tools.notice = Some("This browser can't save your rules. They carry over only on this page.".into());
         }
-        if let (Some(window), Ok(event)) = (web_sys::window(), Event::new(RULE_EVENT)) {
+
+        if let Some(window) = web_sys::window()
+            && let Ok(event) = Event::new(RULE_EVENT)
+        {
             let dispatched = window.dispatch_event(&event);
             debug_assert!(dispatched.is_ok(), "the event is new");
         }
-        Replaced(self.bench.keep(answer))
+        PreviousAnswer(self.bench.keep(answer))
     }
 
-    /// Whether the reader's own code merely differs from the book's, and she hasn't said that she wants it anyway.
+    /// Whether the reader's own code behaves differently from the book's, and the reader hasn't chosen to keep it.
     pub(super) fn is_unproven(&self) -> bool {
-        let verdict = self.bench.test().and_then(|test| test.verdict.as_ref());
+        let differs = matches!(self.latest_verdict(), Some(TestVerdict::Differs(_)));
         let is_chosen = self.is_accepted || self.bench.is_kept();
-        matches!(verdict, Some(TestVerdict::Differs(_))) && self.bench.origin() == TextOrigin::Reader && !is_chosen
+        differs && self.bench.origin() == TextOrigin::Reader && !is_chosen
+    }
+
+    /// Renders the line below the verdict that says which rule has the mistake, or whether the code has been kept.
+    pub(super) fn rule_status(&self) -> Option<Html> {
+        let verdict = self.visible_verdict()?;
+        if self.is_unproven() && !self.bench.is_stale() {
+            return Some(self.offer_to_keep());
+        }
+
+        let text = self.describe_rule_status(verdict)?;
+        let open_culprit = self.bench.culprit().map(|index| self.rule_button("Open", index));
+        Some(html! { <p class="bench-fate" data-testid="fate">{ text }{ open_culprit }</p> })
+    }
+
+    fn describe_rule_status(&self, verdict: &TestVerdict) -> Option<String> {
+        let chapter = self.bench.chapter();
+        let Rule { number, topic, answer, .. } = chapter.open_rule()?;
+
+        if let Some(index) = self.bench.culprit() {
+            return Some(format!("The mistake is in {}.", chapter.label(index)));
+        }
+        if self.bench.is_stale() {
+            return None;
+        }
+        if matches!(verdict, TestVerdict::Fails(_) | TestVerdict::Error(_)) {
+            let is_readers_earlier_rule = chapter.is_revisiting() && !self.bench.origin().is_books_answer();
+            return is_readers_earlier_rule.then(|| format!("The mistake is in rule {number}: {topic}."));
+        }
+        if self.is_ending() || !self.has_passed() {
+            return None;
+        }
+
+        Some(if self.bench.is_kept() {
+            format!("This is now rule {number} of your program.")
+        } else if answer.is_some() {
+            format!("Your program keeps your own rule {number}.")
+        } else {
+            format!("Your program uses the book's rule {number} until you write or choose one.")
+        })
     }
 
     /// Lets the reader keep code that differs from the book's, but hasn't failed.
-    fn choice(&self) -> Html {
-        let words = match self.bench.chapter().open_rule() {
+    fn offer_to_keep(&self) -> Html {
+        let advice = match self.bench.chapter().open_rule() {
             Some(Rule { number, answer: Some(_), .. }) => format!("Keep yours to replace your earlier rule {number}."),
             Some(Rule { number, answer: None, .. }) => format!("Keep yours to replace the book's rule {number}."),
             None => "Keep yours if you trust it.".into(),
         };
-        let words = format!("Different code can still be right. {words}");
-        let accept = button("Keep my code", "accept-rule", Some(self.on(|| Msg::Accept)));
-        html! { <p class="bench-fate" data-testid="fate">{ words }{ accept }</p> }
+        let text = format!("Different code can still be right. {advice}");
+        let accept = button("Keep my code", "accept-rule", Some(self.on_click(|| Msg::AcceptCode)));
+        html! { <p class="bench-fate" data-testid="fate">{ text }{ accept }</p> }
     }
 
-    /// Says which rule has the mistake, or what has become of code that has passed.
-    pub(super) fn fate(&self) -> Option<Html> {
-        let (chapter, verdict) = (self.bench.chapter(), self.verdict()?);
-        if self.is_unproven() && !self.bench.is_stale() {
-            return Some(self.choice());
-        }
-        let (rule, number) = chapter.open_rule().map(|rule| (rule, rule.number))?;
-        let words = match (self.bench.culprit(), &rule.answer) {
-            (Some(index), _) => format!("The mistake is in {}.", chapter.label(index)),
-            _ if self.bench.is_stale() => return None,
-            _ if matches!(verdict, TestVerdict::Fails(_) | TestVerdict::Error(_)) => {
-                let is_readers = chapter.is_revisiting() && !self.bench.origin().is_books_answer();
-                is_readers.then(|| format!("The mistake is in rule {number}: {}.", rule.topic))?
-            }
-            _ if self.is_ending() || !self.has_passed() => return None,
-            _ if self.bench.is_kept() => format!("This is now rule {number} of your program."),
-            (None, Some(_)) => format!("Your program keeps your own rule {number}."),
-            (None, None) => format!("Your program uses the book's rule {number} until you write or choose one."),
-        };
-        let way = self.bench.culprit().map(|index| self.rule_button("Open", index));
-        Some(html! { <p class="bench-fate" data-testid="fate">{ words }{ way }</p> })
-    }
-
-    /// Renders the way back to the scene's own rule, if another one is open.
-    pub(super) fn way_back(&self) -> Option<Html> {
+    /// Renders a button that returns to this scene's own rule, if another rule is open.
+    pub(super) fn back_to_own_rule(&self) -> Option<Html> {
         let Chapter { own, open, .. } = self.bench.chapter();
         own.filter(|own| own != open).map(|own| self.rule_button("Back to", own))
     }
 
     fn rule_button(&self, verb: &str, index: usize) -> Html {
         let label = format!("{verb} rule {}", self.bench.chapter().rules[index].number);
-        button(&label, "open-rule", Some(self.on(move || Msg::OpenRule(index))))
+        button(&label, "open-rule", Some(self.on_click(move || Msg::OpenRule(index))))
     }
 }

@@ -1,129 +1,156 @@
-//! The side with the run: the verdict, the picture, and the buttons that step through it.
+//! The run pane of the workbench, which shows the result of a test.
+//!
+//! A banner gives the verdict. If the test has found a run that fails, or in which the code behaves differently from
+//! the book's, the debugger shows that run below the banner. Otherwise, a checklist shows what has been tested.
 
 use kvs_lesson::work::RUNS;
-use kvs_lesson::workbench::{TestPhase, TestState, TestVerdict, TracedRun, TracedStep};
+use kvs_lesson::workbench::{TestPhase, TestState, TestVerdict, TracedRun};
 use yew::prelude::*;
 
+use super::banner::BannerKind;
+use super::debugger::capitalized;
 use super::editor::EditorEvent;
-use super::tools::{Action, button, capitalized, progress};
-use super::{Activity, Frame, Msg, Tab, WorkbenchProps};
-use crate::ui::panels::emphasis::{with_people, with_terms};
+use super::tools::ToolMsg;
+use super::widgets::{button, progress_bar};
+use super::{Msg, TestActivity, WorkbenchPanel, WorkbenchProps, WorkbenchTab};
+use crate::ui::panels::emphasis::{rich_text, rich_text_with_clients};
 
-impl Frame {
-    pub(super) fn verdict(&self) -> Option<&TestVerdict> {
-        if self.suspense.is_some() { None } else { self.bench.test()?.verdict.as_ref() }
-    }
-
-    /// Returns the run that is shown, and the index of its step.
-    pub(super) fn shown(&self) -> Option<(&TracedRun, usize)> {
-        let test = self.bench.test()?;
-        let is_of_interest = !self.is_ending() || test.replay()?.run.has_failed;
-        (is_of_interest && matches!(self.tab, Tab::Code | Tab::Run) && self.suspense.is_none())
-            .then_some((test.replay()?, test.step))
-    }
-
-    pub(super) fn run(&self, clients: &[String]) -> Html {
-        if self.is_ending() && !matches!(self.verdict(), Some(TestVerdict::Fails(_) | TestVerdict::Error(_))) {
-            return self.report();
+impl WorkbenchPanel {
+    pub(super) fn test_result(&self, clients: &[String]) -> Html {
+        let has_failed = matches!(self.visible_verdict(), Some(TestVerdict::Fails(_) | TestVerdict::Error(_)));
+        if self.is_ending() && !has_failed {
+            return self.attack_checklist();
         }
-        let has_tried = self.bench.test().is_some_and(|test| test.code.draft != self.bench.exercise().start);
-        let (kind, headline) = match self.verdict() {
-            None if self.is_busy() && !has_tried => ("testing", "Testing the starting code…".into()),
-            None if self.is_busy() => ("testing", "Testing your code…".into()),
-            None if self.bench.is_kept() => {
-                ("none", "Your program has this rule. You can change it, and test it again.".into())
-            }
-            None | Some(TestVerdict::Judged(_)) => {
-                ("none", "Write your rule, and test it. If a run fails, you will see it here, step by step.".into())
-            }
-            Some(TestVerdict::Error(_)) if self.bench.culprit().is_some() => ("error", "The code has an error.".into()),
-            Some(TestVerdict::Error(_)) => ("error", "The code has an error on the marked line.".into()),
-            Some(TestVerdict::Fails(replay)) => ("fails", replay.headline.clone()),
-            Some(TestVerdict::Differs(replay)) => ("differs", self.despite_difference(replay, has_tried)),
-            Some(TestVerdict::ActsAlike(steps)) => {
-                ("alike", format!("**Your code acts like the book's rule** in all {steps} steps that were compared."))
-            }
-        };
-        let mistake = self.shown().and_then(|(replay, _)| difference(&replay.steps[replay.run.mistake?], has_tried));
-        let remark = match (self.bench.suggestion(), self.verdict()) {
-            _ if self.bench.is_stale() && self.verdict().is_some() => "This result is from before your last change.",
-            (_, Some(TestVerdict::Fails(_))) if self.is_busy() => "Looking for a smaller run…",
-            _ if self.bench.culprit().is_some() => "",
-            (Some(suggestion), Some(verdict))
-                if suggestion.answer.is_right != matches!(verdict, TestVerdict::Fails(_)) =>
-            {
-                &suggestion.answer.why
-            }
-            _ => "",
-        };
-        let progress = if kind == "fails" { None } else { self.progress() };
+
+        let (kind, headline) = self.headline();
+        let class = classes!("bench-verdict", self.bench.is_stale().then_some("stale"));
+        let progress = if kind == BannerKind::Fails { None } else { self.search_progress() };
+        let shows_checklist = matches!(kind, BannerKind::Testing | BannerKind::Alike);
+
         html! { <>
-            <div class={classes!("bench-verdict", self.bench.is_stale().then_some("stale"))} role="status"
-                data-testid="verdict" data-verdict={kind}>
-                <p>{ with_people(&headline, clients) }</p>
-                if let Some(mistake) = mistake { <p>{ with_people(&mistake, clients) }</p> }
-                <small>{ with_terms(remark) }</small>
-                { self.fate() }
+            <div {class} role="status" data-testid="verdict" data-verdict={kind.as_str()}>
+                <p>{ rich_text_with_clients(&headline, clients) }</p>
+                if let Some(mistake) = self.describe_mistake() { <p>{ rich_text_with_clients(&mistake, clients) }</p> }
+                <small>{ rich_text(self.remark().unwrap_or_default()) }</small>
+                { self.rule_status() }
             </div>
-            if let Some((replay, step)) = self.shown() {
+            if let Some((replay, step)) = self.visible_run() {
                 { self.tools.debugger(replay, step, clients, progress) }
-            } else if let Some(test) = self.bench.test() && matches!(kind, "testing" | "alike") {
-                { self.checklist(test) }
+            } else if let Some(test) = self.bench.test() && shows_checklist {
+                { self.test_checklist(test) }
             }
         </> }
     }
 
-    /// Offers to play the attack, if the reader has skipped the puzzle. It takes the place of the verdict.
-    pub(super) fn attack_offer(&self, props: &WorkbenchProps) -> Option<Html> {
-        if self.tab == Tab::Scene || self.is_ending() || !self.is_untouched() || !self.has_open_puzzle(props) {
-            return None;
-        }
-        let test = self.on(|| Msg::Tool(Action::Editor(EditorEvent::Test)));
-        Some(html! {
-            <div class="bench-offer">
-                <p>{ "You haven't broken this code yet. Try that first, or see how it fails." }</p>
-                { button("Show the attack", "show-attack", Some(test)) }
-            </div>
-        })
+    /// Returns the run that the debugger shows, and the index of its current step.
+    pub(super) fn visible_run(&self) -> Option<(&TracedRun, usize)> {
+        let test = self.bench.test()?;
+        let replay = test.replay()?;
+
+        // At the end of a chapter, only failures matter, and differences from the book's code are not shown.
+        let is_relevant = !self.is_ending() || replay.run.has_failed;
+        let is_visible = matches!(self.tab, WorkbenchTab::Code | WorkbenchTab::Run) && self.verdict_delay.is_none();
+        (is_relevant && is_visible).then_some((replay, test.step))
     }
 
-    fn despite_difference(&self, replay: &TracedRun, has_tried: bool) -> String {
+    /// Whether the last test ran on something other than the starting code.
+    fn has_tested_a_change(&self) -> bool {
+        self.bench.test().is_some_and(|test| test.code.draft != self.bench.exercise().start)
+    }
+
+    fn headline(&self) -> (BannerKind, String) {
+        match self.visible_verdict() {
+            None if self.is_busy() && !self.has_tested_a_change() => {
+                (BannerKind::Testing, "Testing the starting code…".into())
+            }
+            None if self.is_busy() => (BannerKind::Testing, "Testing your code…".into()),
+            None if self.bench.is_kept() => {
+                (BannerKind::Idle, "Your program has this rule. You can change it, and test it again.".into())
+            }
+            None | Some(TestVerdict::Judged(_)) => (
+                BannerKind::Idle,
+                "Write your rule, and test it. If a run fails, you will see it here, step by step.".into(),
+            ),
+            Some(TestVerdict::Error(_)) if self.bench.culprit().is_some() => {
+                (BannerKind::Error, "The code has an error.".into())
+            }
+            Some(TestVerdict::Error(_)) => (BannerKind::Error, "The code has an error on the marked line.".into()),
+            Some(TestVerdict::Fails(replay)) => (BannerKind::Fails, replay.headline.clone()),
+            Some(TestVerdict::Differs(replay)) => (BannerKind::Differs, self.difference_headline(replay)),
+            Some(TestVerdict::ActsAlike(steps)) => (
+                BannerKind::Alike,
+                format!("**Your code acts like the book's rule** in all {steps} steps that were compared."),
+            ),
+        }
+    }
+
+    /// Returns the headline for code that behaves differently from the book's, but hasn't failed.
+    fn difference_headline(&self, replay: &TracedRun) -> String {
         let search = match self.activity {
-            Activity::Searched(runs, _) => {
+            TestActivity::Searched { runs, .. } => {
                 format!("**No failure found** in {runs} random runs, though that is not a proof.")
             }
-            Activity::Searching { .. } => "**No failure found so far.** The search is still running.".into(),
+            TestActivity::Searching { .. } => "**No failure found so far.** The search is still running.".into(),
             _ => "**No failure found so far.**".into(),
         };
-        let code = if has_tried { "Your code" } else { "The starting code" };
+        let code = if self.has_tested_a_change() { "Your code" } else { "The starting code" };
         let size = replay.servers.map(|servers| format!(" when there are {servers} servers")).unwrap_or_default();
         format!("{search} {code} acts differently from the book's rule{size}.")
     }
 
-    /// Renders the stages of a test.
-    fn checklist(&self, test: &TestState) -> Html {
-        let item = |runs: Option<u32>, words: &str| match runs {
-            Some(runs) => {
-                let words = if runs == 1 { &words.replacen("runs", "run", 1) } else { words };
-                html! { <li class="done">{ format!("{runs} {words}") }</li> }
-            }
-            None => html! { <li>{ format!("The {words}") }</li> },
+    /// Describes how the tested code and the book's code differ at the step that is marked as the mistake.
+    fn describe_mistake(&self) -> Option<String> {
+        let (replay, _) = self.visible_run()?;
+        let step = &replay.steps[replay.run.mistake?];
+        let server = step.server.as_ref()?;
+        let (own, reference) = step.difference.as_ref()?;
+
+        // What the book's code does is a hint at the solution, so it stays hidden until the reader has tried something.
+        let hint = if self.has_tested_a_change() {
+            format!("With the book's rule, it {reference}.")
+        } else {
+            "The book's rule acts differently here.".into()
         };
-        let (runs, tested) = match &self.activity {
-            Activity::Searched(runs, tested) => (Some(*runs), format!("Tested: {tested} That is not a proof.")),
+        Some(format!("**{}, {server} {own}.** {hint}", capitalized(&step.place)))
+    }
+
+    /// Returns the small print below the headline.
+    fn remark(&self) -> Option<&str> {
+        let has_failed = matches!(self.visible_verdict()?, TestVerdict::Fails(_));
+        if self.bench.is_stale() {
+            return Some("This result is from before your last change.");
+        }
+        if has_failed && self.is_busy() {
+            return Some("Looking for a smaller run…");
+        }
+
+        // Explain why a suggestion is right or wrong, but only if the test agrees and no other rule is to blame.
+        let answer = &self.bench.suggestion()?.answer;
+        let test_agrees = answer.is_right != has_failed;
+        (test_agrees && self.bench.culprit().is_none()).then_some(&answer.why)
+    }
+
+    /// Renders the phases of a test, and checks off those that have passed.
+    fn test_checklist(&self, test: &TestState) -> Html {
+        let (random_runs, caveat) = match &self.activity {
+            TestActivity::Searched { runs, coverage } => {
+                (Some(*runs), format!("Tested: {coverage} That is not a proof."))
+            }
             _ => (test.runs_of(TestPhase::Search), "That is not a proof: other steps may differ.".into()),
         };
+        let can_search = matches!(self.activity, TestActivity::Idle) && !self.bench.is_stale();
+
         html! {
             <div class="bench-checks" data-testid="checks">
                 <ul>
                     if test.runs_of(TestPhase::Attack).is_some() { <li class="done">{ "Your own attack" }</li> }
-                    { item(test.runs_of(TestPhase::Scenes), "runs from the book's scenes") }
-                    { item(runs, "random runs with faults") }
+                    { checklist_item(test.runs_of(TestPhase::Scenes), "runs from the book's scenes") }
+                    { checklist_item(random_runs, "random runs with faults") }
                 </ul>
-                if self.verdict().is_some() { <small>{ tested }</small> }
-                { self.progress() }
-                if matches!(self.activity, Activity::None) && !self.bench.is_stale() {
-                    <button data-testid="search-code" onclick={self.on(|| Msg::Search)}>
+                if self.visible_verdict().is_some() { <small>{ caveat }</small> }
+                { self.search_progress() }
+                if can_search {
+                    <button data-testid="search-code" onclick={self.on_click(|| Msg::Search)}>
                         { format!("Search {RUNS} random runs") }
                     </button>
                 }
@@ -131,20 +158,34 @@ impl Frame {
         }
     }
 
-    pub(super) fn progress(&self) -> Option<Html> {
-        let Activity::Searching { passed, .. } = self.activity else { return None };
-        Some(progress(passed, RUNS))
+    pub(super) fn search_progress(&self) -> Option<Html> {
+        let TestActivity::Searching { passed_runs, .. } = self.activity else { return None };
+        Some(progress_bar(passed_runs, RUNS))
+    }
+
+    /// If the reader has skipped the puzzle, renders an offer to show how the starting code fails.
+    pub(super) fn attack_offer(&self, props: &WorkbenchProps) -> Option<Html> {
+        let has_skipped_puzzle =
+            self.tab != WorkbenchTab::Scene && self.is_untouched() && self.has_unsolved_puzzle(props);
+        if self.is_ending() || !has_skipped_puzzle {
+            return None;
+        }
+
+        let test = self.on_click(|| Msg::Tool(ToolMsg::Editor(EditorEvent::Test)));
+        Some(html! {
+            <div class="bench-offer">
+                <p>{ "You haven't broken this code yet. Try that first, or see how it fails." }</p>
+                { button("Show the attack", "show-attack", Some(test)) }
+            </div>
+        })
     }
 }
 
-/// Says how the reader's code and the book's differ in a step. The book's part is a hint, so it waits until the
-/// reader has tried something.
-fn difference(step: &TracedStep, has_tried: bool) -> Option<String> {
-    let (server, (own, book)) = (step.server.as_ref()?, step.difference.as_ref()?);
-    let hint = if has_tried {
-        format!("With the book's rule, it {book}.")
-    } else {
-        "The book's rule acts differently here.".into()
+/// Renders one phase of a test. `passed_runs` is `None` until the phase has passed.
+fn checklist_item(passed_runs: Option<u32>, label: &str) -> Html {
+    let Some(runs) = passed_runs else {
+        return html! { <li>{ format!("The {label}") }</li> };
     };
-    Some(format!("**{}, {server} {own}.** {hint}", capitalized(&step.place)))
+    let label = if runs == 1 { &label.replacen("runs", "run", 1) } else { label };
+    html! { <li class="done">{ format!("{runs} {label}") }</li> }
 }

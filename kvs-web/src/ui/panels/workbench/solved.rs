@@ -1,19 +1,37 @@
-//! Decides whether a hole is solved.
+//! Decides whether the two parts of an exercise are solved: the puzzle in which the reader breaks the starting code,
+//! and the hole in which the reader fixes it.
 
 use kvs_lesson::playthrough::Success;
 use kvs_lesson::workbench::{TestVerdict, TextOrigin};
 
-use super::{Activity, Frame};
+use super::{TestActivity, WorkbenchPanel, WorkbenchProps};
 
-/// A whole program has passed after so many random runs. The search goes on.
+/// At the end of a chapter, the program counts as a solution after this many random runs, while the search continues.
 const ENOUGH_RUNS: u32 = 50;
 
-impl Frame {
-    /// Returns who has solved the hole with the code in the editor. A suggestion that the reader has picked is hers.
+impl WorkbenchPanel {
+    /// Whether the reader has yet to win the scene's puzzle. If so, testing the starting code would spoil the puzzle.
+    pub(super) fn has_unsolved_puzzle(&self, props: &WorkbenchProps) -> bool {
+        if let Some(lattice) = &self.scene.header.lattice {
+            return lattice.goal.is_some() && !self.is_lattice_puzzle_won();
+        }
+
+        let has_puzzle = self.scene.puzzle.is_some() || self.scene.has_task();
+        has_puzzle && !props.is_finished && props.attack.is_empty()
+    }
+
+    /// Returns who gets credit for the code in the editor, or `None` if the code doesn't solve the hole. Picking a
+    /// correct suggestion counts as the reader's own solution.
     pub(super) fn solved_by(&self) -> Option<Success> {
+        if self.is_ending() {
+            return self.has_searched_enough().then_some(Success::Reader);
+        }
+        if self.bench.chapter().is_revisiting() {
+            // The editor shows the hole of another scene, which says nothing about this scene's hole.
+            return None;
+        }
+
         match self.bench.origin() {
-            _ if self.is_ending() => self.has_searched_enough().then_some(Success::Reader),
-            _ if self.bench.chapter().is_revisiting() => None,
             TextOrigin::Book => Some(Success::Author),
             TextOrigin::Suggestion(_) | TextOrigin::Reader if self.has_passed() => Some(Success::Reader),
             _ => None,
@@ -21,20 +39,27 @@ impl Frame {
     }
 
     fn has_searched_enough(&self) -> bool {
-        matches!(self.activity, Activity::Searched(..) | Activity::Searching { passed: ENOUGH_RUNS.., .. })
+        matches!(
+            self.activity,
+            TestActivity::Searched { .. } | TestActivity::Searching { passed_runs: ENOUGH_RUNS.., .. }
+        )
     }
 
+    /// Whether the code that is now in the editor has passed a test.
     pub(super) fn has_passed(&self) -> bool {
-        match self.bench.test().and_then(|test| test.verdict.as_ref()) {
-            _ if self.bench.is_stale() || self.suspense.is_some() => false,
+        if self.bench.is_stale() || self.verdict_delay.is_some() {
+            return false;
+        }
+
+        match self.latest_verdict() {
             Some(TestVerdict::ActsAlike(_)) => true,
             Some(TestVerdict::Judged(judgment)) => judgment.counterexample.is_none(),
-            // Wrong code also gets this verdict, until the search refutes it.
+            // This verdict is not enough by itself, because wrong code also gets it until the search finds a failure.
             Some(TestVerdict::Differs(_)) => match self.bench.suggestion() {
                 Some(suggestion) => suggestion.answer.is_right,
                 None => !self.is_unproven(),
             },
-            // It has passed on an earlier visit.
+            // Code that is already part of the reader's program must have passed an earlier test.
             None => self.bench.test().is_none() && self.bench.is_kept(),
             Some(TestVerdict::Fails(_) | TestVerdict::Error(_)) => false,
         }

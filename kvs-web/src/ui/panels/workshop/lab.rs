@@ -1,62 +1,80 @@
-//! The parts of a lab, with their tests.
+//! The Workshop's "Parts" tab, which lists the tests of a lab with their results.
+//!
+//! A lab is a longer assignment, such as implementing Raft. Its tests are grouped into parts, numbered from 1.
+//! A test is identified by its index in the whole lab, not in its part.
 
 use kvs_lesson::lab::{Lab, LabPart, Test};
 use yew::prelude::*;
 
 use super::{Msg, Workshop};
-use crate::ui::panels::emphasis::with_terms;
-use crate::ui::panels::workbench::tools::button;
+use crate::ui::panels::emphasis::rich_text;
+use crate::ui::panels::workbench::widgets::button;
 
 impl Workshop {
-    pub(super) fn parts(&self, lab: &Lab) -> Html {
+    pub(super) fn lab_parts(&self, lab: &Lab) -> Html {
+        let instructions = book_link(&format!("reference/{}-lab.html", lab.name), "The lab's instructions");
+        let parts = (1..).zip(lab.parts).map(|(number, part)| self.lab_part(lab, number, part));
+
         html! { <>
-            { self.head() }
+            { self.verdict_banner() }
             <div class={classes!("lab-parts", self.bench.is_stale().then_some("stale"))} data-testid="parts">
-                <p>{ book_link(&format!("reference/{}-lab.html", lab.name), "The lab's instructions") }</p>
-                { for (1..).zip(lab.parts).map(|(number, part)| self.part(lab, number, part)) }
+                <p>{ instructions }</p>
+                { for parts }
             </div>
-            { self.activity().unwrap_or_default() }
+            { self.progress_footer().unwrap_or_default() }
         </> }
     }
 
-    fn part(&self, lab: &Lab, number: usize, part: &LabPart) -> Html {
-        let first = lab.tests().take_while(|(other, _)| *other < number).count();
-        let all = part.tests.len();
-        let tests = (first..).zip(part.tests);
-        let passed = (first..first + all).filter_map(|index| self.passed(index)).count();
-        let open = if self.tests.exam.is_some() { self.tests.part() == Some(number) } else { number == 1 };
+    fn lab_part(&self, lab: &Lab, number: usize, part: &LabPart) -> Html {
+        let first_index = lab.tests().take_while(|(part_number, _)| *part_number < number).count();
+        let total = part.tests.len();
+        let indexes = first_index..first_index + total;
+        let passed = indexes.clone().filter(|&index| self.coverage_if_passed(index).is_some()).count();
+        let items = indexes.zip(part.tests).map(|(index, test)| self.test_item(index, test));
+
+        // Expand the part that is being tested or has failed. Before any test has run, expand the first part.
+        let open = match &self.tests.lab_progress {
+            Some(progress) => progress.part() == Some(number),
+            None => number == 1,
+        };
+
         html! {
             <details {open}>
                 <summary>
-                    <b class={(passed == all).then_some("done")}>{ format!("{number}. {}", part.title) }</b>
-                    <span>{ format!("{passed} of {all}") }</span>
+                    <b class={(passed == total).then_some("done")}>{ format!("{number}. {}", part.title) }</b>
+                    <span>{ format!("{passed} of {total}") }</span>
                 </summary>
-                <ul class="bench-demands">{ for tests.map(|(index, test)| self.item(index, test)) }</ul>
-                { button("Test from here", "test-part", Some(self.on(move || Msg::TestPart(number)))) }
+                <ul class="bench-demands">{ for items }</ul>
+                { button("Test from here", "test-part", Some(self.on_click(move || Msg::TestPart(number)))) }
             </details>
         }
     }
 
-    fn passed(&self, index: usize) -> Option<&str> {
-        self.tests.exam.as_ref()?.passed(index)
-    }
-
-    fn item(&self, index: usize, test: &Test) -> Html {
-        let is_present = self.tests.present().is_some_and(|present| present.index == index);
-        let class = match self.passed(index) {
-            Some(_) => "done",
-            None if is_present && self.failure().is_some() => "failed",
-            None => "open",
+    fn test_item(&self, index: usize, test: &Test) -> Html {
+        let coverage = self.coverage_if_passed(index);
+        let is_current = self.tests.current_test().is_some_and(|current| current.index == index);
+        let class = if coverage.is_some() {
+            "done"
+        } else if is_current && self.failing_run().is_some() {
+            "failed"
+        } else {
+            "open"
         };
-        html! { <li {class}>{ with_terms(test.demands) }<small>{ self.passed(index) }</small></li> }
+        html! { <li {class}>{ rich_text(test.demands) }<small>{ coverage }</small></li> }
     }
 
-    /// Renders the demand of the test that has failed.
-    pub(super) fn demand(&self) -> Option<Html> {
-        let (_, test) = self.tests.present()?.find()?;
-        let words = format!("**Part {} requires:** {} ", self.tests.part()?, test.demands);
+    /// If the test with this index has passed, returns a description of its random runs, which is empty for a scripted
+    /// test.
+    fn coverage_if_passed(&self, index: usize) -> Option<&str> {
+        self.tests.lab_progress.as_ref()?.passed(index)
+    }
+
+    /// Renders what the failed test requires, with a link to the section of the book that explains it.
+    pub(super) fn failed_requirement(&self) -> Option<Html> {
+        let (_, test) = self.tests.current_test()?.find()?;
+        let text = format!("**Part {} requires:** {} ", self.tests.current_part()?, test.demands);
         let link = book_link(test.section, "Read the section");
-        Some(html! { <p class="lab-demand" data-testid="demand">{ with_terms(&words) }{ link }</p> })
+        Some(html! { <p class="lab-demand" data-testid="demand">{ rich_text(&text) }{ link }</p> })
     }
 }
 

@@ -1,0 +1,137 @@
+//! The events that the workbench handles: the reader's actions, browser events, timers, and reports from workers.
+
+use std::rc::Rc;
+
+use kvs_lesson::work::JobReport;
+use kvs_lesson::workbench::lattice::Help;
+use kvs_lesson::workbench::{Answer, TestVerdict};
+use kvs_lesson::workshop::WorkshopFile;
+use yew::Callback;
+
+use super::editor::EditorEvent;
+use super::task_queue::SILENCE_MS;
+use super::tools::ToolMsg;
+use super::widgets::download_crate;
+use super::{EditorDrawer, WorkbenchPanel, WorkbenchProps, WorkbenchTab};
+
+pub enum Msg {
+    /// An event from the editor, the debugger or the lattice figure.
+    Tool(ToolMsg),
+    OpenTab(WorkbenchTab),
+    ToggleDrawer(EditorDrawer),
+    ToggleWholeFile,
+
+    /// Puts the suggestion with this index into the editor, and tests it.
+    TrySuggestion(usize),
+    /// Puts the book's answer into the editor, and tests it.
+    ShowSolution,
+    /// Puts one of the reader's saved versions back into the editor.
+    Restore(Answer),
+    StartOver,
+    /// Asks for a hint or the solution in a lattice puzzle.
+    Help(Help),
+
+    Download,
+    OpenWorkshop,
+    /// The reader wants to report a problem. The callback gets a link to the code.
+    ReportProblem(Callback<String>),
+    /// The page's URL has changed, and may now contain a shared answer.
+    Navigated,
+
+    /// The schedules of the book's scenes have arrived. They define the chapter's other rules.
+    ChapterLoaded(Rc<[String]>),
+    /// Another workbench on the page, or another browser tab, may have changed one of the reader's rules.
+    RulesChanged,
+    /// Opens the chapter's rule with this index in the editor.
+    OpenRule(usize),
+    /// The reader wants to keep code that hasn't failed, but behaves differently from the book's.
+    AcceptCode,
+
+    /// The schedules that a test replays have arrived.
+    ScenesFetched {
+        test_number: u32,
+        scenes: Rc<[String]>,
+    },
+    TestReport(JobReport),
+    /// Starts the long search through random runs.
+    Search,
+    /// The reader has broken the program in the live cluster, and wants to step through that run.
+    Explained(TestVerdict),
+    VerdictDelayElapsed,
+    /// No other message has arrived for [`SILENCE_MS`].
+    SilenceTimeout,
+}
+
+impl WorkbenchPanel {
+    pub(super) fn update(&mut self, msg: Msg, props: &WorkbenchProps) {
+        self.silence_timer = match msg {
+            Msg::SilenceTimeout => None,
+            _ => Some(self.send_after(SILENCE_MS, Msg::SilenceTimeout)),
+        };
+
+        match msg {
+            Msg::Tool(ToolMsg::Editor(EditorEvent::Edit(draft))) => self.edit(draft),
+            Msg::Tool(ToolMsg::Editor(EditorEvent::Test)) => self.test_and_show(),
+            Msg::Tool(msg) => self.tools.update(msg, &mut self.bench),
+            Msg::OpenTab(tab) => self.open_tab(tab, props),
+            Msg::ToggleDrawer(drawer) => self.toggle_drawer(drawer),
+            Msg::ToggleWholeFile => self.toggle_whole_file(),
+
+            Msg::TrySuggestion(index) => self.try_suggestion(index),
+            Msg::ShowSolution => self.show_solution(),
+            Msg::Restore(answer) => self.restore(&answer),
+            Msg::StartOver => self.start_over(),
+            Msg::Help(help) => {
+                if let Some(task) = self.bench.solve(help) {
+                    self.tools.tasks.push(task);
+                }
+            }
+
+            Msg::Download => download_crate(&WorkshopFile::of_bench(&self.bench)),
+            Msg::OpenWorkshop => self.open_workshop(),
+            Msg::ReportProblem(on_report) => on_report.emit(self.link_to_answer()),
+            Msg::Navigated => self.follow_link(),
+
+            Msg::ChapterLoaded(scenes) => self.load_chapter(&scenes),
+            Msg::RulesChanged => self.load_rules(self.bench.chapter().clone()),
+            Msg::OpenRule(index) => self.open_rule(index),
+            Msg::AcceptCode => {
+                self.is_accepted = true;
+                self.update_kept_rule();
+            }
+
+            Msg::ScenesFetched { test_number, scenes } => self.continue_test(test_number, &scenes),
+            Msg::TestReport(report) => self.handle_test_report(report),
+            Msg::Search => self.start_search(),
+            Msg::Explained(verdict) => self.show_cluster_failure(verdict),
+            Msg::VerdictDelayElapsed => self.verdict_delay = None,
+            Msg::SilenceTimeout => self.stop_silent_workers(),
+        }
+    }
+
+    fn open_tab(&mut self, tab: WorkbenchTab, props: &WorkbenchProps) {
+        let starts_fixing = self.tab == WorkbenchTab::Scene && tab == WorkbenchTab::Code;
+        if starts_fixing && self.is_untouched() && !self.has_unsolved_puzzle(props) {
+            // Test the starting code right away, so that the reader sees how it fails, and which values a fix can use.
+            // Starting the test also switches the tab.
+            self.start_test();
+            return;
+        }
+
+        self.tab = tab;
+        let has_replay = self.bench.test().is_some_and(|test| test.replay().is_some()) && !self.bench.is_stale();
+        self.bench.show_figure(tab == WorkbenchTab::Scene || !has_replay);
+    }
+
+    fn toggle_drawer(&mut self, drawer: EditorDrawer) {
+        // The "More" drawer lists the saved versions, and another browser tab may have added some.
+        self.saved_work.load_versions();
+        self.drawer = if self.drawer == Some(drawer) { None } else { Some(drawer) };
+    }
+
+    fn toggle_whole_file(&mut self) {
+        self.is_whole_file = !self.is_whole_file;
+        self.drawer = None;
+        self.tab = WorkbenchTab::Code;
+    }
+}

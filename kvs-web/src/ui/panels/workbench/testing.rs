@@ -1,0 +1,224 @@
+//! Tests the reader's code on web workers.
+//!
+//! A test fetches the book's scenes, and hands them to a single worker, which replays them on the reader's code and
+//! gives a first verdict. The worker may send a preview of that verdict while it is still shrinking the run.
+//!
+//! A long search through random runs can follow on a pool of workers, and can still turn the verdict into a failure.
+//! The search starts automatically if the code behaves differently from the book's, or at the end of a chapter.
+
+use std::mem;
+
+use kvs_lesson::words::sentence;
+use kvs_lesson::work::{Job, JobReport, SearchJob};
+use kvs_lesson::workbench::{TaskReply, TestVerdict, TextOrigin, WorkerTask};
+
+use super::task_queue::TOO_SLOW;
+use super::{Msg, WorkbenchPanel, WorkbenchTab};
+use crate::ui::fetch;
+use crate::ui::worker::{Worker, WorkerPool};
+
+/// A preliminary verdict stays hidden for this long after a test starts. If the final verdict arrives in that time, the
+/// picture changes only once.
+const VERDICT_DELAY_MS: u32 = 2_400;
+
+/// What the current test is doing. Dropping this terminates the test's workers.
+pub(super) enum TestActivity {
+    Idle,
+    /// Waiting for the schedules of the book's scenes.
+    Fetching,
+    Testing(Worker),
+    Searching {
+        _pool: WorkerPool,
+        passed_runs: u32,
+        /// The worker from `Testing`, which stays alive until it has shrunk the run that differs from the book's.
+        shrinker: Option<Worker>,
+    },
+    /// The search has ended without finding a failure.
+    Searched {
+        runs: u32,
+        /// Describes to the reader what the runs have tested.
+        coverage: String,
+    },
+}
+
+impl WorkbenchPanel {
+    /// Returns the verdict of the last test, unless it is preliminary and still [hidden](VERDICT_DELAY_MS).
+    pub(super) fn visible_verdict(&self) -> Option<&TestVerdict> {
+        if self.verdict_delay.is_some() { None } else { self.latest_verdict() }
+    }
+
+    /// Returns the verdict of the last test, even if the reader can't see it yet.
+    pub(super) fn latest_verdict(&self) -> Option<&TestVerdict> {
+        self.bench.test()?.verdict.as_ref()
+    }
+
+    /// Whether a test or its search is running.
+    pub(super) fn is_busy(&self) -> bool {
+        !matches!(self.activity, TestActivity::Idle | TestActivity::Searched { .. })
+    }
+
+    /// Whether the starting code has been neither changed nor tested.
+    pub(super) fn is_untouched(&self) -> bool {
+        self.test_count == 0 && self.bench.origin() == TextOrigin::Start
+    }
+
+    /// Starts a test that the reader has asked for, and brings its result into view.
+    pub(super) fn test_and_show(&mut self) {
+        self.start_test();
+        self.needs_scroll = true;
+        self.awaits_verdict = true;
+    }
+
+    pub(super) fn start_test(&mut self) {
+        self.bench.begin_test();
+        self.bench.show_figure(true);
+        self.saved_work.finish_version();
+
+        self.test_count += 1;
+        self.activity = TestActivity::Fetching;
+        self.is_accepted = false;
+        self.previous_answer = None;
+        self.verdict_delay = Some(self.send_after(VERDICT_DELAY_MS, Msg::VerdictDelayElapsed));
+
+        self.tab = if self.is_ending() { WorkbenchTab::Run } else { WorkbenchTab::Code };
+        self.drawer = None;
+        self.tools.notice = None;
+
+        if self.bench.is_lattice() {
+            // A lattice only has to pass the checks of its own scene, so there is nothing to fetch.
+            self.start_worker(Vec::new());
+        } else {
+            let test_number = self.test_count;
+            self.link.send_future(async move { Msg::ScenesFetched { test_number, scenes: fetch::attacks().await } });
+        }
+
+        // Checking the code also starts the worker that will later draw the test's run.
+        self.tools.check(&self.bench);
+    }
+
+    /// Continues a test with the fetched scenes, unless the test has been canceled or replaced in the meantime.
+    pub(super) fn continue_test(&mut self, test_number: u32, scenes: &[String]) {
+        if test_number == self.test_count && matches!(self.activity, TestActivity::Fetching) {
+            self.start_worker(scenes.to_vec());
+        }
+    }
+
+    fn start_worker(&mut self, scenes: Vec<String>) {
+        let Some(test) = self.bench.test() else { return };
+        let code = test.code.clone();
+        let task = if self.bench.is_lattice() {
+            WorkerTask::Judge(code)
+        } else {
+            WorkerTask::Test { code, attack: self.attack.clone(), scenes }
+        };
+
+        let link = self.link.clone();
+        match Worker::start_lesson(Job::Workbench(task), move |report| link.send_message(Msg::TestReport(report))) {
+            Ok(worker) => self.activity = TestActivity::Testing(worker),
+            Err(error) => self.abort_test(&error.to_string()),
+        }
+    }
+
+    pub(super) fn start_search(&mut self) {
+        let Some(test) = self.bench.test() else { return };
+        let job = SearchJob::of_scene(&self.scene, &self.bench.exercise().config, Some(test.code.clone()));
+        let shrinker = if let TestActivity::Testing(worker) = mem::replace(&mut self.activity, TestActivity::Idle) {
+            Some(worker)
+        } else {
+            None
+        };
+
+        let link = self.link.clone();
+        match WorkerPool::search(&job, move |report| link.send_message(Msg::TestReport(report))) {
+            Ok(pool) => self.activity = TestActivity::Searching { _pool: pool, passed_runs: 0, shrinker },
+            Err(error) => self.abort_test(&error.to_string()),
+        }
+    }
+
+    pub(super) fn handle_test_report(&mut self, report: JobReport) {
+        match report {
+            JobReport::Workbench(reply) => self.handle_test_reply(reply),
+            JobReport::Searching(runs) => {
+                if let TestActivity::Searching { passed_runs, .. } = &mut self.activity {
+                    *passed_runs = runs;
+                }
+            }
+            JobReport::Nothing(runs, coverage) => self.activity = TestActivity::Searched { runs, coverage },
+            JobReport::Refused(reason) => self.abort_test(&reason),
+            _ => {}
+        }
+    }
+
+    fn handle_test_reply(&mut self, reply: TaskReply) {
+        let is_only_progress = matches!(reply, TaskReply::Passed(..) | TaskReply::Judged(_));
+        if is_only_progress {
+            self.bench.receive(reply);
+            return;
+        }
+
+        let is_searching = matches!(self.activity, TestActivity::Searching { .. });
+        match &reply {
+            // Code that differs from the book's may be right or wrong, so look for a run in which it fails.
+            TaskReply::Preview(TestVerdict::Differs(_)) => self.start_search(),
+            // A failure has been found, so a run that merely differs is no longer worth shrinking.
+            TaskReply::Preview(_) => self.stop_shrinker(),
+            // The shrinker has finished, and the search continues.
+            TaskReply::Tested(TestVerdict::Differs(_)) if is_searching => self.stop_shrinker(),
+            TaskReply::Tested(TestVerdict::ActsAlike(_)) if self.is_ending() => self.start_search(),
+            // The verdict is final, so it can be shown at once.
+            _ => {
+                self.activity = TestActivity::Idle;
+                self.verdict_delay = None;
+            }
+        }
+
+        self.tools.clear_picture();
+        self.bench.receive(reply);
+        self.update_kept_rule();
+    }
+
+    fn stop_shrinker(&mut self) {
+        if let TestActivity::Searching { shrinker, .. } = &mut self.activity {
+            *shrinker = None;
+        }
+    }
+
+    /// Shows a failure that the reader has caused in the live cluster, as if a test had found it.
+    pub(super) fn show_cluster_failure(&mut self, verdict: TestVerdict) {
+        self.bench.begin_test();
+        self.handle_test_reply(TaskReply::Tested(verdict));
+        self.tab = WorkbenchTab::Run;
+    }
+
+    /// Switches from the code to the run when a test that the reader has asked for fails. If the failure marks a line
+    /// in the editor, the code stays in front.
+    pub(super) fn reveal_failure(&mut self) {
+        let Some(verdict) = self.visible_verdict() else { return };
+        let has_failed = match verdict {
+            TestVerdict::Fails(_) => true,
+            TestVerdict::Judged(judgment) => judgment.counterexample.is_some(),
+            TestVerdict::Error(_) | TestVerdict::Differs(_) | TestVerdict::ActsAlike(_) => false,
+        };
+
+        let is_watching = self.awaits_verdict && self.tab == WorkbenchTab::Code && self.drawer.is_none();
+        self.awaits_verdict = false;
+        if is_watching && has_failed && self.bench.error().is_none() {
+            self.tab = WorkbenchTab::Run;
+        }
+    }
+
+    /// Terminates the workers after a long silence. The reader is only told if one of them was still working.
+    pub(super) fn stop_silent_workers(&mut self) {
+        let was_working = self.tools.tasks.is_busy() || self.is_busy();
+        self.tools.tasks.stop();
+        if was_working {
+            self.abort_test(TOO_SLOW);
+        }
+    }
+
+    /// Terminates the test's workers, and shows the reason below the editor.
+    pub(super) fn abort_test(&mut self, reason: &str) {
+        self.activity = TestActivity::Idle;
+        self.tools.notice = Some(sentence(reason));
+    }
+}
