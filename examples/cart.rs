@@ -14,9 +14,9 @@ struct Cart {
 }
 
 impl Merge for Cart {
-    /// Keeps the cart that was changed later. Returns true if that is the other one.
+    /// Keeps the cart that was changed later. Returns true if that is `other`.
     fn merge(&mut self, other: &Self) -> bool {
-        // If the times are equal, the items decide, so that all replicas choose the same.
+        // If the times are equal, the items decide, so that all replicas choose the same cart.
         let is_later = (other.changed, &other.items) > (self.changed, &self.items);
         if is_later {
             *self = other.clone();
@@ -81,7 +81,7 @@ fn has_all(items: &BTreeSet<String>, added: &[String]) -> Result<(), String> {
 }
 
 // ANCHOR: hunt
-/// Adds to a value on three replicas, in runs with partitions and lost messages.
+/// Checks that three replicas of `V` converge, in runs with partitions and lost messages.
 fn try_out<V: Crdt>(name: &str) -> Result<(), Error> {
     let store = KVSServer::<V, _, _>::new(Gossip::default(), Sticky).replicas(3);
     match hunt(&store).runs(50).check(Guarantee::Convergence) {

@@ -58,7 +58,7 @@ impl AsyncProcess for Server {
         self.execute(&op, cx).await
     }
 
-    /// Optional: what reports show.
+    /// Returns the state that reports show. This method is optional.
     fn state(&self, cx: &AsyncContext<Self>) -> impl std::fmt::Debug {
         load(cx)
     }
@@ -71,7 +71,7 @@ fn load(cx: &AsyncContext<Server>) -> KeyValue {
 fn main() -> Result<(), Error> {
     let store = Servers::<Tokio<Server>>::minimal(2).surviving(Survives::TransientFaults);
 
-    // The primary would execute a copy of a call again. Over TCP and without retries, there are no copies.
+    // Leave out duplicates, which the primary would execute twice. Over TCP and without retries, there are none.
     let summary = hunt(&store).runs(20).without(Fault::Duplicate).check(Guarantee::Linearizability)?;
     println!("{summary}\n");
 

@@ -1,6 +1,6 @@
 //! A storage engine of your own, on the embedded database redb. It passes the test of the contract, with a real file.
 //!
-//! The simulator can't crash a file that isn't its own. For an engine that it can, see the docs of `kvs_zoo::engine`.
+//! The simulator can't crash real files. For an engine on simulated files, see the docs of `kvs_zoo::engine`.
 //! `kvs-cli/examples/serve_my_engine.rs` runs this engine as a real server.
 
 // `wasm-pack test` builds the examples, too, and this one needs files.

@@ -32,7 +32,7 @@ impl<const HAS_BUG: bool> Merge for Cart<HAS_BUG> {
         let before = self.clone();
         self.added.extend(other.added.clone());
         if HAS_BUG {
-            self.removed.clear(); // Takes the other side's removals in place of both.
+            self.removed.clear(); // The bug: this replica forgets its own removals.
         }
         self.removed.extend(&other.removed);
         *self != before

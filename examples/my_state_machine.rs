@@ -1,4 +1,4 @@
-//! A state machine of your own: a bank, unchanged on three consensus protocols. One that reads a clock is caught.
+//! A state machine of your own: the same bank on three consensus protocols. A variant that reads a clock is caught.
 
 use std::time::SystemTime;
 
@@ -36,7 +36,7 @@ impl<const READS_CLOCK: bool> StateMachine for Bank<READS_CLOCK> {
                 self.balances[from] = self.balances[from].checked_sub(amount)?;
                 self.balances[to] += amount;
                 if READS_CLOCK {
-                    self.last_transfer = SystemTime::UNIX_EPOCH.elapsed().ok(); // Each replica gets another time.
+                    self.last_transfer = SystemTime::UNIX_EPOCH.elapsed().ok(); // Each replica reads a different time.
                 }
                 Some(self.balances[from])
             }

@@ -16,7 +16,7 @@ enum Timer {
 
 #[derive(Clone, Debug, Default)]
 struct Member {
-    /// The hops of the token when it was last here. A token with no more is a copy.
+    /// The token's hop count when it was last here. A token whose count isn't higher is a duplicate.
     hops: u32,
     has_token: bool,
     is_starving: bool,

@@ -1,18 +1,15 @@
 //! The built-in ways to store and replicate values.
+//!
+//! Pass one of these types to [`KVSServer::new`](crate::KVSServer::new). Each implements [`Backend<V>`] only for the
+//! values `V` that it can keep, so a mismatch is a compile error.
 
-use kvs_core::catalog::parts::BackendKind as Part;
+use kvs_core::catalog::parts::BackendKind;
 use kvs_core::gossip::{Delivery, GossipConfig};
 use kvs_process::store::{AnyProtocol, ClusterConfig};
 
-use crate::blueprint::ErasedStore;
+use crate::erased_store::ErasedStore;
 #[cfg(doc)]
-use crate::values::Causal;
-#[cfg(doc)]
-use crate::values::KVStoreSMR;
-#[cfg(doc)]
-use crate::values::LastWriteWins;
-#[cfg(doc)]
-use crate::values::Siblings;
+use crate::values::{Causal, KVStoreSMR, LastWriteWins, Siblings};
 use crate::values::{KeyValue, Versioned};
 use crate::{Crdt, StateMachine, crdt, machine};
 
@@ -26,8 +23,9 @@ use crate::{Crdt, StateMachine, crdt, machine};
 /// | [`MultiPaxos`] | the same | `R1`, `R2`, … |
 /// | [`Rabia`] | the same | `N1`, `N2`, … |
 /// | [`Abd`] | [`KeyValue`] | `R1`, `R2`, … |
-/// | [`InMemory`], [`FlatFile`], [`EmbeddedDb`], [`OnDisk`](crate::engine::OnDisk) with your engine | [`Versioned`] | `S1` |
-/// | [`Sharded`] around any of these | those of that backend but [`KVStoreSMR`] | `A1`, `A2`, …, `B1`, … |
+/// | [`InMemory`], [`FlatFile`], [`EmbeddedDb`] | [`Versioned`] | `S1` |
+/// | [`OnDisk`](crate::engine::OnDisk) with your engine | [`Versioned`] | `S1` |
+/// | [`Sharded`] around any of these | those of that backend, except [`KVStoreSMR`] | `A1`, `A2`, …, `B1`, … |
 ///
 /// You don't implement this trait. For a protocol of your own, implement [`Process`](crate::Process), and use
 /// [`Servers`](crate::Servers).
@@ -37,7 +35,7 @@ use crate::{Crdt, StateMachine, crdt, machine};
 )]
 pub trait Backend<V>: Clone {
     #[doc(hidden)]
-    fn blueprint(&self) -> ErasedStore;
+    fn erase(&self) -> ErasedStore;
 }
 
 /// One server, with everything in memory unless it has a [`journal`](crate::KVSServer::journal).
@@ -45,8 +43,8 @@ pub trait Backend<V>: Clone {
 pub struct Local;
 
 impl Backend<KeyValue> for Local {
-    fn blueprint(&self) -> ErasedStore {
-        ErasedStore::of(Part::LOCAL.config())
+    fn erase(&self) -> ErasedStore {
+        ErasedStore::new(BackendKind::LOCAL.config())
     }
 }
 
@@ -63,89 +61,90 @@ impl Gossip {
     /// Gossip with causal delivery: a replica applies an update only after those that it depends on, and a request
     /// waits until its replica has what the client has seen.
     ///
-    /// This doesn't reach across shards. Use [`Causal`] values there.
+    /// Causal delivery only works within a shard. For causal consistency across shards, use [`Causal`] values.
     pub fn causal() -> Self {
         Self { is_causal: true }
     }
 }
 
 impl<V: Crdt> Backend<V> for Gossip {
-    fn blueprint(&self) -> ErasedStore {
+    fn erase(&self) -> ErasedStore {
         let delivery = if self.is_causal { Delivery::Causal } else { Delivery::Eventual };
         let protocol = AnyProtocol::new(GossipConfig { delivery, ..GossipConfig::default() });
-        crdt::add_to::<V>(ErasedStore::of(ClusterConfig { protocol, ..Part::GOSSIP.config() }))
+        crdt::add_to::<V>(ErasedStore::new(ClusterConfig { protocol, ..BackendKind::GOSSIP.config() }))
     }
 }
 
 /// Declares backends that execute the commands of any state machine in one order.
-macro_rules! ordered {
-    ($($(#[$about:meta])* $Name:ident = $part:expr;)*) => {$(
-        $(#[$about])*
+macro_rules! state_machine_backends {
+    ($($(#[$attribute:meta])* $Name:ident = $kind:expr;)*) => {$(
+        $(#[$attribute])*
         #[derive(Clone, Copy, Debug, Default)]
         pub struct $Name;
 
         impl<M: StateMachine> Backend<M> for $Name {
-            fn blueprint(&self) -> ErasedStore {
-                machine::replicated::add_to::<M>(ErasedStore::of($part.config()))
+            fn erase(&self) -> ErasedStore {
+                machine::replicated::add_to::<M>(ErasedStore::new($kind.config()))
             }
         }
     )*};
 }
 
-ordered! {
+state_machine_backends! {
     /// Raft: an elected leader replicates its log.
     ///
     /// Ongaro and Ousterhout, *In Search of an Understandable Consensus Algorithm*, USENIX ATC 2014.
-    Raft = Part::RAFT;
+    Raft = BackendKind::RAFT;
     /// Multi-Paxos, with a proxy `P1`, proposers `L1`…, acceptors `A1`… and replicas `R1`….
     ///
     /// Van Renesse and Altinbuken, *Paxos Made Moderately Complex*, ACM Computing Surveys 2015.
-    MultiPaxos = Part::MULTI_PAXOS;
+    MultiPaxos = BackendKind::MULTI_PAXOS;
     /// Rabia: replicas agree on each slot with a common coin, without a leader.
     ///
     /// Pan et al., *Rabia: Simplifying State-Machine Replication Through Randomization*, SOSP 2021.
-    Rabia = Part::RABIA;
+    Rabia = BackendKind::RABIA;
     /// A primary and its backups. A view service `VS` replaces servers that fail.
-    PrimaryBackup = Part::PRIMARY_BACKUP;
+    PrimaryBackup = BackendKind::PRIMARY_BACKUP;
     /// Chain replication: writes enter at the head, and the tail replies.
     ///
     /// Van Renesse and Schneider, *Chain Replication for Supporting High Throughput and Availability*, OSDI 2004.
-    Chain = Part::CHAIN;
+    Chain = BackendKind::CHAIN;
 }
 
-/// Registers that a majority keeps: linearizable reads and writes without an order of requests.
+/// ABD: registers replicated on majority quorums. Reads and writes are linearizable without consensus.
 ///
 /// Attiya, Bar-Noy and Dolev, *Sharing Memory Robustly in Message-Passing Systems*, JACM 1995.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Abd;
 
 impl Backend<KeyValue> for Abd {
-    fn blueprint(&self) -> ErasedStore {
-        ErasedStore::of(Part::ABD.config())
+    fn erase(&self) -> ErasedStore {
+        ErasedStore::new(BackendKind::ABD.config())
     }
 }
 
-macro_rules! engines {
-    ($($(#[$about:meta])* $Name:ident = $part:expr;)*) => {$(
-        $(#[$about])*
+/// Declares backends whose single server keeps versioned values in a built-in storage engine.
+macro_rules! engine_backends {
+    ($($(#[$attribute:meta])* $Name:ident = $kind:expr;)*) => {$(
+        $(#[$attribute])*
         #[derive(Clone, Copy, Debug, Default)]
         pub struct $Name;
 
         impl Backend<Versioned> for $Name {
-            fn blueprint(&self) -> ErasedStore {
-                ErasedStore::of($part.config())
+            fn erase(&self) -> ErasedStore {
+                ErasedStore::new($kind.config())
             }
         }
     )*};
 }
 
-engines! {
+engine_backends! {
     /// One server with versioned values in memory. A crash loses them.
-    InMemory = Part::IN_MEMORY;
+    InMemory = BackendKind::IN_MEMORY;
     /// One server with versioned values in a text file, which it replaces atomically.
-    FlatFile = Part::FLAT_FILE;
+    FlatFile = BackendKind::FLAT_FILE;
     /// One server with versioned values in a log-structured merge tree.
-    EmbeddedDb = Part::EMBEDDED_DB;
+    EmbeddedDb = BackendKind::EMBEDDED_DB;
 }
 
 /// Divides the keys among shards by consistent hashing. Each shard is an instance of the backend `S`.
@@ -171,13 +170,13 @@ impl<S> Sharded<S> {
 }
 
 impl<V, S: Backend<V>> Backend<V> for Sharded<S> {
-    fn blueprint(&self) -> ErasedStore {
-        let mut blueprint = self.backend.blueprint();
-        if blueprint.config.sharding.is_some() {
-            let why = "shards don't nest, because a store has one shard map: use one `Sharded` with more shards";
-            return ErasedStore { refusal: Some(why), ..blueprint };
+    fn erase(&self) -> ErasedStore {
+        let mut store = self.backend.erase();
+        if store.config.sharding.is_some() {
+            let conflict = "shards don't nest, because a store has one shard map: use one `Sharded` with more shards";
+            return ErasedStore { conflict: Some(conflict), ..store };
         }
-        blueprint.config = blueprint.config.in_shards(self.shards);
-        blueprint
+        store.config = store.config.in_shards(self.shards);
+        store
     }
 }

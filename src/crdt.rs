@@ -1,4 +1,11 @@
-//! Composes a store with a user's type of values.
+//! Documents the [`Crdt`] trait, and installs a user's CRDT as the value type of a store.
+
+use kvs_process::model::{CrdtWrite, KVSOperation as Op, Key, Stored};
+use kvs_process::store::AnyValueType;
+use kvs_sim::explore::use_crdt;
+
+use crate::Random;
+use crate::erased_store::ErasedStore;
 
 /// Your own type of values for [`Gossip`](crate::backend::Gossip): a state-based CRDT.
 ///
@@ -10,7 +17,8 @@
 ///
 /// - `merge` is commutative, associative and idempotent, and returns true exactly if it has changed the value.
 /// - An update only adds: merging the old value with the updated one gives the updated one.
-/// - Replicas become equal. If the type has a [`reading`](Crdt::reading), all these checks compare that.
+/// - Replicas become equal. If the type has a [`reading`](Crdt::reading), all these checks compare readings instead of
+///   states.
 /// - Your own [`invariant`](Crdt::invariant) and [`check_updates`](Crdt::check_updates) hold.
 ///
 /// ```
@@ -52,25 +60,22 @@
 /// ```
 #[doc(inline)]
 pub use kvs_process::model::Crdt;
-use kvs_process::model::{CrdtWrite, KVSOperation as Op, Key, Stored};
-use kvs_process::store::AnyValueType;
-use kvs_sim::explore::use_crdt;
 
-use crate::Random;
-use crate::blueprint::ErasedStore;
-
-/// Makes a store that gossips keep values of this type.
-pub(crate) fn add_to<V: Crdt>(mut blueprint: ErasedStore) -> ErasedStore {
-    // The page, the judge and the invariants know the built-in registers by their option.
+/// Makes `V` the value type of a gossip store.
+pub(crate) fn add_to<V: Crdt>(mut store: ErasedStore) -> ErasedStore {
+    // A built-in CRDT is selected through the store's option, because that is how the playground, the checker and the
+    // invariants recognize it.
     if let Some(values) = kvs_core::crdt::CrdtType::of::<V>() {
-        blueprint.config.values = AnyValueType::new(values);
-        return blueprint;
+        store.config.values = AnyValueType::new(values);
+        return store;
     }
-    use_crdt(&mut blueprint.config, Stored::new(V::default()), random_request::<V>);
-    blueprint
+
+    use_crdt(&mut store.config, Stored::new(V::default()), random_request::<V>);
+    store
 }
 
-/// Returns an update, mostly of one key. Reads would show nothing that the checks don't see.
+/// Returns a random update. Most go to the same key, so that they conflict. No reads are needed, because the checks
+/// inspect the replicas directly.
 fn random_request<V: Crdt>(random: &mut Random<'_>) -> Op {
     let key = Key::abridged(random.pick(&["k1", "k1", "k1", "k2"]));
     CrdtWrite::<V, _>::Update(V::random_update(random)).to_op(key)

@@ -1,4 +1,4 @@
-//! What the doors ask of a user's types, and how these are encoded.
+//! The [`Data`] bound on a user's types, and the randomness of a run.
 
 pub use kvs_process::data::Data;
 pub(crate) use kvs_process::data::{decode, to_bytes};

@@ -1,4 +1,4 @@
-//! The error of all calls.
+//! The error type of this crate.
 
 use std::fmt;
 
@@ -13,19 +13,20 @@ use crate::Failure;
 #[derive(Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum Error {
-    /// The call makes no sense, such as parts that don't fit or the name of no server. The text says why.
+    /// The call or the configuration is invalid: for example, the parts of a store are incompatible, or a server
+    /// doesn't exist. The text has the details.
     #[error("{0}")]
     Invalid(String),
     /// The store refused the request, which had no effect.
     #[error("refused: {0}")]
     Refused(KVStoreError),
-    /// No reply came. The request had no effect: it was a read, or it never left.
+    /// No reply came. The request had no effect: it was a read, or it was never sent.
     #[error("no reply: the store is unavailable")]
     Unavailable,
     /// No reply came to a write. It may have taken effect, or may still do so.
     #[error("no reply: the write may or may not take effect")]
     Unknown,
-    /// Replicas still differ after the time that they should need.
+    /// Replicas still differ although they have had enough time to converge.
     #[error("the replicas still differ: is a link cut, or a server paused?")]
     Diverged,
     /// A run has broken a guarantee, a law or an invariant, or your code has panicked.
@@ -42,8 +43,8 @@ impl Error {
         }
     }
 
-    pub(crate) fn invalid(why: impl fmt::Display) -> Self {
-        Self::Invalid(why.to_string())
+    pub(crate) fn invalid(reason: impl fmt::Display) -> Self {
+        Self::Invalid(reason.to_string())
     }
 }
 
@@ -54,13 +55,13 @@ impl fmt::Debug for Error {
 }
 
 impl From<TooLong> for Error {
-    fn from(why: TooLong) -> Self {
-        Self::invalid(why)
+    fn from(reason: TooLong) -> Self {
+        Self::invalid(reason)
     }
 }
 
 impl From<CatalogError> for Error {
-    fn from(why: CatalogError) -> Self {
-        Self::invalid(why)
+    fn from(reason: CatalogError) -> Self {
+        Self::invalid(reason)
     }
 }

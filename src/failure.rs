@@ -8,36 +8,38 @@ use crate::Seed;
 
 /// A run that fails. `Display` prints why, what happens in it, and how to watch and to keep it.
 ///
-/// Files of the run are written to `target/kvs-zoo/` in the working directory. In a test, their names begin with that
-/// of the test.
+/// Files of the run are written to `target/kvs-zoo/` in the working directory. In a test, their names begin with the
+/// name of the test.
 ///
-/// | ending | content |
+/// | extension | content |
 /// |---|---|
 /// | `.html` | a page with each step and its diagram; with the feature `html`, unless the run is very long |
 /// | `.run` | a run that a hunt has found, for [`Hunt::replay`](crate::Hunt::replay) |
-/// | `.kvs` | a schedule for the [page](crate#further), if all parts of the store are built in |
+/// | `.kvs` | a schedule for the [playground](crate#further), if all parts of the store are built in |
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Failure {
     pub(crate) name: &'static str,
     pub(crate) reason: String,
     pub(crate) seed: Seed,
     pub(crate) inputs: usize,
-    /// Whether a search has found the run.
+    /// Whether a search found and shrank the run, as opposed to a run that was replayed or driven by hand.
     pub(crate) is_shrunk: bool,
-    /// The steps, and what prevents the failure.
+    /// The steps of the run in words, followed by any advice on how to prevent the failure.
     pub(crate) story: String,
-    /// The sentence about the options that the search has chosen.
+    /// A sentence that lists the options that the search varied in this run, if any.
     pub(crate) varied: Option<String>,
+    /// The content of the `.run` file.
     pub(crate) saved: Option<String>,
-    /// The lines of [`note!`](crate::note!).
+    /// The lines that the user's code wrote with [`note!`](crate::note!).
     pub(crate) notes: Vec<String>,
-    /// The files to watch, or why they can't be written.
+    /// The paths of the run's files, or why writing them failed. The error is kept as text, because `io::Error` is
+    /// neither `Clone` nor `Eq`.
     pub(crate) files: Result<Vec<PathBuf>, String>,
 }
 
 impl Failure {
-    /// Returns the name of what is broken: that of your [invariant](crate::Servers::invariant), of a guarantee such as
-    /// `Linearizable`, or `Progress`.
+    /// Returns the name of the violated property: one of your [invariants](crate::Servers::invariant), a guarantee such
+    /// as `Linearizable`, or `Progress`.
     pub fn name(&self) -> &'static str {
         self.name
     }
@@ -47,13 +49,12 @@ impl Failure {
         &self.reason
     }
 
-    /// Returns the seed with which a hunt or a cluster gets to this run.
+    /// Returns the seed with which a hunt or a cluster reproduces this run.
     pub fn seed(&self) -> Seed {
         self.seed
     }
 
-    /// Returns how many requests and faults the run has in real time. The end of a fault, such as a restart, counts as
-    /// one, too.
+    /// Returns the number of requests and faults in the run. The end of a fault, such as a restart, counts too.
     pub fn inputs(&self) -> usize {
         self.inputs
     }
@@ -67,17 +68,20 @@ impl Failure {
 impl fmt::Display for Failure {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         writeln!(f, "{}\n", self.reason)?;
-        match self.is_shrunk {
-            true => writeln!(f, "The smallest run that was found, from {:?}:", self.seed)?,
-            false => writeln!(f, "The run:")?,
+        if self.is_shrunk {
+            writeln!(f, "The smallest run that was found, from {:?}:", self.seed)?;
+        } else {
+            writeln!(f, "The run:")?;
         }
         writeln!(f, "{}", self.story)?;
+
         if let Some(varied) = &self.varied {
             writeln!(f, "{varied}")?;
         }
         if !self.notes.is_empty() {
             writeln!(f, "Your notes in this run:\n  {}", self.notes.join("\n  "))?;
         }
+
         let files = match &self.files {
             Ok(files) => files,
             Err(why) => return write!(f, "\nThe run has no files: {why}"),

@@ -1,11 +1,11 @@
 //! Built-in lattices, as parts of your own [`Crdt`](crate::Crdt).
 //!
-//! [`UpDownCounter`] is the one that the page's gossip store uses for counters. It is a whole `Crdt`, too:
+//! [`UpDownCounter`] is the counter of the playground's gossip store. It is also a complete `Crdt`:
 //! `KVSServer::<UpDownCounter, _, _>::new(Gossip::default(), Sticky)`. The sets and maps have the usual methods of
 //! `BTreeSet` and `BTreeMap`. For a register in which the last write wins, use `Max<(HybridTimestamp, ReplicaId, T)>`
 //! with the timestamp and the ID of the [`Replica`]. The other types that implement
 //! [`Merge`](crate::Merge) are parts of built-in stores, in the crate `kvs-core`. [`DomPair`] is a lattice only if any
-//! two of its clocks are in order.
+//! two of its clocks are comparable.
 //!
 //! ```
 //! use kvs_zoo::backend::Gossip;
@@ -42,15 +42,5 @@
 //! ```
 
 #[cfg(feature = "stores")]
-pub use kvs_core::lattice::DomPair;
-#[cfg(feature = "stores")]
-pub use kvs_core::lattice::MapUnion;
-#[cfg(feature = "stores")]
-pub use kvs_core::lattice::Max;
-#[cfg(feature = "stores")]
-pub use kvs_core::lattice::Pair;
-#[cfg(feature = "stores")]
-pub use kvs_core::lattice::SetUnion;
-#[cfg(feature = "stores")]
-pub use kvs_core::lattice::UpDownCounter;
+pub use kvs_core::lattice::{DomPair, MapUnion, Max, Pair, SetUnion, UpDownCounter};
 pub use kvs_process::model::{Dot, HybridTimestamp, Replica, ReplicaId, VectorClock};

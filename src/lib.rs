@@ -1,7 +1,7 @@
 //! Compose a distributed key-value store, and let a simulator find the run in which it fails.
 //!
-//! This is no database. Servers are pure step functions in a simulated world, with a network that loses messages,
-//! disks that forget, and clocks that drift. **A run follows from its seed,** so each failure can be repeated and
+//! This is not a database. Servers are pure step functions in a simulated world, with a network that loses messages,
+//! disks that forget, and clocks that drift. **A run is determined by its seed,** so each failure can be repeated and
 //! shrunk.
 //!
 //! ```toml
@@ -17,8 +17,8 @@
 //! opt-level = 1 # Searches get several times faster.
 //! ```
 //!
-//! **To test a protocol of your own,** implement [`Process`], and give it to [`Servers`], whose page has a whole test
-//! with two invariants. The rest of this page begins with the built-in stores.
+//! **To test a protocol of your own,** implement [`Process`], and give it to [`Servers`], whose docs have a complete
+//! test with two invariants. The rest of this page begins with the built-in stores.
 //!
 //! # 1. Compose a store, and drive it
 //!
@@ -64,7 +64,7 @@
 //!
 //! # 3. Bring a part of your own
 //!
-//! The page of each trait has a complete example with a bug, and says what is checked.
+//! The docs of each trait have a complete example with a bug, and say what is checked.
 //!
 //! | you write | implement | compose | check |
 //! |---|---|---|---|
@@ -75,10 +75,10 @@
 //! | a router | [`Router`](routing::Router) | `KVSServer::<Siblings, _, _>::new(Gossip::default(), Mine)` | any |
 //! | a storage engine | [`engine`] | `KVSServer::<Versioned, _, _>::new(OnDisk::<Mine>::new(), Sticky)` | `Durability` |
 //!
-//! Your types need [`Data`], which is a line of derives. A panic in your code fails the run like a broken guarantee, so
-//! `assert!` is a way to state what must hold.
+//! Your types must be [`Data`], which only takes a few derives. A panic in your code fails the run like a broken
+//! guarantee, so `assert!` is a way to state what must hold.
 //!
-//! A value from start to end follows. [`lattice`] has ready-made parts for one.
+//! Here is a complete example of a value that merges. [`lattice`] has ready-made parts for such values.
 //!
 //! ```
 //! use std::collections::BTreeSet;
@@ -139,13 +139,13 @@
 //! | `html` (default) | an HTML file with a diagram for each run that fails |
 //! | `tokio` | the module `asynchronous`, for servers that are written for tokio |
 //!
-//! A test of your own [`Process`] compiles sooner with `default-features = false`. Add `features = ["html"]` if you
+//! A test of your own [`Process`] compiles faster with `default-features = false`. Add `features = ["html"]` if you
 //! want the diagrams.
 //!
 //! # Further
 //!
 //! The repository's folder `examples` has a program for each store and each kind of part: `cargo run --example local`.
-//! The *page* is the playground that shows runs in a browser: `scripts/serve` in the repository serves it, with its
+//! The *playground* shows runs in a browser: `scripts/serve` in the repository serves it, with its
 //! book, at `http://127.0.0.1:8080`. `cargo install --path kvs-cli` there installs the command `kvs`.
 //!
 //! The protocols are in the crate `kvs-core`, the simulator in `kvs-sim`, and the checkers in `kvs-check`. `Process`
@@ -159,16 +159,15 @@
 pub mod asynchronous;
 #[cfg(feature = "stores")]
 pub mod backend;
-mod blueprint;
 mod cluster;
 #[cfg(feature = "stores")]
 mod crdt;
 mod data;
 #[cfg(feature = "stores")]
 pub mod engine;
+mod erased_store;
 mod error;
 mod failure;
-mod guard;
 mod hunt;
 pub mod lattice;
 mod machine;
@@ -190,15 +189,16 @@ pub use kvs_process::store::{Claim, Fault, Guarantee, Survives};
 pub use kvs_sim::explore::Coverage;
 pub use kvs_sim::search::{Replayed, Summary, Untested};
 
-pub use crate::blueprint::Testable;
 pub use crate::cluster::{Client, Cluster, Messages};
 #[cfg(feature = "stores")]
 pub use crate::crdt::*;
 pub use crate::data::{Data, Random, Seed};
+pub use crate::erased_store::Testable;
 pub use crate::error::Error;
 pub use crate::failure::Failure;
 pub use crate::hunt::{Hunt, hunt};
-// Only a glob keeps the docs that these modules add to traits of `kvs-process`.
+// `crdt`, `machine` and `process` add docs to traits of `kvs-process`. Rustdoc keeps those docs only if the modules are
+// re-exported with a glob.
 pub use crate::machine::*;
 #[doc(hidden)]
 pub use crate::notes::write_note;
@@ -207,7 +207,7 @@ pub use crate::process::*;
 pub use crate::server::KVSServer;
 pub use crate::servers::Servers;
 
-/// The named stores that the page and the command `kvs` offer. [`Servers::into_store`] adds yours.
+/// The named stores that the playground and the command `kvs` offer. [`Servers::into_store`] adds yours.
 pub mod catalog {
     #[cfg(feature = "stores")]
     pub use kvs_core::catalog::built_in;
@@ -257,7 +257,7 @@ pub mod prelude {
     pub use crate::{Crdt, KVSServer};
 }
 
-/// Runs the Rust of the README as a test.
+/// Runs the code examples of the README as doctests.
 #[cfg(doctest)]
 #[doc = include_str!("../README.md")]
 struct Readme;

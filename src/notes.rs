@@ -1,4 +1,7 @@
 //! Lets a user's code leave notes, which only the report of a failure shows.
+//!
+//! [`note!`](crate::note!) normally does nothing. Once a run has failed, [`collect`] replays it with a thread-local log
+//! in place, and the macro appends to that log.
 
 use std::cell::RefCell;
 use std::fmt;
@@ -13,11 +16,12 @@ use kvs_sim::world::Observer;
 /// Like `println!`, but only the [`Failure`](crate::Failure) shows the line, with the name of its server.
 ///
 /// A hunt runs your code in hundreds of runs, and in thousands more while it shrinks one. `println!` prints them all.
-/// The report has only the notes of the run that it tells, each once.
+/// A report shows only the notes of the failing run, and shows them once.
 ///
 /// ```
 /// # use kvs_zoo::prelude::*;
-/// # let (term, votes) = (3, 2);
+/// # let term = 3;
+/// # let votes = 2;
 /// note!("I have {votes} votes in term {term}");
 /// ```
 #[macro_export]
@@ -29,19 +33,20 @@ macro_rules! note {
 
 thread_local! {
     /// None unless this thread is replaying a run for its notes.
-    static NOTES: RefCell<Option<Notes>> = const { RefCell::new(None) };
+    static NOTES: RefCell<Option<NoteLog>> = const { RefCell::new(None) };
 }
 
 #[derive(Default)]
-struct Notes {
+struct NoteLog {
     /// The name of the node that is taking a step.
     author: String,
     lines: Vec<String>,
 }
 
+/// The implementation of [`note!`](crate::note!).
 #[doc(hidden)]
 pub fn write_note(text: fmt::Arguments<'_>) {
-    // Not borrowed, because formatting calls a user's code again.
+    // Take the log instead of borrowing it: formatting `text` runs the user's code, which may write a note itself.
     if let Some(mut notes) = NOTES.take() {
         notes.lines.push(format!("{}: {text}", notes.author));
         NOTES.set(Some(notes));
@@ -49,22 +54,23 @@ pub fn write_note(text: fmt::Arguments<'_>) {
 }
 
 /// Replays a run up to its failure, and returns its notes in order.
-pub(crate) fn of(counterexample: &Counterexample) -> Vec<String> {
-    // A run that has failed because it never ends must not hang here.
+pub(crate) fn collect(counterexample: &Counterexample) -> Vec<String> {
+    // The run may have failed because it never ends, so the replay needs a limit.
     const EVENTS_MAX: u64 = 50_000;
-    NOTES.set(Some(Notes::default()));
-    let mut authors = Authors(Names::new(&counterexample.recording.config));
-    let mut runner = Runner::new(counterexample.recording.clone(), &mut authors);
+
+    NOTES.set(Some(NoteLog::default()));
+    let mut tracker = AuthorTracker(Names::new(&counterexample.recording.config));
+    let mut runner = Runner::new(counterexample.recording.clone(), &mut tracker);
     while runner.world().events() < EVENTS_MAX && runner.has_step_by(counterexample.at) {
-        runner.step(&mut authors);
+        runner.step(&mut tracker);
     }
     NOTES.take().unwrap_or_default().lines
 }
 
-/// Follows which node takes the next step.
-struct Authors(Names);
+/// Keeps [`NoteLog::author`] set to the node that is about to take a step.
+struct AuthorTracker(Names);
 
-impl Observer for Authors {
+impl Observer for AuthorTracker {
     fn saw(&mut self, _now: Time, event: WorldEvent<'_>) {
         NOTES.with_borrow_mut(|notes| {
             if let Some(notes) = notes {

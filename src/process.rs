@@ -2,7 +2,7 @@
 
 /// Your own protocol: the state of one server, and what it does on each event.
 ///
-/// Every server runs the same type. [`Servers`] makes a store of it, and takes what is to be checked. Clients send
+/// Every server runs the same type. [`Servers`] turns it into a store, and lets you state what to check. Clients send
 /// the commands of the machine `M`, by default [puts and gets](crate::values::KVSOperation). With `impl Process<Lock>
 /// for …`, they send those of your [`StateMachine`] `Lock`, which is then the specification of the protocol.
 ///
@@ -30,7 +30,8 @@
 /// leader, and [four standard invariants](kvs_process::store::invariant::ConsensusInvariants) are checked after each
 /// step. An [invariant](Servers::invariant) of your own, such as "servers that have decided a key agree", shows other
 /// mistakes at once. To learn how many [runs](crate::Hunt::runs) your protocol needs, declare its safety
-/// [`rules!`](crate::options::rules), switch one off with [`Servers::without_rule`], and see when that is found.
+/// [`rules!`](crate::options::rules), switch one off with [`Servers::without_rule`], and see how soon a hunt finds a
+/// failure.
 ///
 /// # Example
 ///
@@ -74,10 +75,4 @@
 pub use kvs_process::process::Process;
 
 #[cfg(doc)]
-use crate::Context;
-#[cfg(doc)]
-use crate::RequestId;
-#[cfg(doc)]
-use crate::Servers;
-#[cfg(doc)]
-use crate::StateMachine;
+use crate::{Context, RequestId, Servers, StateMachine};

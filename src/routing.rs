@@ -1,14 +1,16 @@
-//! How clients choose a server.
+//! How clients choose the server for each request.
+//!
+//! Use a built-in strategy, such as [`Sticky`] or [`Leader`], or implement [`Router`]. Both kinds implement
+//! [`Routing`], which is what a store takes.
 
 use std::sync::Arc;
 
-use kvs_process::data::CustomPart;
+use kvs_process::data::{CustomPart, fail};
 use kvs_process::model::{KVSOperation as Op, Key, RequestId};
 use kvs_process::routing::{CustomRouter, RoutingOptions};
 
 use crate::NodeId;
-use crate::blueprint::ErasedStore;
-use crate::guard::fail;
+use crate::erased_store::ErasedStore;
 
 /// A way to choose a server: the `R` of a [`KVSServer`](crate::KVSServer), or the [routing](crate::Servers::routing) of
 /// your own servers.
@@ -18,18 +20,19 @@ use crate::guard::fail;
 #[diagnostic::on_unimplemented(note = "use `Sticky`, `RoundRobin`, `Leader` or `Proxy`, or implement `Router`")]
 pub trait Routing: Send + Sync + 'static {
     #[doc(hidden)]
-    fn add_to(self: Arc<Self>, blueprint: &mut ErasedStore);
+    fn add_to(self: Arc<Self>, store: &mut ErasedStore);
 }
 
+/// Declares a type for each of these variants of [`RoutingOptions`].
 macro_rules! routers {
-    ($($(#[$about:meta])* $Name:ident,)*) => {$(
-        $(#[$about])*
+    ($($(#[$attribute:meta])* $Name:ident,)*) => {$(
+        $(#[$attribute])*
         #[derive(Clone, Copy, Debug, Default)]
         pub struct $Name;
 
         impl Routing for $Name {
-            fn add_to(self: Arc<Self>, blueprint: &mut ErasedStore) {
-                blueprint.config = blueprint.config.clone().routed(RoutingOptions::$Name);
+            fn add_to(self: Arc<Self>, store: &mut ErasedStore) {
+                store.config = store.config.clone().routed(RoutingOptions::$Name);
             }
         }
     )*};
@@ -45,7 +48,7 @@ routers! {
     /// [refusal](crate::Context::refuse), they go to the next server. For backends that order requests, and for your
     /// [`Process`](crate::Process).
     Leader,
-    /// All requests go to one more server, `P1`. It forwards each to the server that [`Sticky`] would choose, and
+    /// All requests go to an additional server, `P1`. It forwards each to the server that [`Sticky`] would choose, and
     /// returns the reply. For [`Sharded`](crate::backend::Sharded) around [`Local`](crate::backend::Local) or
     /// [`Gossip`](crate::backend::Gossip).
     Proxy,
@@ -83,9 +86,9 @@ pub trait Router: Send + Sync + 'static {
 #[derive(Clone, Copy, Debug)]
 #[non_exhaustive]
 pub struct Route<'a> {
-    /// The client.
+    /// The client that sends the request.
     pub client: NodeId,
-    /// The number of the request at its client, from 1. It starts again after a write with an unknown outcome.
+    /// The client's sequence number for the request, from 1. It restarts after a write with an unknown outcome.
     pub number: u32,
     /// The key; the first one if there are several, and empty if there is none.
     pub key: &'a str,
@@ -96,14 +99,15 @@ pub struct Route<'a> {
 }
 
 impl<R: Router> Routing for R {
-    fn add_to(self: Arc<Self>, blueprint: &mut ErasedStore) {
-        blueprint.config.custom.router = Some(CustomPart(Arc::new(Erased(self))));
+    fn add_to(self: Arc<Self>, store: &mut ErasedStore) {
+        store.config.custom.router = Some(CustomPart(Arc::new(RouterAdapter(self))));
     }
 }
 
-struct Erased<R>(Arc<R>);
+/// Lets the simulator call a user's [`Router`]. Fails the run if the router chooses a server that wasn't offered.
+struct RouterAdapter<R>(Arc<R>);
 
-impl<R: Router> CustomRouter for Erased<R> {
+impl<R: Router> CustomRouter for RouterAdapter<R> {
     fn route(&self, id: RequestId, op: &Op, servers: &[NodeId]) -> NodeId {
         let key = op.keys().first().map_or("", Key::as_str);
         let route = Route { client: id.client.node, number: id.sequence, key, is_write: op.is_write(), servers };

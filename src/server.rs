@@ -9,7 +9,7 @@ use kvs_process::store::{ClusterConfig, Store, StoreInfo};
 
 use crate::Error;
 use crate::backend::Backend;
-use crate::blueprint::{ErasedStore, Testable, short_name};
+use crate::erased_store::{ErasedStore, Testable, short_name};
 use crate::routing::Routing;
 use crate::time::Span;
 
@@ -40,7 +40,7 @@ use crate::time::Span;
 pub struct KVSServer<V, S, R> {
     backend: S,
     router: Arc<R>,
-    /// The options that the user has set, in order.
+    /// The names and values of the options that the user has set, in order.
     options: Vec<(String, String)>,
     values: PhantomData<fn() -> V>,
 }
@@ -51,6 +51,7 @@ impl<V, S: Backend<V>, R: Routing> KVSServer<V, S, R> {
         Self { backend, router: Arc::new(router), options: Vec::new(), values: PhantomData }
     }
 
+    /// Returns a name made of the value type and the backend, such as `KeyValue-Raft`.
     fn name() -> String {
         format!("{}-{}", short_name::<V>(), short_name::<S>())
     }
@@ -83,7 +84,7 @@ impl<V, S: Backend<V>, R: Routing> KVSServer<V, S, R> {
     /// Sets any other option by its name, such as `option("election-timeout", "150ms")` or
     /// `option("crash-fate", "torn")`.
     ///
-    /// The error for an unknown name lists those of this store. The [command](crate#further) `kvs stores raft` also
+    /// The error for an unknown name lists the store's options. The [command](crate#further) `kvs stores raft` also
     /// explains them. It is also an error to give an option two values, or to set one that undoes an earlier one.
     pub fn option(mut self, name: &str, value: impl fmt::Display) -> Self {
         let option = (name.into(), value.to_string());
@@ -93,8 +94,8 @@ impl<V, S: Backend<V>, R: Routing> KVSServer<V, S, R> {
         self
     }
 
-    /// Gives the store a name, so that it can join the [catalog](crate::catalog) of the page and of `kvs`. The options
-    /// that were set become its defaults.
+    /// Gives the store a name, so that it can join the [catalog](crate::catalog) of the playground and of `kvs`. The
+    /// options that were set become its defaults.
     ///
     /// ```
     /// use kvs_zoo::backend::{Abd, Sharded};
@@ -109,10 +110,10 @@ impl<V, S: Backend<V>, R: Routing> KVSServer<V, S, R> {
     ///
     /// # Errors
     ///
-    /// Returns [`Error::Invalid`] if the settings don't fit together, or if the name is not a word of small letters,
-    /// digits and hyphens.
+    /// Returns [`Error::Invalid`] if the settings don't fit together, or if the name is not a word of lowercase
+    /// letters, digits and hyphens.
     pub fn into_store(self, info: StoreInfo) -> Result<Store, Error> {
-        self.blueprint().into_store(info)
+        self.erase().into_store(info)
     }
 }
 
@@ -120,19 +121,19 @@ impl<V, S: Backend<V>, R: Routing> Testable for KVSServer<V, S, R> {
     type Values = V;
     type Server = ();
 
-    fn blueprint(&self) -> ErasedStore {
-        let mut blueprint = self.backend.blueprint();
-        self.router.clone().add_to(&mut blueprint);
-        ErasedStore { name: Self::name(), options: self.options.clone(), ..blueprint }
+    fn erase(&self) -> ErasedStore {
+        let mut store = self.backend.erase();
+        self.router.clone().add_to(&mut store);
+        ErasedStore { name: Self::name(), options: self.options.clone(), ..store }
     }
 }
 
-/// Gives the store to the crates below this one, for example to `kvs-cli`, which runs it as real processes.
+/// Converts the store to the configuration that other crates take. `kvs-cli` uses it to run real processes.
 impl<V, S: Backend<V>, R: Routing> TryFrom<KVSServer<V, S, R>> for ClusterConfig {
     type Error = Error;
 
     fn try_from(store: KVSServer<V, S, R>) -> Result<Self, Error> {
-        store.blueprint().config_for_processes()
+        store.erase().config_for_processes()
     }
 }
 

@@ -1,4 +1,7 @@
-//! Describes a store whose servers run a user's process.
+//! The builder for a store whose servers run a user's [`Process`].
+//!
+//! The methods of [`Servers`] come in three groups: the shape of the cluster, the behavior of its clients, and the
+//! properties to check.
 
 use std::fmt;
 use std::sync::Arc;
@@ -11,11 +14,11 @@ use kvs_process::store::{
 };
 use kvs_process::time::Span;
 
-use crate::blueprint::{ErasedStore, Testable, short_name};
+use crate::erased_store::{ErasedStore, Testable, short_name};
 use crate::routing::{Routing, Sticky};
 use crate::{Claim, Data, Error, Process, StateMachine, Survives, machine};
 
-/// A store whose servers all run your [`Process`] `P`, with all that you state about it.
+/// A store whose servers all run your [`Process`] `P`, together with its settings and the properties to check.
 ///
 /// It is only a description. [`hunt`](crate::hunt()) runs it with random faults, and a [`Cluster`](crate::Cluster) step
 /// by step. Both return [`Error::Invalid`] if its settings don't fit together.
@@ -87,7 +90,7 @@ pub struct Servers<P: Process<M>, M: StateMachine = KeyValue> {
     replicas: u32,
     shards: Option<u32>,
     routing: Arc<dyn Routing>,
-    /// The options that the user has set, in order.
+    /// The names and values of the options that the user has set, in order.
     options: Vec<(String, String)>,
 }
 
@@ -103,14 +106,14 @@ impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> Servers<P, M> {
     }
 
     /// Like [`new`](Self::new), for a process that isn't `Clone`, or whose messages have only `Clone` and `Debug`. That
-    /// is enough for random runs, their reports and the page: a server is then copied by repeating its steps.
+    /// is enough for random runs, their reports and the playground: a server is then copied by repeating its steps.
     pub fn minimal(replicas: u32) -> Self {
         let protocol = ProcessProtocol::default();
         Self { protocol, replicas, shards: None, routing: Arc::new(Sticky), options: Vec::new() }
     }
 
-    /// Lets the simulator clone a [minimal](Self::minimal) process. The exhaustive search needs that, and the page
-    /// rewinds faster.
+    /// Lets the simulator clone a [minimal](Self::minimal) process. The exhaustive search needs that, and the
+    /// playground rewinds faster.
     pub fn with_clone(mut self) -> Self
     where
         P: Clone,
@@ -128,7 +131,7 @@ impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> Servers<P, M> {
         self
     }
 
-    /// Changes the number of servers. With [shards](Self::shards), it is that of each shard.
+    /// Changes the number of servers. With [shards](Self::shards), this is the number per shard.
     pub fn replicas(self, replicas: u32) -> Self {
         Self { replicas, ..self }
     }
@@ -148,7 +151,7 @@ impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> Servers<P, M> {
     /// Sets any other option by its name: one of [your own](Process::Options), as in `option("quorum", 2)`, or one of
     /// the simulator, as in `option("crash-fate", "torn")`.
     ///
-    /// The error for an unknown name lists those of this store. It is also an error to give an option two values.
+    /// The error for an unknown name lists the store's options. It is also an error to give an option two values.
     pub fn option(mut self, name: &str, value: impl fmt::Display) -> Self {
         let option = (name.into(), value.to_string());
         if !self.options.contains(&option) {
@@ -157,15 +160,15 @@ impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> Servers<P, M> {
         self
     }
 
-    /// Gives the store a name, so that it can join the [catalog](crate::catalog) of the page and of `kvs`. The options
-    /// that were set become its defaults.
+    /// Gives the store a name, so that it can join the [catalog](crate::catalog) of the playground and of `kvs`. The
+    /// options that were set become its defaults.
     ///
     /// # Errors
     ///
-    /// Returns [`Error::Invalid`] if the settings don't fit together, or if the name is not a word of small letters,
-    /// digits and hyphens.
+    /// Returns [`Error::Invalid`] if the settings don't fit together, or if the name is not a word of lowercase
+    /// letters, digits and hyphens.
     pub fn into_store(self, info: StoreInfo) -> Result<Store, Error> {
-        self.blueprint().into_store(info)
+        self.erase().into_store(info)
     }
 }
 
@@ -187,40 +190,40 @@ impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> Servers<P, M> {
         self.option("retry-after", Span::from(timeout))
     }
 
-    /// Lets clients send deletes, on the page and in searches.
+    /// Lets clients send deletes, in the playground and in searches.
     pub fn with_deletes(self) -> Self {
-        self.taking(OperationKind::Delete)
+        self.with_operation(OperationKind::Delete)
     }
 
-    /// Lets clients send compare-and-set, in schedules, on the page and in searches.
+    /// Lets clients send compare-and-set, in schedules, in the playground and in searches.
     pub fn with_compare_and_set(self) -> Self {
-        self.taking(OperationKind::CompareAndSet)
+        self.with_operation(OperationKind::CompareAndSet)
     }
 
     /// Lets clients send [begin, commit and abort](crate::values::TransactionOp). Runs are then checked for isolation
     /// levels, and not for the guarantees of single operations.
     ///
     /// A transaction belongs to the [`ClientId`](crate::values::ClientId) of its requests. After any timeout, a client
-    /// goes on with a new one, as if it had lost its connection. So refuse a get, put or commit whose client has no
-    /// open transaction: it may be the rest of one that a timeout or a crash has ended.
+    /// continues with a new ID, as if it had lost its connection. So refuse a get, put or commit whose client has no
+    /// open transaction: the request may belong to a transaction that a timeout or a crash has ended.
     pub fn with_transactions(self) -> Self {
-        self.taking(OperationKind::Transaction)
+        self.with_operation(OperationKind::Transaction)
     }
 
-    fn taking(mut self, kind: OperationKind) -> Self {
+    fn with_operation(mut self, kind: OperationKind) -> Self {
         self.protocol.operations = self.protocol.operations.with(kind);
         self
     }
 
-    /// Lets a client have many open requests while a search [overloads](crate::Fault::Overload) the store. Each has
-    /// another [`sender`](crate::values::ClientId::sender).
+    /// Lets a client have many open requests while a search [overloads](crate::Fault::Overload) the store. Each request
+    /// has a different [`sender`](crate::values::ClientId::sender).
     pub fn with_concurrent_requests(mut self) -> Self {
         self.protocol.testability.takes_concurrent_requests = true;
         self
     }
 
-    /// Says that the protocol has no clients, as an election. Searches then send no requests, and check only its
-    /// [invariants](Self::invariant) and what must [eventually](Self::eventually) hold.
+    /// Says that the protocol has no clients, like a leader election. Searches then send no requests, and check only
+    /// its [invariants](Self::invariant) and what must [eventually](Self::eventually) hold.
     pub fn without_clients(mut self) -> Self {
         self.protocol.operations = self.protocol.operations.without(OperationKind::PutAndGet);
         self
@@ -232,8 +235,9 @@ impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> Servers<P, M> {
     /// Adds an invariant, such as "a shard has at most one owner". It is checked after each step of each run.
     ///
     /// `check` gets the servers that are up, in the order of their IDs; with [shards](Self::shards), those of one shard
-    /// at a time. So a position is no ID: keep [`me`](crate::Context::me) in your state if you need it. If `check`
-    /// returns an error, which says what is wrong, the run fails. A closure that uses a local variable needs `move`.
+    /// at a time. An index into the slice is therefore not a server's ID: keep [`me`](crate::Context::me) in your state
+    /// if you need it. If `check` returns an error, which says what is wrong, the run fails. A closure that uses a
+    /// local variable needs `move`.
     pub fn invariant(
         mut self,
         name: &'static str,
@@ -253,7 +257,7 @@ impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> Servers<P, M> {
         self
     }
 
-    /// Adds a guarantee, which [`Hunt::check_all`](crate::Hunt::check_all), `kvs hunt` and the page check.
+    /// Adds a guarantee, which [`Hunt::check_all`](crate::Hunt::check_all), `kvs hunt` and the playground check.
     pub fn claiming(mut self, claim: Claim) -> Self {
         self.protocol.claims.push(claim);
         self
@@ -266,7 +270,8 @@ impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> Servers<P, M> {
         self.surviving_with(move |_| Some(survives))
     }
 
-    /// Like [`surviving`](Self::surviving), if that depends on the options. None promises no progress.
+    /// Like [`surviving`](Self::surviving), for a store whose fault tolerance depends on its options. Return `None` for
+    /// options with which it doesn't promise progress.
     pub fn surviving_with(
         mut self,
         survives: impl Fn(&P::Options) -> Option<Survives> + Send + Sync + 'static,
@@ -287,8 +292,8 @@ impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> Servers<P, M> {
         self
     }
 
-    /// Says that a step takes about this many times the usual few microseconds. Shrinking then makes fewer attempts,
-    /// and long runs are shorter.
+    /// Says that the steps of this process are slow: about `factor` times the usual few microseconds. Shrinking then
+    /// makes fewer attempts, and long runs are shorter.
     pub fn with_slowdown(mut self, factor: u32) -> Self {
         self.protocol.testability.step_cost = factor.max(1).into();
         self
@@ -299,25 +304,26 @@ impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> Testable for Serve
     type Values = M;
     type Server = P;
 
-    fn blueprint(&self) -> ErasedStore {
+    fn erase(&self) -> ErasedStore {
         let config = ClusterConfig::without_retries(AnyProtocol::new(self.protocol.clone()));
-        let mut blueprint = machine::specify::<M>(ErasedStore::of(config));
+        let mut store = machine::set_specification::<M>(ErasedStore::new(config));
         if let Some(shards) = self.shards {
-            blueprint.config = blueprint.config.in_shards(shards);
+            store.config = store.config.in_shards(shards);
         }
-        self.routing.clone().add_to(&mut blueprint);
+        self.routing.clone().add_to(&mut store);
+
         let mut options = self.options.clone();
         ClusterConfig::add_replicas_option(&mut options, self.replicas);
-        ErasedStore { name: short_name::<P>(), options, ..blueprint }
+        ErasedStore { name: short_name::<P>(), options, ..store }
     }
 }
 
-/// Gives the store to the crates below this one, for example to `kvs-cli`, which runs it as real processes.
+/// Converts the store to the configuration that other crates take. `kvs-cli` uses it to run real processes.
 impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> TryFrom<Servers<P, M>> for ClusterConfig {
     type Error = Error;
 
     fn try_from(store: Servers<P, M>) -> Result<Self, Error> {
-        store.blueprint().config_for_processes()
+        store.erase().config_for_processes()
     }
 }
 

@@ -1,8 +1,8 @@
 //! The types that belong to [`KVStoreSMR`](crate::values::KVStoreSMR): batches, notifications, metrics and snapshots.
 //!
-//! It runs on each backend that orders requests, but not on [`Sharded`](crate::backend::Sharded) ones: a batch can use
-//! any keys. Its time advances with the requests in the log. So a read of an expired value goes through the log in any
-//! read mode.
+//! This state machine runs on any backend that orders requests. It can't be [`Sharded`](crate::backend::Sharded),
+//! because a batch could use keys of several shards. Its clock advances with the requests in the log, so a read of an
+//! expired value always goes through the log, regardless of the read mode.
 //!
 //! ```
 //! use kvs_zoo::backend::Raft;

@@ -1,5 +1,8 @@
-//! The outside world as tasks see it. A task can't hold the [`Context`] of a step, so its effects wait in a list until
-//! the step ends.
+//! The interface through which a server's tasks reach the network and the disk.
+//!
+//! The simulator's [`Context`] is only borrowed for one step, so a task can't hold it across an `.await`. Tasks share
+//! an [`AsyncContext`] instead. It queues their effects, such as sending a message, and applies them to the real
+//! context when the step ends. A task that needs a result waits in [`Waiters`] until a later step delivers it.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -20,26 +23,29 @@ use crate::{Context, NodeId, RequestId, StateMachine};
 /// All that the tasks of an [`AsyncProcess`] can use besides tokio: the network, randomness and a disk.
 ///
 /// It is a handle. Clone it for your transport, your storage and your tasks.
-pub struct AsyncContext<P: AsyncProcess<M>, M: StateMachine = KeyValue>(Arc<Shared<P, M>>);
+pub struct AsyncContext<P: AsyncProcess<M>, M: StateMachine = KeyValue>(Arc<ContextInner<P, M>>);
 
-struct Shared<P: AsyncProcess<M>, M: StateMachine> {
+struct ContextInner<P: AsyncProcess<M>, M: StateMachine> {
     me: NodeId,
     servers: Vec<NodeId>,
     incarnation: u32,
     options: P::Options,
     disk: SharedDisk,
-    state: Mutex<State<P, M>>,
+    state: Mutex<ContextState<P, M>>,
 }
 
-struct State<P: AsyncProcess<M>, M: StateMachine> {
+/// The mutable part of the context.
+struct ContextState<P: AsyncProcess<M>, M: StateMachine> {
     random: Stream,
+    /// The wall clock at the start of the current step.
     wall_clock: Time,
     calls: Waiters<P::Reply>,
     syncs: Waiters<()>,
-    effects: Vec<Effect<P, M>>,
+    /// The effects that tasks have queued during the current step, in order.
+    effects: Vec<DeferredEffect<P, M>>,
 }
 
-type Effect<P, M> = Box<dyn FnOnce(&mut Context<'_, Tokio<P, M>, M>) + Send>;
+type DeferredEffect<P, M> = Box<dyn FnOnce(&mut Context<'_, Tokio<P, M>, M>) + Send>;
 
 impl<P: AsyncProcess<M>, M: StateMachine> AsyncContext<P, M> {
     /// Returns this server. Servers are `NodeId(0)`, `NodeId(1)`, …; reports show `S1`, `S2`, ….
@@ -47,7 +53,7 @@ impl<P: AsyncProcess<M>, M: StateMachine> AsyncContext<P, M> {
         self.0.me
     }
 
-    /// Returns the servers that run the protocol together, in order, with this one.
+    /// Returns the servers that run the protocol together, in order, including this one.
     pub fn servers(&self) -> &[NodeId] {
         &self.0.servers
     }
@@ -77,30 +83,30 @@ impl<P: AsyncProcess<M>, M: StateMachine> AsyncContext<P, M> {
     /// **This never returns if the call or the reply is lost,** so put a `tokio::time::timeout` around it. The network
     /// may also duplicate the call. Then it is handled twice, and the first reply that arrives counts.
     pub async fn call(&self, to: NodeId, call: P::Call) -> P::Reply {
-        let (number, reply) = self.state().calls.add();
+        let (number, reply) = self.state().calls.register();
         let id = CallId { incarnation: self.incarnation(), number };
-        self.request(move |cx| cx.send(to, Message::Call(Some(id), call)));
+        self.defer(move |cx| cx.send(to, Message::Call(Some(id), call)));
         reply.await
     }
 
     /// Like [`call`](Self::call), but returns at once, and no reply is sent.
     pub fn send(&self, to: NodeId, call: P::Call) {
-        self.request(move |cx| cx.send(to, Message::Call(None, call)));
+        self.defer(move |cx| cx.send(to, Message::Call(None, call)));
     }
 
-    /// Replies to a client. It takes the first reply that arrives, and ignores the others.
+    /// Replies to a client. The client takes the first reply that arrives, and ignores the others.
     pub fn reply(&self, id: RequestId, response: M::Response) {
-        self.request(move |cx| cx.reply(id, response));
+        self.defer(move |cx| cx.reply(id, response));
     }
 
     /// Tells a client that its request has had no effect, and never will. If you aren't sure, don't reply.
     pub fn refuse(&self, id: RequestId) {
-        self.request(move |cx| cx.refuse(id));
+        self.defer(move |cx| cx.refuse(id));
     }
 
     /// Tells a client to send its request to another server, such as the leader; to any other one if `to` is None.
     pub fn redirect(&self, id: RequestId, to: Option<NodeId>) {
-        self.request(move |cx| cx.redirect(id, to));
+        self.defer(move |cx| cx.redirect(id, to));
     }
 
     /// Returns this server's disk. A crash can undo a write until a later [`sync`](Self::sync) has returned.
@@ -108,11 +114,11 @@ impl<P: AsyncProcess<M>, M: StateMachine> AsyncContext<P, M> {
         &self.0.disk
     }
 
-    /// Returns when everything written so far is durable, in all files. Other tasks run meanwhile, and no message
-    /// waits for the disk by itself.
+    /// Returns when everything written so far is durable, in all files. Other tasks run meanwhile. Messages are not
+    /// held back for the disk, so await this before you acknowledge a write.
     pub async fn sync(&self) {
-        let (number, synced) = self.state().syncs.add();
-        self.request(move |cx| cx.sync_then(Timer::Synced(number)));
+        let (number, synced) = self.state().syncs.register();
+        self.defer(move |cx| cx.sync_then(Timer::Synced(number)));
         synced.await;
     }
 
@@ -120,22 +126,30 @@ impl<P: AsyncProcess<M>, M: StateMachine> AsyncContext<P, M> {
     /// rule is on, and false if it is off.
     #[must_use]
     pub fn rule<R: SafetyRule + Send>(&self, rule: R, applies: bool) -> bool {
-        // Only for the rule's mark: the task needs the result now.
-        self.request(move |cx| _ = cx.rule(rule, applies));
+        // The deferred call only records the rule's use for reports. Its result would come too late for the task, so
+        // the result is computed here as well.
+        self.defer(move |cx| _ = cx.rule(rule, applies));
         applies && self.options().get(R::OPTIONS[rule.index()].name) != Some(OptionValue::Switch(false))
     }
 
     pub(super) fn new(cx: &mut Context<'_, Tokio<P, M>, M>) -> Self {
-        let (me, incarnation) = (cx.me(), cx.incarnation());
-        let state = Mutex::new(State {
+        let me = cx.me();
+        let incarnation = cx.incarnation();
+        let state = Mutex::new(ContextState {
             random: Stream::new(cx.random_below(u32::MAX).into(), Purpose::Node { node: me.0, incarnation }),
             wall_clock: cx.wall_clock(),
             calls: Waiters::new(),
             syncs: Waiters::new(),
             effects: Vec::new(),
         });
-        let (servers, options, disk) = (cx.servers().to_vec(), cx.options().clone(), cx.shared_disk());
-        Self(Arc::new(Shared { me, servers, incarnation, options, disk, state }))
+        Self(Arc::new(ContextInner {
+            me,
+            servers: cx.servers().to_vec(),
+            incarnation,
+            options: cx.options().clone(),
+            disk: cx.shared_disk(),
+            state,
+        }))
     }
 
     pub(super) fn begin_step(&self, cx: &Context<'_, Tokio<P, M>, M>) {
@@ -150,11 +164,11 @@ impl<P: AsyncProcess<M>, M: StateMachine> AsyncContext<P, M> {
     }
 
     pub(super) fn send_reply(&self, to: NodeId, id: CallId, reply: P::Reply) {
-        self.request(move |cx| cx.send(to, Message::Reply(id, reply)));
+        self.defer(move |cx| cx.send(to, Message::Reply(id, reply)));
     }
 
     pub(super) fn on_reply(&self, id: CallId, reply: P::Reply) {
-        // The numbers start again after a crash.
+        // Call numbers restart after a crash, so a reply to an earlier incarnation could wake the wrong task.
         if id.incarnation == self.incarnation() {
             self.state().calls.wake(id.number, reply);
         }
@@ -164,12 +178,13 @@ impl<P: AsyncProcess<M>, M: StateMachine> AsyncContext<P, M> {
         self.state().syncs.wake(number, ());
     }
 
-    fn request(&self, effect: impl FnOnce(&mut Context<'_, Tokio<P, M>, M>) + Send + 'static) {
+    /// Queues an effect until the end of the current step.
+    fn defer(&self, effect: impl FnOnce(&mut Context<'_, Tokio<P, M>, M>) + Send + 'static) {
         self.state().effects.push(Box::new(effect));
     }
 
-    fn state(&self) -> MutexGuard<'_, State<P, M>> {
-        // A panic crashes the server, which drops the state.
+    fn state(&self) -> MutexGuard<'_, ContextState<P, M>> {
+        // Poisoning can be ignored: a panic crashes the server, which drops this state anyway.
         self.0.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
@@ -188,33 +203,36 @@ impl<P: AsyncProcess<M>, M: StateMachine> fmt::Debug for AsyncContext<P, M> {
 
 /// The tasks that wait for a `T`, each under a number of its own.
 struct Waiters<T> {
-    last: u64,
+    last_number: u64,
     waiting: BTreeMap<u64, oneshot::Sender<T>>,
 }
 
 impl<T> Waiters<T> {
     fn new() -> Self {
-        Self { last: 0, waiting: BTreeMap::new() }
+        Self { last_number: 0, waiting: BTreeMap::new() }
     }
 
     /// Returns a new number, and a future that ends when that number is [woken](Self::wake).
-    fn add(&mut self) -> (u64, impl Future<Output = T> + use<T>) {
-        // Each lost call would otherwise stay for good.
+    fn register(&mut self) -> (u64, impl Future<Output = T> + use<T>) {
+        // Forget the tasks that have stopped waiting. Otherwise, each lost call would leak an entry.
         self.waiting.retain(|_, sender| !sender.is_closed());
+
         let (sender, receiver) = oneshot::channel();
-        self.last += 1;
-        self.waiting.insert(self.last, sender);
+        self.last_number += 1;
+        self.waiting.insert(self.last_number, sender);
+
         let woken = async {
             match receiver.await {
                 Ok(value) => value,
-                // The server has crashed.
+                // The sender is only dropped when the server crashes, so the task must not continue.
                 Err(_) => future::pending().await,
             }
         };
-        (self.last, woken)
+        (self.last_number, woken)
     }
 
-    /// Has no effect if the number was woken before, or if its task has stopped waiting.
+    /// Hands `value` to the task that waits under `number`. Has no effect if the number was woken before, or if its
+    /// task has stopped waiting.
     fn wake(&mut self, number: u64, value: T) {
         if let Some(sender) = self.waiting.remove(&number) {
             let _too_late = sender.send(value);

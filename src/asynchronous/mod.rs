@@ -1,4 +1,8 @@
-//! Runs async code inside a [`Process`](crate::Process): each server has a single-threaded tokio with a paused clock.
+//! Runs servers that are written for tokio in the simulator.
+//!
+//! Implement [`AsyncProcess`], and use its [`AsyncContext`] for the network and the disk. [`Tokio`] wraps your type as
+//! an ordinary [`Process`](crate::Process). It gives each server a single-threaded runtime, whose clock moves only with
+//! simulated time.
 
 mod context;
 mod runtime;
@@ -27,7 +31,7 @@ use crate::{NodeId, Request, StateMachine};
 /// If your code has a `select!` without `biased;`, or several tasks that wait on one `watch` channel, compile with
 /// `RUSTFLAGS="--cfg tokio_unstable"`: only then does tokio take a seed for these choices.
 ///
-/// # Out of reach
+/// # What can't be simulated
 ///
 /// - **Sockets, files and threads of your own,** which includes `tokio::net`, `tokio::fs` and `spawn_blocking`.
 /// - **The clocks of `std::time`.** Use `tokio::time::Instant` and [`AsyncContext::wall_clock`].
@@ -71,7 +75,7 @@ pub trait AsyncProcess<M: StateMachine = KeyValue>: Sized + Send + Sync + 'stati
     ) -> impl Future<Output = Self::Reply> + Send;
 
     /// Returns the things that an operator could tell this server to do now, such as to take a snapshot. A search
-    /// triggers them at random moments. It knows them by the names of their variants, so these must differ.
+    /// triggers them at random moments. It identifies them by the names of their variants, so these must differ.
     fn actions(&self) -> Vec<Self::Action> {
         Vec::new()
     }
@@ -82,8 +86,8 @@ pub trait AsyncProcess<M: StateMachine = KeyValue>: Sized + Send + Sync + 'stati
         async {}
     }
 
-    /// Returns what reports show of the server, such as a copy of its data or what it has saved. They follow each field
-    /// of a struct. Like [`status`](Self::status), it can't wait for anything.
+    /// Returns what reports show of the server, such as a copy of its data or what it has saved. If that is a struct,
+    /// reports track each field separately. Like [`status`](Self::status), this method can't wait for anything.
     fn state(&self, cx: &AsyncContext<Self, M>) -> impl Debug {
         let _ = cx;
         NoState

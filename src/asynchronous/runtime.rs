@@ -1,4 +1,7 @@
 //! A tokio runtime that runs only during the steps of its server.
+//!
+//! Tokio's clock is paused. Each step advances it to the server's simulated time, fires the timers that are due on the
+//! way, and runs the tasks until all of them are waiting.
 #![allow(unexpected_cfgs, reason = "users set `tokio_unstable` for all crates")]
 
 use std::future::poll_fn;
@@ -8,22 +11,26 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::task::Poll;
 use std::time::Duration;
 
+use kvs_process::data::fail;
+use kvs_process::store::guard::catch_first;
 use tokio::runtime::{Builder, Handle, Runtime};
 use tokio::sync::Notify;
 use tokio::{task, time};
 
-use crate::guard::{catch_first, fail};
 use crate::time::Instant;
 
 /// How often tasks may be polled at one instant. Unlike a limit on real time, this fails the same runs on all machines.
 const POLLS_MAX: u32 = 20_000;
+
+/// How much longer than a tick the gap between two steps may be before the server counts as paused.
+const TICK_TOLERANCE: Duration = Duration::from_millis(2);
 
 /// A runtime without threads of its own, whose clock moves only when it is told to.
 pub(super) struct SteppedRuntime {
     runtime: Runtime,
     /// The reading of the server's clock when the runtime started.
     started: Instant,
-    /// How far tokio's clock has moved since then. Whole milliseconds are the resolution of its timers.
+    /// How far tokio's clock has moved since `started`, in whole milliseconds, which is the resolution of its timers.
     uptime: Duration,
     /// If more time than this passes between two steps, the server was paused.
     gap_max: Duration,
@@ -33,54 +40,35 @@ pub(super) struct SteppedRuntime {
 }
 
 impl SteppedRuntime {
+    /// Starts a runtime. `tick` is the longest time between two steps of a server that isn't paused.
     pub(super) fn new(now: Instant, seed: u32, tick: Duration) -> Self {
         if Handle::try_current().is_ok() {
             fail("it can't start its runtime inside another one: use `#[test]`, not `#[tokio::test]`".into());
         }
+
         let mut builder = Builder::new_current_thread();
         builder.enable_time().start_paused(true);
-        // `run_ready_tasks` depends on this.
+        // Poll only one task per yield, which is how `run_ready_tasks` detects that all tasks are waiting.
         builder.event_interval(1);
         #[cfg(tokio_unstable)]
         builder.rng_seed(tokio::runtime::RngSeed::from_bytes(&seed.to_le_bytes()));
         #[cfg(not(tokio_unstable))]
         let _ = seed;
 
-        let clock_moved = Arc::new(Notify::new());
-        builder.on_thread_unpark({
-            let (clock_moved, last) = (clock_moved.clone(), Mutex::new(None));
-            // After a wakeup, tokio parks once without moving its clock. A wakeup then would repeat that for ever.
-            move || {
-                let now = time::Instant::now();
-                if last.lock().unwrap_or_else(PoisonError::into_inner).replace(now) != Some(now) {
-                    clock_moved.notify_waiters();
-                }
-            }
-        });
-        // Unlike `on_thread_start`, this hook runs on the thread that starts the new one, and so within the step.
-        let has_started_thread = Arc::new(AtomicBool::new(false));
-        builder.thread_name_fn({
-            let has_started_thread = has_started_thread.clone();
-            move || {
-                has_started_thread.store(true, Ordering::Relaxed);
-                "blocking".into()
-            }
-        });
-        let gap_max = whole_milliseconds(tick) + Duration::from_millis(2);
-        match builder.build() {
-            Ok(runtime) => {
-                Self { runtime, started: now, uptime: Duration::ZERO, gap_max, clock_moved, has_started_thread }
-            }
-            Err(why) => fail(format!("it can't start its runtime: {why}")),
-        }
+        let clock_moved = notify_when_clock_moves(&mut builder);
+        let has_started_thread = detect_new_threads(&mut builder);
+        let runtime = builder.build().unwrap_or_else(|error| fail(format!("it can't start its runtime: {error}")));
+        let gap_max = whole_milliseconds(tick) + TICK_TOLERANCE;
+        Self { runtime, started: now, uptime: Duration::ZERO, gap_max, clock_moved, has_started_thread }
     }
 
     /// Moves the clock from timer to timer until `now`, and then calls `event`, which may spawn a task. At each stop,
     /// runs all tasks until they wait. Fails the run if one panics, or never waits.
     pub(super) fn step(&mut self, now: Instant, event: impl FnOnce()) {
-        let passed =
-            whole_milliseconds(Duration::from_micros(now.since(self.started).as_us())).saturating_sub(self.uptime);
+        let since_start = Duration::from_micros(now.since(self.started).as_us());
+        let passed = whole_milliseconds(since_start).saturating_sub(self.uptime);
         self.uptime += passed;
+
         let step = async {
             if !passed.is_zero() {
                 fire_timers_in_order(passed.min(self.gap_max), &self.clock_moved).await;
@@ -92,6 +80,7 @@ impl SteppedRuntime {
             event();
             run_ready_tasks().await;
         };
+
         if let Err(panic) = catch_first(|| self.runtime.block_on(step)) {
             fail(panic.to_string());
         }
@@ -101,15 +90,50 @@ impl SteppedRuntime {
     }
 }
 
+/// Returns a `Notify` that the runtime signals whenever it has advanced its clock.
+fn notify_when_clock_moves(builder: &mut Builder) -> Arc<Notify> {
+    let clock_moved = Arc::new(Notify::new());
+    builder.on_thread_unpark({
+        let clock_moved = clock_moved.clone();
+        let last_unpark = Mutex::new(None);
+        move || {
+            let now = time::Instant::now();
+            let previous = last_unpark.lock().unwrap_or_else(PoisonError::into_inner).replace(now);
+            // After a wakeup, tokio parks once without moving its clock. Notifying then would cause another wakeup, and
+            // the clock would never move again.
+            if previous != Some(now) {
+                clock_moved.notify_waiters();
+            }
+        }
+    });
+    clock_moved
+}
+
+/// Returns a flag that the runtime sets when it starts a thread, as it does for `spawn_blocking`.
+fn detect_new_threads(builder: &mut Builder) -> Arc<AtomicBool> {
+    let has_started_thread = Arc::new(AtomicBool::new(false));
+    // Unlike `on_thread_start`, this hook runs on the spawning thread, so the flag is set before the step ends.
+    builder.thread_name_fn({
+        let has_started_thread = has_started_thread.clone();
+        move || {
+            has_started_thread.store(true, Ordering::Relaxed);
+            "blocking".into()
+        }
+    });
+    has_started_thread
+}
+
 fn whole_milliseconds(duration: Duration) -> Duration {
     Duration::new(duration.as_secs(), duration.subsec_millis() * 1_000_000)
 }
 
-/// Lets time pass. The tasks that wake at its very end are ready, but haven't run yet.
+/// Advances the clock by `duration`, and runs the tasks at each timer on the way. Tasks that wake at the very end are
+/// left ready for the caller to run.
 async fn fire_timers_in_order(duration: Duration, clock_moved: &Notify) {
-    // When all tasks wait, tokio moves its paused clock to the next timer, which is this one at the latest.
+    // When all tasks wait, tokio moves its paused clock to the next timer, so this sleep limits how far it goes.
     let mut end = pin!(time::sleep(duration));
     loop {
+        // Wait until the time is up, or until the clock stops at an earlier timer.
         let mut moved = pin!(clock_moved.notified());
         poll_fn(|cx| if end.as_mut().poll(cx).is_ready() { Poll::Ready(()) } else { moved.as_mut().poll(cx) }).await;
         if end.is_elapsed() {
@@ -126,13 +150,16 @@ async fn fire_timers_in_order(duration: Duration, clock_moved: &Notify) {
 async fn run_ready_tasks() {
     let mut polls = 0;
     while polls < POLLS_MAX {
-        let (probe, before) = (tokio::spawn(async {}), polls);
+        let probe = tokio::spawn(async {});
+        let polls_before = polls;
         while !probe.is_finished() {
             task::yield_now().await;
             polls += 1;
         }
-        // Tasks that were woken between two steps are in a queue of their own.
-        if polls == before + 1 && Handle::current().metrics().global_queue_depth() == 0 {
+
+        let only_probe_ran = polls == polls_before + 1;
+        // Tasks that were woken between two steps wait in the global queue, which the probe doesn't pass through.
+        if only_probe_ran && Handle::current().metrics().global_queue_depth() == 0 {
             return;
         }
     }

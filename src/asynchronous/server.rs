@@ -1,4 +1,7 @@
-//! Turns each event of a server into a task.
+//! Adapts an [`AsyncProcess`] to the synchronous [`Process`] that the simulator runs.
+//!
+//! Each request, message or action spawns a task on the server's runtime, and the step lasts until all tasks are
+//! waiting. A periodic tick lets tokio's own timers fire when nothing else happens.
 
 use std::sync::Arc;
 use std::{fmt, future};
@@ -13,7 +16,8 @@ use crate::{Context, NodeId, Process, Request, StateMachine};
 
 /// The [`Process`] that runs an [`AsyncProcess`] on a tokio runtime of its own: `Servers::<Tokio<Mine>>::minimal(3)`.
 pub struct Tokio<P: AsyncProcess<M>, M: StateMachine = KeyValue> {
-    /// Declared before the runtime, so that a task has the last reference to it: see `boot`.
+    /// Empty until [`AsyncProcess::boot`] returns. This field must be dropped before `runtime`, so that the boot task
+    /// holds the last reference, and the process is dropped inside the runtime.
     process: Arc<SetOnce<P>>,
     context: AsyncContext<P, M>,
     runtime: SteppedRuntime,
@@ -22,25 +26,26 @@ pub struct Tokio<P: AsyncProcess<M>, M: StateMachine = KeyValue> {
 /// A message between two servers.
 #[derive(Clone)]
 pub enum Message<Call, Reply> {
-    /// Without an ID, it gets no reply.
+    /// A call. It has an ID only if the caller waits for a reply.
     Call(Option<CallId>, Call),
     Reply(CallId, Reply),
 }
 
-/// Tells a call from all others of its caller.
+/// Identifies a call among all calls from the same server, even across crashes.
 #[derive(Clone, Copy)]
 pub struct CallId {
     pub(super) incarnation: u32,
     pub(super) number: u64,
 }
 
-/// An event of a server that is no message.
+/// A local event of a server.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Timer<Action> {
-    /// Lets tokio fire the timers that are due. It doesn't tell when the next one is.
+    /// Lets tokio fire the timers that are due. This is periodic, because tokio doesn't expose its next deadline.
     Tick,
     /// The sync with this number has ended.
     Synced(u64),
+    /// One of the [`AsyncProcess::actions`] is triggered.
     Action(Action),
 }
 
@@ -50,7 +55,7 @@ impl<P: AsyncProcess<M>, M: StateMachine> Tokio<P, M> {
         self.process.get()
     }
 
-    /// Returns what a task needs to own.
+    /// Clones the handles that a new task needs.
     fn handles(&self) -> (Arc<SetOnce<P>>, AsyncContext<P, M>) {
         (self.process.clone(), self.context.clone())
     }
@@ -59,6 +64,7 @@ impl<P: AsyncProcess<M>, M: StateMachine> Tokio<P, M> {
         self.step(cx, || drop(tokio::spawn(task)));
     }
 
+    /// Calls `event` inside the runtime, runs the tasks until all are waiting, and applies their effects to `cx`.
     fn step(&mut self, cx: &mut Context<'_, Self, M>, event: impl FnOnce()) {
         self.context.begin_step(cx);
         self.runtime.step(cx.now(), event);
@@ -74,12 +80,13 @@ impl<P: AsyncProcess<M>, M: StateMachine> Process<M> for Tokio<P, M> {
     fn boot(cx: &mut Context<'_, Self, M>) -> Self {
         let runtime = SteppedRuntime::new(cx.now(), cx.random_below(u32::MAX), P::TICK);
         let mut server = Self { process: Arc::default(), context: AsyncContext::new(cx), runtime };
+
         let (process, context) = server.handles();
         cx.set_timer(Timer::Tick, P::TICK);
         server.spawn(cx, async move {
             let is_first = process.set(P::boot(&context).await).is_ok();
             debug_assert!(is_first);
-            // This task keeps the process until the runtime shuts down, because its `Drop` may use tokio.
+            // This task keeps the process until the runtime shuts down, because the `Drop` of `P` may use tokio.
             future::pending::<()>().await;
         });
         server

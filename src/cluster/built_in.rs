@@ -1,4 +1,7 @@
-//! The methods of a [`Cluster`] and its clients for the values of the built-in stores.
+//! The methods of a [`Cluster`] and its clients that exist only for particular value types.
+//!
+//! Each `impl` block covers one kind of values, so the signatures can differ: `get` returns a list for [`Siblings`],
+//! for example, and a value with its version for [`Versioned`].
 
 use std::time::Duration;
 
@@ -9,7 +12,7 @@ use kvs_process::model::{
 };
 use kvs_sim::Input;
 
-use super::client::{Client, strings};
+use super::client::{Client, impl_string_requests};
 use crate::data::decode;
 use crate::smr::{Metrics, Notice};
 use crate::time::Span;
@@ -22,31 +25,31 @@ impl Cluster<KVStoreSMR> {
     ///
     /// # Errors
     ///
-    /// Returns [`Error::Invalid`] if there is no such server, if it is down or no replica, or if its state has more
+    /// Returns [`Error::Invalid`] if there is no such server, if it is down or not a replica, or if its state has more
     /// than 64 MiB.
     pub fn snapshot(&self, server: NodeId) -> Result<Vec<u8>, Error> {
-        self.store(server)?.serialize_state().map_err(Error::invalid)
+        self.state_machine(server)?.serialize_state().map_err(Error::invalid)
     }
 
-    /// Returns what a replica has counted since it started.
+    /// Returns a replica's metrics since it started.
     ///
     /// # Errors
     ///
-    /// Returns [`Error::Invalid`] if there is no such server, or if it is down or no replica.
+    /// Returns [`Error::Invalid`] if there is no such server, or if it is down or not a replica.
     pub fn metrics(&self, server: NodeId) -> Result<Metrics, Error> {
-        Ok(self.store(server)?.metrics())
+        Ok(self.state_machine(server)?.metrics())
     }
 
-    fn store(&self, server: NodeId) -> Result<&KVStoreSMR, Error> {
-        let store = self.running(server)?.as_server().and_then(|server| server.storage().machine());
-        store.ok_or_else(|| Error::Invalid(format!("{} is no replica", self.name(server))))
+    fn state_machine(&self, server: NodeId) -> Result<&KVStoreSMR, Error> {
+        let machine = self.running_node(server)?.as_server().and_then(|server| server.storage().machine());
+        machine.ok_or_else(|| Error::Invalid(format!("{} is no replica", self.name(server))))
     }
 
     fn first_server(&self) -> NodeId {
         self.runner.config().asked_ids().next().unwrap_or(NodeId(0))
     }
 
-    /// Returns the notifications that a client has got since the last call.
+    /// Returns the notifications that a client has received since the last call.
     fn take_notices(&mut self, client: NodeId) -> Vec<Notice> {
         self.notices.0.extract_if(.., |(node, _)| *node == client).map(|(_, notice)| notice).collect()
     }
@@ -64,7 +67,7 @@ impl<V: Crdt> Client<'_, V> {
         self.write(CrdtWrite::<V, _>::Update(update).to_op(Key::new(key)?))
     }
 
-    /// Has a replica merge a value into that of a key.
+    /// Has a replica merge a value into the current value of a key.
     ///
     /// # Errors
     ///
@@ -81,14 +84,16 @@ impl<V: Crdt> Client<'_, V> {
     /// Returns [`Error::Unavailable`] if no reply comes. See also the errors of [any request](Client#errors).
     pub fn value(&mut self, key: &str) -> Result<Option<V>, Error> {
         let data = Encoded { bytes: [].into(), text: "read".into() };
-        self.send(Op::Custom(CustomOp { key: Key::new(key)?, is_write: false, data }.into()), |answer| match answer {
+        let read = CustomOp { key: Key::new(key)?, is_write: false, data };
+        self.send(Op::Custom(read.into()), |answer| match answer {
             Answer::Custom(value) => Some(Some(decode(&value.bytes))),
+            // A missing key is answered like a plain get.
             answer => answer.values().map(|_| None),
         })
     }
 }
 
-strings!(LastWriteWins, Causal, KVStoreSMR);
+impl_string_requests!(LastWriteWins, Causal, KVStoreSMR);
 
 impl Client<'_, Siblings> {
     /// Stores a value under a key. It replaces the siblings that this client has read or written.
@@ -215,14 +220,14 @@ impl Client<'_, KVStoreSMR> {
 }
 
 impl Client<'_, Versioned> {
-    /// Stores a value if the key has the `expected` version, or with [`Version::ABSENT`] if it doesn't exist. Returns
-    /// the new version.
+    /// Stores a value if the key has the `expected` version, and returns the new version. Pass [`Version::ABSENT`] to
+    /// create a key.
     ///
     /// # Errors
     ///
-    /// Returns [`Error::Refused`] if the key has another version, or if it exists or is missing against the
-    /// expectation. Returns [`Error::Unknown`] if the client can't tell whether the write took effect. See also the
-    /// errors of [any request](Client#errors).
+    /// Returns [`Error::Refused`] if the key has another version, or if it unexpectedly exists or is missing. Returns
+    /// [`Error::Unknown`] if the client can't tell whether the write took effect. See also the errors of
+    /// [any request](Client#errors).
     pub fn put(&mut self, key: &str, value: &str, expected: Version) -> Result<Version, Error> {
         self.send(Op::PutIf(Key::new(key)?, Value::new(value)?, expected), |answer| match answer {
             Answer::PutAt(version) => Some(*version),
@@ -238,6 +243,7 @@ impl Client<'_, Versioned> {
     pub fn get(&mut self, key: &str) -> Result<Option<Versioned>, Error> {
         self.send(Op::Get(Key::new(key)?), |answer| match answer {
             Answer::GetAt(versioned) => Some(Some(versioned.clone())),
+            // A missing key is answered like a plain get.
             answer => answer.values().map(|_| None),
         })
     }

@@ -1,4 +1,7 @@
 //! The requests that a client of a [`Cluster`] can send.
+//!
+//! Which methods a [`Client`] has depends on the store's value type. This file has those for state machines and plain
+//! strings; `built_in.rs` has the rest.
 
 use kvs_process::message::Call;
 use kvs_process::model::{KVSOperation as Op, KVSResponse as Answer, Key, Value};
@@ -24,7 +27,9 @@ use crate::{Cluster, Error, NodeId, StateMachine};
 /// - [`Error::Failed`] if your code panics or breaks its laws or invariants meanwhile.
 pub struct Client<'a, V, P = ()> {
     pub(super) cluster: &'a mut Cluster<V, P>,
+    /// An error if the cluster has run out of clients. Requests return it, so that [`Cluster::client`] doesn't have to.
     pub(super) node: Result<NodeId, Error>,
+    /// The server that was chosen with [`at`](Self::at).
     server: Option<NodeId>,
 }
 
@@ -39,24 +44,28 @@ impl<'a, V, P> Client<'a, V, P> {
         Self { server: Some(server), ..self }
     }
 
+    /// Returns the server that was chosen with [`at`](Self::at), or an error if it doesn't exist.
     pub(super) fn target(&self) -> Result<Option<NodeId>, Error> {
-        self.server.map(|server| self.cluster.checked(server)).transpose()
+        self.server.map(|server| self.cluster.check_server_id(server)).transpose()
     }
 
-    /// Sends a request, and interprets the answer. `result` returns None for an answer to another kind of request.
-    pub(super) fn send<T>(&mut self, op: Op, result: impl FnOnce(&Answer) -> Option<T>) -> Result<T, Error> {
-        let (to, asked) = (self.target()?, op.to_string());
+    /// Sends a request, and waits for the answer. `extract` takes the result out of the answer, or returns `None` if
+    /// the answer doesn't fit this kind of request.
+    pub(super) fn send<T>(&mut self, op: Op, extract: impl FnOnce(&Answer) -> Option<T>) -> Result<T, Error> {
+        let to = self.target()?;
+        let request = op.to_string();
         let answer = self.cluster.call(self.node.clone()?, Call { op, to })?;
-        result(&answer).ok_or_else(|| Error::Invalid(format!("`{answer}` is no reply to `{asked}`")))
+        extract(&answer).ok_or_else(|| Error::Invalid(format!("`{answer}` is no reply to `{request}`")))
     }
 
     pub(super) fn write(&mut self, op: Op) -> Result<(), Error> {
         self.send(op, |answer| answer.is_confirmation().then_some(()))
     }
 
+    /// Returns all values of a key. There can be several if the store keeps concurrent writes.
     pub(super) fn read(&mut self, key: &str) -> Result<Vec<String>, Error> {
         self.send(Op::Get(Key::new(key)?), |answer| {
-            Some(answer.values()?.iter().map(|it| it.as_str().into()).collect())
+            Some(answer.values()?.iter().map(|value| value.as_str().into()).collect())
         })
     }
 }
@@ -72,7 +81,7 @@ impl<M: StateMachine, P> Client<'_, M, P> {
         self.send(to_op::<M>(command)?, from_answer::<M>)
     }
 
-    /// Sends a command without waiting for its response, which [`Cluster::check`] judges all the same. No time passes.
+    /// Sends a command without waiting for its response. [`Cluster::check`] still checks that response. No time passes.
     /// If this client still waits for an earlier request, it sends the command when that has ended.
     ///
     /// # Errors
@@ -85,7 +94,8 @@ impl<M: StateMachine, P> Client<'_, M, P> {
     }
 }
 
-macro_rules! strings {
+/// Implements `put`, `get` and `delete` for value types in which a key holds a single string.
+macro_rules! impl_string_requests {
     ($($Values:ty),*) => {$(
         impl<P> Client<'_, $Values, P> {
             /// Stores a value under a key.
@@ -107,7 +117,7 @@ macro_rules! strings {
                 Ok(self.read(key)?.pop())
             }
 
-            /// Deletes a key. A [`Process`](crate::Process) refuses this.
+            /// Deletes a key.
             ///
             /// # Errors
             ///
@@ -121,6 +131,6 @@ macro_rules! strings {
 }
 
 #[cfg(feature = "stores")]
-pub(super) use strings;
+pub(super) use impl_string_requests;
 
-strings!(KeyValue);
+impl_string_requests!(KeyValue);

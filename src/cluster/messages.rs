@@ -1,4 +1,7 @@
 //! Holds, drops and repeats the messages of a [`Cluster`].
+//!
+//! [`Messages`] is a builder: `from`, `to` and `kind` narrow the selection, and the other methods act on it. A message
+//! that is still waiting for its sender's disk ([`MessageStatus::Parked`]) doesn't count as in flight.
 
 use kvs_process::store::invariant::Sequence;
 use kvs_sim::world::MessageStatus;
@@ -39,22 +42,24 @@ impl<'a, V, P> Messages<'a, V, P> {
         Self { cluster, from: None, to: None, kind: None }
     }
 
-    /// Selects only those that this server sends.
+    /// Selects only the messages that this server sends.
     pub fn from(self, server: NodeId) -> Self {
         Self { from: Some(server), ..self }
     }
 
-    /// Selects only those for this server.
+    /// Selects only the messages for this server.
     pub fn to(self, server: NodeId) -> Self {
         Self { to: Some(server), ..self }
     }
 
-    /// Selects only those of this [kind](crate::status::Label::kind), which by default is the name of their variant.
+    /// Selects only the messages of this [kind](crate::status::Label::kind), which by default is the name of their
+    /// variant.
     pub fn kind(self, kind: &str) -> Self {
         Self { kind: Some(kind.into()), ..self }
     }
 
-    /// Holds those in flight, and all that are sent until the same selection is [released](Self::release).
+    /// Holds the selected messages: those in flight now, and those sent until the same selection is
+    /// [released](Self::release).
     ///
     /// # Errors
     ///
@@ -63,7 +68,7 @@ impl<'a, V, P> Messages<'a, V, P> {
         self.cluster.act(Input::Hold(self.pattern()?))
     }
 
-    /// Lets those that are held travel again.
+    /// Lets the selected messages travel again after a [`hold`](Self::hold).
     ///
     /// # Errors
     ///
@@ -72,7 +77,7 @@ impl<'a, V, P> Messages<'a, V, P> {
         self.cluster.act(Input::Release(self.pattern()?))
     }
 
-    /// Drops the next one that is sent.
+    /// Drops the next selected message that is sent.
     ///
     /// # Errors
     ///
@@ -81,7 +86,7 @@ impl<'a, V, P> Messages<'a, V, P> {
         self.cluster.act(Input::DropNext(self.pattern()?))
     }
 
-    /// Drops the oldest one that is in flight or held.
+    /// Drops the oldest selected message that is in flight or held.
     ///
     /// # Errors
     ///
@@ -91,7 +96,8 @@ impl<'a, V, P> Messages<'a, V, P> {
         self.cluster.act(Input::Message { id: self.oldest()?, fate: Fate::Drop })
     }
 
-    /// Duplicates the oldest one that is in flight or held. While messages are held, the copy is held, too.
+    /// Duplicates the oldest selected message that is in flight or held. While messages are held, the copy is held,
+    /// too.
     ///
     /// # Errors
     ///
@@ -101,7 +107,7 @@ impl<'a, V, P> Messages<'a, V, P> {
         self.cluster.act(Input::Message { id: self.oldest()?, fate: Fate::Duplicate })
     }
 
-    /// Delivers the oldest one that is in flight or held, at once.
+    /// Delivers the oldest selected message that is in flight or held, at once.
     ///
     /// # Errors
     ///
@@ -111,18 +117,22 @@ impl<'a, V, P> Messages<'a, V, P> {
         self.cluster.act(Input::Message { id: self.oldest()?, fate: Fate::Deliver })
     }
 
-    /// Describes those that are in flight or held, oldest first.
+    /// Describes the selected messages that are in flight or held, oldest first.
     ///
     /// # Errors
     ///
     /// Returns [`Error::Invalid`] if [`from`](Self::from) or [`to`](Self::to) names no server.
     pub fn list(&self) -> Result<Vec<String>, Error> {
-        let (pattern, names) = (self.pattern()?, &self.cluster.names);
+        let pattern = self.pattern()?;
+        let names = &self.cluster.names;
+
         let mut lines = Vec::new();
         for (_, status, envelope) in self.cluster.runner.world().in_flight() {
-            let (from, to, message) = (envelope.from, envelope.to, &envelope.message);
-            if status != MessageStatus::Parked && pattern.matches(from, to, message) {
-                let route = format!("{} from {} to {}", message.kind(), names.name(from), names.name(to));
+            let message = &envelope.message;
+            if status != MessageStatus::Parked && pattern.matches(envelope.from, envelope.to, message) {
+                let sender = names.name(envelope.from);
+                let receiver = names.name(envelope.to);
+                let route = format!("{} from {sender} to {receiver}", message.kind());
                 lines.push(message.label().after(&route));
             }
         }
@@ -130,10 +140,14 @@ impl<'a, V, P> Messages<'a, V, P> {
     }
 
     fn pattern(&self) -> Result<Pattern, Error> {
-        let server = |end: Option<NodeId>| end.map(|server| self.cluster.checked(server)).transpose();
-        Ok(Pattern { kind: self.kind.as_deref().map(Into::into), from: server(self.from)?, to: server(self.to)? })
+        Ok(Pattern {
+            kind: self.kind.as_deref().map(Into::into),
+            from: self.from.map(|server| self.cluster.check_server_id(server)).transpose()?,
+            to: self.to.map(|server| self.cluster.check_server_id(server)).transpose()?,
+        })
     }
 
+    /// Returns the ID of the oldest selected message that is in flight or held.
     fn oldest(&self) -> Result<Sequence, Error> {
         let found = self.pattern()?.find(self.cluster.runner.world());
         match found.into_iter().find(|(_, status)| *status != MessageStatus::Parked) {

@@ -1,4 +1,8 @@
-//! Runs a store step by step.
+//! Runs a store step by step, under the control of a test.
+//!
+//! A [`Cluster`] turns each call into an input for the simulator, and checks the store's invariants after every step.
+//! It lends out two handles: a [`Client`] sends requests, and [`Messages`] interferes with the network. `built_in` adds
+//! the methods that exist only for particular value types.
 
 #[cfg(feature = "stores")]
 mod built_in;
@@ -11,6 +15,7 @@ use std::time::Duration;
 use kvs_process::message::{Call, Message, Notice};
 use kvs_process::model::{KVSResponse as Answer, Outcome};
 use kvs_process::status::ServerStatus;
+use kvs_process::store::guard::watch;
 use kvs_process::store::invariant::WorldEvent;
 use kvs_process::store::{Names, Node};
 use kvs_process::time::{Span, Time};
@@ -23,10 +28,11 @@ use kvs_sim::{Input, Links, Recording, Runner};
 
 pub use self::client::Client;
 pub use self::messages::Messages;
-use crate::blueprint::ErasedStore;
-use crate::guard::watch;
-use crate::{Error, Failure, Guarantee, NodeId, Process, Seed, StateMachine, Testable};
+use crate::erased_store::ErasedStore;
+use crate::hunt::report::{self, StoryForm};
+use crate::{Error, Guarantee, NodeId, Process, Seed, StateMachine, Testable};
 
+/// The number of client nodes. All are created at the start, and [`Cluster::client`] assigns them to names.
 const CLIENTS_MAX: u32 = 8;
 
 /// A simulated cluster of a store with values `V`, which you drive step by step. `P` is your [`Process`], if the store
@@ -56,16 +62,17 @@ const CLIENTS_MAX: u32 = 8;
 ///
 /// # Errors
 ///
-/// Any call returns [`Error::Invalid`] for an ID of no server, or for a step that isn't possible now, such as a
+/// Any call returns [`Error::Invalid`] for an unknown server ID, or for a step that isn't possible now, such as a
 /// restart of a server that is up. It returns [`Error::Failed`] if the store panics or breaks its laws or invariants.
 pub struct Cluster<V, P = ()> {
-    blueprint: ErasedStore,
+    store: ErasedStore,
     runner: Runner,
     checks: RunCheck,
+    /// The names that reports use for the nodes, such as `S1`.
     names: Names,
     /// The names of the clients so far, in the order of their nodes.
     clients: Vec<String>,
-    notices: Notices,
+    notices: NoticeLog,
     types: PhantomData<fn() -> (V, P)>,
 }
 
@@ -77,14 +84,15 @@ impl<V, P> Cluster<V, P> {
     /// Returns [`Error::Invalid`] if an option is unknown or the settings don't fit together, and [`Error::Failed`] if
     /// a server panics or breaks an invariant as it boots.
     pub fn new(store: &impl Testable<Values = V, Server = P>, seed: Seed) -> Result<Self, Error> {
-        let blueprint = store.blueprint();
-        let config = blueprint.config(CLIENTS_MAX)?;
+        let store = store.erase();
+        let config = store.config(CLIENTS_MAX)?;
         let names = Names::new(&config);
         let mut checks = RunCheck::for_invariants(&config);
-        let runner = watched(seed.0, || Runner::new(Recording::new(config, seed.0), &mut checks));
-        let notices = Notices::default();
-        let mut cluster = Self { blueprint, runner, checks, names, clients: Vec::new(), notices, types: PhantomData };
-        watched(seed.0, || cluster.check_step())?;
+        let runner = with_watchdog(seed.0, || Runner::new(Recording::new(config, seed.0), &mut checks));
+
+        let notices = NoticeLog::default();
+        let mut cluster = Self { store, runner, checks, names, clients: Vec::new(), notices, types: PhantomData };
+        with_watchdog(seed.0, || cluster.check_step())?;
         Ok(cluster)
     }
 
@@ -97,27 +105,34 @@ impl<V, P> Cluster<V, P> {
     /// Returns the client with this name. Choose any names, up to eight. Reports call the clients `C1`, `C2`, … in the
     /// order of their first use.
     pub fn client(&mut self, name: &str) -> Client<'_, V, P> {
-        let index = self.clients.iter().position(|known| known == name).unwrap_or_else(|| {
-            self.clients.push(name.into());
-            self.clients.len() - 1
-        });
-        let node = self.runner.config().client_ids().nth(index);
-        let too_many = || Error::Invalid(format!("{name} is one client too many: a cluster has {CLIENTS_MAX}"));
-        Client::new(self, node.ok_or_else(too_many))
+        let index = match self.clients.iter().position(|known| known == name) {
+            Some(index) => index,
+            None => {
+                self.clients.push(name.into());
+                self.clients.len() - 1
+            }
+        };
+        let node = self
+            .runner
+            .config()
+            .client_ids()
+            .nth(index)
+            .ok_or_else(|| Error::Invalid(format!("{name} is one client too many: a cluster has {CLIENTS_MAX}")));
+        Client::new(self, node)
     }
 
     /// Cuts all links between two groups of servers. Clients still reach both.
     ///
     /// # Errors
     ///
-    /// Returns [`Error::Invalid`] if a group is empty, or has an ID of no server.
+    /// Returns [`Error::Invalid`] if a group is empty, or has an unknown server ID.
     pub fn cut(
         &mut self,
         some: impl IntoIterator<Item = NodeId>,
         others: impl IntoIterator<Item = NodeId>,
     ) -> Result<(), Error> {
-        let some = some.into_iter().map(|server| self.checked(server)).collect::<Result<_, _>>()?;
-        let others = others.into_iter().map(|server| self.checked(server)).collect::<Result<_, _>>()?;
+        let some = some.into_iter().map(|server| self.check_server_id(server)).collect::<Result<_, _>>()?;
+        let others = others.into_iter().map(|server| self.check_server_id(server)).collect::<Result<_, _>>()?;
         self.act(Input::Cut(Links::Between(vec![some, others])))
     }
 
@@ -138,9 +153,11 @@ impl<V, P> Cluster<V, P> {
     /// Returns the server that leads according to its [status](crate::Process::status). If several do, it is the one
     /// with the highest term.
     pub fn leader(&self) -> Option<NodeId> {
-        let status = |server| self.status_of(server);
-        let leaders = self.runner.config().server_ids().filter(|server| status(*server).leads);
-        leaders.max_by_key(|server| status(*server).term)
+        self.runner
+            .config()
+            .server_ids()
+            .filter(|&server| self.status_of(server).leads)
+            .max_by_key(|&server| self.status_of(server).term)
     }
 
     /// Returns the [status](crate::Process::status) of a server. It is empty while the server is down.
@@ -149,7 +166,7 @@ impl<V, P> Cluster<V, P> {
     ///
     /// Returns [`Error::Invalid`] if there is no such server.
     pub fn status(&self, server: NodeId) -> Result<ServerStatus<'_>, Error> {
-        Ok(self.status_of(self.checked(server)?))
+        Ok(self.status_of(self.check_server_id(server)?))
     }
 
     /// Fires a server's running timer of this [kind](crate::Process::describe_timer) now, or takes such an
@@ -160,7 +177,7 @@ impl<V, P> Cluster<V, P> {
     /// Returns [`Error::Invalid`] if there is no such server, or if it has no such timer or action now. Returns
     /// [`Error::Failed`] if your code panics or breaks its laws or invariants.
     pub fn fire(&mut self, server: NodeId, timer: &str) -> Result<(), Error> {
-        self.act(Input::Fire { node: self.checked(server)?, timer: timer.into() })
+        self.act(Input::Fire { node: self.check_server_id(server)?, timer: timer.into() })
     }
 
     /// Crashes a server. It loses its memory, and the writes that are not on its disk yet.
@@ -169,7 +186,7 @@ impl<V, P> Cluster<V, P> {
     ///
     /// Returns [`Error::Invalid`] if there is no such server, or if it is already down.
     pub fn crash(&mut self, server: NodeId) -> Result<(), Error> {
-        self.act(Input::Crash(self.checked(server)?))
+        self.act(Input::Crash(self.check_server_id(server)?))
     }
 
     /// Starts a server that has crashed.
@@ -179,7 +196,7 @@ impl<V, P> Cluster<V, P> {
     /// Returns [`Error::Invalid`] if there is no such server, or if it is up. Returns [`Error::Failed`] if it panics or
     /// breaks an invariant as it boots.
     pub fn restart(&mut self, server: NodeId) -> Result<(), Error> {
-        self.act(Input::Restart(self.checked(server)?))
+        self.act(Input::Restart(self.check_server_id(server)?))
     }
 
     /// Stops a server for a while. Its messages and timers wait.
@@ -188,7 +205,7 @@ impl<V, P> Cluster<V, P> {
     ///
     /// Returns [`Error::Invalid`] if there is no such server, or if it is down or already paused.
     pub fn pause(&mut self, server: NodeId) -> Result<(), Error> {
-        self.act(Input::Pause(self.checked(server)?))
+        self.act(Input::Pause(self.check_server_id(server)?))
     }
 
     /// Lets a paused server continue.
@@ -197,7 +214,7 @@ impl<V, P> Cluster<V, P> {
     ///
     /// Returns [`Error::Invalid`] if there is no such server, or if it isn't paused.
     pub fn resume(&mut self, server: NodeId) -> Result<(), Error> {
-        self.act(Input::Resume(self.checked(server)?))
+        self.act(Input::Resume(self.check_server_id(server)?))
     }
 
     /// Lets the spare shard of this server join a [`Sharded`](crate::backend::Sharded) store. Keys begin to move to it.
@@ -206,17 +223,21 @@ impl<V, P> Cluster<V, P> {
     ///
     /// Returns [`Error::Invalid`] if there is no such server, or if the store has fixed shards or members.
     pub fn join(&mut self, server: NodeId) -> Result<(), Error> {
-        self.act(self.runner.sim().change_of_members(&[self.checked(server)?], true).map_err(Error::invalid)?)
+        let server = self.check_server_id(server)?;
+        let input = self.runner.sim().change_of_members(&[server], true).map_err(Error::invalid)?;
+        self.act(input)
     }
 
     /// Lets a server leave its shard, which hands its keys over when its last server has left. If the servers of a
-    /// shard agree on an order, they all leave together.
+    /// shard replicate a state machine, they all leave together.
     ///
     /// # Errors
     ///
     /// Returns [`Error::Invalid`] if the store has fixed shards or members, or if no server would be left.
     pub fn leave(&mut self, server: NodeId) -> Result<(), Error> {
-        self.act(self.runner.sim().change_of_members(&[self.checked(server)?], false).map_err(Error::invalid)?)
+        let server = self.check_server_id(server)?;
+        let input = self.runner.sim().change_of_members(&[server], false).map_err(Error::invalid)?;
+        self.act(input)
     }
 
     /// Lets simulated time pass.
@@ -234,64 +255,74 @@ impl<V, P> Cluster<V, P> {
     ///
     /// # Errors
     ///
-    /// Returns [`Error::Diverged`] if the replicas still differ after the time that they should need, and
+    /// Returns [`Error::Diverged`] if the replicas still differ after enough time to converge, and
     /// [`Error::Failed`] if your code panics or breaks its laws or invariants.
     pub fn settle(&mut self) -> Result<(), Error> {
-        const PAUSE: Span = Span::from_ms(500);
+        const POLL_INTERVAL: Span = Span::from_ms(500);
+
         let config = self.runner.config();
-        if !config.has_comparable_replicas() && !config.is_one_copy() && !config.has_views() {
+        let should_converge = config.has_comparable_replicas() || config.is_one_copy() || config.has_views();
+        if !should_converge {
             return self.run_until(self.runner.now() + RECOVERY);
         }
-        let deadline = self.runner.now() + catching_up_time(self.runner.config());
+
+        let deadline = self.runner.now() + catching_up_time(config);
         loop {
-            self.run_until(self.runner.now() + PAUSE)?;
+            self.run_until(self.runner.now() + POLL_INTERVAL)?;
             if have_caught_up(&CheckedRun::so_far(&self.runner)) || self.runner.now() > deadline {
                 break;
             }
         }
+
         self.checks.judge(&self.runner).map_err(|violation| self.failure(violation))?;
-        if states(self.runner.world()) <= 1 { Ok(()) } else { Err(Error::Diverged) }
+        let distinct_states = states(self.runner.world());
+        if distinct_states <= 1 { Ok(()) } else { Err(Error::Diverged) }
     }
 
     /// Checks a guarantee on all that has happened so far. [`Hunt::check`](crate::Hunt::check) lists the guarantees.
     ///
     /// # Errors
     ///
-    /// - [`Error::Failed`] tells the run if it breaks the guarantee.
+    /// - [`Error::Failed`] describes the run if it breaks the guarantee.
     /// - [`Error::Invalid`] says that the guarantee doesn't apply to the store or can't be decided, or that no request
     ///   was answered.
     pub fn check(&self, guarantee: Guarantee) -> Result<(), Error> {
-        watched(self.seed(), || self.check_replay(guarantee))
+        with_watchdog(self.seed(), || self.check_replay(guarantee))
     }
 
+    /// Replays the run from the start, to find the first moment at which it breaks the guarantee.
     fn check_replay(&self, guarantee: Guarantee) -> Result<(), Error> {
+        // This search never runs. Starting it only verifies that the guarantee applies to the store.
         let search = Search::new(self.runner.config().clone(), CheckTarget::Goal(guarantee), &["clients"]);
         search.start().map_err(Error::Invalid)?;
+
         let mut checks = RunCheck::of(CheckTarget::Goal(guarantee), self.runner.config(), false);
         if let Err(why) = check_determinism(self.runner.recording(), self.runner.now()) {
-            // Only the run itself can be judged then, and no replay of it.
-            return Err(checks
-                .judge(&self.runner)
-                .map_or_else(|violation| self.failure(violation), |()| Error::Invalid(why)));
+            // A replay would differ from what happened, so judge the original run. A violation there is more useful to
+            // report than the nondeterminism.
+            checks.judge(&self.runner).map_err(|violation| self.failure(violation))?;
+            return Err(Error::Invalid(why));
         }
-        match first_found(&mut checks, self.runner.recording(), self.runner.now()) {
-            Some(mut counterexample) => {
-                counterexample.recording.truncate(counterexample.at.into());
-                Err(Failure::happened(&counterexample, &self.blueprint))
-            }
-            None if !self.runner.history().operations().iter().any(kvs_sim::Operation::is_answered) => {
-                Err(Error::invalid("no request was answered, so there is nothing to check: send some first"))
-            }
-            None if checks.is_undecided() => Err(Error::Invalid(format!(
+        if let Some(mut counterexample) = first_found(&mut checks, self.runner.recording(), self.runner.now()) {
+            counterexample.recording.truncate(counterexample.at.into());
+            return Err(report::failed_run(&counterexample, StoryForm::Recorded, &self.store));
+        }
+
+        // Finding no violation only counts as a pass if the check was conclusive.
+        if !self.runner.history().operations().iter().any(kvs_sim::Operation::is_answered) {
+            return Err(Error::invalid("no request was answered, so there is nothing to check: send some first"));
+        }
+        if checks.is_undecided() {
+            return Err(Error::Invalid(format!(
                 "{guarantee:?} can't be decided: settle the cluster first, and write each value only once"
-            ))),
-            None => Ok(()),
+            )));
         }
+        Ok(())
     }
 
-    /// Returns an [`Error::Failed`] that tells the run so far, for a check of your own that has failed.
+    /// Returns an [`Error::Failed`] that describes the run so far, for a check of your own that has failed.
     pub fn fail(&self, reason: impl Into<String>) -> Error {
-        watched(self.seed(), || self.failure(Violation::in_users_words("expectation", reason.into())))
+        with_watchdog(self.seed(), || self.failure(Violation::in_users_words("expectation", reason.into())))
     }
 
     /// Returns the simulated time since the start.
@@ -329,11 +360,11 @@ impl<V, P> Cluster<V, P> {
     ///
     /// Returns [`Error::Invalid`] if there is no such server.
     pub fn contents(&self, server: NodeId) -> Result<Vec<String>, Error> {
-        watched(self.seed(), || Ok(contents(self.runner.world(), self.checked(server)?)))
+        with_watchdog(self.seed(), || Ok(contents(self.runner.world(), self.check_server_id(server)?)))
     }
 
-    /// Returns the ID if it is that of a server.
-    fn checked(&self, server: NodeId) -> Result<NodeId, Error> {
+    /// Returns the ID unchanged, or an error if there is no such server.
+    fn check_server_id(&self, server: NodeId) -> Result<NodeId, Error> {
         let servers = self.runner.config().servers;
         if server.0 >= servers {
             let last = servers - 1;
@@ -343,46 +374,47 @@ impl<V, P> Cluster<V, P> {
     }
 
     /// Returns the node of a server that is up.
-    fn running(&self, server: NodeId) -> Result<&Node, Error> {
-        if !self.runner.world().is_up(self.checked(server)?) {
+    fn running_node(&self, server: NodeId) -> Result<&Node, Error> {
+        if !self.runner.world().is_up(self.check_server_id(server)?) {
             return Err(Error::Invalid(format!("{} is down", self.name(server))));
         }
         Ok(self.runner.world().node(server))
     }
 
-    /// Lets a client call an operation, and waits for its end. The client's timeout ends it at the latest.
+    /// Sends a client's request, and runs the simulation until the reply arrives or the client gives up.
     pub(crate) fn call(&mut self, client: NodeId, call: Call) -> Result<Answer, Error> {
         let index = self.runner.history().operations().len();
         self.act(Input::Call { client, call: call.into() })?;
-        watched(self.seed(), || self.run_until_answer(index))
+        with_watchdog(self.seed(), || self.run_until_answer(index))
     }
 
     /// Runs until the operation with this index in the history has ended.
     fn run_until_answer(&mut self, index: usize) -> Result<Answer, Error> {
         loop {
-            let ended = self.runner.history().operations().get(index).and_then(|it| it.ended.as_ref());
-            match ended.map(|ended| ended.outcome.clone()) {
-                Some(Outcome::Ok(answer)) => return answer.refusal().map_or(Ok(answer), |it| Err(Error::Refused(it))),
-                Some(Outcome::Unavailable) => return Err(Error::Unavailable),
-                Some(Outcome::Maybe | Outcome::MaybeClosed) => return Err(Error::Unknown),
-                None => {}
+            if let Some(operation) = self.runner.history().operations().get(index)
+                && let Some(ended) = &operation.ended
+            {
+                return outcome_to_result(&ended.outcome);
             }
-            if !self.runner.step(&mut (&mut self.checks, &mut self.notices)) {
+
+            let has_stepped = self.runner.step(&mut (&mut self.checks, &mut self.notices));
+            if !has_stepped {
                 return Err(Error::Unknown);
             }
             self.check_step()?;
         }
     }
 
+    /// Applies an input, such as a request or a fault, and checks the resulting state.
     pub(crate) fn act(&mut self, input: Input) -> Result<(), Error> {
-        watched(self.seed(), || {
+        with_watchdog(self.seed(), || {
             self.runner.act(input, &mut (&mut self.checks, &mut self.notices)).map_err(Error::invalid)?;
             self.check_step()
         })
     }
 
     fn run_until(&mut self, time: Time) -> Result<(), Error> {
-        watched(self.seed(), || {
+        with_watchdog(self.seed(), || {
             while self.runner.has_step_by(time) {
                 self.runner.step(&mut (&mut self.checks, &mut self.notices));
                 self.check_step()?;
@@ -397,18 +429,19 @@ impl<V, P> Cluster<V, P> {
     }
 
     fn status_of(&self, server: NodeId) -> ServerStatus<'_> {
-        watched(self.seed(), || self.runner.world().node(server).status())
+        with_watchdog(self.seed(), || self.runner.world().node(server).status())
     }
 
     fn check_step(&mut self) -> Result<(), Error> {
         self.checks.after_step(&self.runner).map_err(|violation| self.failure(violation))
     }
 
+    /// Reports a violation, with the steps of the run if it can be replayed.
     fn failure(&self, violation: Violation) -> Error {
         let found = Counterexample::new(violation, &self.runner);
         match check_determinism(&found.recording, found.at) {
-            Ok(()) => Failure::happened(&found, &self.blueprint),
-            Err(why) => Failure::unrepeatable(&found, Seed(found.recording.seed), &why),
+            Ok(()) => report::failed_run(&found, StoryForm::Recorded, &self.store),
+            Err(why) => report::unrepeatable_run(&found, Seed(found.recording.seed), &why),
         }
     }
 }
@@ -420,15 +453,16 @@ impl<M: StateMachine, P: Process<M>> Cluster<M, P> {
     ///
     /// Returns [`Error::Invalid`] if there is no such server, or if it is down.
     pub fn server(&self, server: NodeId) -> Result<&P, Error> {
-        let process = self.running(server)?.get();
+        let process = self.running_node(server)?.get();
         process.ok_or_else(|| Error::Invalid(format!("{} doesn't run your process", self.name(server))))
     }
 }
 
+/// The change notifications that the test hasn't fetched yet, each with the client that received it.
 #[derive(Default)]
-struct Notices(Vec<(NodeId, Notice)>);
+struct NoticeLog(Vec<(NodeId, Notice)>);
 
-impl Observer for Notices {
+impl Observer for NoticeLog {
     fn saw(&mut self, _now: Time, event: WorldEvent<'_>) {
         if let WorldEvent::Told { node, message: Message::Noticed(noticed) } = event {
             self.0.push((node, noticed.notice.clone()));
@@ -436,7 +470,18 @@ impl Observer for Notices {
     }
 }
 
-/// Runs code that may call a user's, and names the cluster if that hangs.
-fn watched<T>(seed: u64, code: impl FnOnce() -> T) -> T {
+fn outcome_to_result(outcome: &Outcome) -> Result<Answer, Error> {
+    match outcome {
+        Outcome::Ok(answer) => match answer.refusal() {
+            Some(refusal) => Err(Error::Refused(refusal)),
+            None => Ok(answer.clone()),
+        },
+        Outcome::Unavailable => Err(Error::Unavailable),
+        Outcome::Maybe | Outcome::MaybeClosed => Err(Error::Unknown),
+    }
+}
+
+/// Runs `code`, which may call into the user's code. If it hangs, the watchdog identifies the cluster by its seed.
+fn with_watchdog<T>(seed: u64, code: impl FnOnce() -> T) -> T {
     watch(format!("the cluster with seed {seed}"), code)
 }

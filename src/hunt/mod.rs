@@ -1,21 +1,34 @@
 //! Searches random runs with faults for one that fails.
+//!
+//! [`Hunt`] is a builder around the simulator's [`Search`]. When a run fails, [`report`] describes it and writes its
+//! files. One of these is a [`saved_run`], which [`replay`] can check again as a regression test.
 
 mod replay;
-mod report;
+pub(crate) mod report;
+mod saved_run;
 
 use std::num::NonZeroUsize;
 use std::time::{Duration, Instant};
 
+use kvs_process::store::guard::{warn, watch};
 use kvs_process::store::{Fault, Faults};
 use kvs_sim::explore::CheckTarget;
 use kvs_sim::search::{CLIENTS, Limits, Search, SearchProgress, SearchVerdict};
 
-use crate::blueprint::ErasedStore;
-use crate::guard::{warn, watch};
-use crate::{Error, Failure, Guarantee, Seed, Summary, Testable};
+use crate::erased_store::ErasedStore;
+use crate::{Error, Guarantee, Seed, Summary, Testable};
 
-/// After shrinking for this long, a hunt tells the reason for the wait.
-const SILENCE_MAX: Duration = Duration::from_secs(5);
+/// If shrinking takes this long, the hunt prints the failure that it has found, so that it doesn't seem to hang.
+const SHRINKING_NOTICE_DELAY: Duration = Duration::from_secs(5);
+
+/// About how many requests a run has, unless [`Hunt::requests`] is called.
+const DEFAULT_REQUESTS: u32 = 20;
+
+/// The simulator measures a workload in steps, of which only some send a request.
+const STEPS_PER_REQUEST: u32 = 2;
+
+/// How many random runs follow a replay in which no request was answered.
+const RUNS_AFTER_UNANSWERED_REPLAY: u32 = 20;
 
 /// Prepares a search for a run in which a store fails. [`Hunt::check`] or [`Hunt::check_all`] starts it.
 ///
@@ -33,9 +46,9 @@ const SILENCE_MAX: Duration = Duration::from_secs(5);
 /// ```
 pub fn hunt(store: &impl Testable) -> Hunt {
     Hunt {
-        store: store.blueprint(),
+        store: store.erase(),
         limits: Limits::default(),
-        requests: 20,
+        requests: DEFAULT_REQUESTS,
         faults: Vec::new(),
         checks_progress: true,
         checks_invariants: true,
@@ -47,25 +60,25 @@ pub fn hunt(store: &impl Testable) -> Hunt {
 /// A search through random runs of a store; see [`hunt`].
 ///
 /// In each run, three clients send random requests while faults happen. Then all faults end, and the store gets time
-/// to recover. If servers have a leader, about half of the runs aim at it. Otherwise, many runs aim at broadcasts, and
-/// let them reach only some servers. In a few, a fault outlasts the store's timers. Some runs are followed by a batch
-/// of tiny ones, with a few requests and very late messages, which the [`Summary`] doesn't count. One run in 250 has
-/// some hundred writes.
+/// to recover. If servers have a leader, about half of the runs aim their faults at it. Otherwise, many runs disrupt
+/// broadcasts, so that they reach only some servers. In a few runs, a fault outlasts the store's timers. Some runs are
+/// followed by a batch of tiny ones, with a few requests and very late messages, which the [`Summary`] doesn't count.
+/// One run in 250 has several hundred writes.
 ///
-/// In every second hundred of seeds, the search also varies some options that you haven't set, such as `crash-fate`.
+/// In every other block of 100 seeds, the search also varies some options that you haven't set, such as `crash-fate`.
 ///
-/// If the store says what it [survives](crate::Servers::surviving), each run also gets a second ending. That many
-/// servers stay down or cut off, mostly with the leader among them. The others must serve each kind of request, for
-/// which a client tries for a minute, and the messages that it causes must come to an end. What must
-/// [eventually](crate::Servers::eventually) hold is checked there, too.
-/// After a stall, the search tries 100 more runs, because a wrong reply would say more.
+/// If the store says what it [survives](crate::Servers::surviving), each run also gets a second ending, which checks
+/// progress. As many servers as the store survives stay down or cut off, usually including the leader. The others must
+/// serve each kind of request within a minute of attempts, and the messages that a request causes must die down. What
+/// must [eventually](crate::Servers::eventually) hold is checked there, too. If the store stalls, the search tries 100
+/// more runs, because a wrong reply would be the more informative failure.
 ///
 /// A search is deterministic: it finds the same run with any number of threads, and the same as `kvs hunt` and the
-/// page. Only if shrinking takes more than two minutes does it stop early, and say so.
+/// playground. Only if shrinking takes more than two minutes does it stop early, and say so.
 ///
 /// # Environment
 ///
-/// These variables replace what the code says, so that one test serves a commit and a night:
+/// These variables override the code, so that the same test can run briefly for each commit and at length every night:
 ///
 /// | variable | example | replaces |
 /// |---|---|---|
@@ -84,7 +97,7 @@ pub struct Hunt {
     checks_invariants: bool,
     checks_progress: bool,
     varies_options: bool,
-    /// The text of the only run to check.
+    /// The text of a saved run to check instead of random runs.
     saved: Option<String>,
 }
 
@@ -106,7 +119,7 @@ impl Hunt {
         Self { limits: Limits { threads: NonZeroUsize::new(threads), ..self.limits }, ..self }
     }
 
-    /// Sets the seed of the first run. The others count on from it. The default is 1.
+    /// Sets the seed of the first run. Later runs use the following numbers. The default is 1.
     pub fn seed(self, seed: Seed) -> Self {
         Self { limits: Limits { seed: Some(seed.0), ..self.limits }, ..self }
     }
@@ -118,8 +131,8 @@ impl Hunt {
 
     /// Adds a kind of fault. Each run has a random subset of the kinds that are on.
     ///
-    /// By default, all that a search can inject are on, except for these. Even without faults, messages overtake each
-    /// other.
+    /// Messages overtake each other even without faults. By default, every fault that a search can inject is on,
+    /// except:
     ///
     /// - `FlippedBit` and `DamagedFile`.
     /// - `Wipe`, unless a store that gossips is checked for its own guarantees.
@@ -151,27 +164,28 @@ impl Hunt {
         Self { checks_invariants: false, ..self }
     }
 
-    /// Gives all runs the store's own options, also those that are [marked](kvs_process::options::OptionSpec::varied)
-    /// to be varied. To keep a single one, set it.
+    /// Uses the store's own option values in all runs, even for options that are
+    /// [marked](kvs_process::options::OptionSpec::varied) to be varied. To keep just one option fixed, set it
+    /// explicitly.
     pub fn without_varied_options(self) -> Self {
         Self { varies_options: false, ..self }
     }
 
-    /// Checks the run that a [`Failure`] has saved, in place of random ones. That makes a regression test: copy
-    /// the file next to the test, and write `hunt(&store).replay(include_str!("lost_write.run")).check(…)?`.
+    /// Checks the run that a [`Failure`](crate::Failure) has saved, in place of random ones. That makes a regression
+    /// test: copy the file next to the test, and write `hunt(&store).replay(include_str!("lost_write.run")).check(…)?`.
     ///
     /// The run has the same seed, requests and faults, at the same moments. So it fails in the same way until the code
     /// changes, whatever the search does in later releases.
     ///
     /// Even a harmless change, such as one more message, gives another run, which may miss the bug by luck. So if any
     /// event differs from the saved ones, the same requests and faults are also tried with 300 seeds. The
-    /// [`Summary`] says which of the two it was.
+    /// [`Summary`] says whether the run was replayed exactly.
     pub fn replay(self, saved: &str) -> Self {
         Self { saved: Some(saved.into()), ..self }
     }
 
     /// Runs the search, and checks all that the store states: its [guarantees](crate::Servers::claiming), its laws and
-    /// invariants, and its progress. `kvs hunt` and the page do the same.
+    /// invariants, and its progress. `kvs hunt` and the playground do the same.
     ///
     /// # Errors
     ///
@@ -195,9 +209,9 @@ impl Hunt {
     ///
     /// - [`Error::Failed`] has a run that fails, shrunk as far as the search can by leaving out requests and faults. A
     ///   panic in your code is such a failure.
-    /// - [`Error::Invalid`] says that the store or the guarantee makes no sense. It also says if nothing was tested:
-    ///   if there was no run, if no run could be decided, if no write or no read was ever answered, or if no read ever
-    ///   returned a value.
+    /// - [`Error::Invalid`] means that the store is misconfigured, or that the guarantee doesn't apply to it. It is
+    ///   also returned if nothing was tested: if there was no run, if no run could be decided, if no write or no read
+    ///   was ever answered, or if no read ever returned a value.
     pub fn check(&self, guarantee: Guarantee) -> Result<Summary, Error> {
         self.run(CheckTarget::Goal(guarantee))
     }
@@ -223,33 +237,30 @@ impl Hunt {
     }
 
     fn run(&self, target: CheckTarget) -> Result<Summary, Error> {
-        let search = self.search(target)?;
-        watch("a hunt", || self.search_or_replay(&search))
+        let search = self.build_search(target)?;
+        watch("a hunt", || match &self.saved {
+            Some(saved) => self.check_saved_run(saved, &search),
+            None => self.check_random_runs(&search, self.effective_limits()?),
+        })
     }
 
-    fn search_or_replay(&self, search: &Search) -> Result<Summary, Error> {
-        let Some(saved) = &self.saved else {
-            let limits = Limits::from_environment().map_err(Error::Invalid)?.or(self.limits);
-            // Code that asks for one thread may not work on several.
-            return self.verdict(search, Limits { threads: self.limits.threads.or(limits.threads), ..limits });
-        };
-        search.start().map_err(Error::Invalid)?;
-        let summary = replay::check(saved, search, &self.store)?;
-        if !summary.guarantees.is_empty() && summary.answered == 0 {
-            // A correct store may have to stay silent under these faults. Random runs show whether it always is.
-            self.verdict(search, Limits { runs: Some(20), ..self.limits })?;
-        }
-        Ok(summary)
+    /// Returns the limits of the search, with the environment variables applied.
+    fn effective_limits(&self) -> Result<Limits, Error> {
+        let limits = Limits::from_environment().map_err(Error::Invalid)?.or(self.limits);
+        // The environment can't override the thread count: code that asks for one thread may not work on several.
+        Ok(Limits { threads: self.limits.threads.or(limits.threads), ..limits })
     }
 
-    fn search(&self, target: CheckTarget) -> Result<Search, Error> {
+    fn build_search(&self, target: CheckTarget) -> Result<Search, Error> {
         if self.requests == 0 {
             return Err(Error::invalid(
                 "`requests(0)` tests nothing: ask for 1 or more, or use `Servers::without_clients`",
             ));
         }
+
         let set_by_user: Vec<&str> = self.store.options.iter().map(|(name, _)| name.as_str()).collect();
         let mut search = Search::new(self.store.config(CLIENTS)?, target, &set_by_user);
+
         let hunt = &mut search.hunt;
         for &(fault, is_on) in &self.faults {
             hunt.faults = if is_on { hunt.faults.with(&[fault]) } else { hunt.faults.without(&[fault]) };
@@ -257,33 +268,50 @@ impl Hunt {
         if let Some(fault) = hunt.faults.iter().find(|fault| !Faults::INJECTABLE.contains(*fault)) {
             return Err(Error::Invalid(format!("a search can't inject `Fault::{fault:?}`: leave it out")));
         }
-        hunt.workload.moves = self.requests.saturating_mul(2);
-        (hunt.checks_progress, hunt.watches_inside) = (self.checks_progress, self.checks_invariants);
+
+        hunt.workload.moves = self.requests.saturating_mul(STEPS_PER_REQUEST);
+        hunt.checks_progress = self.checks_progress;
+        hunt.watches_inside = self.checks_invariants;
         if !self.varies_options {
             hunt.varied.clear();
         }
         Ok(search)
     }
 
-    fn verdict(&self, search: &Search, limits: Limits) -> Result<Summary, Error> {
-        let (mut found_at, mut has_told) = (None, false);
+    fn check_saved_run(&self, saved: &str, search: &Search) -> Result<Summary, Error> {
+        // This runs nothing. It only verifies that the requested checks apply to the store.
+        search.start().map_err(Error::Invalid)?;
+
+        let summary = replay::check(saved, search, &self.store)?;
+        if !summary.guarantees.is_empty() && summary.answered == 0 {
+            // Even a correct store may be unable to answer under the saved faults. But a store that never answers must
+            // not pass, and a few random runs show the difference.
+            self.check_random_runs(search, Limits { runs: Some(RUNS_AFTER_UNANSWERED_REPLAY), ..self.limits })?;
+        }
+        Ok(summary)
+    }
+
+    fn check_random_runs(&self, search: &Search, limits: Limits) -> Result<Summary, Error> {
+        let mut shrinking_since = None;
+        let mut has_warned = false;
         let verdict = search.run_on_threads(limits, &mut |progress| {
-            if let SearchProgress::Shrinking(seed, found, _) = progress
-                && !has_told
-                && found_at.get_or_insert_with(Instant::now).elapsed() >= SILENCE_MAX
-            {
-                has_told = true;
-                let (name, what) = (found.violation.name(), found.what());
-                warn(&format!("The run with seed {seed} fails ({name}): {what}\nLooking for a smaller run…"));
+            let SearchProgress::Shrinking(seed, found, _) = progress else { return };
+            let started = shrinking_since.get_or_insert_with(Instant::now);
+            if !has_warned && started.elapsed() >= SHRINKING_NOTICE_DELAY {
+                has_warned = true;
+                let name = found.violation.name();
+                let reason = found.what();
+                warn(&format!("The run with seed {seed} fails ({name}): {reason}\nLooking for a smaller run…"));
             }
         });
+
         match verdict {
             SearchVerdict::Passed(summary) => Ok(*summary),
             SearchVerdict::Failed { counterexample, seed, nondeterminism: Some(why), .. } => {
-                Err(Failure::unrepeatable(&counterexample, Seed(seed), &why))
+                Err(report::unrepeatable_run(&counterexample, Seed(seed), &why))
             }
             SearchVerdict::Failed { counterexample, seed, .. } => {
-                Err(Failure::found(&counterexample, Seed(seed), search, &self.store))
+                Err(report::shrunk_run(&counterexample, Seed(seed), search, &self.store))
             }
             SearchVerdict::Invalid(why) => Err(Error::Invalid(why)),
         }

@@ -1,110 +1,55 @@
-//! Saves a run that fails as text, and checks it again.
+//! Checks a saved run again, as a regression test.
 //!
-//! The first line has the seed, the end and the options that a search has changed. Each further line has an input with
-//! its moment. The last line is for a later version of the store, in which these inputs mean something else. All are
-//! JSON.
+//! If the store's code has changed since the run was saved, the same inputs may lead to different events, and miss the
+//! bug by luck. In that case, the saved requests and faults are also tried with many other seeds.
 
-use std::fmt::Display;
-
-use kvs_process::store::ClusterConfig;
+use kvs_process::store::guard::catch;
 use kvs_process::time::{Span, Time};
-use kvs_sim::edit::PacedScript;
-use kvs_sim::explore::{Counterexample, Tally, first_found, stall_after};
+use kvs_sim::explore::{Tally, first_found, stall_after};
 use kvs_sim::search::Search;
-use kvs_sim::world::Moment;
-use kvs_sim::{Input, Recording, Runner, TraceHash};
-use serde::{Deserialize, Serialize};
+use kvs_sim::{Recording, Runner};
 
-use crate::blueprint::ErasedStore;
-use crate::guard::catch;
-use crate::{Error, Failure, Replayed, Summary};
+use super::report::{self, StoryForm};
+use super::saved_run::SavedRun;
+use crate::erased_store::ErasedStore;
+use crate::{Error, Replayed, Summary};
 
-#[derive(Serialize, Deserialize)]
-struct Head {
-    seed: u64,
-    until: Time,
-    options: Vec<(String, String)>,
-}
-
-/// The last line of a saved run.
-#[derive(Serialize, Deserialize)]
-struct Tail {
-    /// The hash of all events, which shows whether the run still happens.
-    trace: u64,
-    script: PacedScript,
-}
-
-struct SavedRun {
-    recording: Recording,
-    until: Time,
-    tail: Tail,
-}
-
-/// How many runs are tried near one that no longer happens as it was saved.
+/// How many seeds are tried if the run no longer happens exactly as it was saved.
 const NEARBY_RUNS: u64 = 300;
 
-pub(super) fn to_text(counterexample: &Counterexample, config: &ClusterConfig) -> serde_json::Result<String> {
-    let Counterexample { recording, at, .. } = counterexample;
-    let changes = recording.config.changes_since(config);
-    let options = changes.map(|(option, value)| (option.name.into(), value.to_string())).collect();
-    let mut text = serde_json::to_string(&Head { seed: recording.seed, until: *at, options })? + "\n";
-    for input in recording.inputs() {
-        text += &(serde_json::to_string(input)? + "\n");
-    }
-    let tail = Tail { trace: trace_hash(recording, *at), script: PacedScript::new(recording, *at) };
-    Ok(text + &serde_json::to_string(&tail)? + "\n")
-}
+/// Each of the [`NEARBY_RUNS`] lasts at least this much longer than the saved run.
+const EXTRA_TIME_MIN: Span = Span::from_secs(1);
 
-fn parse(text: &str, mut config: ClusterConfig) -> Result<SavedRun, Box<dyn std::error::Error>> {
-    let mut lines = text.lines().filter(|line| !line.trim().is_empty());
-    let head: Head = serde_json::from_str(lines.next().unwrap_or_default())?;
-    let tail: Tail = serde_json::from_str(lines.next_back().unwrap_or_default())?;
-    for (name, value) in &head.options {
-        config.set(name, value)?;
-    }
-    config.validate()?;
-    let inputs: Vec<(Moment, Input)> = lines.map(serde_json::from_str).collect::<Result<_, _>>()?;
-    let mut recording = Recording::new(config, head.seed);
-    recording.swap_tail(0, inputs);
-    Ok(SavedRun { recording, until: head.until, tail })
-}
-
-fn trace_hash(recording: &Recording, until: Time) -> u64 {
-    // A run that has failed because it never ends must not hang here.
-    const STEPS_MAX: u32 = 100_000;
-    let mut hash = TraceHash::default();
-    let mut runner = Runner::new(recording.clone(), &mut hash);
-    for _ in 0..STEPS_MAX {
-        if !runner.has_step_by(until) {
-            break;
-        }
-        runner.step(&mut hash);
-    }
-    hash.digest()
-}
-
+/// Applies the checks of `search` to the run that is saved in `text`.
 pub(super) fn check(text: &str, search: &Search, store: &ErasedStore) -> Result<Summary, Error> {
-    let invalid = |why: &dyn Display| Error::Invalid(format!("this is no saved run of this store: {why}"));
-    let SavedRun { recording, until, tail } = parse(text, search.hunt.config.clone()).map_err(|why| invalid(&why))?;
+    let saved = SavedRun::parse(text, search.hunt.config.clone()).map_err(|error| invalid_run(&error.to_string()))?;
+    let recording = &saved.recording;
+
+    // The search that found the run may have varied some options, so the checks must use the saved values.
     let mut search = search.clone();
     search.hunt.config = recording.config.clone();
     let mut tally = Tally::default();
-    check_run(&recording, until, &search, store, &mut tally)?;
-    let is_as_saved = trace_hash(&recording, until) == tail.trace;
-    if !is_as_saved {
-        // With other latencies and timeouts, the same steps can take longer.
-        let until = until + until.since(Time::ZERO).max(Span::from_secs(1));
+    check_run(recording, saved.until, &search, store, &mut tally)?;
+
+    let is_exact = saved.replays_exactly();
+    if !is_exact {
+        // With other latencies and timeouts, the same steps can take longer, so allow at least twice the time.
+        let extra_time = saved.until.since(Time::ZERO).max(EXTRA_TIME_MIN);
+        let until = saved.until + extra_time;
         for offset in 0..NEARBY_RUNS {
-            let play = || tail.script.play(&recording.config, recording.seed.wrapping_add(offset), until);
-            check_run(&catch(play).map_err(|why| invalid(&why))?, until, &search, store, &mut tally)?;
+            let seed = recording.seed.wrapping_add(offset);
+            let nearby = catch(|| saved.script.play(&recording.config, seed, until))
+                .map_err(|panic| invalid_run(&panic.to_string()))?;
+            check_run(&nearby, until, &search, store, &mut tally)?;
         }
     }
+
     let mut summary = Summary::new(&search.hunt, &tally);
-    summary.replayed = Some(if is_as_saved { Replayed::AsSaved } else { Replayed::Nearby });
+    summary.replayed = Some(if is_exact { Replayed::AsSaved } else { Replayed::Nearby });
     Ok(summary)
 }
 
-/// Checks one run, and counts it if it passes.
+/// Checks one run, and adds it to `tally` if it passes.
 fn check_run(
     recording: &Recording,
     until: Time,
@@ -115,13 +60,19 @@ fn check_run(
     let mut checks = search.hunt.checks();
     if let Some(mut found) = first_found(&mut checks, recording, until) {
         found.recording.truncate(found.at.into());
-        return Err(Failure::told(&found, search.allows_moves(), store));
+        return Err(report::failed_run(&found, StoryForm::for_search(search), store));
     }
+
     if search.hunt.checks_progress
         && let Some(stall) = stall_after(recording, tally)
     {
-        return Err(Failure::happened(&stall, store));
+        return Err(report::failed_run(&stall, StoryForm::Recorded, store));
     }
+
     tally.add(&Runner::until(recording.clone(), until), &checks, &search.hunt.guarantees());
     Ok(())
+}
+
+fn invalid_run(reason: &str) -> Error {
+    Error::Invalid(format!("this is no saved run of this store: {reason}"))
 }

@@ -1,111 +1,130 @@
-//! Makes a [`Failure`] of a run that fails, and writes its files.
+//! Turns a failing run into an [`Error::Failed`], and writes the files that go with it.
+//!
+//! The [`Failure`] inside has a story: the steps of the run, in words. Writing the story replays the run, which calls
+//! the user's code again. If that code panics or isn't deterministic, the failure is reported without its steps.
 
 use std::path::{Path, PathBuf};
 use std::{fs, io, thread};
 
+use kvs_process::store::guard::catch;
 use kvs_sim::explore::Counterexample;
 use kvs_sim::search::Search;
 use kvs_sim::story::{Report, Story};
 
-use super::replay;
-use crate::blueprint::{ErasedStore, UNNAMED};
-use crate::guard::catch;
+use super::saved_run;
+use crate::erased_store::{ErasedStore, UNNAMED};
 use crate::{Error, Failure, Seed, notes};
 
+/// Where the files are written, relative to the working directory.
 const FOLDER: &str = "target/kvs-zoo";
 
-impl Failure {
-    /// Reports a run that a search has found with this seed. Its files keep it in real time, even if the report tells
-    /// moves: faults at their moments still mean something when the code has changed, and single deliveries don't.
-    pub(super) fn found(found: &Counterexample, seed: Seed, search: &Search, store: &ErasedStore) -> Error {
-        let saved = replay::to_text(found, &search.hunt.config).ok();
-        let told = Self::new(found, search.allows_moves(), seed, store, saved);
-        Error::Failed(Box::new(Self { is_shrunk: true, varied: search.hunt.varied_in(found), ..told }))
+/// How a report presents the steps of a run.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum StoryForm {
+    /// Reduced, if possible, to the few [moves](kvs_sim::moves) that cause the failure, such as delivering a message.
+    Moves,
+    /// As they happened in the recording.
+    Recorded,
+}
+
+impl StoryForm {
+    pub(super) fn for_search(search: &Search) -> Self {
+        if search.allows_moves() { Self::Moves } else { Self::Recorded }
+    }
+}
+
+/// Reports a run that a search has found with this seed and then shrunk, and saves it for replay.
+pub(super) fn shrunk_run(found: &Counterexample, seed: Seed, search: &Search, store: &ErasedStore) -> Error {
+    // Save the recording even if the story shows moves. Timed faults still make sense after the code has changed, but
+    // deliveries of individual messages don't.
+    let saved = saved_run::to_text(found, &search.hunt.config).ok();
+    let mut failure = failure_with_steps(found, StoryForm::for_search(search), seed, store, saved);
+    failure.is_shrunk = true;
+    failure.varied = search.hunt.varied_in(found);
+    Error::Failed(Box::new(failure))
+}
+
+/// Reports a run that was replayed from a file, or driven by hand.
+pub(crate) fn failed_run(found: &Counterexample, form: StoryForm, store: &ErasedStore) -> Error {
+    let failure = failure_with_steps(found, form, Seed(found.recording.seed), store, None);
+    Error::Failed(Box::new(failure))
+}
+
+/// Reports a run whose replays differ from each other. `why` describes the nondeterminism.
+pub(crate) fn unrepeatable_run(found: &Counterexample, seed: Seed, why: &str) -> Error {
+    Error::Failed(Box::new(failure_without_steps(found, seed, why)))
+}
+
+/// Describes a run, and writes its files. `saved` is the content of the `.run` file, if there should be one.
+fn failure_with_steps(
+    found: &Counterexample,
+    form: StoryForm,
+    seed: Seed,
+    store: &ErasedStore,
+    saved: Option<String>,
+) -> Failure {
+    // A schedule has to name its store, and an explanation recommends options or related stores. So both are only
+    // available for stores in the catalog.
+    let is_in_catalog = found.recording.config.name() != UNNAMED;
+    let is_explained = is_in_catalog && found.violation.property.guarantee().is_some();
+    let try_report = |form| {
+        catch(|| match form {
+            StoryForm::Moves if is_explained => Report::reduced(found),
+            StoryForm::Recorded if is_explained => Report::in_full(found),
+            _ => Report::unexplained(found, form == StoryForm::Moves),
+        })
+    };
+
+    // Reducing a run to moves visits new states, in which the user's code may panic. If so, fall back to the recording.
+    let mut report = match try_report(form).or_else(|_| try_report(StoryForm::Recorded)) {
+        Ok(report) => report,
+        Err(panic) => return failure_without_steps(found, seed, &format!("the code that describes them {panic}")),
+    };
+    if !is_explained {
+        report.verdict = reason_with_names(&report);
     }
 
-    /// Reports a run that no search has just found.
-    pub(super) fn told(found: &Counterexample, as_moves: bool, store: &ErasedStore) -> Error {
-        Error::Failed(Box::new(Self::new(found, as_moves, Seed(found.recording.seed), store, None)))
-    }
+    let schedule = is_in_catalog.then(|| found.schedule().to_string());
+    let contents = [("html", html_page(&report)), ("run", saved.clone()), ("kvs", schedule)];
+    let files =
+        write_files(&file_stem(store, seed), &contents).map_err(|error| format!("can't write to {FOLDER}: {error}"));
 
-    /// Reports a run that was made by hand, as it is.
-    pub(crate) fn happened(found: &Counterexample, store: &ErasedStore) -> Error {
-        Self::told(found, false, store)
+    let paragraphs: Vec<String> = report.story.iter().map(Story::to_string).chain(report.conclusion).collect();
+    Failure {
+        name: found.violation.name(),
+        reason: report.verdict,
+        seed,
+        inputs: found.recording.inputs().len(),
+        is_shrunk: false,
+        story: paragraphs.join("\n"),
+        varied: None,
+        saved,
+        notes: notes::collect(&report.counterexample),
+        files,
     }
+}
 
-    /// Reports what was seen of a run that no replay can tell.
-    pub(crate) fn unrepeatable(found: &Counterexample, seed: Seed, why: &str) -> Error {
-        Error::Failed(Box::new(Self::without_steps(found, seed, why)))
-    }
-
-    fn without_steps(found: &Counterexample, seed: Seed, why: &str) -> Self {
-        Self {
-            name: found.violation.name(),
-            reason: reason(found),
-            seed,
-            inputs: found.recording.inputs().len(),
-            is_shrunk: false,
-            story: format!("  It comes from {seed:?}. Its steps can't be told, because {why}."),
-            varied: None,
-            saved: None,
-            notes: Vec::new(),
-            files: Ok(Vec::new()),
-        }
-    }
-
-    fn new(
-        counterexample: &Counterexample,
-        as_moves: bool,
-        seed: Seed,
-        store: &ErasedStore,
-        saved: Option<String>,
-    ) -> Self {
-        // Only a store of the catalog has a schedule, and options or relatives that the explanation can recommend.
-        let is_listed = counterexample.recording.config.name() != UNNAMED;
-        let is_explained = is_listed && counterexample.violation.property.guarantee().is_some();
-        let tell = |as_moves| {
-            catch(|| match (is_explained, as_moves) {
-                (true, true) => Report::reduced(counterexample),
-                (true, false) => Report::in_full(counterexample),
-                (false, _) => Report::unexplained(counterexample, as_moves),
-            })
-        };
-        // Moves lead to new states, in which a user's code may panic outside of a step.
-        let mut report = match tell(as_moves).or_else(|_| tell(false)) {
-            Ok(report) => report,
-            Err(why) => {
-                return Self::without_steps(counterexample, seed, &format!("the code that describes them {why}"));
-            }
-        };
-        if !is_explained {
-            let reason = reason(&report.counterexample);
-            let story = report.story.as_ref().filter(|_| !report.counterexample.violation.has_users_words);
-            report.verdict = story.map(|story| story.with_names(&reason)).unwrap_or(reason);
-        }
-        let schedule = is_listed.then(|| counterexample.schedule().to_string());
-        let name = format!("{}{}-{}", test_name().unwrap_or_default(), store.name, seed.0);
-        let files = [("html", page(&report)), ("run", saved.clone()), ("kvs", schedule)].into_iter();
-        let files = files.filter_map(|(ending, text)| Some(write(&name, ending, &text?)));
-        Self {
-            files: files.collect::<Result<_, _>>().map_err(|why| format!("can't write to {FOLDER}: {why}")),
-            name: counterexample.violation.name(),
-            reason: report.verdict,
-            seed,
-            inputs: counterexample.recording.inputs().len(),
-            is_shrunk: false,
-            varied: None,
-            story: report.story.iter().map(Story::to_string).chain(report.conclusion).collect::<Vec<_>>().join("\n"),
-            saved,
-            notes: notes::of(&report.counterexample),
-        }
+fn failure_without_steps(found: &Counterexample, seed: Seed, why: &str) -> Failure {
+    Failure {
+        name: found.violation.name(),
+        reason: reason(found),
+        seed,
+        inputs: found.recording.inputs().len(),
+        is_shrunk: false,
+        story: format!("  It comes from {seed:?}. Its steps can't be told, because {why}."),
+        varied: None,
+        saved: None,
+        notes: Vec::new(),
+        files: Ok(Vec::new()),
     }
 }
 
 /// Returns the run as an HTML page. None if the run is too long for one, or if drawing makes a user's code panic.
 #[cfg(feature = "html")]
-fn page(report: &Report) -> Option<String> {
+fn html_page(report: &Report) -> Option<String> {
     const STEPS_MAX: usize = 100;
     const EVENTS_MAX: u64 = 50_000;
+
     let story = report.story.as_ref()?;
     let is_short = story.steps.len() <= STEPS_MAX && story.steps.last()?.progress < EVENTS_MAX;
     if !is_short {
@@ -115,11 +134,11 @@ fn page(report: &Report) -> Option<String> {
 }
 
 #[cfg(not(feature = "html"))]
-fn page(_report: &Report) -> Option<String> {
+fn html_page(_report: &Report) -> Option<String> {
     None
 }
 
-/// Says what is wrong, without knowing what the store's requests mean.
+/// Describes the violation in general terms, for a failure that has no detailed explanation.
 fn reason(counterexample: &Counterexample) -> String {
     if counterexample.violation.property.guarantee().is_some() {
         counterexample.describe()
@@ -128,16 +147,43 @@ fn reason(counterexample: &Counterexample) -> String {
     }
 }
 
-/// Returns the beginning of a file name with the name of the running test, so that tests don't share a file.
-fn test_name() -> Option<String> {
-    let thread = thread::current();
-    let test = thread.name().filter(|name| *name != "main")?.replace("::", "-");
-    Some(test.replace(|sign: char| !sign.is_alphanumeric() && sign != '-', "_") + "-")
+/// Returns the [`reason`], with the IDs of nodes replaced by their names.
+fn reason_with_names(report: &Report) -> String {
+    let reason = reason(&report.counterexample);
+    // In a text from the user's code, a word that looks like an ID may be data, so it must stay as it is.
+    let is_from_user = report.counterexample.violation.has_users_words;
+    match &report.story {
+        Some(story) if !is_from_user => story.with_names(&reason),
+        _ => reason,
+    }
 }
 
-fn write(name: &str, ending: &str, text: &str) -> io::Result<PathBuf> {
-    let path = Path::new(FOLDER).join(format!("{name}.{ending}"));
-    fs::create_dir_all(FOLDER)?;
-    fs::write(&path, text)?;
-    Ok(path)
+/// Returns the name of a run's files without the extension. In a test, it starts with the name of the test, so that
+/// tests don't overwrite each other's files.
+fn file_stem(store: &ErasedStore, Seed(seed): Seed) -> String {
+    match test_name() {
+        Some(test) => format!("{test}-{}-{seed}", store.name),
+        None => format!("{}-{seed}", store.name),
+    }
+}
+
+/// Returns the name of the running test, in a form that suits file names.
+fn test_name() -> Option<String> {
+    // The test harness names each thread after its test.
+    let thread = thread::current();
+    let test = thread.name().filter(|name| *name != "main")?;
+    Some(test.replace("::", "-").replace(|c: char| !c.is_alphanumeric() && c != '-', "_"))
+}
+
+/// Writes a file for each extension that has a text, and returns the paths.
+fn write_files(stem: &str, contents: &[(&str, Option<String>)]) -> io::Result<Vec<PathBuf>> {
+    let mut paths = Vec::new();
+    for (extension, text) in contents {
+        let Some(text) = text else { continue };
+        let path = Path::new(FOLDER).join(format!("{stem}.{extension}"));
+        fs::create_dir_all(FOLDER)?;
+        fs::write(&path, text)?;
+        paths.push(path);
+    }
+    Ok(paths)
 }

@@ -1,37 +1,42 @@
-//! Puts a user's state machine into a built-in store, and checks each of its steps.
+//! Runs a user's state machine on the replicas of a built-in backend.
+//!
+//! Backends only know key-value operations, so a user's commands travel encoded in [`Op::Custom`]. [`PerKey`] decodes
+//! and applies them. For each command, it checks what replication relies on, such as determinism, so that a mistake is
+//! reported at the command that shows it.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use kvs_core::catalog::parts::ValueKind;
-use kvs_process::data::encode;
+use kvs_process::data::{encode, fail};
 use kvs_process::model::{KVSOperation as Op, KVSResponse as Answer, Key, MachineState, Value, takes_operations};
 use kvs_process::store::InitialState;
+use kvs_process::store::guard::catch;
 use serde::{Deserialize, Serialize};
 
-use super::{StateMachine, random_request, specify};
+use super::{StateMachine, random_request, set_specification};
 use crate::Random;
-use crate::blueprint::ErasedStore;
 use crate::data::{decode, to_bytes};
-use crate::guard::{catch, fail};
+use crate::erased_store::ErasedStore;
 use crate::values::{KVStoreSMR, KeyValue};
 
-/// Makes a store that orders requests execute them on this machine.
-pub(crate) fn add_to<M: StateMachine>(mut blueprint: ErasedStore) -> ErasedStore {
+/// Makes `M` the state machine that the store replicates, and the specification of its responses.
+pub(crate) fn add_to<M: StateMachine>(mut store: ErasedStore) -> ErasedStore {
     let machine = MachineState::new(M::default());
+    // The two built-in machines have configurations of their own.
     if machine.get::<KVStoreSMR>().is_some() {
-        blueprint.config = ValueKind::Smr.put_into(blueprint.config);
+        store.config = ValueKind::Smr.put_into(store.config);
     } else if machine.get::<KeyValue>().is_some() {
-        blueprint.config = ValueKind::KeyValue.put_into(blueprint.config);
+        store.config = ValueKind::KeyValue.put_into(store.config);
     } else {
         let initial = if takes_operations::<M>() { machine } else { MachineState::new(PerKey::<M>::default()) };
-        blueprint.config = blueprint.config.with_values(InitialState::Machine(initial));
-        blueprint.config.custom.has_own_storage = true;
+        store.config = store.config.with_values(InitialState::Machine(initial));
+        store.config.custom.has_own_storage = true;
     }
-    specify::<M>(blueprint)
+    set_specification::<M>(store)
 }
 
-/// A user's machine for each key. It executes the commands that travel as custom operations, and checks each step.
+/// One instance of the user's machine for each key that has been written.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 struct PerKey<M>(BTreeMap<Key, Arc<M>>);
 
@@ -42,8 +47,9 @@ impl<M: StateMachine> StateMachine for PerKey<M> {
     fn apply_command(&mut self, op: &Op) -> Answer {
         let Op::Custom(op) = op else { return Answer::UNSUPPORTED };
         let Some(command) = op.data.to() else { return Answer::UNSUPPORTED };
+
         let before = self.0.get(&op.key).cloned().unwrap_or_default();
-        let (after, response) = checked_step(&*before, &command);
+        let (after, response) = apply_checked(&*before, &command);
         if op.is_write {
             self.0.insert(op.key.clone(), Arc::new(after));
         }
@@ -76,28 +82,38 @@ impl<M: StateMachine> StateMachine for PerKey<M> {
 }
 
 /// Executes a command, and returns the next state and the response. Fails the run if the machine breaks its contract.
-fn checked_step<M: StateMachine>(before: &M, command: &M::Command) -> (M, M::Response) {
-    // In the decoded twin, hash maps have another order, as at another replica.
-    let (mut after, mut twin): (M, M) = (before.clone(), decode(&to_bytes(before)));
-    let (response, twins_response) = catch(|| (after.apply_command(command), twin.apply_command(command)))
-        .unwrap_or_else(|why| fail(format!("{why}\n  state:   {before:?}\n  command: {command:?}")));
-    if after != twin || response != twins_response {
-        fail(format!(
-            "the state machine is not deterministic: does it read a clock, a random number or the order of a \
-             HashMap?\n  state:   {before:?}\n  command: {command:?}\n  once:    {response:?}, {after:?}\n  \
-             again:   {twins_response:?}, {twin:?}"
-        ));
-    }
+fn apply_checked<M: StateMachine>(before: &M, command: &M::Command) -> (M, M::Response) {
+    let (after, response) = apply_twice(before, command);
+
     let restored: M = decode(&to_bytes(&after));
     if restored != after {
         fail(format!("the state doesn't survive serialization:\n  before: {after:?}\n  after:  {restored:?}"));
     }
-    let step = || format!("\n  before:  {before:?}\n  command: {command:?}\n  after:   {after:?}");
+
+    let details = || format!("\n  before:  {before:?}\n  command: {command:?}\n  after:   {after:?}");
     if M::is_read(command) && after != *before {
-        fail(format!("`is_read` is true for a command that changes the state{}", step()));
+        fail(format!("`is_read` is true for a command that changes the state{}", details()));
     }
     if let Err(why) = after.invariant() {
-        fail(format!("the invariant is broken: {why}{}", step()));
+        fail(format!("the invariant is broken: {why}{}", details()));
     }
     (after, response)
+}
+
+/// Executes a command on two copies of a state, and fails the run if that panics or if the results differ.
+fn apply_twice<M: StateMachine>(before: &M, command: &M::Command) -> (M, M::Response) {
+    let mut first = before.clone();
+    // Unlike a clone, a decoded copy iterates over its hash maps in a different order, as another replica would.
+    let mut second: M = decode(&to_bytes(before));
+
+    let (first_response, second_response) = catch(|| (first.apply_command(command), second.apply_command(command)))
+        .unwrap_or_else(|panic| fail(format!("{panic}\n  state:   {before:?}\n  command: {command:?}")));
+    if first != second || first_response != second_response {
+        fail(format!(
+            "the state machine is not deterministic: does it read a clock, a random number or the order of a \
+             HashMap?\n  state:   {before:?}\n  command: {command:?}\n  once:    {first_response:?}, {first:?}\n  \
+             again:   {second_response:?}, {second:?}"
+        ));
+    }
+    (first, first_response)
 }

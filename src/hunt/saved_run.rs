@@ -1,0 +1,96 @@
+//! The format of a `.run` file, which saves a failing run for [`Hunt::replay`](crate::Hunt::replay).
+//!
+//! Each line is a JSON value. The first is a [`Head`], and the last is a [`Tail`]. Each line in between has one input,
+//! such as a request or a fault, and the moment at which it happens.
+
+use kvs_process::store::ClusterConfig;
+use kvs_process::time::Time;
+use kvs_sim::edit::PacedScript;
+use kvs_sim::explore::Counterexample;
+use kvs_sim::world::Moment;
+use kvs_sim::{Input, Recording, Runner, TraceHash};
+use serde::{Deserialize, Serialize};
+
+/// The first line, which sets up the run.
+#[derive(Serialize, Deserialize)]
+struct Head {
+    seed: u64,
+    until: Time,
+    /// The names and values of the options that the search has changed.
+    options: Vec<(String, String)>,
+}
+
+/// The last line, which keeps the file useful after the store's code has changed.
+#[derive(Serialize, Deserialize)]
+struct Tail {
+    trace: u64,
+    script: PacedScript,
+}
+
+/// A parsed `.run` file.
+pub(super) struct SavedRun {
+    pub(super) recording: Recording,
+    /// When the run failed.
+    pub(super) until: Time,
+    /// The same requests and faults as in `recording`, in a form that can be played with other seeds or changed code.
+    pub(super) script: PacedScript,
+    /// The hash of the events that the run had when it was saved.
+    trace_hash: u64,
+}
+
+impl SavedRun {
+    /// Parses a saved run. Its options are applied on top of `config`.
+    pub(super) fn parse(text: &str, mut config: ClusterConfig) -> Result<Self, Box<dyn std::error::Error>> {
+        let mut lines = text.lines().filter(|line| !line.trim().is_empty());
+        let head: Head = serde_json::from_str(lines.next().unwrap_or_default())?;
+        let tail: Tail = serde_json::from_str(lines.next_back().unwrap_or_default())?;
+
+        for (name, value) in &head.options {
+            config.set(name, value)?;
+        }
+        config.validate()?;
+
+        let inputs: Vec<(Moment, Input)> = lines.map(serde_json::from_str).collect::<Result<_, _>>()?;
+        let mut recording = Recording::new(config, head.seed);
+        recording.swap_tail(0, inputs);
+        Ok(Self { recording, until: head.until, script: tail.script, trace_hash: tail.trace })
+    }
+
+    /// Returns whether the recording still produces the events that it did when it was saved.
+    pub(super) fn replays_exactly(&self) -> bool {
+        trace_hash(&self.recording, self.until) == self.trace_hash
+    }
+}
+
+/// Serializes a failing run. Only the options that differ from `config` are included.
+pub(super) fn to_text(counterexample: &Counterexample, config: &ClusterConfig) -> serde_json::Result<String> {
+    let recording = &counterexample.recording;
+    let until = counterexample.at;
+    let options =
+        recording.config.changes_since(config).map(|(option, value)| (option.name.into(), value.to_string())).collect();
+    let head = Head { seed: recording.seed, until, options };
+    let tail = Tail { trace: trace_hash(recording, until), script: PacedScript::new(recording, until) };
+
+    let mut lines = vec![serde_json::to_string(&head)?];
+    for input in recording.inputs() {
+        lines.push(serde_json::to_string(input)?);
+    }
+    lines.push(serde_json::to_string(&tail)?);
+    Ok(lines.join("\n") + "\n")
+}
+
+/// Replays a recording, and returns the hash of its events.
+fn trace_hash(recording: &Recording, until: Time) -> u64 {
+    // The run may have failed because it never ends, so the replay needs a limit.
+    const STEPS_MAX: u32 = 100_000;
+
+    let mut hash = TraceHash::default();
+    let mut runner = Runner::new(recording.clone(), &mut hash);
+    for _ in 0..STEPS_MAX {
+        if !runner.has_step_by(until) {
+            break;
+        }
+        runner.step(&mut hash);
+    }
+    hash.digest()
+}
