@@ -99,7 +99,7 @@ impl<V, P> Cluster<V, P> {
     /// Stops checking laws and invariants, so that a run can go on until a mistake reaches a client.
     #[must_use]
     pub fn without_invariants(self) -> Self {
-        Self { checks: RunCheck::of(CheckTarget::Assertions, self.runner.config(), false), ..self }
+        Self { checks: RunCheck::new(CheckTarget::Assertions, self.runner.config()), ..self }
     }
 
     /// Returns the client with this name. Choose any names, up to eight. Reports call the clients `C1`, `C2`, … in the
@@ -294,14 +294,14 @@ impl<V, P> Cluster<V, P> {
     fn check_replay(&self, guarantee: Guarantee) -> Result<(), Error> {
         // This search never runs. Starting it only verifies that the guarantee applies to the store.
         let search = Search::new(self.runner.config().clone(), CheckTarget::Goal(guarantee), &["clients"]);
-        search.start().map_err(Error::Invalid)?;
+        search.start().map_err(Error::invalid)?;
 
-        let mut checks = RunCheck::of(CheckTarget::Goal(guarantee), self.runner.config(), false);
+        let mut checks = RunCheck::new(CheckTarget::Goal(guarantee), self.runner.config());
         if let Err(why) = check_determinism(self.runner.recording(), self.runner.now()) {
             // A replay would differ from what happened, so judge the original run. A violation there is more useful to
             // report than the nondeterminism.
             checks.judge(&self.runner).map_err(|violation| self.failure(violation))?;
-            return Err(Error::Invalid(why));
+            return Err(Error::invalid(why));
         }
         if let Some(mut counterexample) = first_found(&mut checks, self.runner.recording(), self.runner.now()) {
             counterexample.recording.truncate(counterexample.at.into());
@@ -441,7 +441,7 @@ impl<V, P> Cluster<V, P> {
         let found = Counterexample::new(violation, &self.runner);
         match check_determinism(&found.recording, found.at) {
             Ok(()) => report::failed_run(&found, StoryForm::Recorded, &self.store),
-            Err(why) => report::unrepeatable_run(&found, Seed(found.recording.seed), &why),
+            Err(why) => report::unrepeatable_run(&found, Seed(found.recording.seed), &why.to_string()),
         }
     }
 }

@@ -246,7 +246,7 @@ impl Hunt {
 
     /// Returns the limits of the search, with the environment variables applied.
     fn effective_limits(&self) -> Result<Limits, Error> {
-        let limits = Limits::from_environment().map_err(Error::Invalid)?.or(self.limits);
+        let limits = Limits::from_environment().map_err(Error::invalid)?.or(self.limits);
         // The environment can't override the thread count: code that asks for one thread may not work on several.
         Ok(Limits { threads: self.limits.threads.or(limits.threads), ..limits })
     }
@@ -280,7 +280,7 @@ impl Hunt {
 
     fn check_saved_run(&self, saved: &str, search: &Search) -> Result<Summary, Error> {
         // This runs nothing. It only verifies that the requested checks apply to the store.
-        search.start().map_err(Error::Invalid)?;
+        search.start().map_err(Error::invalid)?;
 
         let summary = replay::check(saved, search, &self.store)?;
         if !summary.guarantees.is_empty() && summary.answered == 0 {
@@ -295,7 +295,7 @@ impl Hunt {
         let mut shrinking_since = None;
         let mut has_warned = false;
         let verdict = search.run_on_threads(limits, &mut |progress| {
-            let SearchProgress::Shrinking(seed, found, _) = progress else { return };
+            let SearchProgress::Shrinking { seed, found, .. } = progress else { return };
             let started = shrinking_since.get_or_insert_with(Instant::now);
             if !has_warned && started.elapsed() >= SHRINKING_NOTICE_DELAY {
                 has_warned = true;

@@ -38,10 +38,10 @@ pub(super) struct Arguments {
     #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(u8).range(1..=2))]
     part: u8,
     /// The width in pixels
-    #[arg(long, default_value_t = Still::SIZE.0, value_parser = clap::value_parser!(u16).range(300..))]
+    #[arg(long, default_value_t = Still::DEFAULT_WIDTH, value_parser = clap::value_parser!(u16).range(300..))]
     width: u16,
     /// The height of each picture in pixels; a figure with many rows is taller
-    #[arg(long, default_value_t = Still::SIZE.1)]
+    #[arg(long, default_value_t = Still::DEFAULT_HEIGHT)]
     height: u16,
 }
 

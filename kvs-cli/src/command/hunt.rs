@@ -265,7 +265,7 @@ impl RandomOptions {
         search.start().map_err(|why| error(format!("{why} (--guarantee NAME)")))?;
         let Self { seed, runs, time, .. } = *self;
         let given = Limits { seed, runs, time, threads: self.threads.and_then(NonZeroUsize::new) };
-        let limits = given.or(Limits::from_environment().map_err(error)?);
+        let limits = given.or(Limits::from_environment().map_err(|invalid| error(invalid.to_string()))?);
 
         let bar = match limits.time {
             Some(_) => progress(0, "{spinner} {human_pos} runs in {elapsed} {msg}"),

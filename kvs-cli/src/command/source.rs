@@ -63,7 +63,7 @@ impl ScheduleSource {
 
     /// Loads the files that the text refers to, and returns a version of the text that is ready to be parsed.
     pub(super) fn link(&self, library: &Library) -> Result<String, Mistake> {
-        author::link(&self.text, &|path| self.read_referenced(path).map_err(|why| why.to_string()), library)
+        author::link(&self.text, &|path| self.read_referenced(path).map_err(|why| why.to_string().into()), library)
     }
 
     /// Finds the file and line of a mistake, which may be in the text itself or in a file that it refers to.

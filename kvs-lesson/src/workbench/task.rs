@@ -35,7 +35,7 @@ impl Submission {
     }
 }
 
-/// Work on a reader's text. `None` of it may run on the main thread.
+/// Work on a reader's text. None of it may run on the main thread.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum WorkerTask {
     /// Find the first error in a text, without testing it.

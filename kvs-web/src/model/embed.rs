@@ -230,7 +230,8 @@ fn open_preset(attributes: &AttributeValues<'_>, catalog: &Catalog) -> Result<St
 fn open_store(attributes: &AttributeValues<'_>, read: ReadFile<'_>, library: &Library) -> Result<Start, EmbedError> {
     let store = match attributes.get("store") {
         Some(path) if author::is_rust(path) => {
-            author::load_store(path, &read(path).map_err(EmbedError::File)?, library)?
+            let text = read(path).map_err(|error| EmbedError::File(error.to_string()))?;
+            author::load_store(path, &text, library)?
         }
         Some(name) => find_store(name, library.catalog())?,
         None => library.catalog().default_store(),

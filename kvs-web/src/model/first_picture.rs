@@ -16,7 +16,7 @@ pub fn first_picture(scene: &Rc<Scene>, width: u32, height: u32) -> Option<Strin
 
     let reader = SimulatedReader::new(scene.clone()).ok()?;
     let playthrough = reader.reading();
-    let drawing = if let Some((game, _)) = playthrough.game() {
+    let drawing = if let Some(game) = playthrough.game() {
         figure::order::draw(game, width.into())
     } else if let Some(diagram) = playthrough.sheet() {
         diagram.board().draw(width.into(), height.into())

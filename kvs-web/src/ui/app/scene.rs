@@ -96,8 +96,8 @@ impl<'a> SceneView<'a> {
         html! {
             if header.lattice.is_some() {
                 // The workbench draws lattices itself, so the body stays empty.
-            } else if let Some((game, is_last)) = self.playthrough.game() {
-                { order::frame(game, is_last, &self.clients, &self.on_step) }
+            } else if let Some(game) = self.playthrough.game() {
+                { order::frame(game, self.playthrough.is_last_game(), &self.clients, &self.on_step) }
             } else if let Some(diagram) = self.playthrough.sheet() {
                 { self.puzzle(diagram) }
             } else if header.listing.is_some() {

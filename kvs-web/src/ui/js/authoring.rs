@@ -54,6 +54,6 @@ fn review_scene(schedule: &str, files: &JsValue, attacks: Option<Vec<String>>) -
 #[wasm_bindgen(unchecked_return_type = "[string, string][]")]
 pub fn programs() -> Result<JsValue, JsError> {
     let all = library().programs().map(|programs| (programs.all)()).unwrap_or_default();
-    let files: Vec<_> = all.into_iter().map(|(name, _, text)| (name, text)).collect();
+    let files: Vec<_> = all.into_iter().map(|program| (program.file_name, program.text)).collect();
     to_js(&files)
 }

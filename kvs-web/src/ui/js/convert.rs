@@ -43,9 +43,9 @@ fn attribute_text(value: &JsValue) -> Option<String> {
 }
 
 /// Implements [`ReadFile`](kvs_lesson::author::ReadFile) for an object that maps paths to the contents of files.
-pub(super) fn read_file(files: &JsValue, path: &str) -> Result<String, String> {
+pub(super) fn read_file(files: &JsValue, path: &str) -> Result<String, Box<dyn std::error::Error>> {
     let text = Reflect::get(files, &path.into()).ok().and_then(|text| text.as_string());
-    text.ok_or_else(|| format!("`files` lacks the text of {path}"))
+    text.ok_or_else(|| format!("`files` lacks the text of {path}").into())
 }
 
 /// Converts a value to plain JavaScript: maps become objects, and `None` becomes null. Integers beyond

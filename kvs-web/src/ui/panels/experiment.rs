@@ -45,7 +45,7 @@ fn status_text(experiment: &RuleExperiment) -> Html {
         }
         Some(SearchState::Shrinking(_)) => "A run fails. Making it smaller…".into(),
         Some(SearchState::Found(run)) => html! { <b class="trouble">{ format!("Run {run} fails.") }</b> },
-        Some(SearchState::Nothing(runs, tested)) => html! { <>
+        Some(SearchState::NoViolation { runs, tested }) => html! { <>
             <b class="fine" data-testid="passed">{ format!("✓ No failure in {runs} random runs. ") }</b>
             <small>{ format!("Tested: {tested} That is not a proof.") }</small>
         </> },
@@ -69,7 +69,7 @@ fn verdict(what: &str, clients: &[String]) -> Html {
 fn grid_of_runs(outcome: &SearchState) -> Html {
     const RUNS_IN_CELL: u32 = 5;
     let (passed, has_failed) = match outcome {
-        SearchState::Searching(runs) | SearchState::Nothing(runs, _) => (*runs, false),
+        SearchState::Searching(runs) | SearchState::NoViolation { runs, .. } => (*runs, false),
         SearchState::Shrinking(run) | SearchState::Found(run) => (run - 1, true),
         SearchState::Refused(_) => return Html::default(),
     };

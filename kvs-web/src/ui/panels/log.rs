@@ -42,7 +42,7 @@ pub fn Log(props: &LogProps) -> Html {
     let (copy_status, copy_text) = use_clipboard();
     let show_earlier = {
         let lines_max = lines_max.clone();
-        Callback::from(move |_: MouseEvent| lines_max.set(*lines_max + LINES_ADDED))
+        Callback::from(move |_: MouseEvent| lines_max.set(lines_max.saturating_add(LINES_ADDED)))
     };
     let full_text = {
         let player = props.player.clone();

@@ -122,8 +122,8 @@ fn body(
 
 /// Lists the moves after the setup, and explains the symbols on the board.
 fn legend(diagram: &RunDiagram, clients: &[String]) -> Html {
-    let (captions, setup_len) = diagram.captions();
-    let moves = captions.get(setup_len..).unwrap_or_default();
+    let captions = diagram.captions();
+    let moves = captions.get(diagram.setup_len()..).unwrap_or_default();
     let symbols = if diagram.has_diagram() { DIAGRAM_LEGEND } else { DISK_LEGEND };
     html! {
         <details class="board-moves">
@@ -190,7 +190,7 @@ fn puzzle_text(attempt: &Attempt, success: Option<Success>, clients: &[String]) 
     };
 
     // Invisible copies of the texts reserve enough space, so that the board doesn't move when the text changes.
-    let all = puzzle.captions.iter().map(|(text, _)| text.as_str()).enumerate().map(caption).chain([task, done]);
+    let all = puzzle.captions.iter().map(|setup| setup.text.as_str()).enumerate().map(caption).chain([task, done]);
     html! { <>
         <div aria-live="polite" data-testid="scene-head">{ current }</div>
         { for all.map(|text| html! { <div class="reserved" aria-hidden="true">{ text }</div> }) }
@@ -284,7 +284,7 @@ fn move_buttons(attempt: &Attempt, offers: &[Offer], on_turn: &Callback<Turn>) -
 }
 
 fn move_button(offer: &Offer, attempt: &Attempt, names: &Names, on_turn: &Callback<Turn>) -> Html {
-    let is_hinted = matches!(attempt.hint(), Some(Hint::Move(hinted, _)) if *hinted == offer.action);
+    let is_hinted = matches!(attempt.hint(), Some(Hint::Move { action: hinted, .. }) if *hinted == offer.action);
     let full_label = offer.node.map(|node| format!("{}: {}", names.name(node), offer.label));
     let action = offer.action.clone();
     let onclick = on_turn.reform(move |_: MouseEvent| Turn::Move(action.clone()));

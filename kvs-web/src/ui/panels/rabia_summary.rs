@@ -1,8 +1,8 @@
 //! The inspector's summary of a server in the Rabia store.
 
-use kvs_core::storage::smr::KVStoreSMR;
+use kvs_core::storage::smr::{Backlog, KVStoreSMR};
 use kvs_draw::player::Player;
-use kvs_process::process::{NodeId, Server};
+use kvs_process::process::{NodeId, Server, SubscriberStatus};
 use kvs_process::store::Names;
 use yew::prelude::*;
 
@@ -78,15 +78,15 @@ fn metric_rows(store: &KVStoreSMR) -> Html {
 /// Renders each subscriber, with the number of notifications that are queued for it or were dropped.
 fn subscriber_rows(server: &Server, store: &KVStoreSMR, names: &Names) -> Vec<Html> {
     let mut rows = Vec::new();
-    for (client, prefix, id, is_unacknowledged) in server.status().subscribers {
-        let (waiting, lost) = store.bus().waiting(id);
+    for SubscriberStatus { client, prefix, id, is_unacknowledged } in server.status().subscribers {
+        let Backlog { queued, dropped } = store.bus().backlog(id);
         let keys = if prefix.as_str().is_empty() { String::from("all keys") } else { format!("{prefix}…") };
         let in_flight = if is_unacknowledged { "; one is in flight" } else { "" };
-        let lost = if lost > 0 { format!(", {lost} lost") } else { String::new() };
+        let lost = if dropped > 0 { format!(", {dropped} lost") } else { String::new() };
         rows.push(html! {
             <li>
                 { names.name(client) }{ " subscribed to " }<bdi>{ keys }</bdi>
-                { format!(": {waiting} wait{lost}{in_flight}") }
+                { format!(": {queued} wait{lost}{in_flight}") }
             </li>
         });
     }

@@ -41,7 +41,7 @@ pub fn TypeBar(TypeBarProps { config, send, on_open }: &TypeBarProps) -> Html {
             <div class="copy">{ copy_status }<button data-testid="copy-rust" {onclick}>{ "Copy as Rust" }</button></div>
         </> }
     } else {
-        html! { <p>{ config.introduction().0 }</p> }
+        html! { <p>{ config.introduction().summary }</p> }
     };
     html! { <>{ presets(config, on_open.as_ref()) }<div class="type-bar">{ contents }</div></> }
 }

@@ -92,7 +92,7 @@ fn describe_voided(results: &CheckResults, player: &Player) -> Option<String> {
 /// Says what has become of the latest request. Before the first request, suggests an experiment if the store has one.
 fn describe_latest_request(player: &Player) -> String {
     let Some(operation) = player.history().latest(player.now()).next() else {
-        let experiment = player.config().introduction().1;
+        let experiment = player.config().introduction().experiment;
         return experiment.map(|text| format!("Try it: {text}")).unwrap_or_default();
     };
 

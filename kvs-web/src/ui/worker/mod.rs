@@ -10,6 +10,7 @@ mod serve;
 pub use handle::Worker;
 use js_sys::Uint8Array;
 use kvs_lesson::work::JobReport;
+use kvs_lesson::workbench::TaskError;
 pub use pool::WorkerPool;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -42,9 +43,9 @@ pub enum WorkerError {
     /// The main thread could not decode a report.
     #[error("the background worker sent an unknown message")]
     InvalidReport,
-    /// A search could not be set up, for the given reason.
-    #[error("{0}")]
-    InvalidSearch(String),
+    /// A search could not be set up.
+    #[error(transparent)]
+    InvalidSearch(TaskError),
 }
 
 impl From<WorkerError> for WorkerReport {

@@ -13,7 +13,7 @@ use kvs_draw::colors::hue;
 use kvs_interpreter::LineValues;
 use kvs_lesson::words::sentence;
 use kvs_lesson::work::JobReport;
-use kvs_lesson::workbench::live::{Click, FrameRequest, LiveFrame, LiveMode, LiveStatus};
+use kvs_lesson::workbench::live::{Click, ClientControls, FrameRequest, LiveFrame, LiveMode, LiveStatus};
 use kvs_lesson::workbench::{Submission, TaskReply, TestVerdict, WorkerTask};
 use web_sys::{Element, HtmlInputElement};
 use yew::prelude::*;
@@ -332,9 +332,8 @@ impl LiveCluster {
 
     /// Renders each client with the outcome of its last request, and buttons for its next move.
     fn client_controls(&self, ctx: &Context<Self>) -> Html {
-        let LiveStatus { people, outcomes, .. } = &self.status;
-        let rows = (0..).zip(people).zip(outcomes).map(|((index, (name, offers)), outcome)| {
-            let buttons = offers
+        let rows = (0..).zip(&self.status.people).map(|(index, ClientControls { name, buttons, outcome })| {
+            let buttons = buttons
                 .iter()
                 .map(|(label, action)| button(label, "board-offer", Some(on_click(ctx, Click::Move(action.clone())))));
             html! {

@@ -71,16 +71,16 @@ impl WorkbenchPanel {
     /// If the page's URL contains an answer for this scene, opens and tests that answer.
     pub(super) fn follow_link(&mut self) {
         match AnswerLink::from_link(&current_url(), &self.scene) {
-            Some(Ok(AnswerLink { answer, attack })) => {
+            Ok(Some(AnswerLink { answer, attack })) => {
                 self.replace_code(self.bench.exercise().with_answer(&answer), TextOrigin::Link);
                 self.attack = attack;
                 self.start_test();
             }
-            Some(Err(error)) => {
+            Err(error) => {
                 self.tab = WorkbenchTab::Code;
                 self.tools.notice = Some(error.to_string());
             }
-            None => {}
+            Ok(None) => {}
         }
     }
 

@@ -43,12 +43,12 @@ impl WorkbenchPanel {
         let default_remark = if is_starting_code { "" } else { "The replicas run your version of the code." };
         let remark = self.tools.notice.as_deref().unwrap_or(default_remark);
 
-        if let Some((_, explanation)) = &scene.goal
+        if let Some(goal) = &scene.goal
             && self.is_lattice_puzzle_won()
         {
             let credit = if session.is_readers() { "You did it." } else { "My solution." };
             // The scene explains why the starting code fails, which may not apply to the reader's code.
-            let explanation = if is_starting_code { explanation } else { "" };
+            let explanation = if is_starting_code { goal.done.as_str() } else { "" };
             Banner::new(BannerKind::Won, &format!("**{credit}** {explanation}"), remark)
         } else {
             Banner::new(BannerKind::Task, &scene.text, remark)

@@ -4,7 +4,7 @@
 //! makes the next move, and colored dots that show which clients' updates have reached that replica.
 
 use kvs_draw::colors::hue;
-use kvs_lesson::workbench::lattice::{LatticeMove, LatticeSession, LatticeView, ReplicaView};
+use kvs_lesson::workbench::lattice::{LatticeMove, LatticeSession, LatticeView, ReplicaButton, ReplicaView};
 use kvs_sim::schedule::LatticeCheck;
 use yew::prelude::*;
 
@@ -53,7 +53,7 @@ impl CodeTools {
             }
         }
 
-        let buttons = replica.buttons.iter().map(|(label, description, action)| {
+        let buttons = replica.buttons.iter().map(|ReplicaButton { label, description, action }| {
             let class = match action {
                 Some(LatticeMove::Update { replica, .. }) => Some(color_class(*replica)),
                 _ => None,

@@ -3,6 +3,7 @@
 //! A banner gives the verdict. If the test has found a run that fails, or in which the code behaves differently from
 //! the book's, the debugger shows that run below the banner. Otherwise, a checklist shows what has been tested.
 
+use kvs_interpreter::Difference;
 use kvs_lesson::work::RUNS;
 use kvs_lesson::workbench::{TestPhase, TestState, TestVerdict, TracedRun};
 use yew::prelude::*;
@@ -103,7 +104,7 @@ impl WorkbenchPanel {
         let (replay, _) = self.visible_run()?;
         let step = &replay.steps[replay.run.mistake?];
         let server = step.server.as_ref()?;
-        let (own, reference) = step.difference.as_ref()?;
+        let Difference { own, reference } = step.difference.as_ref()?;
 
         // What the book's code does is a hint at the solution, so it stays hidden until the reader has tried something.
         let hint = if self.has_tested_a_change() {
