@@ -1,7 +1,7 @@
-//! The values of the chapters "Gossip, and values that merge" and "Stores without coordination".
+//! The mergeable values of the chapters "Gossip, and values that merge" and "Stores without coordination".
 //!
-//! Each file is a whole [`Crdt`], which runs on the backend [`Gossip`]. The page
-//! interprets its text, with the reader's lines in it.
+//! Each submodule is a complete [`Crdt`] that can run on the [`Gossip`] backend. In an exercise, the reader rewrites
+//! some of its lines and the interpreter runs the result, so [`LISTINGS`] also embeds each file as text.
 
 pub mod amount;
 pub mod cart;
@@ -16,6 +16,7 @@ use kvs_zoo::backend::Gossip;
 use kvs_zoo::catalog::{Store, StoreInfo};
 use kvs_zoo::prelude::*;
 
+/// Builds an array with a [`LatticeListing`] for each of the given files in `lattices/`.
 macro_rules! listings {
     ($($file:literal),*) => {
         [$(LatticeListing {
@@ -25,7 +26,7 @@ macro_rules! listings {
     };
 }
 
-/// The files that scenes can name.
+/// The source code of each lattice. The book's scenes refer to these files by path.
 pub static LISTINGS: [LatticeListing; 7] =
     listings!["amount.rs", "cart.rs", "checkout.rs", "likes.rs", "register.rs", "removal.rs", "score.rs"];
 

@@ -1,8 +1,12 @@
-//! The texts of the stores that a reader can edit on the page.
+//! The source code of the stores that a reader can edit in the book's exercises.
+//!
+//! A [`Listing`] pairs the text of a store's main file with its compiled types, so that the interpreter can run an
+//! edited version in place of the original.
 
 use kvs_interpreter::Listing;
 
-/// Makes the listing of a module with this process, and with these files in its folder.
+/// Builds the [`Listing`] of `$module.rs`, which defines `$Process`. Each `$file` is a submodule that the interpreter
+/// also needs in order to run the process.
 macro_rules! listing {
     ($module:ident::$Process:ident, $($file:literal),*) => {
         Listing::new::<crate::$module::$Process, crate::$module::Rule>(

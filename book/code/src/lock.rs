@@ -1,7 +1,7 @@
 //! Chapter "Consensus at work": a lock service with leases, jobs that hold the lock, and the storage that they write.
 //!
-//! The first server is the lock service. It stands for a replicated one: the tests run the same [`Lock`] on Raft and on
-//! Paxos. The last is the storage. On the others, a put starts a job, which takes the lock and then writes.
+//! The first server is the lock service, and the last is the storage. On the others, a put starts a job, which takes
+//! the lock and then writes. A real service would be replicated, so the tests also run [`Lock`] on Raft and Paxos.
 
 use kvs_zoo::prelude::*;
 use kvs_zoo::status::{Field, Label, ServerStatus, ServerValues};

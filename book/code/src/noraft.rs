@@ -1,4 +1,7 @@
-//! Two releases of the crate noraft as stores, behind one adapter.
+//! Two releases of the Raft library noraft as stores, for the chapter "Bugs in real libraries".
+//!
+//! The file `noraft/adapter.rs` is compiled twice. Each of the modules below imports one release under the name
+//! `library`, which is how the adapter refers to it.
 
 #![expect(clippy::duplicate_mod, reason = "one adapter serves both releases")]
 

@@ -1,170 +1,258 @@
-//! Joins the files of each chapter's store into one, without the switches on its rules. The Workshop opens those.
+//! Turns each chapter's store into a single-file program for the Workshop, the editor in which readers build stores.
 //!
-//! rustfmt has formatted the files, so a blank line before an unindented one separates two items. `tests/listings`
-//! compiles the results.
+//! A store consists of a main file, called its listing, and submodules such as `show.rs`. This module concatenates
+//! them, removes the switches that turn rules off and any code that the interpreter can't run, and rebuilds the
+//! imports.
+//!
+//! All of this works on plain text, and relies on the files being formatted by rustfmt. The build script of
+//! `tests/listings` includes this file to check that the programs compile, so it must not depend on other crates.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::without_switches;
 
-struct Chapter {
-    file: &'static str,
+/// The source files of one chapter's store.
+struct ChapterSource {
+    file_name: &'static str,
     title: &'static str,
+    /// The text of the main file.
     listing: &'static str,
+    /// The texts of the submodules that become part of the program.
     modules: &'static [&'static str],
-    /// The functions of `show.rs` that need more Rust than the interpreter has. Pictures do without them.
-    left_out: &'static str,
+    /// The functions of `show.rs` to leave out, mostly details of pictures that the interpreter can't run.
+    omitted_functions: &'static [&'static str],
 }
 
 macro_rules! chapter {
-    ($name:literal, $title:literal, [$($module:literal),*], $left_out:literal) => {
-        Chapter {
-            file: concat!($name, ".rs"),
+    ($name:literal, $title:literal, modules: [$($module:literal),*], omit: $omitted:expr) => {
+        ChapterSource {
+            file_name: concat!($name, ".rs"),
             title: $title,
             listing: include_str!(concat!($name, ".rs")),
             modules: &[$(include_str!(concat!($name, "/", $module, ".rs"))),*],
-            left_out: $left_out,
+            omitted_functions: &$omitted,
         }
     };
 }
 
-const CHAPTERS: [Chapter; 9] = [
-    chapter!("one_server", "One server", ["show"], "status memory decode_log server_with_cas"),
-    chapter!("lsm", "An LSM tree", ["rules", "files", "show"], "status memory lookup bits records record decode_file"),
-    chapter!("copies", "A leader with followers", ["rules", "show"], ""),
-    chapter!("time", "Vector clocks", ["show"], "status fields reversed_timestamps dots_of_siblings message"),
-    chapter!("shards", "Shards that move", ["ring", "show"], ""),
-    chapter!("quorums", "Quorums", ["rules", "show"], "status fields version"),
-    chapter!("paxos", "Paxos", ["rules", "show"], "with_accepted message value"),
-    chapter!("raft", "Raft", ["show"], ""),
-    chapter!("two_phase", "Two-phase commit", ["show"], ""),
+const CHAPTERS: [ChapterSource; 9] = [
+    chapter!(
+        "one_server",
+        "One server",
+        modules: ["show"],
+        omit: ["status", "memory", "decode_log", "server_with_cas"]
+    ),
+    chapter!(
+        "lsm",
+        "An LSM tree",
+        modules: ["rules", "files", "show"],
+        omit: ["status", "memory", "lookup", "bits", "records", "record", "decode_file"]
+    ),
+    chapter!("copies", "A leader with followers", modules: ["rules", "show"], omit: []),
+    chapter!(
+        "time",
+        "Vector clocks",
+        modules: ["show"],
+        omit: ["status", "fields", "reversed_timestamps", "dots_of_siblings", "message"]
+    ),
+    chapter!("shards", "Shards that move", modules: ["ring", "show"], omit: []),
+    chapter!("quorums", "Quorums", modules: ["rules", "show"], omit: ["status", "fields", "version"]),
+    chapter!("paxos", "Paxos", modules: ["rules", "show"], omit: ["with_accepted", "message", "value"]),
+    chapter!("raft", "Raft", modules: ["show"], omit: []),
+    chapter!("two_phase", "Two-phase commit", modules: ["show"], omit: []),
 ];
 
-/// An item with one of these belongs to the book, or needs more Rust than the interpreter has.
-const BOOK_ONLY: [&str; 8] =
+/// Items that contain any of these strings are left out: either only the book needs them, or the interpreter can't run
+/// them.
+const OMITTED_ITEM_PATTERNS: [&str; 8] =
     ["rules! {", "_by_mistake", "into_store", "impl fmt::", "impl Payload", "impl Router", "struct ByRing", "self::"];
 
-/// Returns the name, the title and the text of each chapter's finished program.
+/// Replacements that make the remaining items compile as one file, applied in order.
+const REPLACEMENTS: [(&str, &str); 7] = [
+    // The program has no submodules.
+    ("show::", ""),
+    ("pub(super) ", ""),
+    // The rules and the custom router were left out.
+    ("RuleSet<Rule>", "()"),
+    ("ByRing", "Sticky"),
+    // The handwritten `Debug` impls were left out, so derive them.
+    ("(Clone, Default,", "(Clone, Debug, Default,"),
+    ("(Clone, Deserialize", "(Clone, Debug, Deserialize"),
+    ("(Clone, PartialEq,", "(Clone, Debug, PartialEq,"),
+];
+
+/// Returns the file name, the title and the text of each chapter's finished program.
 pub fn programs() -> Vec<(&'static str, &'static str, String)> {
     CHAPTERS
         .iter()
-        .map(|chapter| (chapter.file, chapter.title, chapter.text(&without_switches(chapter.listing))))
+        .map(|chapter| {
+            let listing = without_switches(chapter.listing);
+            (chapter.file_name, chapter.title, chapter.assemble(&listing))
+        })
         .collect()
 }
 
-/// Returns the program whose listing has this path, with a reader's text in the place of that listing.
+/// Builds a chapter's program from `listing`, a reader's version of the main file at `path`.
+///
+/// The path is relative to the repository, as in `book/code/src/raft.rs`. Returns `None` if that file has no program.
 pub fn program_with(path: &str, listing: &str) -> Option<String> {
-    let file = path.strip_prefix("book/code/src/")?;
-    Some(CHAPTERS.iter().find(|chapter| chapter.file == file)?.text(listing))
+    let file_name = path.strip_prefix("book/code/src/")?;
+    let chapter = CHAPTERS.iter().find(|chapter| chapter.file_name == file_name)?;
+    Some(chapter.assemble(listing))
 }
 
-impl Chapter {
-    fn text(&self, listing: &str) -> String {
-        let mut all = items(listing);
+impl ChapterSource {
+    /// Joins `listing` and the chapter's submodules into one program.
+    fn assemble(&self, listing: &str) -> String {
+        let mut items = split_items(listing);
         for module in self.modules {
-            all.extend(items(module).into_iter().filter(|item| !item.starts_with("use ") && !item.starts_with("//!")));
+            for item in split_items(module) {
+                let is_header = item.starts_with("use ") || item.starts_with("//!");
+                if !is_header {
+                    items.push(item);
+                }
+            }
         }
-        all.retain(|item| !item.starts_with("mod ") && !BOOK_ONLY.iter().any(|mark| item.contains(mark)));
-        all.retain(|item| !self.left_out.split(' ').any(|name| defines(item, name)));
+        items.retain(|item| !self.omits(item));
 
-        let mut text = without_mistaken_options(&all.join("\n\n"));
-        for name in self.left_out.split_whitespace() {
-            text = without_call(&text, name);
+        let mut text = without_unsafe_options(&items.join("\n\n"));
+        for function in self.omitted_functions {
+            text = without_call(&text, function);
         }
-        // These names are also those of parameters.
+
+        // Without its prefix, `show::message(message)` would try to call the parameter, so rename such functions.
         for name in ["message", "timer", "step"] {
             for prefix in ["show::", "pub(super) fn "] {
                 text = text.replace(&format!("{prefix}{name}("), &format!("{prefix}{name}_label("));
             }
         }
-        let replacements = [
-            ("show::", ""),
-            ("pub(super) ", ""),
-            ("RuleSet<Rule>", "()"),
-            ("ByRing", "Sticky"),
-            ("(Clone, Default,", "(Clone, Debug, Default,"),
-            ("(Clone, Deserialize", "(Clone, Debug, Deserialize"),
-            ("(Clone, PartialEq,", "(Clone, Debug, PartialEq,"),
-        ];
-        text = replacements.iter().fold(text, |text, (old, new)| text.replace(old, new));
+        for (old, new) in REPLACEMENTS {
+            text = text.replace(old, new);
+        }
         self.with_imports(&without_unused_constants(&text))
     }
 
-    /// Replaces the listing's imports from `kvs_zoo` with those that the whole program needs.
-    fn with_imports(&self, text: &str) -> String {
-        let is_import = |item: &String| item.starts_with("use kvs_zoo");
-        let mut all = items(text);
-        let lines = all.iter().filter(|item| !is_import(item)).flat_map(|item| item.lines());
-        let code = lines.filter_map(|line| line.split("//").next());
-        let words: BTreeSet<&str> = code.flat_map(|line| line.split(|sign: char| !sign.is_alphanumeric())).collect();
+    fn omits(&self, item: &str) -> bool {
+        item.starts_with("mod ")
+            || OMITTED_ITEM_PATTERNS.iter().any(|pattern| item.contains(pattern))
+            || self.omitted_functions.iter().any(|function| defines_function(item, function))
+    }
 
-        let mut imports: BTreeMap<&str, BTreeSet<&str>> = BTreeMap::new();
-        for (module, name) in self.modules.iter().chain([&self.listing]).flat_map(|file| imports_of(file)) {
-            // Code doesn't name a trait whose methods it calls.
-            let is_needed = if name == "SyncContext" {
-                text.contains("when_synced") || text.contains("durably_if")
-            } else {
-                words.contains(name)
-            };
-            if name == "*" || is_needed {
-                imports.entry(module).or_default().insert(name);
+    /// Replaces the listing's imports from `kvs_zoo` with the imports that the whole program needs.
+    fn with_imports(&self, text: &str) -> String {
+        let mut items = split_items(text);
+        let used_words = words_in_code(&items);
+
+        let mut names_by_module: BTreeMap<&str, BTreeSet<&str>> = BTreeMap::new();
+        for file in self.modules.iter().chain([&self.listing]) {
+            for (module, name) in zoo_imports(file) {
+                let is_needed = match name {
+                    "*" => true,
+                    // The code never mentions this trait by name, so look for its methods.
+                    "SyncContext" => text.contains("when_synced") || text.contains("durably_if"),
+                    _ => used_words.contains(name),
+                };
+                if is_needed {
+                    names_by_module.entry(module).or_default().insert(name);
+                }
             }
         }
-        let lines = imports.into_iter().map(|(module, names)| match &Vec::from_iter(names)[..] {
-            [name] => format!("use kvs_zoo::{module}::{name};"),
-            names => format!("use kvs_zoo::{module}::{{{}}};", names.join(", ")),
-        });
-        if let Some(item) = all.iter_mut().find(|item| is_import(item)) {
-            *item = lines.collect::<Vec<_>>().join("\n");
+
+        let statements: Vec<_> =
+            names_by_module.into_iter().map(|(module, names)| use_statement(module, names)).collect();
+        if let Some(imports) = items.iter_mut().find(|item| is_zoo_import(item)) {
+            *imports = statements.join("\n");
         }
-        all.join("\n\n") + "\n"
+        items.join("\n\n") + "\n"
     }
 }
 
-/// Returns each name that a file imports from a module of `kvs_zoo`, after that module.
-fn imports_of(file: &str) -> impl Iterator<Item = (&str, &str)> {
-    let statements = file.split("use kvs_zoo::").skip(1).filter_map(|rest| rest.split(';').next());
-    statements.filter_map(|statement| statement.split_once("::")).flat_map(|(module, names)| {
-        let names = names.split(['{', ',', '}']).map(str::trim).filter(|name| !name.is_empty());
-        names.map(move |name| (module, name))
-    })
-}
-
-fn items(text: &str) -> Vec<String> {
+/// Splits a file into its top-level items, each with its comments, and drops mdBook's anchor lines.
+///
+/// An item ends at a blank line that is followed by an unindented line, so a block of imports counts as one item.
+fn split_items(text: &str) -> Vec<String> {
     let lines: Vec<&str> = text.lines().filter(|line| !line.trim_start().starts_with("// ANCHOR")).collect();
-    let items = lines.chunk_by(|line, next| !line.is_empty() || next.starts_with(' '));
-    items.map(|lines| lines.join("\n").trim_end().into()).collect()
+    lines
+        .chunk_by(|line, next| !line.is_empty() || next.starts_with(' '))
+        .map(|lines| lines.join("\n").trim_end().into())
+        .collect()
 }
 
-fn defines(item: &str, function: &str) -> bool {
-    let mut heads = item.lines().filter_map(|line| line.trim_start_matches("pub(super) ").split(['(', '<']).next());
-    heads.any(|head| head.trim_start_matches("pub ").strip_prefix("fn ") == Some(function))
+/// Whether `item` defines a free function with this name. Methods don't match, because they are indented.
+fn defines_function(item: &str, name: &str) -> bool {
+    item.lines()
+        .map(|line| line.trim_start_matches("pub(super) ").trim_start_matches("pub "))
+        .filter_map(|line| line.strip_prefix("fn "))
+        .any(|signature| signature.split(['(', '<']).next() == Some(name))
 }
 
-/// Removes the method that only calls a function of `show.rs`, or else the statement that calls it.
+/// Removes the fields of `options!` that switch a rule off or a deliberate mistake on.
+fn without_unsafe_options(text: &str) -> String {
+    let mut lines: Vec<&str> = text.lines().collect();
+    while let Some(index) = lines.iter().position(|line| line.contains("#[options(") || line.contains("\"Mistake: ")) {
+        // Remove the attribute together with the doc comment above it and the field below it.
+        let doc_lines = lines[..index].iter().rev().take_while(|line| line.trim_start().starts_with("///")).count();
+        lines.drain(index - doc_lines..=index + 1);
+    }
+    lines.join("\n")
+}
+
+/// Removes the code that calls an omitted function of `show.rs`: a method that only forwards to the function, or a
+/// statement of the form `status = function(…);`.
 fn without_call(text: &str, function: &str) -> String {
     let mut lines: Vec<&str> = text.lines().collect();
     if let Some(call) = lines.iter().position(|line| line.contains(&format!("show::{function}("))) {
+        // A forwarding method takes four lines: a blank line, the signature, the call and the closing brace.
         lines.drain(call - 2..=call + 1);
     }
     lines.retain(|line| !line.contains(&format!("status = {function}(")));
     lines.join("\n")
 }
 
-/// Removes the fields of `options!` that switch a rule off, or a mistake on.
-fn without_mistaken_options(text: &str) -> String {
-    let mut lines: Vec<&str> = text.lines().collect();
-    while let Some(index) = lines.iter().position(|line| line.contains("#[options(") || line.contains("\"Mistake: ")) {
-        let docs = lines[..index].iter().rev().take_while(|line| line.trim_start().starts_with("///")).count();
-        lines.drain(index - docs..=index + 1);
-    }
-    lines.join("\n")
+/// Removes the constants whose names appear only in their own definitions. Constants with a doc comment are kept.
+fn without_unused_constants(text: &str) -> String {
+    let mut items = split_items(text);
+    items.retain(|item| constant_name(item).is_none_or(|name| text.matches(name).count() > 1));
+    items.join("\n\n") + "\n"
 }
 
-fn without_unused_constants(text: &str) -> String {
-    let is_unused = |item: &String| {
-        let name = item.strip_prefix("const ").and_then(|rest| rest.split(':').next());
-        name.is_some_and(|name| text.matches(name).count() == 1)
-    };
-    items(text).into_iter().filter(|item| !is_unused(item)).collect::<Vec<_>>().join("\n\n") + "\n"
+fn constant_name(item: &str) -> Option<&str> {
+    item.strip_prefix("const ")?.split(':').next()
+}
+
+/// Returns the words that appear in `items` outside of comments and imports from `kvs_zoo`.
+fn words_in_code(items: &[String]) -> BTreeSet<&str> {
+    items
+        .iter()
+        .filter(|item| !is_zoo_import(item))
+        .flat_map(|item| item.lines())
+        .filter_map(|line| line.split("//").next())
+        .flat_map(|code| code.split(|character: char| !character.is_alphanumeric()))
+        .collect()
+}
+
+fn is_zoo_import(item: &str) -> bool {
+    item.starts_with("use kvs_zoo")
+}
+
+/// Returns a file's imports from the modules of `kvs_zoo` as pairs of module and name, such as `("status", "Label")`.
+fn zoo_imports(file: &str) -> Vec<(&str, &str)> {
+    let mut imports = Vec::new();
+    let paths = file.split("use kvs_zoo::").skip(1).filter_map(|rest| rest.split(';').next());
+    for path in paths {
+        let Some((module, names)) = path.split_once("::") else { continue };
+        for name in names.split(['{', ',', '}']).map(str::trim) {
+            if !name.is_empty() {
+                imports.push((module, name));
+            }
+        }
+    }
+    imports
+}
+
+fn use_statement(module: &str, names: BTreeSet<&str>) -> String {
+    match &Vec::from_iter(names)[..] {
+        [name] => format!("use kvs_zoo::{module}::{name};"),
+        names => format!("use kvs_zoo::{module}::{{{}}};", names.join(", ")),
+    }
 }

@@ -1,6 +1,6 @@
 //! Chapter "Time and order": replicas without a leader, and four ways to decide which write replaces which.
 //!
-//! It has no deletions, and never forgets a write.
+//! To stay short, the store doesn't support deletes, and keeps every write in its log forever.
 
 use kvs_zoo::lattice::{Dot, ReplicaId};
 use kvs_zoo::prelude::*;

@@ -1,4 +1,8 @@
 //! Runs the code that Hydro generates for one server, one input at a time.
+//!
+//! The generated code reads from async streams and writes to callbacks, but the simulator works in synchronous steps.
+//! [`Dataflow::run`] bridges the two: it puts an [`Input`] into a channel, polls the program once, and returns each
+//! [`Output`] that the callbacks have collected.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -35,8 +39,8 @@ pub(crate) enum Output {
 
 /// The running program of one server.
 pub(crate) struct Dataflow {
-    /// Each poll runs the program until it is idle. The program borrows its ID and its callbacks, and a future can own
-    /// both a value and its borrower, which a struct can't.
+    /// Each poll runs the program until it is idle. This is a future because the program borrows its ID and callbacks:
+    /// an async block can hold both a value and a reference to it, which a struct can't.
     program: LocalBoxFuture<'static, ()>,
     requests: UnboundedSender<Request>,
     gossip: UnboundedSender<(MemberId, Entry)>,
@@ -49,10 +53,12 @@ impl Dataflow {
     pub(crate) fn new(me: NodeId, servers: &[NodeId]) -> Self {
         let others = servers.iter().filter(|server| **server != me);
         let members: Vec<_> = others.map(|server| (member_id(*server), MembershipEvent::Joined)).collect();
+
         let (requests, request_stream) = unbounded();
         let (gossip, gossip_stream) = unbounded();
         let (ticks, tick_stream) = unbounded();
         let outputs = Rc::new(RefCell::new(Vec::new()));
+
         let emitted = Rc::clone(&outputs);
         let program = async move {
             let me = member_id(me);
@@ -73,9 +79,11 @@ impl Dataflow {
             );
             loop {
                 flow.run_available_sync();
+                // Yield until `run` polls again with the next input.
                 futures::pending!();
             }
         };
+
         Self { program: program.boxed_local(), requests, gossip, ticks, outputs }
     }
 

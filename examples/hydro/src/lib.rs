@@ -1,4 +1,7 @@
-//! The [Hydro](https://hydro.run) program of the crate `store`, as a [`Process`].
+//! Runs the [Hydro](https://hydro.run) program of the crate `store` in the simulator.
+//!
+//! [`Hydro`] wraps the program as a [`Process`]. It turns requests, messages and timers into items of the program's
+//! input streams, and turns the program's outputs into replies and messages.
 
 mod dataflow;
 
@@ -29,7 +32,7 @@ pub struct Hydro {
     /// A process must be `Send` and `Sync`, and a dataflow is neither. A search keeps each run on one thread, and the
     /// wrapper panics if another thread uses or drops the dataflow.
     dataflow: SendWrapper<Dataflow>,
-    /// The requests without a reply, by their IDs in the program.
+    /// Maps the program's ID of each unanswered request to the simulator's ID.
     pending: BTreeMap<u64, RequestId>,
     next_id: u64,
     /// The last item of the program's stream `contents`.
@@ -53,6 +56,7 @@ impl Process for Hydro {
             KVSOperation::Put(key, value) => (key.to_string(), Some(value.to_string())),
             _ => return cx.refuse(request.id),
         };
+
         let id = self.next_id;
         self.next_id += 1;
         self.pending.insert(id, request.id);
@@ -83,8 +87,9 @@ impl Process for Hydro {
 }
 
 impl Hydro {
-    /// Gives the program an input, and carries out its outputs. Keys and values come from clients, so none is too
-    /// long, and `abridged` only converts them.
+    /// Feeds one input to the program, and acts on its outputs.
+    ///
+    /// All keys and values came from clients and are within the length limit, so `abridged` never shortens them.
     fn step(&mut self, input: Input, cx: &mut Context<'_, Self>) {
         for output in self.dataflow.run(input) {
             match output {
@@ -104,7 +109,7 @@ impl Hydro {
     }
 }
 
-/// Reports and the page's inspector show only the data.
+/// Prints only the data, for failure reports and the playground's inspector.
 impl fmt::Debug for Hydro {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Hydro").field("data", &self.data).finish()

@@ -1,3 +1,5 @@
+//! Runs the code generation of stageleft, the library behind Hydro's `q!` macro.
+
 fn main() {
     stageleft_tool::gen_final!();
 }

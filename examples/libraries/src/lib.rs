@@ -1,6 +1,7 @@
-//! Published consensus libraries as stores. The adapter for noraft is in `book/code`.
+//! Adapters that run published consensus libraries in the simulator. The adapter for noraft is in `book/code`.
 //!
-//! None has an invariant of its own. Each shows its role, term and log in `status`, and the search does the rest.
+//! The adapters define no invariants. Each one reports its server's role, term and log in `status`, which is enough for
+//! the simulator to check the standard consensus invariants.
 
 pub mod openraft;
 pub mod raft_rs;

@@ -1,4 +1,7 @@
-//! Describes the leader and its followers to pictures, reports and the search.
+//! Connects the leader with followers to the simulator. The algorithm itself is in the parent module.
+//!
+//! This module describes servers, messages and timers for pictures and failure reports. [`server`] configures the
+//! cluster, and [`store`] adds the name and description for the catalog.
 
 use kvs_zoo::catalog::{Store, StoreInfo};
 use kvs_zoo::prelude::*;
@@ -18,11 +21,14 @@ pub(super) fn status(server: &Copies) -> ServerStatus<'_> {
         Role::Leader { .. } => ServerRole::Leader,
     };
     let log = server.saved.log.iter().map(|entry| LogEntry::of(entry.id, entry.op.clone()));
-    // A server executes each entry as soon as it has it, so a failover can undo it.
+
+    // A server executes each entry as soon as it arrives, and a failover can undo that. Servers may therefore disagree,
+    // so the usual consensus invariants don't apply.
     let status = ServerStatus { may_diverge: true, ..ServerStatus::new(role) };
     status.in_term(server.saved.term).with_log(log, server.saved.log.len())
 }
 
+/// Labels a message, and attaches the writes that it carries so that pictures can follow them between servers.
 pub(super) fn message(message: &Message) -> Label<'_> {
     let (mut label, entries): (_, &[Entry]) = match message {
         Message::Forward(entry) => (Label::new("Forward", entry.op.brief()), std::slice::from_ref(entry)),
@@ -33,6 +39,7 @@ pub(super) fn message(message: &Message) -> Label<'_> {
         Message::Stored(1) => (Label::new("Stored", "1 entry"), &[]),
         Message::Stored(length) => (Label::new("Stored", format!("{length} entries")), &[]),
     };
+
     for entry in entries {
         if let KVSOperation::Put(key, value) = &entry.op {
             label = label.carrying(key, value);
@@ -48,7 +55,8 @@ pub(super) fn timer(timer: &Timer) -> Label<'_> {
     }
 }
 
-/// Composes three servers, with clients that each stay with one of them.
+/// Configures three servers, with clients that each stay with one server. The store claims to be linearizable unless a
+/// disk is wiped.
 pub fn server() -> Servers<Copies> {
     let linearizable = Claim::new(Guarantee::Linearizability, &[Fault::Wipe]);
     Servers::new(3).claiming(linearizable).surviving(Survives::TransientFaults)

@@ -1,4 +1,7 @@
-//! Describes the database to pictures and reports, and makes a store of it.
+//! Connects the transactional database to the simulator. The algorithm itself is in the parent module.
+//!
+//! This module describes the server's state for pictures and failure reports, and defines an invariant. [`server`]
+//! configures the cluster, and [`store`] adds the name and description for the catalog.
 
 use std::fmt;
 
@@ -8,7 +11,7 @@ use kvs_zoo::status::{Field, ServerStatus};
 
 use super::Database;
 
-/// Shows the latest timestamp, and the one at which each open transaction began.
+/// Shows the latest timestamp, and the client and start timestamp of each open transaction.
 pub(super) fn status(server: &Database) -> ServerStatus<'_> {
     ServerStatus::default().with_fields(|| {
         let open: Vec<_> = server.open.iter().map(|open| format!("{} at {}", open.client.node, open.start)).collect();
@@ -17,7 +20,8 @@ pub(super) fn status(server: &Database) -> ServerStatus<'_> {
     })
 }
 
-/// Has only the newest values. A report tells each change of a field, and the others change with each request.
+/// Prints only the newest value of each key. Failure reports list every change in this output, so fields that change
+/// with each request would clutter them.
 impl fmt::Debug for Database {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let mut data = BTreeMap::new();
@@ -28,13 +32,15 @@ impl fmt::Debug for Database {
     }
 }
 
-/// Catches a check that refuses too much. No isolation level does, because refusing a commit is always safe.
+/// Checks that a commit is refused only if it has a conflict. The isolation checks can't catch a server that refuses
+/// too often, because refusing a commit is always safe.
 fn no_needless_refusal(servers: &[&Database]) -> Result<(), String> {
     for server in servers {
         let Some(txn) = &server.last_refused else { continue };
         if txn.writes.is_empty() {
             return Err("a commit was refused, although its transaction wrote nothing".into());
         }
+
         let mut changes = server.versions.iter().filter(|version| version.timestamp > txn.start);
         if !changes.any(|change| txn.writes.contains_key(&change.key) || txn.reads.contains(&change.key)) {
             return Err("a commit was refused, although none of its keys had changed".into());
@@ -43,7 +49,8 @@ fn no_needless_refusal(servers: &[&Database]) -> Result<(), String> {
     Ok(())
 }
 
-/// Composes one server with clients that send it their transactions.
+/// Configures one server, with clients that run transactions. The server has no disk, so its guarantee ends if it
+/// crashes.
 pub fn server() -> Servers<Database> {
     let serializable = Claim::new(Guarantee::StrictSerializability, &[Fault::Crash, Fault::Wipe]);
     // Locks never expire here, so a client that has timed out can block the others forever.

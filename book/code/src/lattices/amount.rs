@@ -1,4 +1,4 @@
-//! The number of bottles that shoppers want.
+//! The simplest lattice: the number of bottles of milk that shoppers want.
 
 use std::mem::replace;
 

@@ -1,4 +1,7 @@
-//! Describes the shop to pictures and reports.
+//! Connects the shop under load to the simulator. The algorithm itself is in the parent module.
+//!
+//! This module describes messages and timers for pictures and failure reports. [`server`] configures the cluster, and
+//! [`store`] adds the name and description for the catalog.
 
 use kvs_zoo::catalog::{Store, StoreInfo};
 use kvs_zoo::prelude::*;
@@ -38,7 +41,7 @@ impl Router for FrontDoor {
     }
 }
 
-/// Composes the shop. The option `replicas` is the number of its servers.
+/// Configures the shop: one database and two web servers, unless the option `replicas` sets another total.
 pub fn server() -> Servers<Shop> {
     let linearizable = Claim::new(Guarantee::Linearizability, &[Fault::Wipe]);
     Servers::new(3)

@@ -1,4 +1,7 @@
-//! Describes the lock service, the storage and the jobs to pictures and reports.
+//! Connects the lock with fencing tokens to the simulator. The algorithm itself is in the parent module.
+//!
+//! This module describes messages for pictures and failure reports. [`server`] configures the cluster, and [`store`]
+//! adds the name and description for the catalog.
 
 use kvs_zoo::catalog::{Store, StoreInfo};
 use kvs_zoo::prelude::*;
@@ -25,7 +28,7 @@ pub(super) fn message(message: &Message) -> Label<'_> {
     label.among(KINDS)
 }
 
-/// Composes the lock service, two servers for jobs, and the storage.
+/// Configures four servers: the lock service, two servers that run jobs, and the storage.
 pub fn server() -> Servers<Fencing> {
     Servers::new(4).routing(RoundRobin).invariant("writes in token order", Fencing::invariant)
 }

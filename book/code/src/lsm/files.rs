@@ -1,4 +1,4 @@
-//! The bytes in the files. Logs and tables consist of records like those of the chapter "One server".
+//! The file formats of the LSM tree. Logs and tables consist of checksummed records, as in the chapter "One server".
 
 use kvs_zoo::prelude::*;
 

@@ -1,4 +1,7 @@
-//! Describes the LSM tree to pictures and reports, and makes a store of it.
+//! Connects the LSM tree to the simulator. The algorithm itself is in the parent module.
+//!
+//! This module describes the server's memory, files and background steps for pictures and failure reports. [`server`]
+//! configures the cluster, and [`store`] adds the name and description for the catalog.
 
 use kvs_zoo::catalog::{Store, StoreInfo};
 use kvs_zoo::prelude::*;
@@ -27,11 +30,13 @@ pub(super) fn step(step: Step) -> Label<'static> {
     }
 }
 
+/// Describes what the server has in memory: its memtables, the names of the files in use, and the Bloom filters.
 fn memory(server: &SmallLsm) -> Memory {
     let mut tables = vec![(MEMTABLE, records(&server.memtable))];
     if !server.frozen.is_empty() {
         tables.push((FROZEN, records(&server.frozen)));
     }
+
     let mut files = Vec::from([LOG, OLD_LOG, MANIFEST].map(String::from));
     let mut filters = Vec::new();
     for table in &server.tables {
@@ -43,6 +48,8 @@ fn memory(server: &SmallLsm) -> Memory {
     Memory { tables, files_in_use: Some(files), filters, lookup: lookup(server) }
 }
 
+/// Describes where a read searched for its key, and which tables the Bloom filters let it skip. Returns `None` if there
+/// is no read to show.
 fn lookup(SmallLsm { memtable, trail, .. }: &SmallLsm) -> Option<Lookup> {
     let key = trail.key.clone()?;
     let mut searched = vec![MEMTABLE.to_owned()];
@@ -53,6 +60,7 @@ fn lookup(SmallLsm { memtable, trail, .. }: &SmallLsm) -> Option<Lookup> {
     Some(Lookup { bits: bits(bits_of(&key)), key, searched, skipped: trail.skipped.clone() })
 }
 
+/// Returns the bits of a Bloom filter, lowest first.
 fn bits(filter: u16) -> Vec<bool> {
     (0..u16::BITS).map(|bit| filter & (1 << bit) != 0).collect()
 }
@@ -68,11 +76,13 @@ fn record((key, value): (Key, Option<Value>)) -> Record {
     }
 }
 
+/// Decodes a file for the picture of the disk. Trailing bytes that don't form a valid record are shown as torn.
 fn decode_file(name: &str, mut bytes: &[u8]) -> Vec<Record> {
     if name == MANIFEST {
         let tables: Vec<Table> = postcard::from_bytes(bytes).unwrap_or_default();
         return tables.iter().map(|table| Record::File(table.file())).collect();
     }
+
     let mut records = Vec::new();
     while let Some(entry) = take_record(&mut bytes) {
         records.push(record(entry));
@@ -83,7 +93,8 @@ fn decode_file(name: &str, mut bytes: &[u8]) -> Vec<Record> {
     records
 }
 
-/// Composes one server with clients that don't retry. It keeps no request IDs, so a duplicate can break it.
+/// Configures one server, with clients that don't retry. The server doesn't remember request IDs, so it is only
+/// linearizable if the network doesn't duplicate requests.
 pub fn server() -> Servers<SmallLsm> {
     let linearizable = Claim::new(Guarantee::Linearizability, &[Fault::Wipe, Fault::DamagedDisk, Fault::Duplicate]);
     Servers::new(1).with_deletes().claiming(linearizable).surviving(Survives::TransientFaults)

@@ -1,3 +1,7 @@
+//! The rules and options of the gossip protocol. A reader can switch each rule off to see why it is needed.
+//!
+//! A rule has three strings: its option name, its title, and the phrase for what a server did because it was off.
+
 use kvs_zoo::prelude::*;
 
 rules! {

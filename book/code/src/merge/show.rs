@@ -1,4 +1,8 @@
-//! Describes the small gossip to clients, pictures and reports.
+//! Connects the gossiping cart to the simulator. The algorithm itself is in the parent module.
+//!
+//! This module describes messages and timers for pictures and failure reports, and converts between amounts and the
+//! text values that clients use. [`server`] configures the cluster, and [`store`] adds the name and description for the
+//! catalog.
 
 use std::sync::LazyLock;
 
@@ -17,13 +21,15 @@ const KINDS: &[MessageKind] = &[
     MessageKind::new("Cart", Color::Query, "a replica's whole cart").routine(Routine::OnceKnown),
 ];
 
-/// Returns the number in a client's value. Other signs are skipped, since the search writes values such as `w7`.
+/// Parses a client's value as an amount, capped at [`AMOUNT_MAX`]. Skips everything but digits, because random runs
+/// write values such as `w7`.
 pub(super) fn number(text: &Value) -> u32 {
-    let digits = text.as_str().chars().filter_map(|sign| sign.to_digit(10));
+    let digits = text.as_str().chars().filter_map(|character| character.to_digit(10));
     digits.fold(0, |number, digit| (10 * number + digit).min(AMOUNT_MAX))
 }
 
-/// Returns an amount as a value; None for 0. Pictures borrow their values, so these are kept in a table.
+/// Converts an amount to a value, or to `None` if it is 0. The values are kept in a static table because
+/// `Process::values` must return references.
 pub(super) fn text(amount: u32) -> Option<&'static Value> {
     static TEXTS: LazyLock<Vec<Value>> =
         LazyLock::new(|| (1..=AMOUNT_MAX).map(|amount| Value::abridged(&amount.to_string())).collect());
@@ -41,6 +47,7 @@ pub(super) fn message(message: &Message) -> Label<'_> {
     label.among(KINDS)
 }
 
+/// Attaches a line of the cart to a label, so that pictures can follow that write between replicas.
 fn carrying<'a>(label: Label<'a>, item: &Key, line: Line) -> Label<'a> {
     match text(line.amount) {
         Some(value) => label.carrying(item, value),
@@ -55,7 +62,7 @@ pub(super) fn timer(timer: &Timer) -> Label<'_> {
     }
 }
 
-/// Composes three replicas, with clients that each stay with one of them.
+/// Configures three replicas, with clients that each stay with one replica.
 pub fn server() -> Servers<Gossiper> {
     let convergent = Claim::new(Guarantee::Convergence, &[]);
     Servers::new(3).with_deletes().claiming(convergent).surviving(Survives::AllBut(1))

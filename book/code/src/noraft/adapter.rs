@@ -1,5 +1,5 @@
 // ANCHOR: all
-//! Makes a store of noraft. That agrees only on the positions of commands, so this adapter sends and stores them.
+//! Runs noraft as a store. Its log holds only positions, so this adapter stores and sends the commands themselves.
 
 use kvs_zoo::prelude::*;
 use kvs_zoo::status::{Label, LogEntry, ServerRole, ServerStatus, ServerValues};

@@ -1,4 +1,7 @@
-//! Describes the single server to pictures and reports, and makes a store of it.
+//! Connects the single server to the simulator. The algorithm itself is in the parent module.
+//!
+//! This module describes the server's memory and log for pictures and failure reports. [`server`] configures the
+//! cluster, and [`store`] adds the name and description for the catalog.
 
 use std::fmt;
 
@@ -22,7 +25,8 @@ fn memory(server: &OneServer) -> Memory {
     Memory { tables: vec![("data", data.collect()), ("latest IDs", ids.collect())], ..Memory::default() }
 }
 
-/// Unlike recovery, this goes on after a torn record, so that the picture shows what that hides.
+/// Decodes the log for the picture of the disk. Unlike recovery, this continues past a torn record, so that the picture
+/// also shows the intact records that recovery can't reach.
 fn decode_log(_name: &str, mut bytes: &[u8]) -> Vec<Record> {
     let mut records = Vec::new();
     while let [_, after_first @ ..] = bytes {
@@ -30,6 +34,8 @@ fn decode_log(_name: &str, mut bytes: &[u8]) -> Vec<Record> {
             records.push(Record::Request(id, op));
             continue;
         }
+
+        // Skip one byte and try again. Consecutive invalid bytes count as one torn record.
         if records.last() != Some(&Record::Torn) {
             records.push(Record::Torn);
         }
@@ -38,14 +44,15 @@ fn decode_log(_name: &str, mut bytes: &[u8]) -> Vec<Record> {
     records
 }
 
-/// Leaves out the request IDs. A report tells each change of a field, and these change with each request.
+/// Prints only the data. Failure reports list every change in this output, and the request IDs would add a change for
+/// each request.
 impl fmt::Debug for OneServer {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("OneServer").field("data", &self.data).finish()
     }
 }
 
-/// Composes one server with clients that retry.
+/// Configures one server, with clients that retry.
 pub fn server() -> Servers<OneServer> {
     Servers::new(1)
         .retries(3)
@@ -54,7 +61,7 @@ pub fn server() -> Servers<OneServer> {
         .surviving(Survives::TransientFaults)
 }
 
-/// Composes one server with clients that also send compare-and-set.
+/// Like [`server`], but the clients also send compare-and-set requests.
 pub fn server_with_cas() -> Servers<OneServer> {
     server().with_compare_and_set()
 }

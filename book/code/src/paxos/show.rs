@@ -1,4 +1,7 @@
-//! Describes the small Paxos to pictures, reports and the search.
+//! Connects the book's Paxos to the simulator. The algorithm itself is in the parent module.
+//!
+//! This module describes servers and messages for pictures and failure reports. [`server`] configures the cluster, and
+//! [`store`] adds the name and description for the catalog.
 
 use std::fmt;
 
@@ -19,7 +22,7 @@ const KINDS: &[MessageKind] = &[
     MessageKind::new("Chosen", Color::Data, "chosen values, for a server that is behind"),
 ];
 
-/// Shows the values that a server has learned. Slots count from 1.
+/// Shows the values that a server knows to be chosen as its log. Pictures number the slots from 1.
 pub(super) fn status(server: &SmallPaxos) -> ServerStatus<'_> {
     let chosen = server.chosen.iter().map(|entry| LogEntry::of(entry.id, entry.op.clone()));
     let mut status = ServerStatus::new(ServerRole::Replica).with_log(chosen, server.chosen.len());
@@ -28,11 +31,12 @@ pub(super) fn status(server: &SmallPaxos) -> ServerStatus<'_> {
     status.with_fields(|| acceptor(server))
 }
 
-/// Adds the values that it has only accepted.
+/// Extends the log in `status` with the values that the server has accepted, but doesn't yet know to be chosen.
 fn with_accepted<'a>(mut status: ServerStatus<'a>, server: &'a SmallPaxos) -> ServerStatus<'a> {
     let accepted = server.saved.slots.range(server.chosen.len()..).filter_map(|(slot, acceptor)| {
         let Proposal { ballot, entry } = acceptor.accepted.as_ref()?;
-        let (index, term) = (*slot as u64 + 1, Some(Term::Ballot(*ballot)));
+        let index = *slot as u64 + 1;
+        let term = Some(Term::Ballot(*ballot));
         Some(LogEntry { index, term, ..LogEntry::of(entry.id, entry.op.clone()) })
     });
     if let Some(chosen) = status.log.take() {
@@ -41,12 +45,13 @@ fn with_accepted<'a>(mut status: ServerStatus<'a>, server: &'a SmallPaxos) -> Se
     status
 }
 
-/// Shows the acceptor of the last slot that the server has heard of.
+/// Shows what the server has promised and accepted in the highest slot that it has heard of.
 fn acceptor(server: &SmallPaxos) -> Vec<Field> {
     let last = server.saved.slots.last_key_value();
     let accepted = last.and_then(|(_, acceptor)| acceptor.accepted.as_ref()).map(|Proposal { ballot, entry }| {
         LogEntry { term: ballot.as_term(), ..LogEntry::of(entry.id, entry.op.clone()) }
     });
+
     let mut fields = vec![
         Field::term("promised", last.and_then(|(_, acceptor)| acceptor.promised.as_term())),
         Field::entry("accepted", accepted),
@@ -55,6 +60,7 @@ fn acceptor(server: &SmallPaxos) -> Vec<Field> {
     fields
 }
 
+/// Labels a message, and attaches the writes that it carries so that pictures can follow them between servers.
 pub(super) fn message(message: &Message) -> Label<'_> {
     let (kind, entries): (_, &[Entry]) = match &message.body {
         Body::Prepare => ("Prepare", &[]),
@@ -65,6 +71,7 @@ pub(super) fn message(message: &Message) -> Label<'_> {
         Body::PrepareRefused(_) | Body::AcceptRefused(_) => ("Refused", &[]),
         Body::Chosen(entries) => ("Chosen", entries),
     };
+
     let mut label = Label::lazy(kind, message).among(KINDS);
     for entry in entries {
         if let KVSOperation::Put(key, value) = &entry.op {
@@ -76,7 +83,8 @@ pub(super) fn message(message: &Message) -> Label<'_> {
 
 impl fmt::Display for Message {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (slot, ballot) = (self.slot + 1, self.ballot);
+        let slot = self.slot + 1;
+        let ballot = self.ballot;
         match &self.body {
             Body::Prepare | Body::Accepted => write!(f, "ballot {ballot}"),
             Body::Promise(None) => write!(f, "ballot {ballot}, no value yet"),
@@ -101,9 +109,11 @@ impl Payload for Message {
         })
     }
 
+    /// Returns the voting round that this message belongs to, and its part in that round.
     fn round(&self) -> Option<(RoundId, RoundStep)> {
         let slot = self.slot as u64 + 1;
-        let (prepare, accept) = (RoundId::Prepare(self.ballot), RoundId::Accept(self.ballot, slot));
+        let prepare = RoundId::Prepare(self.ballot);
+        let accept = RoundId::Accept(self.ballot, slot);
         Some(match &self.body {
             Body::Prepare => (prepare, RoundStep::Ask { words: format!("slot {slot}: promise?"), first_slot: slot }),
             Body::Promise(None) => (prepare, RoundStep::yes("")),
@@ -119,7 +129,7 @@ impl Payload for Message {
     }
 }
 
-/// Returns a word for a cell of the figure.
+/// Returns a short text for an entry. The chapter's examples compete for the key `seat`, so that key is omitted.
 fn value(entry: &Entry) -> String {
     match &entry.op {
         KVSOperation::Put(key, value) if key.as_str() == "seat" => value.to_string(),
@@ -127,10 +137,11 @@ fn value(entry: &Entry) -> String {
     }
 }
 
-/// Composes three servers, with clients that each stay with one of them.
+/// Configures three servers, with clients that each stay with one server. The store claims to be linearizable unless a
+/// disk is wiped.
 pub fn server() -> Servers<SmallPaxos> {
     let linearizable = Claim::new(Guarantee::Linearizability, &[Fault::Wipe]);
-    // Without backoff, two proposers can duel for ever.
+    // Without backoff, two proposers can outbid each other forever, so the store can't promise progress.
     Servers::<SmallPaxos>::new(3)
         .surviving_with(|options| options.backoff.then_some(Survives::AnyMinority))
         .claiming(linearizable)

@@ -1,4 +1,7 @@
-//! Describes the store with quorums to pictures and reports.
+//! Connects the quorum store to the simulator. The algorithm itself is in the parent module.
+//!
+//! This module describes servers and messages for pictures and failure reports. [`server`] configures the cluster, and
+//! [`store`] adds the name and description for the catalog.
 
 use std::fmt;
 
@@ -16,7 +19,8 @@ const KINDS: &[MessageKind] = &[
     MessageKind::new("Repair", Color::Repair, "the value that a read has found, for replicas that lack it"),
 ];
 
-/// The story of a failure tells each change of these fields, so it leaves out the requests that wait.
+/// Prints only the values and their versions. Failure reports list every change in this output, so pending requests
+/// would clutter them.
 impl fmt::Debug for SmallQuorums {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let mut fields = f.debug_struct("SmallQuorums");
@@ -31,21 +35,23 @@ pub(super) fn status(server: &SmallQuorums) -> ServerStatus<'_> {
     ServerStatus::default().with_fields(|| fields(server))
 }
 
-/// Shows both parts of a version: its number, and the client whose request ID breaks a tie. Of several keys, it shows
-/// only the numbers.
+/// Shows both parts of the stored version: its number, and the client whose request ID breaks ties. If the server has
+/// several keys, shows only their version numbers.
 fn fields(server: &SmallQuorums) -> Vec<Field> {
     let (number, id) = match &server.data.iter().collect::<Vec<_>>()[..] {
         [] => (None, None),
         [(_, only)] => (Some(version(only)), only.version.1),
         several => {
-            let numbers: Vec<_> = several.iter().map(|(key, it)| format!("{} of {key}", version(it))).collect();
+            let numbers: Vec<_> =
+                several.iter().map(|(key, stamped)| format!("{} of {key}", version(stamped))).collect();
             (Some(numbers.join(", ")), None)
         }
     };
     vec![Field::text("version", number), Field::server("tiebreaker", id.map(|id| id.client.node))]
 }
 
-/// Returns the number of a version, or its time if it comes from a clock: no run has a million writes.
+/// Formats a version number, which is either a counter or a clock time in microseconds. No run has a million writes, so
+/// a number that large must be a time.
 fn version(stamped: &Stamped) -> String {
     match stamped.version.0 {
         count @ ..1_000_000 => count.to_string(),
@@ -66,7 +72,8 @@ pub(super) fn message(message: &Message) -> Label<'_> {
     label.among(KINDS)
 }
 
-/// Composes three servers, with clients that send each request to the next one.
+/// Configures three servers, which clients use in turn. The store makes progress as long as enough servers are up for
+/// both a read quorum and a write quorum.
 pub fn server() -> Servers<SmallQuorums> {
     let linearizable = Claim::new(Guarantee::Linearizability, &[Fault::Wipe]);
     Servers::<SmallQuorums>::new(3)

@@ -1,4 +1,7 @@
-//! Describes the small Raft to pictures, reports and the search.
+//! Connects the book's Raft to the simulator. The algorithm itself is in the parent module.
+//!
+//! This module describes servers, messages and timers for pictures and failure reports. [`server`] configures the
+//! cluster, and [`store`] adds the name and description for the catalog.
 
 use kvs_zoo::catalog::{Store, StoreInfo};
 use kvs_zoo::prelude::*;
@@ -44,11 +47,13 @@ pub(super) fn message(message: &Message) -> Label<'_> {
     label.among(KINDS)
 }
 
+/// Labels an `Append`, and attaches the writes that it carries so that pictures can follow them between servers.
 fn entries(Append { entries, .. }: &Append) -> Label<'_> {
     let words = match &entries[..] {
         [only] => only.op.brief(),
         _ => format!("{} entries", entries.len()),
     };
+
     let mut label = Label::new("Append", words);
     for entry in entries {
         if let KVSOperation::Put(key, value) = &entry.op {
@@ -65,7 +70,8 @@ pub(super) fn timer(timer: &Timer) -> Label<'_> {
     }
 }
 
-/// Composes three servers, with clients that look for the leader.
+/// Configures three servers, with clients that look for the leader. The store claims to be linearizable unless a disk
+/// is wiped.
 pub fn server() -> Servers<SmallRaft> {
     let linearizable = Claim::new(Guarantee::Linearizability, &[Fault::Wipe]);
     Servers::new(3).routing(Leader).claiming(linearizable).surviving(Survives::AnyMinority)

@@ -1,4 +1,7 @@
-//! Consistent hashing.
+//! Consistent hashing: servers and keys are hashed to positions on a ring.
+//!
+//! Each server has one or more places on the ring (virtual nodes). A key belongs to the next place clockwise, and the
+//! keys of one place form a shard. Adding a server therefore moves only the keys just before its places.
 
 use kvs_zoo::NodeId;
 use serde::Deserialize;

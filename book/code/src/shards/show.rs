@@ -1,4 +1,7 @@
-//! Describes the small sharded store to pictures, reports and the search.
+//! Connects the sharded store to the simulator. The algorithm itself is in the parent module.
+//!
+//! This module describes servers, messages and timers for pictures and failure reports. [`server`] configures the
+//! cluster, and [`store`] adds the name and description for the catalog.
 
 use std::fmt;
 
@@ -13,8 +16,8 @@ const KINDS: &[MessageKind] = &[
     MessageKind::new("Receipt", Color::Ack, "the new owner has got the shard"),
 ];
 
-/// Prints a field for each shard, such as `shard 4: owned in epoch 1 with cart=milk`. Reports tell these as they
-/// change.
+/// Prints a field for each shard, such as `shard 4: owned in epoch 1 with cart=milk`. Failure reports list every change
+/// in these fields.
 impl fmt::Debug for SmallShards {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let mut fields = f.debug_struct("SmallShards");
@@ -36,9 +39,11 @@ pub(super) fn status(server: &SmallShards) -> ServerStatus<'_> {
     ServerStatus::default().with_fields(|| fields(server))
 }
 
-/// Shows the keys that the server owns, the shards for which it awaits a receipt, and the epochs of those that moved.
+/// Shows the keys that the server owns, the shards that it is handing over, and the epoch of each shard that has moved.
 fn fields(server: &SmallShards) -> Vec<Field> {
-    let (mut owned, mut leaving, mut epochs) = (Vec::new(), Vec::new(), Vec::new());
+    let mut owned = Vec::new();
+    let mut leaving = Vec::new();
+    let mut epochs = Vec::new();
     let moved = server.shards.iter().filter(|shard| shard.epoch > 0).count();
     for (number, Shard { owner, epoch, is_leaving, contents }) in server.shards.iter().enumerate() {
         let keys: Vec<&str> = contents.data.iter().map(|(key, _)| key.as_str()).collect();
@@ -52,10 +57,12 @@ fn fields(server: &SmallShards) -> Vec<Field> {
             epochs.push(if moved == 1 { epoch.to_string() } else { format!("{epoch} of shard {number}") });
         }
     }
+
     let field = |name, parts: Vec<String>| Field::text(name, (!parts.is_empty()).then(|| parts.join(", ")));
     vec![field("owned keys", owned), field("leaving", leaving), field("epoch", epochs)]
 }
 
+/// Labels a message, and attaches the writes that it carries so that pictures can follow them between servers.
 pub(super) fn message(message: &Message) -> Label<'_> {
     let label = match message {
         Message::Handover(number, epoch, contents) => {
@@ -78,7 +85,7 @@ pub(super) fn timer(timer: &Timer) -> Label<'_> {
     }
 }
 
-/// Composes three servers, with clients that retry.
+/// Configures three servers, with clients that retry.
 pub fn server() -> Servers<SmallShards> {
     Servers::new(3)
         .routing(ByRing)

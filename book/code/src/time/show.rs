@@ -1,4 +1,7 @@
-//! Describes the leaderless store to pictures, reports and the search.
+//! Connects the leaderless store to the simulator. The algorithm itself is in the parent module.
+//!
+//! This module describes replicas and messages for pictures and failure reports, and defines an invariant. [`server`]
+//! configures the cluster, and [`store`] adds the name and description for the catalog.
 
 use std::fmt;
 
@@ -14,29 +17,38 @@ const KINDS: &[MessageKind] = &[
     MessageKind::new("Applied", Color::Ack, "a replica has applied the writes").routine(Routine::Always),
 ];
 
+/// Checks that the replicas apply writes in causal order, and keep exactly the writes that no client has replaced.
 fn check(replicas: &[&Leaderless]) -> Result<(), String> {
     for replica in replicas {
         for (index, write) in replica.log.iter().enumerate() {
             if !replica.clock.has_seen(&write.clock) {
                 return Err(format!("{write:?} was applied before one of its causes"));
             }
+
+            // A write may be dropped only if a client saw it and then wrote the same key.
             let (earlier, later) = replica.log.split_at(index);
             let is_seen = later.iter().chain(earlier).any(|new| new.author_had_seen(write) && new.key == write.key);
             if !is_seen && !replica.has(write) {
                 return Err(format!("a replica dropped {write:?}, although no later writer had seen it"));
             }
         }
+
+        // Conversely, a write must be dropped once a client has read and overwritten it.
         for old in &replica.current {
             if let Some(new) = replica.log.iter().find(|new| new.key == old.key && new.context.covers(old.dot)) {
                 return Err(format!("a replica keeps {old:?}, although a client read it and then wrote {new:?}"));
             }
         }
+
+        // A write may wait only while one of its causes is missing.
         for write in &replica.waiting {
             let mut afterward = replica.clock.clone();
             if afterward.bump(write.dot.replica) == write.dot.count && afterward.has_seen(&write.clock) {
                 return Err(format!("{write:?} is still waiting, although all its causes have been applied"));
             }
         }
+
+        // Replicas that have applied the same writes must agree, whatever the order of arrival.
         for other in replicas.iter().filter(|other| other.clock == replica.clock) {
             if let Some(write) = replica.current.iter().find(|write| !other.has(write)) {
                 return Err(format!("two replicas have applied the same writes, and only one keeps {write:?}"));
@@ -47,6 +59,7 @@ fn check(replicas: &[&Leaderless]) -> Result<(), String> {
 }
 
 impl Leaderless {
+    /// Whether `write` is among this replica's current values.
     fn has(&self, write: &Write) -> bool {
         self.current.iter().any(|own| own.dot == write.dot)
     }
@@ -56,8 +69,8 @@ pub(super) fn status(replica: &Leaderless) -> ServerStatus<'_> {
     ServerStatus { waiting: replica.waiting.len(), ..ServerStatus::default() }.with_fields(|| fields(replica))
 }
 
-/// Shows the vector clock, the Lamport clock, and the writes that wait for their turn. Stories tell each change of a
-/// field, so timestamps and dots appear only where they matter.
+/// Shows the vector clock, the Lamport clock, and the writes that can't be applied yet. Failure reports list every
+/// change in these fields, so timestamps and dots appear only when they matter.
 fn fields(replica: &Leaderless) -> Vec<Field> {
     let ids = replica.replicas.iter().map(|&node| ReplicaId { node, ..ReplicaId::default() });
     let counts: Vec<_> = ids.map(|id| replica.clock.get(id).to_string()).collect();
@@ -75,7 +88,7 @@ fn fields(replica: &Leaderless) -> Vec<Field> {
     ]
 }
 
-/// Returns the times of the last two writes, if they have one key and the second has the earlier time.
+/// Formats the wall-clock times of the last two writes, if both wrote the same key and the second has the earlier time.
 fn reversed_timestamps(replica: &Leaderless) -> Option<String> {
     let [.., first, second] = &replica.log[..] else { return None };
     let words = |write: &Write| format!("{} {:.2} s", write.value, write.wall_clock.as_us() as f64 / 1e6);
@@ -83,7 +96,8 @@ fn reversed_timestamps(replica: &Leaderless) -> Option<String> {
     is_reversed.then(|| format!("{}, {}", words(first), words(second)))
 }
 
-/// Returns the dots of the values of the key that was written last, if it has several.
+/// Formats the dot (replica and sequence number) of each value of the most recently written key. Returns `None` unless
+/// that key has siblings, that is, several concurrent values.
 fn dots_of_siblings(replica: &Leaderless) -> Option<String> {
     let key = &replica.log.last()?.key;
     let siblings = replica.current.iter().filter(|write| write.key == *key);
@@ -91,7 +105,7 @@ fn dots_of_siblings(replica: &Leaderless) -> Option<String> {
     (dots.len() > 1).then(|| dots.join(", "))
 }
 
-/// Returns all siblings, the newest last.
+/// Returns all current values, including concurrent ones, ordered by wall-clock time.
 pub(super) fn values(replica: &Leaderless) -> ServerValues<'_> {
     let mut writes: Vec<&Write> = replica.current.iter().collect();
     writes.sort_by_key(|write| (write.wall_clock, write.dot));
@@ -112,14 +126,15 @@ impl fmt::Debug for Write {
     }
 }
 
-/// Reports tell each change of these fields.
+/// Prints only the current and the waiting writes, because failure reports list every change in this output.
 impl fmt::Debug for Leaderless {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Leaderless").field("current", &self.current).field("waiting", &self.waiting).finish()
     }
 }
 
-/// Composes three replicas, with clients that each stay with one of them.
+/// Configures three replicas, with clients that each stay with one replica. The session guarantees end if a client
+/// switches replicas or a disk is wiped.
 pub fn server() -> Servers<Leaderless> {
     let while_they_stay = |guarantee| Claim::new(guarantee, &[Fault::Roaming, Fault::Wipe]);
     Servers::new(3)

@@ -1,4 +1,7 @@
-//! Describes two-phase commit to pictures, reports and the search.
+//! Connects two-phase commit to the simulator. The algorithm itself is in the parent module.
+//!
+//! This module describes servers, messages and timers for pictures and failure reports. [`server`] configures the
+//! cluster, and [`store`] adds the name and description for the catalog.
 
 use kvs_zoo::catalog::{Store, StoreInfo};
 use kvs_zoo::prelude::*;
@@ -14,13 +17,14 @@ const KINDS: &[MessageKind] = &[
     MessageKind::new("Abort", Color::Rejection, "the decision that no participant writes"),
 ];
 
-/// Shows the committed writes as a log, and the prepared ones as its undecided end, which pictures draw hollow.
+/// Shows a server's writes as a log: first the committed writes, then the prepared ones, which pictures draw hollow.
 pub(super) fn status(server: &TwoPhase) -> ServerStatus<'_> {
     let Saved { written, prepared, .. } = &server.saved;
     let entry =
         |id: &RequestId, key: &Key, value: &Value| LogEntry::of(*id, KVSOperation::Put(key.clone(), value.clone()));
     let mut log: Vec<_> = written.iter().map(|(id, key, value)| entry(id, key, value)).collect();
     log.extend(prepared.iter().map(|(id, (key, value))| entry(id, key, value)));
+
     let role = if server.me == COORDINATOR { ServerRole::Coordinator } else { ServerRole::Participant };
     let mut status = ServerStatus::new(role).with_log(log, written.len());
     status.may_diverge = true;
@@ -37,7 +41,8 @@ fn fields(server: &TwoPhase) -> Vec<Field> {
     vec![transactions("committed", ended(Outcome::Commit)), transactions("aborted", ended(Outcome::Abort))]
 }
 
-/// Names a few transactions by their clients, and counts more.
+/// Summarizes transactions in a field: by their clients' names if there are one or two, and by their number if there
+/// are more or the names would be the same.
 fn transactions<'a>(name: &'static str, ids: impl Iterator<Item = &'a RequestId>) -> Field {
     let clients: Vec<NodeId> = ids.map(|id| id.client.node).collect();
     let words = match clients[..] {
@@ -68,7 +73,7 @@ pub(super) fn timer(timer: &Timer) -> Label<'_> {
     }
 }
 
-/// Composes a coordinator and two participants.
+/// Configures a coordinator and two participants. The store claims to be linearizable unless a disk is wiped.
 pub fn server() -> Servers<TwoPhase> {
     let linearizable = Claim::new(Guarantee::Linearizability, &[Fault::Wipe]);
     Servers::new(3)

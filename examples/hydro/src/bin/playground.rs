@@ -1,4 +1,4 @@
-//! The program of the page, which shows the store at `#hydro`.
+//! Starts the playground in the browser, with the Hydro store added at the address `#hydro`.
 
 use kvs_zoo::Error;
 use kvs_zoo::catalog::{self, StoreInfo};

@@ -1,4 +1,10 @@
-//! openraft 0.9 as a store, on its usual tokio runtime. It takes snapshots, and changes its members.
+//! Runs openraft 0.9 as a store in the simulator, on the library's usual tokio runtime.
+//!
+//! `network` and `storage` implement the library's traits on top of the simulated network and disk. This module passes
+//! client requests to the library, reports each server's status, and lets the simulator trigger snapshots and
+//! membership changes.
+//!
+//! Fatal errors are unwrapped on purpose: the simulator reports a panic as a failed run.
 
 mod network;
 mod storage;
@@ -25,23 +31,27 @@ type LogId = openraft::LogId<u32>;
 type SnapshotMeta = openraft::SnapshotMeta<u32, EmptyNode>;
 type Vote = openraft::Vote<u32>;
 
+/// An operator's command, which the simulator can issue during a run.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Action {
     TakeSnapshot,
-    /// Makes a random voter a learner, as before its maintenance.
+    /// Turns a random voter into a learner, as an operator would before taking it down for maintenance.
     DemoteOne,
     /// Makes all servers voters again.
     PromoteAll,
 }
 
+/// One server: a Raft node, and a handle to the storage that the node uses.
 pub struct OpenRaft {
     raft: openraft::Raft<Types>,
     storage: Storage,
 }
 
+/// Configures three servers, with clients that look for the leader.
+///
+/// The store doesn't promise to survive the permanent loss of a server, because it needs both remaining voters after a
+/// demotion. The latency is low because the library's calls time out after 50 ms.
 pub fn store() -> Servers<Tokio<OpenRaft>> {
-    // While only two servers vote, the store needs both.
-    // The library gives a call 50 ms.
     Servers::minimal(3)
         .routing(Leader)
         .surviving(Survives::TransientFaults)
@@ -57,7 +67,8 @@ impl AsyncProcess for OpenRaft {
     const TICK: Duration = Duration::from_millis(25);
 
     async fn boot(cx: &Cx) -> Self {
-        let (storage, network) = (Storage::open(cx), Network(cx.clone()));
+        let storage = Storage::open(cx);
+        let network = Network(cx.clone());
         let raft = openraft::Raft::new(cx.me().0, config(cx), network, storage.clone(), storage.clone()).await.unwrap();
         if !raft.is_initialized().await.unwrap() {
             raft.initialize(all_servers(cx)).await.unwrap();
@@ -90,8 +101,8 @@ impl AsyncProcess for OpenRaft {
             return vec![Action::TakeSnapshot];
         }
         let members = self.raft.metrics().borrow().membership_config.membership().clone();
-        let do_all_vote = members.get_joint_config().len() == 1 && members.learner_ids().next().is_none();
-        vec![Action::TakeSnapshot, if do_all_vote { Action::DemoteOne } else { Action::PromoteAll }]
+        let all_are_voters = members.get_joint_config().len() == 1 && members.learner_ids().next().is_none();
+        vec![Action::TakeSnapshot, if all_are_voters { Action::DemoteOne } else { Action::PromoteAll }]
     }
 
     async fn on_action(&self, action: Action, cx: &Cx) {
@@ -110,9 +121,10 @@ impl AsyncProcess for OpenRaft {
         let role = self.role();
         let state = self.storage.lock();
         let leader = state.saved.vote.unwrap_or_default().leader_id;
-        // Entry 0 has the first members. It is left out, as if a snapshot had it.
+        // Show only the entries after the snapshot. This always skips entry 0, which holds the initial membership.
         let snapshot = state.saved.snapshot.last_index();
-        let log: Vec<LogEntry> = state.saved.log.range(snapshot + 1..).map(|(_, entry)| show(entry)).collect();
+        let log: Vec<LogEntry> =
+            state.saved.log.range(snapshot + 1..).map(|(_, entry)| describe_entry(entry)).collect();
         let status = ServerStatus::new(role).in_term_of(leader.term, NodeId(leader.node_id));
         status.with_log_after(snapshot, log, state.machine.last_index())
     }
@@ -130,28 +142,35 @@ impl OpenRaft {
     fn role(&self) -> ServerRole {
         let metrics = self.raft.metrics();
         let metrics = metrics.borrow();
-        // The metrics lag while the library waits for the disk, and the role must fit the stored vote.
+        // The metrics lag behind while the library waits for the disk. Derive the role from the stored vote, so that it
+        // matches the term that `status` reports.
         let vote = self.storage.lock().saved.vote.unwrap_or_default();
         let is_own_vote = vote.leader_id.node_id == metrics.id;
-        match metrics.state {
-            ServerState::Learner => ServerRole::Learner,
-            _ if !is_own_vote => ServerRole::Follower,
-            _ if vote.committed => ServerRole::Leader,
-            _ => ServerRole::Candidate,
+        if matches!(metrics.state, ServerState::Learner) {
+            ServerRole::Learner
+        } else if !is_own_vote {
+            ServerRole::Follower
+        } else if vote.committed {
+            ServerRole::Leader
+        } else {
+            ServerRole::Candidate
         }
     }
 }
 
 fn config(cx: &Cx) -> Arc<Config> {
-    // Computing the defaults takes a parser of command lines.
+    // `Config::default` runs a command-line parser, so call it only once.
     static DEFAULTS: LazyLock<Config> = LazyLock::new(Config::default);
-    // The library draws its timeout from `thread_rng`, once. A range of one number leaves it no choice.
+
+    // The library draws its election timeout from `thread_rng`. To keep runs reproducible, draw the timeout here, and
+    // give the library a range that contains only that value.
     let spread = DEFAULTS.election_timeout_max - DEFAULTS.election_timeout_min;
     let timeout = DEFAULTS.election_timeout_min + u64::from(cx.random_below(spread as u32));
     Arc::new(Config {
         election_timeout_min: timeout,
         election_timeout_max: timeout + 1,
-        // By default, 1,000 entries stay after a snapshot. No run is that long, so none would send a snapshot.
+        // By default, the log keeps 1,000 entries after a snapshot. No run is that long, so a leader would never need
+        // to send its snapshot.
         max_in_snapshot_log_to_keep: 0,
         ..DEFAULTS.clone()
     })
@@ -161,9 +180,9 @@ fn all_servers(cx: &Cx) -> BTreeSet<u32> {
     cx.servers().iter().map(|server| server.0).collect()
 }
 
-fn show(entry: &Entry) -> LogEntry {
+fn describe_entry(entry: &Entry) -> LogEntry {
     let servers = |voters: &BTreeSet<u32>| voters.clone().into_iter().map(NodeId);
-    let shown = match &entry.payload {
+    let log_entry = match &entry.payload {
         EntryPayload::Blank => LogEntry::no_op(),
         EntryPayload::Normal((id, op)) => LogEntry::of(*id, op.clone()),
         EntryPayload::Membership(members) => match &members.get_joint_config()[..] {
@@ -171,5 +190,5 @@ fn show(entry: &Entry) -> LogEntry {
             _ => LogEntry::members(members.voter_ids().map(NodeId)),
         },
     };
-    shown.in_term_of(entry.log_id.leader_id.term, NodeId(entry.log_id.leader_id.node_id))
+    log_entry.in_term_of(entry.log_id.leader_id.term, NodeId(entry.log_id.leader_id.node_id))
 }

@@ -1,4 +1,7 @@
-//! The library's three calls, over the simulated network.
+//! Carries openraft's three RPCs (vote, append and snapshot) over the simulated network.
+//!
+//! On the sending side, a [`Connection`] wraps each request in a [`Call`] and unwraps the [`Reply`]. On the receiving
+//! side, [`serve`] passes the call to the local Raft node.
 
 use kvs_zoo::prelude::*;
 use kvs_zoo::status::Label;
@@ -10,8 +13,9 @@ use openraft::{EmptyNode, RaftNetwork, RaftNetworkFactory, Snapshot};
 use super::storage::Machine;
 use super::{Cx, Types, Vote};
 
-type Rpc<T> = Result<T, RPCError<u32, EmptyNode, RaftError<u32>>>;
+type RpcResult<T> = Result<T, RPCError<u32, EmptyNode, RaftError<u32>>>;
 
+/// A request from one server to another.
 #[derive(Clone, Debug)]
 pub enum Call {
     AskVote(VoteRequest<u32>),
@@ -19,7 +23,8 @@ pub enum Call {
     Snapshot(Vote, Machine),
 }
 
-/// The library's replies to `Append` and `Snapshot` aren't `Clone`, so their cases are listed here.
+/// The response to a [`Call`]. Messages must be `Clone`, and the library's responses to `Append` and `Snapshot` aren't,
+/// so this enum repeats their cases.
 #[derive(Clone, Debug)]
 pub enum Reply {
     Vote(VoteResponse<u32>),
@@ -57,7 +62,7 @@ impl Reply {
     }
 }
 
-/// Passes a call to the library. Its only errors are fatal ones, which fail the run.
+/// Passes an incoming call to the library. Any error from the library is fatal, so this panics to fail the run.
 pub(super) async fn serve(raft: &openraft::Raft<Types>, call: Call) -> Reply {
     match call {
         Call::AskVote(call) => Reply::Vote(raft.vote(call).await.unwrap()),
@@ -73,6 +78,7 @@ pub(super) async fn serve(raft: &openraft::Raft<Types>, call: Call) -> Reply {
     }
 }
 
+/// Creates a [`Connection`] for each peer that the library wants to reach.
 pub(super) struct Network(pub(super) Cx);
 
 pub(super) struct Connection {
@@ -89,7 +95,7 @@ impl RaftNetworkFactory<Types> for Network {
 }
 
 impl RaftNetwork<Types> for Connection {
-    async fn vote(&mut self, call: VoteRequest<u32>, _: RPCOption) -> Rpc<VoteResponse<u32>> {
+    async fn vote(&mut self, call: VoteRequest<u32>, _: RPCOption) -> RpcResult<VoteResponse<u32>> {
         match self.cx.call(self.to, Call::AskVote(call)).await {
             Reply::Vote(reply) => Ok(reply),
             other => unreachable!("{other:?} answers another call"),
@@ -100,7 +106,7 @@ impl RaftNetwork<Types> for Connection {
         &mut self,
         call: AppendEntriesRequest<Types>,
         _: RPCOption,
-    ) -> Rpc<AppendEntriesResponse<u32>> {
+    ) -> RpcResult<AppendEntriesResponse<u32>> {
         match self.cx.call(self.to, Call::Append(call)).await {
             Reply::Stored => Ok(AppendEntriesResponse::Success),
             Reply::Conflict => Ok(AppendEntriesResponse::Conflict),
@@ -109,7 +115,8 @@ impl RaftNetwork<Types> for Connection {
         }
     }
 
-    /// The library puts a timeout around the other two calls, but not around this one.
+    /// Sends a snapshot in one message. Unlike for the other two calls, the library leaves the timeout to the
+    /// transport.
     async fn full_snapshot(
         &mut self,
         vote: Vote,

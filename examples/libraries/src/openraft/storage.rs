@@ -1,4 +1,7 @@
-//! The library's log and state machine, on the simulated disk. After a crash, the machine starts from its snapshot.
+//! Implements openraft's log storage and state machine on the simulated disk.
+//!
+//! For simplicity, every change to the vote, the log or the snapshot saves all three. The state machine lives in
+//! memory, and restarts from the latest snapshot after a crash.
 
 use std::ops::RangeBounds;
 use std::sync::{Arc, Mutex, MutexGuard};
@@ -9,8 +12,9 @@ use openraft::{EmptyNode, EntryPayload, LogState, RaftLogReader, RaftSnapshotBui
 
 use super::{Cx, Entry, LogId, SnapshotMeta, Types, Vote};
 
-type Stored<T> = Result<T, openraft::StorageError<u32>>;
+type StorageResult<T> = Result<T, openraft::StorageError<u32>>;
 
+/// A shared handle to one server's state. The library uses clones of it as log, state machine and snapshot builder.
 #[derive(Clone)]
 pub(super) struct Storage {
     state: Arc<Mutex<State>>,
@@ -22,16 +26,18 @@ pub(super) struct State {
     pub(super) machine: Machine,
 }
 
+/// The state that survives a crash.
 #[derive(Default, Serialize, Deserialize)]
 pub(super) struct Saved {
     pub(super) vote: Option<Vote>,
-    /// By index.
+    /// The entries that haven't been purged, by index.
     pub(super) log: BTreeMap<u64, Entry>,
+    /// The last entry that was removed from the log because a snapshot covers it.
     purged: Option<LogId>,
     pub(super) snapshot: Machine,
 }
 
-/// The data, with the last entry and the last members that were applied.
+/// The state machine, or a snapshot of it: the data, plus the last applied log ID and membership.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Machine {
     pub(super) meta: SnapshotMeta,
@@ -39,6 +45,7 @@ pub struct Machine {
 }
 
 impl Machine {
+    /// Returns the index of the last applied entry, or 0 if there is none.
     pub(super) fn last_index(&self) -> u64 {
         self.meta.last_log_id.map_or(0, |last| last.index)
     }
@@ -62,6 +69,7 @@ impl Machine {
 }
 
 impl Storage {
+    /// Loads the saved state, or starts empty if the disk has none.
     pub(super) fn open(cx: &Cx) -> Self {
         let saved: Saved = cx.disk().load().unwrap().unwrap_or_default();
         let machine = saved.snapshot.clone();
@@ -72,8 +80,8 @@ impl Storage {
         self.state.lock().unwrap()
     }
 
-    /// Returns when all changes of [`Saved`] so far are durable.
-    async fn persist(&self) -> Stored<()> {
+    /// Writes [`Saved`] to the disk, and waits until it is durable.
+    async fn persist(&self) -> StorageResult<()> {
         self.cx.disk().save(&self.lock().saved).unwrap();
         self.cx.sync().await;
         Ok(())
@@ -81,7 +89,7 @@ impl Storage {
 }
 
 impl RaftLogReader<Types> for Storage {
-    async fn try_get_log_entries<R: RangeBounds<u64> + Send>(&mut self, range: R) -> Stored<Vec<Entry>> {
+    async fn try_get_log_entries<R: RangeBounds<u64> + Send>(&mut self, range: R) -> StorageResult<Vec<Entry>> {
         Ok(self.lock().saved.log.range(range).map(|(_, entry)| entry.clone()).collect())
     }
 }
@@ -89,7 +97,7 @@ impl RaftLogReader<Types> for Storage {
 impl RaftLogStorage<Types> for Storage {
     type LogReader = Self;
 
-    async fn get_log_state(&mut self) -> Stored<LogState<Types>> {
+    async fn get_log_state(&mut self) -> StorageResult<LogState<Types>> {
         let Saved { log, purged, .. } = &self.lock().saved;
         let last = log.values().next_back().map(|entry| entry.log_id);
         Ok(LogState { last_purged_log_id: *purged, last_log_id: last.or(*purged) })
@@ -99,12 +107,12 @@ impl RaftLogStorage<Types> for Storage {
         self.clone()
     }
 
-    async fn save_vote(&mut self, vote: &Vote) -> Stored<()> {
+    async fn save_vote(&mut self, vote: &Vote) -> StorageResult<()> {
         self.lock().saved.vote = Some(*vote);
         self.persist().await
     }
 
-    async fn read_vote(&mut self) -> Stored<Option<Vote>> {
+    async fn read_vote(&mut self) -> StorageResult<Option<Vote>> {
         Ok(self.lock().saved.vote)
     }
 
@@ -112,19 +120,19 @@ impl RaftLogStorage<Types> for Storage {
         &mut self,
         entries: I,
         flushed: LogFlushed<Types>,
-    ) -> Stored<()> {
+    ) -> StorageResult<()> {
         self.lock().saved.log.extend(entries.into_iter().map(|entry| (entry.log_id.index, entry)));
         self.persist().await?;
         flushed.log_io_completed(Ok(()));
         Ok(())
     }
 
-    async fn truncate(&mut self, first: LogId) -> Stored<()> {
+    async fn truncate(&mut self, first: LogId) -> StorageResult<()> {
         self.lock().saved.log.retain(|index, _| *index < first.index);
         self.persist().await
     }
 
-    async fn purge(&mut self, last: LogId) -> Stored<()> {
+    async fn purge(&mut self, last: LogId) -> StorageResult<()> {
         self.lock().saved.log.retain(|index, _| *index > last.index);
         self.lock().saved.purged = Some(last);
         self.persist().await
@@ -132,7 +140,7 @@ impl RaftLogStorage<Types> for Storage {
 }
 
 impl RaftSnapshotBuilder<Types> for Storage {
-    async fn build_snapshot(&mut self) -> Stored<Snapshot<Types>> {
+    async fn build_snapshot(&mut self) -> StorageResult<Snapshot<Types>> {
         let machine = self.lock().machine.clone();
         self.lock().saved.snapshot = machine.clone();
         self.persist().await?;
@@ -143,12 +151,15 @@ impl RaftSnapshotBuilder<Types> for Storage {
 impl RaftStateMachine<Types> for Storage {
     type SnapshotBuilder = Self;
 
-    async fn applied_state(&mut self) -> Stored<(Option<LogId>, StoredMembership<u32, EmptyNode>)> {
+    async fn applied_state(&mut self) -> StorageResult<(Option<LogId>, StoredMembership<u32, EmptyNode>)> {
         let meta = &self.lock().machine.meta;
         Ok((meta.last_log_id, meta.last_membership.clone()))
     }
 
-    async fn apply<I: IntoIterator<Item = Entry> + Send>(&mut self, entries: I) -> Stored<Vec<Option<KVSResponse>>> {
+    async fn apply<I: IntoIterator<Item = Entry> + Send>(
+        &mut self,
+        entries: I,
+    ) -> StorageResult<Vec<Option<KVSResponse>>> {
         Ok(entries.into_iter().map(|entry| self.lock().machine.apply(entry)).collect())
     }
 
@@ -156,18 +167,18 @@ impl RaftStateMachine<Types> for Storage {
         self.clone()
     }
 
-    async fn begin_receiving_snapshot(&mut self) -> Stored<Box<KeyValue>> {
+    async fn begin_receiving_snapshot(&mut self) -> StorageResult<Box<KeyValue>> {
         Ok(Box::default())
     }
 
-    async fn install_snapshot(&mut self, meta: &SnapshotMeta, data: Box<KeyValue>) -> Stored<()> {
+    async fn install_snapshot(&mut self, meta: &SnapshotMeta, data: Box<KeyValue>) -> StorageResult<()> {
         let machine = Machine { meta: meta.clone(), data: *data };
         self.lock().saved.snapshot = machine.clone();
         self.lock().machine = machine;
         self.persist().await
     }
 
-    async fn get_current_snapshot(&mut self) -> Stored<Option<Snapshot<Types>>> {
+    async fn get_current_snapshot(&mut self) -> StorageResult<Option<Snapshot<Types>>> {
         let snapshot = self.lock().saved.snapshot.clone();
         Ok(if snapshot.meta.last_log_id.is_some() { Some(snapshot.into_snapshot()) } else { None })
     }
