@@ -279,6 +279,8 @@ fn errors_name_the_line_and_the_cause() {
             "`process` must be a whole number or a name, not 0.5",
         ),
         ("{\"process\":0,\"type\":\"invoke\",\"f\":\"write\",\"value\":one}".into(), 1, "`one` is not valid JSON"),
+        // JSON has no comments, so a semicolon must not hide the rest of the history.
+        ("{\"process\":0,\"type\":\"invoke\",\"f\":\"read\"}\n;\n{}".into(), 2, ";"),
         (format!("; kvs-zoo model: queue\n{open}"), 1, "unknown model `queue`"),
         ("{:process 0 :type :invoke :f :batch :value [[:append 1 2]]}".into(), 1, "a batch has no operation `append`"),
     ] {

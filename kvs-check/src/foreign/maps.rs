@@ -75,7 +75,8 @@ impl MapParser {
             line += count_newlines(&rest[..rest.len() - after_blanks.len()]);
             rest = after_blanks;
             // A comment that hasn't been skipped continues in the next chunk.
-            if rest.is_empty() || rest.starts_with(';') {
+            let is_in_comment = self.syntax == Syntax::Edn && rest.starts_with(';');
+            if rest.is_empty() || is_in_comment {
                 return Ok(rest.len());
             }
 
