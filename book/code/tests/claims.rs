@@ -25,7 +25,7 @@ pub(crate) fn failing_run(scene: &str, rules_off: &[&'static str]) -> Option<u32
     }
     match search(&mut reader, RUNS) {
         SearchState::Found(run) => Some(run),
-        SearchState::Nothing(..) => None,
+        SearchState::NoViolation { .. } => None,
         other => panic!("the search of {scene} ends with {other:?}"),
     }
 }

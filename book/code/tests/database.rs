@@ -8,8 +8,8 @@ use kvs_process::store::Figure;
 use kvs_sim::explore;
 use kvs_sim::schedule::{Schedule, ScheduleOutcome};
 use kvs_sim::story::Report;
-use kvs_web::model::embed::Start;
 use kvs_web::model::guide::GuidedPlayer;
+use kvs_web::model::start::Start;
 use kvs_zoo::Guarantee::{ReadCommitted, SnapshotIsolation, StrictSerializability};
 use kvs_zoo::prelude::*;
 

@@ -36,7 +36,7 @@ fn win_with_detour(attempt: &mut Attempt, random: &mut Stream) {
     while !attempt.is_won() {
         attempt.take(Turn::Hint);
         match attempt.hint().cloned() {
-            Some(Hint::Move(action, _)) => attempt.take(Turn::Move(action)),
+            Some(Hint::Move { action, .. }) => attempt.take(Turn::Move(action)),
             Some(Hint::GoBack(moves)) => attempt.take(Turn::Undo(moves)),
             other => panic!("{other:?}"),
         }

@@ -60,7 +60,8 @@ impl Page {
     /// Presses buttons, each given by its replica and its label.
     fn press(&mut self, buttons: &[(usize, &str)]) -> LatticeView {
         for &(replica, label) in buttons {
-            let (.., next) = self.view().replicas[replica].buttons.iter().find(|it| it.0 == label).cloned().unwrap();
+            let next =
+                self.view().replicas[replica].buttons.iter().find(|button| button.label == label).unwrap().action;
             self.bench.session_mut().unwrap().make(next.unwrap());
         }
         self.view()
@@ -305,9 +306,15 @@ fn a_mistake_in_a_scene_is_named() {
     ] {
         let schedule = Schedule::parse(&text_of("merge/swap").replace(old, new), crate::library().catalog())
             .map_err(|error| error.to_string());
-        let bench = schedule.and_then(|schedule| Workbench::new(&Scene::new(&schedule, crate::library()).unwrap()));
+        let bench = schedule.and_then(|schedule| {
+            Workbench::new(&Scene::new(&schedule, crate::library()).unwrap()).map_err(|error| error.to_string())
+        });
         let problem = bench
-            .and_then(|mut bench| WorkerTask::Judge(bench.begin_test()).execute(crate::library(), &mut drop))
+            .and_then(|mut bench| {
+                WorkerTask::Judge(bench.begin_test())
+                    .execute(crate::library(), &mut drop)
+                    .map_err(|error| error.to_string())
+            })
             .expect_err(new);
         assert!(problem.contains(words), "{problem}");
     }

@@ -16,7 +16,7 @@ use kvs_lesson::puzzle::Turn;
 use kvs_lesson::scene::{Moments, Scene, Still, StillKind};
 use kvs_lesson::work::{RUNS, SearchJob};
 use kvs_sim::schedule::Schedule;
-use kvs_web::model::embed::Start;
+use kvs_web::model::start::Start;
 
 use crate::effort::effort;
 
@@ -74,7 +74,7 @@ pub(crate) fn text_of(name: &str) -> String {
 
 /// Reads a scene, and loads the files that it names.
 fn linked(path: &Path) -> String {
-    let read = |file: &str| fs::read_to_string(path.with_file_name(file)).map_err(|why| why.to_string());
+    let read = |file: &str| fs::read_to_string(path.with_file_name(file)).map_err(Into::into);
     link(&fs::read_to_string(path).unwrap(), &read, crate::library())
         .unwrap_or_else(|why| panic!("{}: {why}", path.display()))
 }
@@ -148,11 +148,11 @@ pub(crate) fn search(reader: &mut SimulatedReader, runs: u32) -> SearchState {
 fn check_verdict(reader: &SimulatedReader, what: &str, should_pass: bool) -> Checked {
     let trial = trial_of(reader);
     match (trial.outcome(), trial.failure()) {
-        (Some(SearchState::Nothing(..)), None) if should_pass => Ok(()),
+        (Some(SearchState::NoViolation { .. }), None) if should_pass => Ok(()),
         (outcome, Some((failure, _))) if should_pass => Err(format!("{what} fails, {outcome:?}: {}", failure.what)),
         (outcome, Some((failure, sheet))) => {
             println!("{what}: {outcome:?} breaks {}: {}", failure.name, failure.what);
-            sheet.captions().0.iter().for_each(|caption| println!("    {caption}"));
+            sheet.captions().iter().for_each(|caption| println!("    {caption}"));
             if sheet.attempt().is_some_and(|attempt| !attempt.is_won()) {
                 return Err(format!("the moves of the failure of {what} break nothing"));
             }
@@ -255,7 +255,7 @@ fn a_failure_is_a_solved_puzzle_and_a_switch_reaches_the_scenes_own() {
     let mut reader = open(&text_of("raft/who_may_lead").replace("\ncard ", listing));
     search(&mut reader, RUNS_TO_FAIL);
     let (_, failure) = trial_of(&reader).failure().expect("a failure");
-    let (captions, _) = failure.captions();
+    let captions = failure.captions();
     assert!((8..=16).contains(&captions.len()), "{captions:#?}");
     assert!(captions.iter().all(|caption| !caption.contains("x=")), "it is in the chapter's words: {captions:#?}");
     assert!(captions[captions.len() - 1].contains("`get seat` finds nothing"), "it ends with the harm: {captions:#?}");

@@ -67,7 +67,7 @@ fn included_by(line: &str) -> Option<String> {
 fn telling_lines(name: &str) -> Result<Vec<String>, String> {
     let scene =
         Scene::new(&Schedule::parse(&text_of(name), crate::library().catalog()).unwrap(), crate::library()).unwrap();
-    let Exercise { hole, start, solution, .. } = Exercise::new(&scene)?;
+    let Exercise { hole, start, solution, .. } = Exercise::new(&scene).map_err(|error| error.to_string())?;
     let wrong = hole
         .suggestions
         .iter()

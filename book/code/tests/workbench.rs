@@ -2,6 +2,7 @@
 //!
 //! `KVS_SCENES=raft/,promise` selects scenes by their paths. With `--nocapture`, the tests print each verdict.
 
+use kvs_interpreter::Difference;
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
@@ -15,7 +16,7 @@ use kvs_lesson::workbench::{
 };
 use kvs_lesson::workshop::WorkshopFile;
 use kvs_sim::moves::Move;
-use kvs_sim::schedule::{Schedule, Suggestion};
+use kvs_sim::schedule::{CodeReplacement, Schedule, Suggestion};
 
 use crate::effort::effort;
 use crate::scenes::{Checked, attacks_on, check_all, scenes_with, server_scenes_with, text_of};
@@ -116,7 +117,9 @@ impl Page {
         let (TracedRun { headline, steps, panic, .. }, TracedStep { place, difference, .. }) =
             (self.replay(), self.step());
         println!("    {headline}\n    {} steps; {place}: {difference:?}", steps.len());
-        if panic.is_none() && !difference.as_ref().is_some_and(|(own, book)| own != book && own.contains(words)) {
+        if panic.is_none()
+            && !difference.as_ref().is_some_and(|Difference { own, reference }| own != reference && own.contains(words))
+        {
             return Err(format!("the circled step has {difference:?}: {code}"));
         }
         if self.picture().contains("r=\"22\"") { Ok(()) } else { Err(format!("the picture has no circle: {code}")) }
@@ -156,7 +159,8 @@ fn the_answer_of_a_hole_is_the_store_with_all_rules() {
     check_holes(&|Page { bench, .. }| {
         let exercise = bench.exercise();
         let answer = exercise.with_solution();
-        let seed = first_different_run(&exercise.config, exercise, &answer, effort(2, 8))?;
+        let seed = first_different_run(&exercise.config, exercise, &answer, effort(2, 8))
+            .map_err(|error| error.to_string())?;
         seed.map_or(Ok(()), |seed| Err(format!("the runs of seed {seed} differ")))
     });
 }
@@ -178,7 +182,7 @@ fn the_cursor_is_on_the_vote_for_an_old_log_and_its_values_follow_an_edit() {
     let code = "let mine = self.end();\nif theirs.length < mine.length {\n    return; // No.\n}";
     let mut page = Page::open("raft/long_log");
     assert!(matches!(page.write(code).test(0), TestVerdict::Fails(_)));
-    let (own, book) = page.step().difference.clone().unwrap();
+    let Difference { own, reference: book } = page.step().difference.clone().unwrap();
     assert!(own.starts_with("sends `Vote` to ") && book == "sends nothing", "{own}; {book}");
     assert!(page.replay().run.mistake < Some(page.replay().steps.len() - 1), "the harm comes later");
     assert_eq!(page.values_at("if theirs.length").unwrap(), "1 < 1 is false");
@@ -208,7 +212,7 @@ fn a_verdict_on_a_stall_uses_the_words_of_the_scene() {
     page.write("if true { return; }").test(0);
     let headline = &page.replay().headline;
     assert!(headline.contains("`put june=Alice` never succeeds"), "{headline}");
-    assert_eq!(page.step().difference.as_ref().unwrap().1, "replies `ok` to Alice");
+    assert_eq!(page.step().difference.as_ref().unwrap().reference, "replies `ok` to Alice");
 }
 
 #[test]
@@ -224,7 +228,7 @@ fn a_verdict_on_transactions_uses_the_keys_of_the_scene() {
 fn a_verdict_prints_no_nested_struct() {
     let mut page = Page::open("shards/twice");
     page.test(0);
-    let (own, book) = page.step().difference.clone().unwrap();
+    let Difference { own, reference: book } = page.step().difference.clone().unwrap();
     assert_eq!([own, book], ["changes `shards[4].contents`", "leaves it unchanged"]);
 }
 
@@ -244,7 +248,7 @@ fn of_two_equal_ballots_the_second_has_the_circle() {
     assert!(matches!(page.write("let tie_breaker = cx.random_below(1000);").test(0), TestVerdict::Fails(_)));
     let differing: Vec<&TracedStep> = page.replay().steps.iter().filter(|step| step.difference.is_some()).collect();
     assert_eq!(page.step(), differing[1]);
-    assert_eq!(differing[0].difference.as_ref().unwrap().0, differing[1].difference.as_ref().unwrap().0);
+    assert_eq!(differing[0].difference.as_ref().unwrap().own, differing[1].difference.as_ref().unwrap().own);
 }
 
 #[test]
@@ -252,7 +256,7 @@ fn the_values_are_those_of_the_message_that_the_text_names() {
     let mut page = Page::open("paxos/sync_first");
     let code = "match message.body {\nBody::Accepted => cx.durably().send(to, message),\n_ => cx.send(to, message),\n}";
     assert!(matches!(page.write(code).test(0), TestVerdict::Fails(_)));
-    let (own, _) = page.step().difference.clone().unwrap();
+    let Difference { own, .. } = page.step().difference.clone().unwrap();
     let receiver = own.split(" to ").nth(1).unwrap().split(' ').next().unwrap();
     assert!(page.values_at("fn send(").unwrap().starts_with(&format!("to: {receiver}")), "{own}");
 }
@@ -275,7 +279,8 @@ fn a_harmless_difference_fails_in_no_hole() {
         // This differs from the book's answer, but breaks no guarantee.
         let code = page.write(&format!("cx.disk().append(\"notes\", &[0]);\n{code}")).bench.begin_test();
         WorkerTask::Test { code, attack: Vec::new(), scenes: Vec::new() }
-            .execute(crate::library(), &mut |reply| page.bench.receive(reply))?;
+            .execute(crate::library(), &mut |reply| page.bench.receive(reply))
+            .map_err(|error| error.to_string())?;
         if let TestVerdict::Differs(_) = page.verdict() {
             Ok(())
         } else {
@@ -314,7 +319,8 @@ fn an_error_a_panic_and_a_hostile_text_are_shown_at_the_readers_line() {
 
 /// Returns a suggestion for Raft that also changes the file outside of its hole.
 fn with_new_field(suggestion: &Suggestion) -> Suggestion {
-    let changes = vec![("role: Role,".into(), "role: Role,\n    my_vote: Option<NodeId>,".into())];
+    let changes =
+        vec![CodeReplacement { old: "role: Role,".into(), new: "role: Role,\n    my_vote: Option<NodeId>,".into() }];
     Suggestion { changes, ..suggestion.clone() }
 }
 
@@ -330,8 +336,8 @@ fn a_link_carries_only_the_changes() {
         assert_eq!(shared.link(&link, &scene), link);
         let opened = AnswerLink::from_link(&link, &scene).unwrap().unwrap();
         assert_eq!(exercise.with_answer(&opened.answer), exercise.with_suggestion(suggestion));
-        assert!(AnswerLink::from_link(&link[..link.len() - 4], &scene).unwrap().is_err());
-        assert_eq!(AnswerLink::from_link(&link, &Page::open("raft/long_log").scene), None);
+        assert!(AnswerLink::from_link(&link[..link.len() - 4], &scene).is_err());
+        assert_eq!(AnswerLink::from_link(&link, &Page::open("raft/long_log").scene), Ok(None));
     }
 }
 

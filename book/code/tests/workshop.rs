@@ -168,7 +168,7 @@ fn the_moves_of_the_network_are_repeated_after_an_edit() {
     let text = template("store").text;
     let mut status = play(&text, LiveMode::Network, &[]).status;
     for (person, button) in [(0, 0), (1, 1)] {
-        status = play(&text, LiveMode::Network, &[Click::Move(status.people[person].1[button].1.clone())]).status;
+        status = play(&text, LiveMode::Network, &[Click::Move(status.people[person].buttons[button].1.clone())]).status;
     }
     assert!(status.failure.is_some());
     let status = play(&text.replace("Linearizability", "MonotonicReads"), LiveMode::Network, &[]).status;

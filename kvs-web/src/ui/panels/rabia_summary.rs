@@ -2,7 +2,8 @@
 
 use kvs_core::storage::smr::{Backlog, KVStoreSMR};
 use kvs_draw::player::Player;
-use kvs_process::process::{NodeId, Server, SubscriberStatus};
+use kvs_process::process::{NodeId, Server};
+use kvs_process::status::SubscriberStatus;
 use kvs_process::store::Names;
 use yew::prelude::*;
 
