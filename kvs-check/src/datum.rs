@@ -1,3 +1,5 @@
+//! The dynamically typed values that appear in recorded histories, and how they are printed.
+
 use alloc::string::String;
 use alloc::vec::Vec;
 use core::fmt::{self, Write as _};
@@ -11,7 +13,7 @@ pub enum Datum {
     Bool(bool),
     /// A whole number that fits into 64 bits.
     Int(i64),
-    /// A text.
+    /// A string.
     Text(String),
     /// An ordered list of values.
     List(Vec<Datum>),
@@ -19,11 +21,12 @@ pub enum Datum {
     Set(Vec<Datum>),
     /// Keys with their values, in order of the keys.
     Map(Vec<(Datum, Datum)>),
-    /// A word (`timed-out`), a longer number, or anything else as it is written.
+    /// Anything else, kept as it was written: a keyword such as `timed-out`, or a number that doesn't fit `Int`.
     Other(String),
 }
 
 impl Datum {
+    /// Returns the content of a string or of a bare word, so that `"ok"` and `ok` can be treated alike.
     pub(crate) fn word(&self) -> Option<&str> {
         match self {
             Self::Text(word) | Self::Other(word) => Some(word),
@@ -31,7 +34,7 @@ impl Datum {
         }
     }
 
-    /// Returns the two items of a list of two.
+    /// Returns both items if this is a list of exactly two.
     pub fn pair(&self) -> Option<[&Self; 2]> {
         let Self::List(items) = self else { return None };
         if let [first, second] = &items[..] { Some([first, second]) } else { None }
@@ -40,32 +43,42 @@ impl Datum {
 
 impl fmt::Display for Datum {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let list = |f: &mut fmt::Formatter<'_>, open: &str, items: &[Self], close: &str| {
-            f.write_str(open)?;
-            for (index, item) in items.iter().enumerate() {
-                write!(f, "{}{item}", if index == 0 { "" } else { " " })?;
-            }
-            f.write_str(close)
-        };
         match self {
             Self::Nil => f.write_str("nil"),
             Self::Bool(value) => write!(f, "{value}"),
             Self::Int(value) => write!(f, "{value}"),
             Self::Text(text) => write_string(f, text),
-            Self::List(items) => list(f, "[", items, "]"),
-            Self::Set(items) => list(f, "#{", items, "}"),
-            Self::Map(entries) => {
-                f.write_str("{")?;
-                for (index, (key, value)) in entries.iter().enumerate() {
-                    write!(f, "{}{key} {value}", if index == 0 { "" } else { ", " })?;
-                }
-                f.write_str("}")
-            }
+            Self::List(items) => write_list(f, "[", items, "]"),
+            Self::Set(items) => write_list(f, "#{", items, "}"),
+            Self::Map(entries) => write_map(f, entries),
             Self::Other(text) => f.write_str(text),
         }
     }
 }
 
+fn write_list(f: &mut fmt::Formatter<'_>, open: &str, items: &[Datum], close: &str) -> fmt::Result {
+    f.write_str(open)?;
+    for (index, item) in items.iter().enumerate() {
+        if index > 0 {
+            f.write_str(" ")?;
+        }
+        write!(f, "{item}")?;
+    }
+    f.write_str(close)
+}
+
+fn write_map(f: &mut fmt::Formatter<'_>, entries: &[(Datum, Datum)]) -> fmt::Result {
+    f.write_str("{")?;
+    for (index, (key, value)) in entries.iter().enumerate() {
+        if index > 0 {
+            f.write_str(", ")?;
+        }
+        write!(f, "{key} {value}")?;
+    }
+    f.write_str("}")
+}
+
+/// Writes `text` in quotes, escaped so that it stays on one line.
 fn write_string(f: &mut fmt::Formatter<'_>, text: &str) -> fmt::Result {
     f.write_str("\"")?;
     for c in text.chars() {
@@ -75,7 +88,7 @@ fn write_string(f: &mut fmt::Formatter<'_>, text: &str) -> fmt::Result {
             '\n' => f.write_str("\\n"),
             '\r' => f.write_str("\\r"),
             '\t' => f.write_str("\\t"),
-            // Some readers treat these as line ends.
+            // Some parsers treat the Unicode line and paragraph separators as line ends, so escape them as well.
             c if c.is_control() || matches!(c, '\u{2028}' | '\u{2029}') => write!(f, "\\u{:04x}", u32::from(c)),
             c => f.write_char(c),
         }?;

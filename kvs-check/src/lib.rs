@@ -1,13 +1,14 @@
-//! Checks histories of clients: a history goes in, and a verdict with its proof comes out.
+//! Consistency checkers for histories, the records of what clients requested and which answers they got.
 //!
-//! The crate knows no store and no simulator. Each search has a [`Budget`]. A search that runs out of it returns
-//! [`Verdict::Undecided`], never [`Verdict::Holds`].
+//! Each checker takes a history and returns a [`Verdict`], with a proof if it finds a violation. The checkers don't
+//! depend on any store or on the simulator. Their searches can take exponential time, so each has a [`Budget`]. A
+//! search that exhausts its budget returns [`Verdict::Undecided`], never [`Verdict::Holds`].
 //!
 //! | module | question |
 //! |---|---|
 //! | [`linearizable`] | Does one order, which agrees with real time, explain all answers of a [`model`]? |
 //! | [`store`] | The same for a key-value store, whose keys are searched separately where possible. |
-//! | [`sequential`] | Does one order explain them that agrees with the order of each client? |
+//! | [`sequential`] | Does one order, which agrees with each client's own order, explain all answers? |
 //! | [`causal`] | Are reads causally consistent, and which session guarantees hold? |
 //! | [`transactions`] | Which isolation level do transactions have? |
 //! | [`foreign`] | Reads the histories of Jepsen, Maelstrom and Porcupine, and asks these questions. |

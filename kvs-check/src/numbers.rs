@@ -2,15 +2,15 @@
 
 use alloc::collections::BTreeMap;
 
-/// The numbers assigned so far, from 0.
+/// Assigns consecutive numbers, starting at 0, to items in the order in which they first appear.
 pub type Numbers<T> = BTreeMap<T, u32>;
 
-/// Returns the number of a thing. A new thing gets the next number.
-pub fn number<T: Ord + Clone>(numbers: &mut Numbers<T>, thing: &T) -> u32 {
-    if let Some(known) = numbers.get(thing) {
+/// Returns the number of `item`, assigning the next free number if the item is new.
+pub fn number<T: Ord + Clone>(numbers: &mut Numbers<T>, item: &T) -> u32 {
+    if let Some(known) = numbers.get(item) {
         return *known;
     }
     let next = u32::try_from(numbers.len()).unwrap_or(u32::MAX);
-    numbers.insert(thing.clone(), next);
+    numbers.insert(item.clone(), next);
     next
 }

@@ -1,8 +1,8 @@
-//! The operations of a store as one history, which falls apart into independent ones.
+//! Checks the linearizability of a key-value store, searching independent keys separately.
 //!
-//! Linearizability is local to objects (Herlihy and Wing, 1990), and a key is an object only if every operation is
-//! about one key. Here, keys that are used by the same operation belong together, directly or through other keys. Each
-//! such group is one object. An operation on all keys makes the whole store one object.
+//! A history is linearizable if the history of each object is (Herlihy and Wing, 1990). A key counts as an object only
+//! as long as no operation uses several keys atomically. Keys that share such an operation, directly or through other
+//! keys, form a *group*, and each group is one object. An atomic operation on all keys makes the whole store one group.
 
 use alloc::vec::Vec;
 use core::ops::Range;
@@ -28,12 +28,12 @@ pub struct StoreHistory {
     semantics: Semantics,
     keys: Numbers<Id>,
     /// The parent of each key in a union-find structure of groups. A root is its own parent.
-    together: Vec<u32>,
+    parents: Vec<u32>,
     /// Whether all keys are in one group.
-    is_one: bool,
+    is_single_group: bool,
     search: Linearizability<StoreModel>,
-    /// The operations of the search that each call became. Those between two ranges are the expiries of values that the
-    /// first call wrote.
+    /// For each call, the range of operations in `search` that it was split into. Operations in the gap after a range
+    /// are the possible expiries of the values that the call wrote.
     calls: Vec<Range<u32>>,
 }
 
@@ -43,8 +43,8 @@ impl StoreHistory {
         Self {
             semantics,
             keys: Numbers::new(),
-            together: Vec::new(),
-            is_one: false,
+            parents: Vec::new(),
+            is_single_group: false,
             search: Linearizability::new(StoreModel { has_one_key: true }),
             calls: Vec::new(),
         }
@@ -56,35 +56,32 @@ impl StoreHistory {
         self.judge_watched(budget, &mut |_| {})
     }
 
-    /// Like [`judge`](Self::judge), but tells `watch` how far a long search is, and where an undecided one stopped.
+    /// Like [`judge`](Self::judge), but reports progress to `watch` periodically, and once more if the search gives up.
     pub fn judge_watched(&mut self, budget: Budget, watch: &mut dyn FnMut(CheckProgress)) -> Verdict<NotLinearizable> {
         let calls = &self.calls;
-        let call = |number: u32| {
+        let call_of = |number: u32| {
             let after = calls.partition_point(|call| call.start <= number);
             u32::try_from(after.saturating_sub(1)).unwrap_or(u32::MAX)
         };
-        self.search.judge_watched(budget, watch).map(|found| found.renumbered(call))
+        self.search.judge_watched(budget, watch).map(|proof| proof.renumbered(call_of))
     }
 
-    /// Groups the keys of an atomic operation before its call is added. Returns true if that has merged groups: then
-    /// the history is empty again, and all calls and returns must be added anew.
+    /// Puts the keys of an atomic operation into one group. Call this before adding the operation.
+    ///
+    /// Returns true if groups were merged. That clears the history, so the caller must add all calls and returns again.
     pub fn group(&mut self, op: &StoreOp) -> bool {
-        if self.is_one || !self.semantics.is_atomic {
+        if self.is_single_group || !self.semantics.is_atomic {
             return false;
         }
-        let mut has_merged = false;
-        match op {
-            StoreOp::One(_) => return false,
-            StoreOp::Batch(ops) if !ops.iter().any(is_about_all) => {
-                let keys: Vec<u32> = ops.iter().filter_map(key_of).map(|key| self.root(key)).collect();
-                for pair in keys.windows(2) {
-                    let [one, other] = [pair[0], pair[1]].map(|key| self.root_of(key));
-                    has_merged |= one != other;
-                    self.together[one.max(other) as usize] = one.min(other);
-                }
+
+        let has_merged = match op {
+            StoreOp::One(_) => false,
+            StoreOp::Batch(ops) if !ops.iter().any(uses_all_keys) => self.merge_groups(ops),
+            _ => {
+                self.is_single_group = true;
+                true
             }
-            _ => (has_merged, self.is_one) = (true, true),
-        }
+        };
         if has_merged {
             self.search = Linearizability::new(StoreModel { has_one_key: false });
             self.calls.clear();
@@ -92,99 +89,113 @@ impl StoreHistory {
         has_merged
     }
 
+    /// Merges the groups of all keys in a batch. Returns false if the keys were already in one group.
+    fn merge_groups(&mut self, ops: &[StoreOp]) -> bool {
+        let groups: Vec<u32> = ops.iter().filter_map(key_of).map(|key| self.group_of(key)).collect();
+        let mut has_merged = false;
+        for pair in groups.windows(2) {
+            let left = self.root_of(pair[0]);
+            let right = self.root_of(pair[1]);
+            has_merged |= left != right;
+            self.parents[left.max(right) as usize] = left.min(right);
+        }
+        has_merged
+    }
+
     /// Returns the number of the group that a key belongs to.
-    fn root(&mut self, key: Id) -> u32 {
+    fn group_of(&mut self, key: Id) -> u32 {
         let number = number(&mut self.keys, &key);
-        if self.together.len() <= number as usize {
-            self.together.push(number);
+        if self.parents.len() <= number as usize {
+            self.parents.push(number);
         }
         self.root_of(number)
     }
 
     fn root_of(&self, mut key: u32) -> u32 {
-        while self.together[key as usize] != key {
-            key = self.together[key as usize];
+        while self.parents[key as usize] != key {
+            key = self.parents[key as usize];
         }
         key
     }
 
-    /// Adds the call of an operation, with what it may do.
+    /// Adds the call of an operation. `op` describes the effect that the operation may have.
     pub fn call(&mut self, op: StoreOp) {
-        let op = self.evictable(op);
-        let start = self.next();
+        let op = self.allow_for_eviction(op);
+        let start = self.next_number();
         for part in self.semantics.parts(&op) {
-            let key = if let StoreOp::Batch(ops) = part { ops.iter().find_map(key_of) } else { key_of(part) };
-            self.search_for(key, part.clone());
+            let key = unbatch(part).iter().find_map(key_of);
+            self.add_to_search(key, part.clone());
         }
-        self.calls.push(start..self.next());
-        for write in if let StoreOp::Batch(ops) = &op { ops } else { core::slice::from_ref(&op) } {
+        self.calls.push(start..self.next_number());
+
+        for write in unbatch(&op) {
             if let StoreOp::One(Access { key, change: Modification::PutFor(value), .. }) = *write {
-                // The value may expire at any later time, or never.
+                // Model the expiry as a delete that never returns, so that it may happen at any later time, or never.
                 let expiry = Access { key, found: Observed::Expiring(value), change: Modification::Delete };
-                self.search_for(Some(key), StoreOp::One(expiry));
+                self.add_to_search(Some(key), StoreOp::One(expiry));
             }
         }
     }
 
-    fn search_for(&mut self, key: Option<Id>, op: StoreOp) {
-        let group = if self.is_one { 0 } else { key.map_or(0, |key| self.root(key)) };
+    fn add_to_search(&mut self, key: Option<Id>, op: StoreOp) {
+        let group = if self.is_single_group { 0 } else { key.map_or(0, |key| self.group_of(key)) };
         self.search.call(group, op);
     }
 
-    fn next(&self) -> u32 {
+    fn next_number(&self) -> u32 {
         u32::try_from(self.search.len()).unwrap_or(u32::MAX)
     }
 
-    /// Adds the return of a call, with what the operation did.
+    /// Adds the return of the call with this index. `op` describes what the operation actually did.
     pub fn returned(&mut self, call: usize, op: StoreOp) {
-        let op = self.evictable(op);
-        // A refused operation has fewer parts than its call.
+        let op = self.allow_for_eviction(op);
+        // A refused operation has fewer parts than its call had. The missing parts return as no-ops.
         let mut parts = self.semantics.parts(&op).iter().cloned();
         for number in self.calls[call].clone() {
             self.search.returned(number, parts.next().unwrap_or_else(StoreOp::nothing));
         }
     }
 
+    /// Adds the return of an operation that did exactly what its call described.
     pub(crate) fn returned_as_called(&mut self, call: usize) {
-        self.calls[call].clone().for_each(|number| self.search.returned_as_called(number));
-    }
-
-    /// Adds the return of a call with an unknown outcome: if the operation took effect, then before now.
-    pub fn returned_unknown(&mut self, call: usize) {
-        self.calls[call].clone().for_each(|number| self.search.returned_unknown(number));
-    }
-
-    /// Weakens an operation if the store may evict values: what it writes may disappear, and what a batch doesn't find
-    /// may have been evicted by one of its own writes.
-    fn evictable(&self, op: StoreOp) -> StoreOp {
-        let weaken = |op: StoreOp, has_written: bool| match op {
-            StoreOp::One(Access { key, found: Observed::Nothing, change }) if has_written => {
-                StoreOp::One(Access { key, found: Observed::Anything, change })
-            }
-            StoreOp::One(Access { key, found, change: Modification::Put(value) }) => {
-                StoreOp::One(Access { key, found, change: Modification::PutFor(value) })
-            }
-            StoreOp::Size(_) | StoreOp::List(_) if has_written => StoreOp::List(None),
-            op => op,
-        };
-        match op {
-            op if !self.semantics.evicts => op,
-            StoreOp::Batch(ops) => {
-                let mut has_written = false;
-                let each = ops.iter().map(|op| {
-                    let weak = weaken(op.clone(), has_written);
-                    has_written |= matches!(weak, StoreOp::One(Access { change: Modification::PutFor(_), .. }));
-                    weak
-                });
-                StoreOp::Batch(each.collect())
-            }
-            op => weaken(op, false),
+        for number in self.calls[call].clone() {
+            self.search.returned_as_called(number);
         }
+    }
+
+    /// Adds the return of a call with an unknown outcome. The operation has either taken effect by now or never will.
+    pub fn returned_unknown(&mut self, call: usize) {
+        for number in self.calls[call].clone() {
+            self.search.returned_unknown(number);
+        }
+    }
+
+    /// Weakens an operation if the store may evict values. Any written value may then disappear, and a key that a batch
+    /// finds missing may have been evicted by an earlier write of the same batch.
+    fn allow_for_eviction(&self, op: StoreOp) -> StoreOp {
+        if !self.semantics.evicts {
+            return op;
+        }
+        let StoreOp::Batch(ops) = op else { return with_expiry(op) };
+
+        let mut has_written = false;
+        let weakened = ops.iter().cloned().map(|op| {
+            let op = match op {
+                StoreOp::One(access) if has_written && access.found == Observed::Nothing => {
+                    StoreOp::One(Access { found: Observed::Anything, ..access })
+                }
+                StoreOp::Size(_) | StoreOp::List(_) if has_written => StoreOp::List(None),
+                op => with_expiry(op),
+            };
+            has_written |= matches!(op, StoreOp::One(Access { change: Modification::PutFor(_), .. }));
+            op
+        });
+        StoreOp::Batch(weakened.collect())
     }
 }
 
 impl Semantics {
-    /// Returns the parts of an operation that happen at one moment each.
+    /// Splits an operation into the parts that take effect atomically.
     fn parts(self, op: &StoreOp) -> &[StoreOp] {
         match op {
             StoreOp::Batch(ops) if !self.is_atomic || ops.is_empty() => ops,
@@ -194,10 +205,28 @@ impl Semantics {
     }
 }
 
+/// Turns a plain put into a put whose value may expire.
+fn with_expiry(op: StoreOp) -> StoreOp {
+    match op {
+        StoreOp::One(Access { key, found, change: Modification::Put(value) }) => {
+            StoreOp::One(Access { key, found, change: Modification::PutFor(value) })
+        }
+        op => op,
+    }
+}
+
+/// Returns the operations in a batch, or `op` itself if it is not a batch.
+fn unbatch(op: &StoreOp) -> &[StoreOp] {
+    match op {
+        StoreOp::Batch(ops) => ops,
+        op => core::slice::from_ref(op),
+    }
+}
+
 fn key_of(op: &StoreOp) -> Option<Id> {
     if let StoreOp::One(access) = op { Some(access.key) } else { None }
 }
 
-fn is_about_all(op: &StoreOp) -> bool {
+fn uses_all_keys(op: &StoreOp) -> bool {
     matches!(op, StoreOp::Size(_) | StoreOp::List(_) | StoreOp::Clear)
 }

@@ -1,4 +1,4 @@
-//! Verdicts, and the budget for finding them.
+//! The types that all checkers share: the verdict, the budget that limits a search, and progress reports.
 
 use core::fmt;
 
@@ -20,10 +20,10 @@ impl<Proof> Verdict<Proof> {
     }
 
     /// Converts the proof.
-    pub fn map<Other>(self, change: impl FnOnce(Proof) -> Other) -> Verdict<Other> {
+    pub fn map<Other>(self, convert: impl FnOnce(Proof) -> Other) -> Verdict<Other> {
         match self {
             Self::Holds => Verdict::Holds,
-            Self::Broken(proof) => Verdict::Broken(change(proof)),
+            Self::Broken(proof) => Verdict::Broken(convert(proof)),
             Self::Undecided(why) => Verdict::Undecided(why),
         }
     }
@@ -43,12 +43,12 @@ pub enum Undecided {
     },
     /// Two writes to one key wrote the same value, so it isn't clear which of them a read saw.
     Ambiguous,
-    /// No operation has succeeded with a result that can be checked. A store that is down has such a history.
+    /// No operation succeeded with a result that can be checked, for example because the store was down.
     NothingTested,
     /// The run must continue before the check can decide. The text says what it waits for.
     NotYet(&'static str),
-    /// No check applies: some operations can only be judged together, and linearizability, which would imply the
-    /// guarantee, is broken or undecided.
+    /// No checker applies. The history has operations that only the linearizability checker can judge. Linearizability
+    /// would imply the requested guarantee, but it is violated or undecided.
     Unknown,
 }
 
@@ -75,12 +75,12 @@ impl fmt::Display for Undecided {
     }
 }
 
-/// How far a search for an order is.
+/// A progress report from a long search for an order of operations.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct CheckProgress {
-    /// The number of steps that it has taken from its [`Budget`].
+    /// The number of steps that the search has taken from its [`Budget`].
     pub steps: u64,
-    /// The number of operations or transactions that it has put in an order. It falls when the search backtracks.
+    /// The number of operations or transactions ordered so far. Decreases when the search backtracks.
     pub ordered: u64,
     /// The number of operations or transactions in the history.
     pub total: u64,
@@ -102,16 +102,16 @@ impl fmt::Display for CheckProgress {
 pub struct Budget {
     /// The number of model steps that the check may still try.
     pub steps: u64,
-    /// The number of configurations that the check may store, at some 20 to 40 bytes each.
+    /// The number of configurations (visited search states) that the check may store, at 20 to 40 bytes each.
     pub configurations: u32,
 }
 
 impl Budget {
-    /// Takes a fraction of an animation frame.
+    /// A budget small enough for a check to finish in a fraction of an animation frame.
     pub const GLANCE: Self = Self { steps: 12_500, configurations: 100_000 };
-    /// Enough for any run that a user makes by hand, without a noticeable delay.
+    /// A budget that is enough for any run that a user makes by hand, and causes no noticeable delay.
     pub const LIVE: Self = Self { steps: 200_000, configurations: 100_000 };
-    /// Takes up to some seconds on one core and about 600 MB.
+    /// A budget for large histories. A check may take several seconds on one core, and about 600 MB.
     pub const PATIENT: Self = Self { steps: 200_000_000, configurations: 16_000_000 };
 
     /// Takes one step off the budget. Returns false if none was left.
@@ -123,5 +123,11 @@ impl Budget {
             }
             None => false,
         }
+    }
+
+    /// Takes `steps` off the budget, or as many as are left.
+    #[inline]
+    pub(crate) fn charge(&mut self, steps: u64) {
+        self.steps = self.steps.saturating_sub(steps);
     }
 }

@@ -1,7 +1,7 @@
 //! Tests the checkers for causal consistency: their bad patterns and the session guarantees against brute-force
 //! definitions, and against histories that break exactly one.
 
-use kvs_check::causal::{BadPattern, CausalHistory, Did, Notion, PatternKind, SessionGuarantee};
+use kvs_check::causal::{BadPattern, CausalHistory, CausalOp, Notion, PatternKind, SessionGuarantee};
 use kvs_check::{Budget, Verdict};
 use proptest::collection::vec;
 use proptest::prelude::*;
@@ -13,41 +13,41 @@ const Y: u32 = 1;
 const Z: u32 = 2;
 const KEYS: usize = 6;
 
-fn w(key: u32, value: u32) -> (u32, Did) {
-    (key, Did::Wrote(Some(value)))
+fn w(key: u32, value: u32) -> (u32, CausalOp) {
+    (key, CausalOp::Write(Some(value)))
 }
 
 /// A read; value 0 means that it found nothing.
-fn r(key: u32, value: u32) -> (u32, Did) {
-    (key, Did::Read(if value == 0 { Vec::new() } else { vec![value] }))
+fn r(key: u32, value: u32) -> (u32, CausalOp) {
+    (key, CausalOp::Read(if value == 0 { Vec::new() } else { vec![value] }))
 }
 
 /// Builds a history from sessions whose relative order is unknown: each read comes after the writes that it saw. None
 /// if that is impossible.
-fn history(sessions: &[Vec<(u32, Did)>]) -> Option<CausalHistory> {
+fn history(sessions: &[Vec<(u32, CausalOp)>]) -> Option<CausalHistory> {
     let mut history = CausalHistory::default();
-    let mut left: Vec<&[(u32, Did)]> = sessions.iter().map(Vec::as_slice).collect();
+    let mut left: Vec<&[(u32, CausalOp)]> = sessions.iter().map(Vec::as_slice).collect();
     while left.iter().any(|session| !session.is_empty()) {
-        let comes = |read: &(u32, Did)| {
-            let Did::Read(values) = &read.1 else { return false };
+        let comes = |read: &(u32, CausalOp)| {
+            let CausalOp::Read(values) = &read.1 else { return false };
             let writes =
-                |(key, did): &(u32, Did)| *key == read.0 && values.iter().any(|v| *did == Did::Wrote(Some(*v)));
+                |(key, op): &(u32, CausalOp)| *key == read.0 && values.iter().any(|v| *op == CausalOp::Write(Some(*v)));
             left.iter().any(|session| session.iter().any(writes))
         };
         let next = left.iter().position(|session| session.first().is_some_and(|operation| !comes(operation)))?;
-        let (key, did) = &left[next][0];
+        let (key, op) = &left[next][0];
         let session = u32::try_from(next).expect("few sessions");
-        match did {
-            Did::Wrote(value) => history.write(session, *key, *value),
-            Did::DeletedWhatItKnew => history.delete_known(session, *key),
-            Did::Read(values) => history.read(session, *key, values.clone()),
+        match op {
+            CausalOp::Write(value) => history.write(session, *key, *value),
+            CausalOp::DeleteKnown => history.delete_known(session, *key),
+            CausalOp::Read(values) => history.read(session, *key, values.clone()),
         };
         left[next] = &left[next][1..];
     }
     Some(history)
 }
 
-fn pattern(sessions: &[Vec<(u32, Did)>], notion: Notion) -> Option<PatternKind> {
+fn pattern(sessions: &[Vec<(u32, CausalOp)>], notion: Notion) -> Option<PatternKind> {
     match history(sessions).expect("no operation is its own cause").judge(notion, Budget::PATIENT) {
         Verdict::Holds => None,
         Verdict::Broken(BadPattern { pattern, .. }) => Some(pattern),
@@ -85,7 +85,7 @@ fn other_bad_patterns_are_identified() {
 
 #[test]
 fn concurrent_delete_explains_a_missing_value() {
-    let delete = || (X, Did::Wrote(None));
+    let delete = || (X, CausalOp::Write(None));
     let explained = [vec![delete()], vec![w(X, 1), w(Y, 1)], vec![r(Y, 1), r(X, 0)]];
     assert_eq!(pattern(&explained, Notion::Consistency), None);
     let too_early = [vec![delete(), w(X, 1), w(Y, 1)], vec![r(Y, 1), r(X, 0)]];
@@ -119,7 +119,7 @@ fn a_read_of_nothing_orders_the_only_delete() {
 
 #[test]
 fn values_of_one_read_must_be_concurrent() {
-    let both = |values: &[u32]| (X, Did::Read(values.to_vec()));
+    let both = |values: &[u32]| (X, CausalOp::Read(values.to_vec()));
     let concurrent = [vec![w(X, 1)], vec![w(X, 2)], vec![r(X, 1), w(X, 3)], vec![r(X, 3), both(&[2, 3])]];
     assert_eq!(pattern(&concurrent, Notion::Consistency), None);
     let replaced = [vec![w(X, 1)], vec![w(X, 2)], vec![both(&[1, 2]), w(X, 3)], vec![r(X, 3), both(&[2, 3])]];
@@ -133,7 +133,7 @@ fn values_of_one_read_must_be_concurrent() {
 #[test]
 fn reading_a_replaced_value_breaks_session_guarantees() {
     use SessionGuarantee::{MonotonicReads, MonotonicWrites, ReadYourWrites, WritesFollowReads};
-    let both = || (X, Did::Read(vec![1, 2]));
+    let both = || (X, CausalOp::Read(vec![1, 2]));
     assert_eq!(broken_guarantees(&[vec![w(X, 1), w(X, 2), both()]]), [ReadYourWrites]);
     assert_eq!(broken_guarantees(&[vec![w(X, 1), w(X, 2)], vec![both(), both()]]), [MonotonicWrites]);
     assert_eq!(broken_guarantees(&[vec![w(X, 1)], vec![r(X, 1), w(X, 2)], vec![both()]]), [WritesFollowReads]);
@@ -148,13 +148,13 @@ fn reading_a_replaced_value_breaks_session_guarantees() {
 #[test]
 fn delete_removes_only_values_that_its_session_knew() {
     use SessionGuarantee::{MonotonicReads, ReadYourWrites};
-    let told = |operations: &[(u32, u32, Did)]| {
+    let told = |operations: &[(u32, u32, CausalOp)]| {
         let mut history = CausalHistory::default();
-        for (session, key, did) in operations {
-            match did {
-                Did::Wrote(value) => history.write(*session, *key, *value),
-                Did::DeletedWhatItKnew => history.delete_known(*session, *key),
-                Did::Read(values) => history.read(*session, *key, values.clone()),
+        for (session, key, op) in operations {
+            match op {
+                CausalOp::Write(value) => history.write(*session, *key, *value),
+                CausalOp::DeleteKnown => history.delete_known(*session, *key),
+                CausalOp::Read(values) => history.read(*session, *key, values.clone()),
             };
         }
         [ReadYourWrites, MonotonicReads].map(|guarantee| match history.judge_sessions(guarantee) {
@@ -162,8 +162,8 @@ fn delete_removes_only_values_that_its_session_knew() {
             _ => None,
         })
     };
-    let (put, delete) = (|value| Did::Wrote(Some(value)), || Did::DeletedWhatItKnew);
-    let found = |value| Did::Read(vec![value]);
+    let (put, delete) = (|value| CausalOp::Write(Some(value)), || CausalOp::DeleteKnown);
+    let found = |value| CausalOp::Read(vec![value]);
     let own = [(0, X, put(1)), (0, X, delete()), (0, X, found(1))];
     assert_eq!(told(&own), [Some(vec![0, 1, 2]), None]);
     let read = [(0, X, put(1)), (1, X, found(1)), (1, X, delete()), (1, X, found(1))];
@@ -173,7 +173,8 @@ fn delete_removes_only_values_that_its_session_knew() {
     let by_another_key = [(0, X, put(1)), (0, Y, put(2)), (1, Y, found(2)), (1, X, delete()), (1, X, found(1))];
     assert_eq!(told(&by_another_key), [None, None]);
     // The value was gone and reappeared.
-    let back = [(0, X, put(1)), (0, X, delete()), (1, X, found(1)), (1, X, Did::Read(Vec::new())), (1, X, found(1))];
+    let back =
+        [(0, X, put(1)), (0, X, delete()), (1, X, found(1)), (1, X, CausalOp::Read(Vec::new())), (1, X, found(1))];
     assert_eq!(told(&back), [None, Some(vec![0, 1, 3, 4])]);
 }
 
@@ -183,7 +184,7 @@ fn values_written_twice_are_undecided() {
     assert!(matches!(history.judge(Notion::Consistency, Budget::PATIENT), Verdict::Undecided(_)));
 }
 
-fn broken_guarantees(sessions: &[Vec<(u32, Did)>]) -> Vec<SessionGuarantee> {
+fn broken_guarantees(sessions: &[Vec<(u32, CausalOp)>]) -> Vec<SessionGuarantee> {
     use SessionGuarantee::{MonotonicReads, MonotonicWrites, ReadYourWrites, WritesFollowReads};
     let history = history(sessions).expect("it has an order");
     let all = [ReadYourWrites, MonotonicReads, MonotonicWrites, WritesFollowReads];
@@ -215,25 +216,26 @@ fn proof_contains_the_causal_chain() {
 
 /// A short history without deletes: the operations with their sessions, and the causal past of each.
 struct Small {
-    operations: Vec<(usize, u32, Did)>,
+    operations: Vec<(usize, u32, CausalOp)>,
     past: Vec<Vec<usize>>,
 }
 
 impl Small {
     /// Returns None if a read returned an unwritten value, or if the causal order has a cycle.
-    fn new(sessions: &[Vec<(u32, Did)>]) -> Option<Self> {
+    fn new(sessions: &[Vec<(u32, CausalOp)>]) -> Option<Self> {
         let mut operations = Vec::new();
         let mut direct: Vec<Vec<usize>> = Vec::new();
         for (session, list) in sessions.iter().enumerate() {
-            for (place, (key, did)) in list.iter().enumerate() {
+            for (place, (key, op)) in list.iter().enumerate() {
                 direct.push(if place > 0 { vec![operations.len() - 1] } else { Vec::new() });
-                operations.push((session, *key, did.clone()));
+                operations.push((session, *key, op.clone()));
             }
         }
-        for (at, (_, key, did)) in operations.iter().enumerate() {
-            if let Did::Read(values) = did {
+        for (at, (_, key, op)) in operations.iter().enumerate() {
+            if let CausalOp::Read(values) = op {
                 for value in values {
-                    let writer = operations.iter().position(|(_, k, d)| k == key && *d == Did::Wrote(Some(*value)));
+                    let writer =
+                        operations.iter().position(|(_, k, d)| k == key && *d == CausalOp::Write(Some(*value)));
                     direct[at].push(writer?);
                 }
             }
@@ -258,16 +260,16 @@ impl Small {
                 if left.iter().any(|other| self.past[at].contains(other)) {
                     return false;
                 }
-                let (_, key, did) = &self.operations[at];
+                let (_, key, op) = &self.operations[at];
                 let mut kept = *kept;
-                match did {
-                    Did::Wrote(value) => kept[*key as usize] = value.expect("no deletes"),
-                    Did::Read(values) if must.contains(&at) => {
+                match op {
+                    CausalOp::Write(value) => kept[*key as usize] = value.expect("no deletes"),
+                    CausalOp::Read(values) if must.contains(&at) => {
                         if kept[*key as usize] != values.first().copied().unwrap_or(0) {
                             return false;
                         }
                     }
-                    Did::Read(_) | Did::DeletedWhatItKnew => {}
+                    CausalOp::Read(_) | CausalOp::DeleteKnown => {}
                 }
                 let left: Vec<usize> = left.iter().copied().filter(|other| *other != at).collect();
                 self.has_valid_order(&left, &kept, must)
@@ -296,10 +298,10 @@ impl Small {
     fn keeps(&self, guarantee: SessionGuarantee) -> bool {
         let session = |at: usize| self.operations[at].0;
         let earlier = |at: usize| (0..at).filter(move |other| session(*other) == session(at));
-        let is_write = |at: &usize| matches!(self.operations[*at].2, Did::Wrote(_));
+        let is_write = |at: &usize| matches!(self.operations[*at].2, CausalOp::Write(_));
         let source = |at: usize| {
-            let (_, key, Did::Read(values)) = &self.operations[at] else { return None };
-            let wrote = Did::Wrote(Some(*values.first()?));
+            let (_, key, CausalOp::Read(values)) = &self.operations[at] else { return None };
+            let wrote = CausalOp::Write(Some(*values.first()?));
             self.operations.iter().position(|write| write.1 == *key && write.2 == wrote)
         };
         (0..self.operations.len()).filter(|at| !is_write(at)).all(|read| {
@@ -317,28 +319,28 @@ impl Small {
 
     /// Whether a read found nothing, although a write of its key is among its causes.
     fn misses_all_writes(&self) -> bool {
-        self.operations.iter().zip(&self.past).any(|((_, key, did), past)| {
-            let is_write = |at: &usize| matches!(&self.operations[*at], (_, other, Did::Wrote(_)) if other == key);
-            *did == Did::Read(Vec::new()) && past.iter().any(is_write)
+        self.operations.iter().zip(&self.past).any(|((_, key, op), past)| {
+            let is_write = |at: &usize| matches!(&self.operations[*at], (_, other, CausalOp::Write(_)) if other == key);
+            *op == CausalOp::Read(Vec::new()) && past.iter().any(is_write)
         })
     }
 
     /// Checks whether a single order of all writes, compatible with causality, explains every read.
     fn is_convergent(&self, order: &mut Vec<usize>) -> bool {
-        let writes = || (0..self.operations.len()).filter(|at| matches!(self.operations[*at].2, Did::Wrote(_)));
+        let writes = || (0..self.operations.len()).filter(|at| matches!(self.operations[*at].2, CausalOp::Write(_)));
         if order.len() == writes().count() {
             return (0..self.operations.len()).all(|at| {
-                let (_, key, Did::Read(values)) = &self.operations[at] else { return true };
+                let (_, key, CausalOp::Read(values)) = &self.operations[at] else { return true };
                 let seen = order.iter().rev().find(|w| self.past[at].contains(w) && self.operations[**w].1 == *key);
                 let seen = seen.map(|write| self.operations[*write].2.clone());
-                seen == values.first().map(|value| Did::Wrote(Some(*value)))
+                seen == values.first().map(|value| CausalOp::Write(Some(*value)))
             });
         }
         for write in writes() {
             let is_next = !order.contains(&write)
                 && self.past[write]
                     .iter()
-                    .all(|cause| order.contains(cause) || !matches!(self.operations[*cause].2, Did::Wrote(_)));
+                    .all(|cause| order.contains(cause) || !matches!(self.operations[*cause].2, CausalOp::Write(_)));
             if is_next {
                 order.push(write);
                 let fits = self.is_convergent(order);
@@ -353,7 +355,7 @@ impl Small {
 }
 
 /// Generates sessions in which every value is written once and every read returns a written value or nothing.
-fn sessions() -> impl Strategy<Value = Vec<Vec<(u32, Did)>>> {
+fn sessions() -> impl Strategy<Value = Vec<Vec<(u32, CausalOp)>>> {
     vec((0..3_usize, 0..2_u32, any::<bool>(), 0..100_u32), 1..9).prop_map(|drawn| {
         let mut sessions = vec![Vec::new(), Vec::new(), Vec::new()];
         let mut written = [0, 0];
@@ -376,26 +378,31 @@ fn sessions() -> impl Strategy<Value = Vec<Vec<(u32, Did)>>> {
 /// Tries every way to match the reads of `history` with earlier writes of their value. `matched` has the first
 /// operations, in which each write has a value of its own.
 fn has_matching(
-    history: &[(usize, u32, Did)],
-    matched: &mut Vec<(usize, u32, Did)>,
+    history: &[(usize, u32, CausalOp)],
+    matched: &mut Vec<(usize, u32, CausalOp)>,
     holds: &dyn Fn(&Small) -> bool,
 ) -> bool {
-    let Some((session, key, did)) = history.get(matched.len()) else {
-        let of =
-            |session| matched.iter().filter(|it| it.0 == session).map(|(_, key, did)| (*key, did.clone())).collect();
+    let Some((session, key, op)) = history.get(matched.len()) else {
+        let of = |session| matched.iter().filter(|it| it.0 == session).map(|(_, key, op)| (*key, op.clone())).collect();
         return holds(&Small::new(&[0, 1, 2].map(of)).expect("reads follow their writes"));
     };
-    let ways: Vec<Did> = match did {
-        Did::Read(values) => {
+    let ways: Vec<CausalOp> = match op {
+        CausalOp::Read(values) => {
             let writes = (1..).zip(&history[..matched.len()]);
             let writes =
-                writes.filter(|(_, write)| (write.1, &write.2) == (*key, &Did::Wrote(values.first().copied())));
-            values.is_empty().then(Vec::new).into_iter().chain(writes.map(|(id, _)| vec![id])).map(Did::Read).collect()
+                writes.filter(|(_, write)| (write.1, &write.2) == (*key, &CausalOp::Write(values.first().copied())));
+            values
+                .is_empty()
+                .then(Vec::new)
+                .into_iter()
+                .chain(writes.map(|(id, _)| vec![id]))
+                .map(CausalOp::Read)
+                .collect()
         }
-        _ => vec![Did::Wrote(u32::try_from(matched.len() + 1).ok())],
+        _ => vec![CausalOp::Write(u32::try_from(matched.len() + 1).ok())],
     };
-    ways.into_iter().any(|did| {
-        matched.push((*session, *key, did));
+    ways.into_iter().any(|op| {
+        matched.push((*session, *key, op));
         let fits = has_matching(history, matched, holds);
         matched.pop();
         fits
@@ -403,23 +410,23 @@ fn has_matching(
 }
 
 /// Returns a history, its operations, and whether values repeat. One in so many writes is a delete.
-fn random_history(random: &mut Random, deletes: u32) -> (CausalHistory, Vec<(usize, u32, Did)>, bool) {
+fn random_history(random: &mut Random, deletes: u32) -> (CausalHistory, Vec<(usize, u32, CausalOp)>, bool) {
     let (mut history, mut operations) = (CausalHistory::default(), Vec::new());
     let (mut written, sessions, repeats) = ([vec![None], vec![None]], 2 + random.below(2), random.one_in(8));
     for number in 1..6 + random.below(5) {
         let (session, key) = (random.below(sessions), random.below(2));
         let written = &mut written[key as usize];
-        let did = if random.one_in(2) {
+        let op = if random.one_in(2) {
             let values: Vec<u32> = written[random.index(written.len())].into_iter().collect();
             history.read(session, key, values.clone());
-            Did::Read(values)
+            CausalOp::Read(values)
         } else {
             let value = Some(if repeats { 1 + number % 2 } else { number }).filter(|_| !random.one_in(deletes));
             written.push(value);
             history.write(session, key, value);
-            Did::Wrote(value)
+            CausalOp::Write(value)
         };
-        operations.push((session as usize, key, did));
+        operations.push((session as usize, key, op));
     }
     (history, operations, repeats)
 }
@@ -442,7 +449,7 @@ fn session_guarantees_agree_with_brute_force() {
         let holds = has_matching(&operations, &mut Vec::new(), &|small| small.keeps(guarantee));
         // A read of nothing can have seen a delete, or can have missed all writes. If its session knows of a write, the
         // checker may assume the former, and then blames another guarantee than the latter would break.
-        let has_deletes = operations.iter().any(|(.., did)| *did == Did::Wrote(None));
+        let has_deletes = operations.iter().any(|(.., op)| *op == CausalOp::Write(None));
         let is_certain = |small: &Small| small.keeps(guarantee) && (!has_deletes || !small.misses_all_writes());
         let must_hold = holds && has_matching(&operations, &mut Vec::new(), &is_certain);
         let is_right = if verdict == Verdict::Holds { holds } else { !must_hold };
@@ -482,7 +489,7 @@ fn histories_with_deletes_and_repeated_values_agree_with_brute_force() {
 /// Returns two sessions that break causal memory by a chain of orders. The last read orders the writes of the last key.
 /// That tells an earlier read of another write, so it orders the writes of the key before, and so on. A checker that
 /// goes through the reads in their order needs one round for each key.
-fn chain(keys: u32) -> [Vec<(u32, Did)>; 2] {
+fn chain(keys: u32) -> [Vec<(u32, CausalOp)>; 2] {
     let (mut writer, mut reader) = (vec![w(0, 2), w(0, 1)], Vec::new());
     for key in 1..keys {
         writer.push(w(key, 1));

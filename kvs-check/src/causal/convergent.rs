@@ -1,5 +1,8 @@
-//! Causal convergence: CO and the conflict order CF together have no cycle. A write precedes another write of the same
-//! key in CF if a read that saw the second one had the first among its causes.
+//! Causal convergence: all sessions agree on one order of concurrent writes.
+//!
+//! If a read has two writes of its key among its causes and returns the value of only one, that write has won the
+//! conflict. The *conflict order* puts the loser before the winner. A history is convergent if the conflict order and
+//! the causal order together have no cycle.
 
 use alloc::vec::Vec;
 
@@ -8,56 +11,80 @@ use super::{BadPattern, CausalHistory, OperationNumber, PatternKind};
 /// The conflict order as far as it is known, and the first cycle.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Conflicts {
-    /// The first write, the second write, and the read that orders them.
-    edges: Vec<(OperationNumber, OperationNumber, OperationNumber)>,
-    found: Option<BadPattern>,
+    edges: Vec<ConflictEdge>,
+    first_cycle: Option<BadPattern>,
 }
 
 impl Conflicts {
-    pub(super) fn found(&self) -> Option<&BadPattern> {
-        self.found.as_ref()
+    pub(super) fn first_cycle(&self) -> Option<&BadPattern> {
+        self.first_cycle.as_ref()
     }
 }
 
+/// Two writes of a key, and the read that shows which of them won.
+#[derive(Clone, Copy, Debug)]
+struct ConflictEdge {
+    loser: OperationNumber,
+    winner: OperationNumber,
+    read: OperationNumber,
+}
+
+/// How the search for a path reached a write.
+#[derive(Clone, Copy)]
+struct PathLink {
+    /// The previous write on the path.
+    previous: OperationNumber,
+    /// The read of the conflict edge that the search followed.
+    read: OperationNumber,
+}
+
 impl CausalHistory {
+    /// Adds the conflict edges that a new read implies, and records a violation if one of them closes a cycle.
     pub(super) fn check_conflicts(&mut self, read: OperationNumber) {
-        if self.convergence.found.is_some() {
+        if self.conflicts.first_cycle.is_some() {
             return;
         }
-        let Some(second) = self.seen_last(read) else { return };
-        let firsts = self.writes_of(self.node(read).key).iter().copied();
-        let firsts: Vec<_> = firsts
-            .filter(|first| *first != second && self.is_cause(*first, read) && !self.is_cause(*first, second))
+        let Some(winner) = self.winning_write(read) else { return };
+
+        // A write that causally precedes the winner needs no edge.
+        let losers: Vec<_> = self
+            .writes_of(self.node(read).key)
+            .iter()
+            .copied()
+            .filter(|write| *write != winner && self.is_cause(*write, read) && !self.is_cause(*write, winner))
             .collect();
-        for first in firsts {
-            self.convergence.edges.push((first, second, read));
-            if let Some(way) = self.way(second, first) {
-                let mut operations = vec![first, second];
-                for operation in way.into_iter().chain([read]) {
-                    if !operations.contains(&operation) {
-                        operations.push(operation);
-                    }
+        for loser in losers {
+            self.conflicts.edges.push(ConflictEdge { loser, winner, read });
+            let Some(path) = self.find_path(winner, loser) else { continue };
+
+            let mut operations = vec![loser, winner];
+            for operation in path.into_iter().chain([read]) {
+                if !operations.contains(&operation) {
+                    operations.push(operation);
                 }
-                self.convergence.found = Some(BadPattern { pattern: PatternKind::CyclicCf, operations });
-                return;
             }
+            self.conflicts.first_cycle = Some(BadPattern { pattern: PatternKind::CyclicCf, operations });
+            return;
         }
     }
 
-    /// Finds a path from one write to another along CO and CF. Returns its writes and reads without the first.
-    fn way(&self, from: OperationNumber, to: OperationNumber) -> Option<Vec<OperationNumber>> {
-        let mut came_from: Vec<Option<(OperationNumber, Option<OperationNumber>)>> = vec![None; self.nodes.len()];
-        let mut open = vec![from];
-        while let Some(here) = open.pop() {
-            if here == to || self.is_cause(here, to) {
-                return Some(walk_back(&came_from, from, here, to));
+    /// Finds a path between two writes along the causal order and the conflict order. Returns the writes and reads on
+    /// the path, except for `from`.
+    fn find_path(&self, from: OperationNumber, to: OperationNumber) -> Option<Vec<OperationNumber>> {
+        let mut links = vec![None; self.nodes.len()];
+        let mut stack = vec![from];
+        while let Some(write) = stack.pop() {
+            if self.is_cause_or_same(write, to) {
+                let mut path = path_to(write, &links);
+                path.push(to);
+                return Some(path);
             }
-            // Follow CO only to writes from which CF continues.
-            for &(first, second, read) in &self.convergence.edges {
-                let is_next = first == here || self.is_cause(here, first);
-                if is_next && second != from && came_from[second as usize].is_none() {
-                    came_from[second as usize] = Some((here, Some(read)));
-                    open.push(second);
+
+            // The causal order is transitive, so it is enough to follow it to writes at which a conflict edge begins.
+            for &ConflictEdge { loser, winner, read } in &self.conflicts.edges {
+                if self.is_cause_or_same(write, loser) && winner != from && links[winner as usize].is_none() {
+                    links[winner as usize] = Some(PathLink { previous: write, read });
+                    stack.push(winner);
                 }
             }
         }
@@ -65,21 +92,14 @@ impl CausalHistory {
     }
 }
 
-fn walk_back(
-    came_from: &[Option<(OperationNumber, Option<OperationNumber>)>],
-    from: OperationNumber,
-    last: OperationNumber,
-    to: OperationNumber,
-) -> Vec<OperationNumber> {
-    let mut way = vec![to];
-    let mut here = last;
-    while here != from {
-        way.push(here);
-        debug_assert!(came_from[here as usize].is_some(), "the search has come to each write from another one");
-        let Some((before, read)) = came_from[here as usize] else { break };
-        way.extend(read);
-        here = before;
+/// Returns the path by which the search reached `write`, without the starting point, which has no link.
+fn path_to(mut write: OperationNumber, links: &[Option<PathLink>]) -> Vec<OperationNumber> {
+    let mut path = Vec::new();
+    while let Some(PathLink { previous, read }) = links[write as usize] {
+        path.push(write);
+        path.push(read);
+        write = previous;
     }
-    way.reverse();
-    way
+    path.reverse();
+    path
 }

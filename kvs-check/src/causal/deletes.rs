@@ -1,100 +1,130 @@
-//! Decides which delete each read of nothing saw.
+//! Decides which delete each empty read (a read that found no value) has seen.
 //!
-//! Such a read depends on a delete, and so on all causes of that delete. The patterns can't tell which one. So this
-//! gives each delete a value of its own, and tries the ways to match the reads with them.
+//! A read that saw a delete depends on that delete and on all of its causes. But all deletes of a key look the same to
+//! a read. So this module guesses a *matching* of empty reads with deletes, rewrites the history as if each delete had
+//! written a unique value, and checks the result. If that has a bad pattern, it backtracks to the next matching.
 
 use alloc::vec::Vec;
 
-use super::{BadPattern, CausalHistory, CausalNode, Did, Notion, OperationNumber};
+use super::{BadPattern, CausalHistory, CausalNode, CausalOp, Notion, OperationNumber};
 use crate::{Budget, Undecided, Verdict};
 
+/// Rebuilding a history takes quadratic time. This many pairs of operations count as one step of the budget.
+const PAIRS_PER_STEP: u64 = 16;
+
+/// The deletes that one empty read may have seen, where None stands for the initial state of the key. The last entry is
+/// the current guess, and the others have yet to be tried.
+type Guesses = Vec<Option<OperationNumber>>;
+
 impl CausalHistory {
-    /// Whether a read found nothing after a delete of its key, in a store whose deletes replace all values.
+    /// Whether a matching is needed: some read found nothing after a delete of its key, and deletes remove all values.
     pub(super) fn has_unmatched_reads(&self) -> bool {
-        let is_unmatched = |(read, node): (OperationNumber, &CausalNode)| {
-            node.did == Did::Read(Vec::new()) && self.deletes_before(read).next().is_some()
-        };
-        self.nodes.iter().all(|node| node.did != Did::DeletedWhatItKnew) && (0..).zip(&self.nodes).any(is_unmatched)
+        self.nodes.iter().all(|node| node.op != CausalOp::DeleteKnown)
+            && self.empty_reads().any(|read| self.deletes_before(read).next().is_some())
     }
 
-    fn deletes_before(&self, read: OperationNumber) -> impl DoubleEndedIterator<Item = OperationNumber> {
-        let writes = self.writes_of(self.node(read).key).iter().copied();
-        writes.filter(move |write| *write < read && self.node(*write).did == Did::Wrote(None))
-    }
-
-    /// Holds if some matching has no bad pattern. Otherwise returns the pattern of the most likely matching.
+    /// Searches for a matching without a bad pattern. If there is none, returns the first pattern that the backtracking
+    /// ran into.
     pub(super) fn match_deletes(&self, notion: Notion, mut budget: Budget) -> Verdict<BadPattern> {
-        // What a single copy would have shown is tried first: backtracking can take exponential time to get there.
-        if self.matched(notion, &mut self.latest_deletes()).find_patterns(notion, budget) == Verdict::Holds {
+        // First assume that each read saw the latest delete, as on a single server. Backtracking could take exponential
+        // time to reach this matching.
+        let mut latest = self.empty_reads().map(|read| vec![self.deletes_before(read).next_back()]).collect();
+        if self.rewrite(notion, &mut latest).find_patterns(notion, budget) == Verdict::Holds {
             return Verdict::Holds;
         }
-        // For each read of nothing so far: what it may have seen, the present guess last.
-        let mut guesses: Vec<Vec<Option<OperationNumber>>> = Vec::new();
-        let mut first = None;
+
+        let length = self.nodes.len() as u64;
+        let steps_per_matching = length + length * length / PAIRS_PER_STEP;
+        let mut matching = Vec::new();
+        let mut first_pattern = None;
         loop {
-            match self.matched(notion, &mut guesses).find_patterns(notion, budget) {
-                Verdict::Broken(pattern) => first.get_or_insert(pattern),
+            let proof = match self.rewrite(notion, &mut matching).find_patterns(notion, budget) {
+                Verdict::Broken(pattern) => first_pattern.get_or_insert(pattern),
                 verdict => return verdict,
             };
-            while guesses.pop_if(|left| left.pop().is_none() || left.is_empty()).is_some() {}
-            if let Some(pattern) = first.take_if(|_| guesses.is_empty()) {
-                return Verdict::Broken(pattern);
+
+            backtrack(&mut matching);
+            if matching.is_empty() {
+                return Verdict::Broken(proof.clone());
             }
-            let length = self.nodes.len() as u64;
-            let Some(steps) = budget.steps.checked_sub(length + length * length / 16) else {
+            let Some(steps) = budget.steps.checked_sub(steps_per_matching) else {
                 return Verdict::Undecided(Undecided::OutOfSteps);
             };
             budget.steps = steps;
         }
     }
 
-    /// Returns one guess for each read of nothing: the latest delete of its key.
-    fn latest_deletes(&self) -> Vec<Vec<Option<OperationNumber>>> {
-        let reads = (0..).zip(&self.nodes).filter(|(_, node)| node.did == Did::Read(Vec::new()));
-        reads.map(|(read, _)| vec![self.deletes_before(read).next_back()]).collect()
-    }
-
-    /// Returns the history with these guesses, up to its first bad pattern. Adds guesses for further reads, and drops
-    /// those after the pattern.
-    fn matched(&self, notion: Notion, guesses: &mut Vec<Vec<Option<OperationNumber>>>) -> Self {
-        let value_of = |delete: OperationNumber| u32::MAX - delete;
-        let (mut matched, mut used) = (Self::default(), 0);
-        for (number, CausalNode { session, key, did, .. }) in (0..).zip(&self.nodes) {
-            let did = match did {
-                Did::Wrote(None) => Did::Wrote(Some(value_of(number))),
-                Did::Read(values) if values.is_empty() => {
-                    if used == guesses.len() {
-                        guesses.push(self.candidates(number, &matched));
+    /// Returns a copy of the history in which each empty read returns the unique value of its guessed delete. The copy
+    /// ends at its first bad pattern.
+    ///
+    /// Extends or truncates `matching`, so that it has exactly one entry for each empty read in the copy.
+    fn rewrite(&self, notion: Notion, matching: &mut Vec<Guesses>) -> Self {
+        let mut rewritten = Self::default();
+        let mut empty_reads = 0;
+        for (number, CausalNode { session, key, op, .. }) in (0..).zip(&self.nodes) {
+            let op = match op {
+                CausalOp::Write(None) => CausalOp::Write(Some(unique_value(number))),
+                CausalOp::Read(values) if values.is_empty() => {
+                    if empty_reads == matching.len() {
+                        matching.push(self.guesses(number, &rewritten));
                     }
-                    used += 1;
-                    Did::Read(guesses[used - 1].last().copied().flatten().map(value_of).into_iter().collect())
+                    let guess = matching[empty_reads].last().copied().flatten();
+                    empty_reads += 1;
+                    CausalOp::Read(guess.map_or_else(Vec::new, |delete| vec![unique_value(delete)]))
                 }
-                did => did.clone(),
+                op => op.clone(),
             };
-            matched.add(*session, *key, did);
-            if matched.consistency.is_some() || (notion == Notion::Convergence && matched.convergence.found().is_some())
-            {
+            rewritten.add(*session, *key, op);
+
+            let diverges = notion == Notion::Convergence && rewritten.conflicts.first_cycle().is_some();
+            if rewritten.first_violation.is_some() || diverges {
                 break;
             }
         }
-        guesses.truncate(used);
-        matched
+        matching.truncate(empty_reads);
+        rewritten
     }
 
-    /// Returns what a read of nothing may have seen after the `matched` operations: a delete, or None for the empty
-    /// key. Those that add no causes come last.
-    fn candidates(&self, read: OperationNumber, matched: &Self) -> Vec<Option<OperationNumber>> {
-        let CausalNode { key, before, .. } = *self.node(read);
-        let is_known =
-            |write: OperationNumber| before.is_some_and(|last| write == last || matched.is_cause(write, last));
-        let known = || matched.writes_of(key).iter().copied().filter(|write| is_known(*write));
-        let possible = || self.deletes_before(read).filter(|delete| !known().any(|new| matched.is_cause(*delete, new)));
-        let (new, old) =
-            (possible().filter(|delete| !is_known(*delete)), possible().filter(|delete| is_known(*delete)));
-        let mut all: Vec<Option<OperationNumber>> = new.chain(old).map(Some).collect();
-        if known().next().is_none() {
-            all.push(None);
+    /// Returns what an empty read may have seen, given the `rewritten` history before it. Guesses that give the read no
+    /// new causes come last, so they are tried first.
+    fn guesses(&self, read: OperationNumber, rewritten: &Self) -> Guesses {
+        let CausalNode { key, previous, .. } = *self.node(read);
+        let is_known = |write| previous.is_some_and(|previous| rewritten.is_cause_or_same(write, previous));
+        let known_writes = || rewritten.writes_of(key).iter().copied().filter(|write| is_known(*write));
+        // The read can't have seen a delete if its session already knew of a write that replaced the delete.
+        let is_replaced = |delete| known_writes().any(|write| rewritten.is_cause(delete, write));
+
+        let unknown = self.deletes_before(read).filter(|delete| !is_known(*delete));
+        let known = self.deletes_before(read).filter(|delete| is_known(*delete));
+        let mut guesses: Guesses = unknown.chain(known).filter(|delete| !is_replaced(*delete)).map(Some).collect();
+        if known_writes().next().is_none() {
+            guesses.push(None);
         }
-        all
+        guesses
     }
+
+    fn empty_reads(&self) -> impl Iterator<Item = OperationNumber> {
+        (0..).zip(&self.nodes).filter(|(_, node)| node.op.is_empty_read()).map(|(read, _)| read)
+    }
+
+    fn deletes_before(&self, read: OperationNumber) -> impl DoubleEndedIterator<Item = OperationNumber> {
+        let writes = self.writes_of(self.node(read).key).iter().copied();
+        writes.filter(move |write| *write < read && self.node(*write).op == CausalOp::Write(None))
+    }
+}
+
+/// Moves on to the next guess of the latest read that has one. Leaves `matching` empty if all have been tried.
+fn backtrack(matching: &mut Vec<Guesses>) {
+    while let Some(guesses) = matching.last_mut() {
+        guesses.pop();
+        if !guesses.is_empty() {
+            return;
+        }
+        matching.pop();
+    }
+}
+
+/// Returns the value that stands for a delete. Real values are small numbers, so these count down from the maximum.
+fn unique_value(delete: OperationNumber) -> u32 {
+    u32::MAX - delete
 }

@@ -2,7 +2,8 @@
 //!
 //! Bouajjani, Enea, Guerraoui and Hamza ("On verifying causal consistency", POPL 2017) define the patterns that violate
 //! it, provided that no value is written twice to one key. Session order and "this read saw that write" generate the
-//! causal order CO.
+//! causal order CO. The table shows which patterns violate causal consistency (CC), causal convergence (CCv) and causal
+//! memory (CM). This file finds the first three, `convergent` finds CyclicCF, and `memory` finds the last two.
 //!
 //! | pattern | means | CC | CCv | CM |
 //! |---|---|---|---|---|
@@ -19,9 +20,10 @@
 //!
 //! - A read may return several values if their writes were concurrent, but none that another returned write had
 //!   causally replaced.
-//! - A delete is a write of nothing. A read of nothing may have seen any earlier delete, so
-//!   [`judge`](CausalHistory::judge) searches for a matching without a bad pattern. If deletes remove only known
-//!   values, there is no such search: a read of nothing is a violation only if no delete explains it.
+//! - A delete is a write without a value. An *empty read*, which found no value, may have seen any earlier delete, so
+//!   [`judge`](CausalHistory::judge) searches for a way to match empty reads with deletes that has no bad pattern. If
+//!   deletes remove only known values, there is no such search: an empty read is a violation only if no delete can
+//!   explain it.
 //! - A read of a value that was written twice is never a violation, but makes the verdict undecided.
 
 mod convergent;
@@ -40,21 +42,35 @@ use crate::{Budget, Undecided, Verdict};
 /// The maximum number of operations: the causal order of n operations takes n²/16 bytes.
 pub const OPERATIONS_MAX: u32 = 4_000;
 
-/// The effect of an operation.
+/// An operation on a key, with its result.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Did {
+pub enum CausalOp {
     /// A write of this value; None deletes.
-    Wrote(Option<u32>),
+    Write(Option<u32>),
     /// A delete of the values that its session had read or written under the key. Values that the session knew only
     /// through other keys may stay.
-    DeletedWhatItKnew,
+    DeleteKnown,
     /// A read that returned these values: none, one, or several.
     Read(Vec<u32>),
 }
 
+impl CausalOp {
+    fn is_read(&self) -> bool {
+        matches!(self, Self::Read(_))
+    }
+
+    fn is_empty_read(&self) -> bool {
+        matches!(self, Self::Read(values) if values.is_empty())
+    }
+
+    fn is_delete(&self) -> bool {
+        matches!(self, Self::Write(None) | Self::DeleteKnown)
+    }
+}
+
 /// A pattern that violates causal consistency.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[expect(missing_docs, reason = "the table of the module says it")]
+#[expect(missing_docs, reason = "the table in the module documentation describes the variants")]
 pub enum PatternKind {
     ThinAirRead,
     WriteCoInitRead,
@@ -104,17 +120,18 @@ pub enum Notion {
     Memory,
 }
 
+/// An operation, and its place in the causal order.
 #[derive(Clone, Debug)]
 struct CausalNode {
     session: u32,
     key: u32,
-    did: Did,
+    op: CausalOp,
     /// All operations before this one in the causal order.
     past: FixedBitSet,
     /// The previous operation of its session.
-    before: Option<OperationNumber>,
-    /// For a read: the writes that it saw, as far as that is certain.
-    saw: Vec<OperationNumber>,
+    previous: Option<OperationNumber>,
+    /// The writes that this operation is known to have read from. Empty unless it is a read.
+    sources: Vec<OperationNumber>,
 }
 
 /// A history, its causal order, and the first violations in it.
@@ -124,192 +141,34 @@ struct CausalNode {
 #[derive(Clone, Debug, Default)]
 pub struct CausalHistory {
     nodes: Vec<CausalNode>,
-    last: Vec<Option<OperationNumber>>,
+    /// The latest operation of each session.
+    last_in_session: Vec<Option<OperationNumber>>,
+    /// The writes and deletes of each key.
     writes: Vec<Vec<OperationNumber>>,
-    consistency: Option<BadPattern>,
-    convergence: convergent::Conflicts,
+    /// The first pattern that violates CC, and therefore CCv and CM as well.
+    first_violation: Option<BadPattern>,
+    conflicts: convergent::Conflicts,
     sessions: sessions::FirstViolations,
+    /// Whether a read returned a value that was written to its key more than once.
     is_ambiguous: bool,
+    /// Whether operations were dropped because the history had reached [`OPERATIONS_MAX`].
     is_too_long: bool,
 }
 
 impl CausalHistory {
     /// Adds a write of this value by a session; None deletes.
     pub fn write(&mut self, session: u32, key: u32, value: Option<u32>) -> OperationNumber {
-        self.add(session, key, Did::Wrote(value))
+        self.add(session, key, CausalOp::Write(value))
     }
 
     /// Adds a delete that removes only what the session has read or written under the key.
     pub fn delete_known(&mut self, session: u32, key: u32) -> OperationNumber {
-        self.add(session, key, Did::DeletedWhatItKnew)
+        self.add(session, key, CausalOp::DeleteKnown)
     }
 
     /// Adds a read that returned these values.
     pub fn read(&mut self, session: u32, key: u32, values: Vec<u32>) -> OperationNumber {
-        self.add(session, key, Did::Read(values))
-    }
-
-    fn writers(&self, key: u32, value: u32) -> impl Iterator<Item = OperationNumber> {
-        self.writes_of(key).iter().copied().filter(move |write| self.node(*write).did == Did::Wrote(Some(value)))
-    }
-
-    fn writes_of(&self, key: u32) -> &[OperationNumber] {
-        self.writes.get(key as usize).map_or(&[], Vec::as_slice)
-    }
-
-    fn node(&self, operation: OperationNumber) -> &CausalNode {
-        &self.nodes[operation as usize]
-    }
-
-    fn is_cause(&self, cause: OperationNumber, effect: OperationNumber) -> bool {
-        self.node(effect).past.contains(cause as usize)
-    }
-
-    /// Returns the write that a read saw, if every other write that the read knew must precede it.
-    fn seen_last(&self, read: OperationNumber) -> Option<OperationNumber> {
-        let CausalNode { did: Did::Read(values), saw, .. } = self.node(read) else { return None };
-        let &[seen] = &saw[..] else { return None };
-        // Several values don't order their writes, and a delete of known values leaves the others.
-        (values.len() <= 1 && self.node(seen).did != Did::DeletedWhatItKnew).then_some(seen)
-    }
-
-    /// Returns the earlier operations of the same session, the latest first.
-    fn earlier(&self, operation: OperationNumber) -> impl Iterator<Item = OperationNumber> {
-        core::iter::successors(self.node(operation).before, |operation| self.node(*operation).before)
-    }
-
-    fn add(&mut self, session: u32, key: u32, did: Did) -> OperationNumber {
-        let number = u32::try_from(self.nodes.len()).unwrap_or(u32::MAX);
-        if number >= OPERATIONS_MAX {
-            self.is_too_long = true;
-            return number;
-        }
-        let grow = |length: usize, to: u32| length.max(to as usize + 1);
-        self.last.resize(grow(self.last.len(), session), None);
-        self.writes.resize(grow(self.writes.len(), key), Vec::new());
-
-        let before = self.last[session as usize].replace(number);
-        let mut thin_air = false;
-        let mut saw = Vec::new();
-        if let Did::Read(values) = &did {
-            for value in values {
-                let (first, second) = {
-                    let mut writers = self.writers(key, *value);
-                    (writers.next(), writers.next())
-                };
-                match (first, second) {
-                    (None, _) => thin_air = true,
-                    (Some(writer), None) => saw.push(writer),
-                    (Some(_), Some(_)) => self.is_ambiguous = true,
-                }
-            }
-        }
-        if did == Did::Read(Vec::new()) {
-            saw.extend(before.and_then(|before| self.deletion_seen(before, key)));
-        }
-        let mut past = FixedBitSet::with_capacity(number as usize + 1);
-        for cause in before.iter().chain(&saw) {
-            past.union_with(&self.node(*cause).past);
-            past.insert(*cause as usize);
-        }
-        if !matches!(did, Did::Read(_)) {
-            self.writes[key as usize].push(number);
-        }
-        self.nodes.push(CausalNode { session, key, did, past, before, saw });
-        if thin_air {
-            let operations = vec![number];
-            self.consistency.get_or_insert(BadPattern { pattern: PatternKind::ThinAirRead, operations });
-        }
-        if matches!(self.node(number).did, Did::Read(_)) {
-            self.check_read(number);
-        }
-        number
-    }
-
-    /// Returns the delete that a session must have seen because it found nothing under a key although it knew a value:
-    /// the only delete of the key, if there is just one.
-    fn deletion_seen(&self, before: OperationNumber, key: u32) -> Option<OperationNumber> {
-        let writes = self.writes_of(key);
-        let knows = |write: &OperationNumber| *write == before || self.is_cause(*write, before);
-        let is_value = |write: &OperationNumber| matches!(self.node(*write).did, Did::Wrote(Some(_)));
-        let mut deletes = writes.iter().copied().filter(|write| !is_value(write));
-        let (only, others) = (deletes.next()?, deletes.next());
-        // If deletes remove only known values, this one explains the read only if both sessions had seen the same value
-        // under this key.
-        let explains = |write: &OperationNumber| match self.node(only).did {
-            Did::DeletedWhatItKnew => self.knew(only, *write) && self.has_met(before, *write),
-            _ => true,
-        };
-        let is_certain =
-            others.is_none() && writes.iter().any(|write| is_value(write) && knows(write) && explains(write));
-        is_certain.then_some(only)
-    }
-
-    /// Whether a session had made a write, or read its value, up to and including this operation.
-    fn has_met(&self, last: OperationNumber, write: OperationNumber) -> bool {
-        let mut operations = core::iter::once(last).chain(self.earlier(last));
-        operations.any(|operation| operation == write || self.node(operation).saw.contains(&write))
-    }
-
-    /// Whether the session of a write had earlier made another write, or read its value.
-    fn knew(&self, write: OperationNumber, other: OperationNumber) -> bool {
-        self.is_cause(other, write) && self.node(write).before.is_some_and(|before| self.has_met(before, other))
-    }
-
-    fn check_read(&mut self, read: OperationNumber) {
-        let newer = self.writes_of(self.node(read).key).iter().copied();
-        let newer = newer.filter(|write| self.is_cause(*write, read)).find(|write| self.is_stale(read, *write));
-        if let Some(newer) = newer {
-            if self.consistency.is_none() {
-                let saw = &self.node(read).saw;
-                let mut operations: Vec<_> = saw.iter().copied().filter(|seen| self.is_cause(*seen, newer)).collect();
-                let pattern =
-                    if operations.is_empty() { PatternKind::WriteCoInitRead } else { PatternKind::WriteCoRead };
-                operations.push(newer);
-                if !saw.contains(&newer) {
-                    operations.extend(self.messenger(newer, read));
-                }
-                operations.push(read);
-                self.consistency = Some(BadPattern { pattern, operations });
-            }
-            // Session guarantees are about causes of the read. If no cause was missed, none of them is broken.
-            self.check_sessions(read);
-        }
-        self.check_conflicts(read);
-    }
-
-    /// Whether a read returned a value that this write had replaced, or nothing although it should have seen this write
-    /// or a later one.
-    ///
-    /// Returns false if the value was written several times, or if a delete may explain that the read found nothing.
-    fn is_stale(&self, read: OperationNumber, write: OperationNumber) -> bool {
-        let CausalNode { key, did: Did::Read(values), saw, .. } = self.node(read) else { return false };
-        if !values.is_empty() {
-            return saw.iter().any(|seen| self.is_cause(*seen, write));
-        }
-        let is_delete =
-            |other: &OperationNumber| matches!(self.node(*other).did, Did::Wrote(None) | Did::DeletedWhatItKnew);
-        let mut deletes = self.writes_of(*key).iter().copied().filter(is_delete);
-        !is_delete(&write) && deletes.all(|delete| self.is_cause(delete, write))
-    }
-
-    /// Returns how the session of a read learned of a write: the read by which it first saw the write or an effect of
-    /// it, preceded by that effect if it isn't the write itself. Empty if the session made the write.
-    fn messenger(&self, write: OperationNumber, read: OperationNumber) -> Vec<OperationNumber> {
-        if self.node(write).session == self.node(read).session {
-            return Vec::new();
-        }
-        let earlier: Vec<_> = self.earlier(read).collect();
-        let knows = |other: &OperationNumber| {
-            self.node(*other).saw.iter().copied().find(|seen| *seen == write || self.is_cause(write, *seen))
-        };
-        // The first such read.
-        let told = earlier.iter().rev().find_map(|other| Some((*other, knows(other)?)));
-        match told {
-            Some((by, seen)) if seen == write => vec![by],
-            Some((by, seen)) => vec![seen, by],
-            None => Vec::new(),
-        }
+        self.add(session, key, CausalOp::Read(values))
     }
 
     /// Checks whether the history is causally consistent in the given sense.
@@ -324,8 +183,8 @@ impl CausalHistory {
     /// operation, but with deletes, only [`judge`](Self::judge) can tell that the history is consistent.
     pub fn find_patterns(&self, notion: Notion, budget: Budget) -> Verdict<BadPattern> {
         let found = match notion {
-            Notion::Convergence => self.consistency.as_ref().or(self.convergence.found()),
-            Notion::Consistency | Notion::Memory => self.consistency.as_ref(),
+            Notion::Convergence => self.first_violation.as_ref().or(self.conflicts.first_cycle()),
+            Notion::Consistency | Notion::Memory => self.first_violation.as_ref(),
         };
         if found.is_none() && notion == Notion::Memory && !self.is_too_long {
             match self.check_memory(budget) {
@@ -343,5 +202,193 @@ impl CausalHistory {
             None if self.is_ambiguous => Verdict::Undecided(Undecided::Ambiguous),
             None => Verdict::Holds,
         }
+    }
+
+    /// Adds an operation to the causal order, and records the violations that it reveals.
+    fn add(&mut self, session: u32, key: u32, op: CausalOp) -> OperationNumber {
+        let number = u32::try_from(self.nodes.len()).unwrap_or(u32::MAX);
+        if number >= OPERATIONS_MAX {
+            self.is_too_long = true;
+            return number;
+        }
+        if self.last_in_session.len() <= session as usize {
+            self.last_in_session.resize(session as usize + 1, None);
+        }
+        if self.writes.len() <= key as usize {
+            self.writes.resize(key as usize + 1, Vec::new());
+        }
+
+        let previous = self.last_in_session[session as usize].replace(number);
+        let mut sources = Vec::new();
+        if let CausalOp::Read(values) = &op {
+            sources = self.match_values(number, key, values);
+            if values.is_empty()
+                && let Some(previous) = previous
+                && let Some(delete) = self.delete_seen(previous, key)
+            {
+                sources.push(delete);
+            }
+        }
+
+        let mut past = FixedBitSet::with_capacity(number as usize + 1);
+        for cause in previous.iter().chain(&sources) {
+            past.union_with(&self.node(*cause).past);
+            past.insert(*cause as usize);
+        }
+        self.nodes.push(CausalNode { session, key, op, past, previous, sources });
+
+        if self.node(number).op.is_read() {
+            self.check_read(number);
+        } else {
+            self.writes[key as usize].push(number);
+        }
+        number
+    }
+
+    /// Returns the write of each value that `read` returned. A value without a write is recorded as a violation, and a
+    /// value with several writes makes the history ambiguous.
+    fn match_values(&mut self, read: OperationNumber, key: u32, values: &[u32]) -> Vec<OperationNumber> {
+        let mut sources = Vec::new();
+        for &value in values {
+            let mut writes =
+                self.writes_of(key).iter().filter(|write| self.node(**write).op == CausalOp::Write(Some(value)));
+            match (writes.next(), writes.next()) {
+                (Some(&write), None) => sources.push(write),
+                (Some(_), Some(_)) => self.is_ambiguous = true,
+                (None, _) => {
+                    self.first_violation.get_or_insert_with(|| BadPattern {
+                        pattern: PatternKind::ThinAirRead,
+                        operations: vec![read],
+                    });
+                }
+            }
+        }
+        sources
+    }
+
+    /// Returns the delete that an empty read of `key` must have seen, where `previous` precedes the read in its
+    /// session. This is certain only if the session knew of a value, and the key has exactly one delete.
+    fn delete_seen(&self, previous: OperationNumber, key: u32) -> Option<OperationNumber> {
+        let mut deletes = self.deletes_of(key);
+        let delete = deletes.next()?;
+        if deletes.next().is_some() {
+            return None;
+        }
+
+        let has_removed_known_value = self.writes_of(key).iter().any(|&write| {
+            if write == delete || !self.is_cause_or_same(write, previous) {
+                return false;
+            }
+            // A `DeleteKnown` explains the read only if both sessions had observed the same value under this key.
+            self.node(delete).op != CausalOp::DeleteKnown
+                || (self.had_observed_before(delete, write) && self.has_observed(previous, write))
+        });
+        has_removed_known_value.then_some(delete)
+    }
+
+    /// Whether `last`, or an earlier operation of its session, is `write` or has read from it.
+    fn has_observed(&self, last: OperationNumber, write: OperationNumber) -> bool {
+        let mut operations = core::iter::once(last).chain(self.earlier_in_session(last));
+        operations.any(|operation| operation == write || self.node(operation).sources.contains(&write))
+    }
+
+    /// Whether the session of `operation` had made `write`, or read from it, before that operation.
+    fn had_observed_before(&self, operation: OperationNumber, write: OperationNumber) -> bool {
+        self.is_cause(write, operation)
+            && self.node(operation).previous.is_some_and(|previous| self.has_observed(previous, write))
+    }
+
+    fn check_read(&mut self, read: OperationNumber) {
+        let writes = self.writes_of(self.node(read).key);
+        let missed = writes.iter().copied().find(|write| self.is_cause(*write, read) && self.is_stale(read, *write));
+        if let Some(missed) = missed {
+            if self.first_violation.is_none() {
+                self.first_violation = Some(self.stale_read_pattern(read, missed));
+            }
+            // Only a read that has missed one of its causes can break a session guarantee.
+            self.check_sessions(read);
+        }
+        self.check_conflicts(read);
+    }
+
+    /// Whether `read` returned a value that `write` had replaced, or found nothing although it should have seen `write`
+    /// or a later write.
+    ///
+    /// Returns false if the value was written several times, or if a delete may explain that the read found nothing.
+    fn is_stale(&self, read: OperationNumber, write: OperationNumber) -> bool {
+        let CausalNode { key, op: CausalOp::Read(values), sources, .. } = self.node(read) else { return false };
+        if !values.is_empty() {
+            return sources.iter().any(|source| self.is_cause(*source, write));
+        }
+        !self.node(write).op.is_delete() && self.deletes_of(*key).all(|delete| self.is_cause(delete, write))
+    }
+
+    /// Builds the proof that `read` is stale, given the `missed` write among its causes.
+    fn stale_read_pattern(&self, read: OperationNumber, missed: OperationNumber) -> BadPattern {
+        let sources = &self.node(read).sources;
+        let mut operations: Vec<_> = sources.iter().copied().filter(|source| self.is_cause(*source, missed)).collect();
+        let pattern = if operations.is_empty() { PatternKind::WriteCoInitRead } else { PatternKind::WriteCoRead };
+
+        operations.push(missed);
+        if !sources.contains(&missed) {
+            operations.extend(self.causal_link(missed, read));
+        }
+        operations.push(read);
+        BadPattern { pattern, operations }
+    }
+
+    /// Returns the operations through which the session of `read` first learned of `write`: either a read of `write`
+    /// itself, or a write that depends on it and a read of that write. Empty if the session made `write`.
+    fn causal_link(&self, write: OperationNumber, read: OperationNumber) -> Vec<OperationNumber> {
+        if self.node(write).session == self.node(read).session {
+            return Vec::new();
+        }
+
+        let earlier: Vec<_> = self.earlier_in_session(read).collect();
+        for operation in earlier.into_iter().rev() {
+            for &source in &self.node(operation).sources {
+                if source == write {
+                    return vec![operation];
+                }
+                if self.is_cause(write, source) {
+                    return vec![source, operation];
+                }
+            }
+        }
+        Vec::new()
+    }
+
+    fn deletes_of(&self, key: u32) -> impl Iterator<Item = OperationNumber> {
+        self.writes_of(key).iter().copied().filter(|write| self.node(*write).op.is_delete())
+    }
+
+    fn writes_of(&self, key: u32) -> &[OperationNumber] {
+        self.writes.get(key as usize).map_or(&[], Vec::as_slice)
+    }
+
+    fn node(&self, operation: OperationNumber) -> &CausalNode {
+        &self.nodes[operation as usize]
+    }
+
+    fn is_cause(&self, cause: OperationNumber, effect: OperationNumber) -> bool {
+        self.node(effect).past.contains(cause as usize)
+    }
+
+    fn is_cause_or_same(&self, cause: OperationNumber, effect: OperationNumber) -> bool {
+        cause == effect || self.is_cause(cause, effect)
+    }
+
+    /// Returns the write that `read` saw, if the read proves that this write won over all other writes of the key among
+    /// its causes.
+    fn winning_write(&self, read: OperationNumber) -> Option<OperationNumber> {
+        let CausalNode { op: CausalOp::Read(values), sources, .. } = self.node(read) else { return None };
+        let &[seen] = &sources[..] else { return None };
+        // A read of several values has no winner, and a `DeleteKnown` doesn't replace concurrent writes.
+        (values.len() <= 1 && self.node(seen).op != CausalOp::DeleteKnown).then_some(seen)
+    }
+
+    /// Returns the earlier operations of the same session, the latest first.
+    fn earlier_in_session(&self, operation: OperationNumber) -> impl Iterator<Item = OperationNumber> {
+        core::iter::successors(self.node(operation).previous, |operation| self.node(*operation).previous)
     }
 }

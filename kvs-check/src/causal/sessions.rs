@@ -1,9 +1,11 @@
-//! The four session guarantees (Terry et al., "Session guarantees for weakly consistent replicated data", 1994). Each
-//! is broken by a read that saw less than it should.
+//! The four session guarantees (Terry et al., "Session guarantees for weakly consistent replicated data", 1994).
+//!
+//! Each guarantee names certain writes that a read must reflect. When a read turns out to be stale, this module goes
+//! through these writes to find out which guarantees the read has broken.
 
 use alloc::vec::Vec;
 
-use super::{CausalHistory, CausalNode, Did, OperationNumber};
+use super::{CausalHistory, CausalNode, CausalOp, OperationNumber};
 use crate::Verdict;
 
 /// A guarantee to the operations of one session.
@@ -30,87 +32,128 @@ impl CausalHistory {
         self.verdict(self.sessions.0[guarantee as usize].clone())
     }
 
+    /// Records the guarantees that a stale read is the first to break.
     pub(super) fn check_sessions(&mut self, read: OperationNumber) {
-        let CausalNode { key, saw, session, .. } = self.node(read);
-        let is_write_of_key = |operation: OperationNumber| {
-            self.node(operation).key == *key && !matches!(self.node(operation).did, Did::Read(_))
-        };
-        // The outdated writes that the read saw although this write had replaced them.
-        let replaced = |write: OperationNumber| if is_write_of_key(write) { self.replaced(read, write) } else { None };
-        let mut found: [Option<Vec<OperationNumber>>; 4] = Default::default();
-        let mut accuse =
-            |guarantee: SessionGuarantee, replaced: Vec<OperationNumber>, operations: &[OperationNumber]| {
-                found[guarantee as usize].get_or_insert_with(|| {
-                    let mut all = replaced;
-                    all.retain(|seen| !operations.contains(seen));
-                    all.extend(operations);
-                    all.push(read);
-                    all
-                });
-            };
-        for earlier in self.earlier(read) {
-            if let Some(replaced) = replaced(earlier) {
-                accuse(SessionGuarantee::ReadYourWrites, replaced, &[earlier]);
-            }
-            let saw_before = &self.node(earlier).saw;
-            for &seen in saw_before {
-                // The earlier read may have returned a value together with its replacement. Seeing both again is no
-                // step back.
-                let is_news =
-                    |replaced: &Vec<_>| replaced.is_empty() || !replaced.iter().all(|it| saw_before.contains(it));
-                if let Some(replaced) = replaced(seen).filter(is_news) {
-                    accuse(SessionGuarantee::MonotonicReads, replaced, &[seen, earlier]);
-                }
-                // Writes of the session itself are covered by read-your-writes.
-                if self.node(seen).session == *session {
-                    continue;
-                }
-                for cause in self.earlier(seen) {
-                    if let Some(replaced) = replaced(cause) {
-                        accuse(SessionGuarantee::MonotonicWrites, replaced, &[cause, seen, earlier]);
-                    }
-                    for &known in &self.node(cause).saw {
-                        if let Some(replaced) = replaced(known) {
-                            accuse(SessionGuarantee::WritesFollowReads, replaced, &[known, cause, seen, earlier]);
-                        }
-                    }
-                }
-            }
+        let violations = core::mem::take(&mut self.sessions);
+        let mut check = StaleReadCheck { history: self, read, violations };
+        for earlier in self.earlier_in_session(read) {
+            check.compare_with_earlier(earlier);
         }
-        // Values that were returned together although one had replaced the other.
-        for &seen in saw.iter().filter(|seen| self.node(**seen).session != *session) {
-            for old in replaced(seen).into_iter().flatten() {
-                if self.node(old).session == self.node(seen).session {
-                    accuse(SessionGuarantee::MonotonicWrites, Vec::new(), &[old, seen]);
-                } else if let Some(by) = self.earlier(seen).find(|earlier| self.node(*earlier).saw.contains(&old)) {
-                    accuse(SessionGuarantee::WritesFollowReads, Vec::new(), &[old, by, seen]);
+        check.compare_returned_values();
+        self.sessions = check.violations;
+    }
+}
+
+/// Finds the guarantees that one stale read breaks.
+struct StaleReadCheck<'a> {
+    history: &'a CausalHistory,
+    read: OperationNumber,
+    violations: FirstViolations,
+}
+
+impl StaleReadCheck<'_> {
+    /// Checks that the read reflects what an `earlier` operation of its session wrote or saw.
+    fn compare_with_earlier(&mut self, earlier: OperationNumber) {
+        let history = self.history;
+        if let Some(outdated) = self.outdated_by(earlier) {
+            self.report(SessionGuarantee::ReadYourWrites, outdated, &[earlier]);
+        }
+
+        let seen_earlier = &history.node(earlier).sources;
+        for &seen in seen_earlier {
+            if let Some(outdated) = self.outdated_by(seen) {
+                // The earlier read may have returned a value together with its replacement. Seeing the old value again
+                // is not a step back in that case.
+                let is_repeat = !outdated.is_empty() && outdated.iter().all(|write| seen_earlier.contains(write));
+                if !is_repeat {
+                    self.report(SessionGuarantee::MonotonicReads, outdated, &[seen, earlier]);
                 }
             }
-        }
-        for (broken, found) in self.sessions.0.iter_mut().zip(found) {
-            if broken.is_none() {
-                *broken = found;
+
+            // Writes of the session itself are covered by read-your-writes.
+            if self.is_same_session(seen, self.read) {
+                continue;
+            }
+            for cause in history.earlier_in_session(seen) {
+                if let Some(outdated) = self.outdated_by(cause) {
+                    self.report(SessionGuarantee::MonotonicWrites, outdated, &[cause, seen, earlier]);
+                }
+                for &source in &history.node(cause).sources {
+                    if let Some(outdated) = self.outdated_by(source) {
+                        self.report(SessionGuarantee::WritesFollowReads, outdated, &[source, cause, seen, earlier]);
+                    }
+                }
             }
         }
     }
 
-    /// Returns the writes that a read saw although this write had replaced them. Empty if the read found nothing
-    /// although it should have found a value. None if the read is consistent with this write.
+    /// Checks whether the read returned two values together although one had replaced the other.
+    fn compare_returned_values(&mut self) {
+        let history = self.history;
+        for &new in &history.node(self.read).sources {
+            if self.is_same_session(new, self.read) {
+                continue;
+            }
+            let Some(outdated) = self.outdated_by(new) else { continue };
+            for old in outdated {
+                if self.is_same_session(old, new) {
+                    self.report(SessionGuarantee::MonotonicWrites, Vec::new(), &[old, new]);
+                } else if let Some(read_of_old) =
+                    history.earlier_in_session(new).find(|earlier| history.node(*earlier).sources.contains(&old))
+                {
+                    self.report(SessionGuarantee::WritesFollowReads, Vec::new(), &[old, read_of_old, new]);
+                }
+            }
+        }
+    }
+
+    /// Returns the writes that the read saw although `write` had replaced them. The list may be empty if the read
+    /// wrongly found nothing.
     ///
-    /// A write is certain to replace what its session had read or written under the key. If deletes remove only known
-    /// values, a delete may have removed the replacement and left the old value.
-    fn replaced(&self, read: OperationNumber, write: OperationNumber) -> Option<Vec<OperationNumber>> {
-        let CausalNode { key, did: Did::Read(values), saw, .. } = self.node(read) else { return None };
+    /// Returns None if the read is consistent with `write`, or if that operation is not a write of the same key.
+    fn outdated_by(&self, write: OperationNumber) -> Option<Vec<OperationNumber>> {
+        let history = self.history;
+        let CausalNode { key, op: CausalOp::Read(values), sources, .. } = history.node(self.read) else { return None };
+        if history.node(write).key != *key || history.node(write).op.is_read() {
+            return None;
+        }
         if values.is_empty() {
-            return self.is_stale(read, write).then(|| saw.clone());
+            return history.is_stale(self.read, write).then(|| sources.clone());
         }
-        let known: Vec<_> = saw.iter().copied().filter(|seen| self.knew(write, *seen)).collect();
-        if !known.is_empty() {
-            return Some(known);
+
+        // A write certainly replaces the values that its own session had read or written under the key.
+        let observed: Vec<_> =
+            sources.iter().copied().filter(|source| history.had_observed_before(write, *source)).collect();
+        if !observed.is_empty() {
+            return Some(observed);
         }
-        let may_explain =
-            |other: &OperationNumber| self.node(*other).did == Did::DeletedWhatItKnew && !self.is_cause(*other, write);
-        let is_old = saw.len() == values.len() && saw.iter().all(|seen| self.is_cause(*seen, write));
-        (is_old && !self.writes_of(*key).iter().any(may_explain)).then(|| saw.clone())
+
+        let are_all_older =
+            sources.len() == values.len() && sources.iter().all(|source| history.is_cause(*source, write));
+        if !are_all_older {
+            return None;
+        }
+
+        // A `DeleteKnown` may have removed the new value and left the old ones.
+        let may_be_deleted = history
+            .deletes_of(*key)
+            .any(|delete| history.node(delete).op == CausalOp::DeleteKnown && !history.is_cause(delete, write));
+        if may_be_deleted { None } else { Some(sources.clone()) }
+    }
+
+    /// Records a violation, unless the guarantee is already broken. The proof lists the `outdated` writes, then the
+    /// `chain` of operations that obliged the read to see something newer, and finally the read.
+    fn report(&mut self, guarantee: SessionGuarantee, outdated: Vec<OperationNumber>, chain: &[OperationNumber]) {
+        self.violations.0[guarantee as usize].get_or_insert_with(|| {
+            let mut proof = outdated;
+            proof.retain(|write| !chain.contains(write));
+            proof.extend(chain);
+            proof.push(self.read);
+            proof
+        });
+    }
+
+    fn is_same_session(&self, first: OperationNumber, second: OperationNumber) -> bool {
+        self.history.node(first).session == self.history.node(second).session
     }
 }

@@ -35,43 +35,52 @@ impl Memo {
     }
 }
 
-/// A [`Memo`] that can forget its latest entries.
+/// A [`Memo`] that can forget its latest entries. When an operation returns, the search must revisit the configurations
+/// that it explored without knowing the operation's outcome.
 #[derive(Clone, Default)]
-pub(super) struct ShortMemo {
+pub(super) struct RevertibleMemo {
     memo: Memo,
     /// The configurations that may have to be forgotten, oldest first.
     recent: Vec<u128>,
-    /// How long the history was when these were found: an index into `recent`, and the number of events for the entries
-    /// from there on.
-    found: Vec<(usize, u32)>,
+    /// Divides `recent` by how long the history was when the configurations were added.
+    batches: Vec<MemoBatch>,
 }
 
-impl ShortMemo {
+/// Consecutive configurations that were added while the history had the same length.
+#[derive(Clone)]
+struct MemoBatch {
+    /// The index of the first configuration in [`RevertibleMemo::recent`].
+    start: usize,
+    /// The number of events in the history at the time.
+    events: u32,
+}
+
+impl RevertibleMemo {
     /// Adds a configuration that was found in a history of this many events. Returns false if it was already there.
     pub(super) fn insert(&mut self, configuration: u128, events: u32) -> bool {
         if !self.memo.insert(configuration) {
             return false;
         }
-        if self.found.last().is_none_or(|(_, last)| *last != events) {
-            self.found.push((self.recent.len(), events));
+        if self.batches.last().is_none_or(|batch| batch.events != events) {
+            self.batches.push(MemoBatch { start: self.recent.len(), events });
         }
         self.recent.push(configuration);
         true
     }
 
     /// Forgets the configurations that were found after this event.
-    pub(super) fn forget(&mut self, event: u32) {
-        while let Some((from, _)) = self.found.pop_if(|(_, events)| *events > event) {
-            for configuration in self.recent.drain(from..) {
+    pub(super) fn forget_after(&mut self, event: u32) {
+        while let Some(batch) = self.batches.pop_if(|batch| batch.events > event) {
+            for configuration in self.recent.drain(batch.start..) {
                 self.memo.remove(configuration);
             }
         }
     }
 
-    /// Keeps all configurations for good.
-    pub(super) fn keep(&mut self) {
+    /// Makes all current entries permanent, so that they can no longer be forgotten.
+    pub(super) fn commit(&mut self) {
         self.recent.clear();
-        self.found.clear();
+        self.batches.clear();
     }
 
     pub(super) fn len(&self) -> usize {
@@ -86,25 +95,37 @@ fn bucket(configuration: u128) -> u64 {
 
 /// Returns the fingerprint of an operation. The fingerprint of a set of operations is the exclusive or of its members'
 /// fingerprints.
-pub(crate) fn member(operation: u32) -> u128 {
+pub(crate) fn member_fingerprint(operation: u32) -> u128 {
     fingerprint(&operation) | 1
 }
 
-/// Returns the fingerprint of a value, from two lanes that are each one-to-one on a word.
+/// Returns a fast, non-cryptographic 128-bit hash of a value.
 pub fn fingerprint(value: &(impl Hash + ?Sized)) -> u128 {
-    let mut lanes = Lanes(0x243f_6a88_85a3_08d3, 0x1319_8a2e_0370_7344);
-    value.hash(&mut lanes);
+    let mut hasher = TwoLaneHasher { high: SEEDS[0], low: SEEDS[1] };
+    value.hash(&mut hasher);
     // Hash two more words, so that the last word of the value reaches every bit.
-    lanes.write_u64(0x9e37_79b9_7f4a_7c15);
-    lanes.write_u64(0);
-    u128::from(lanes.0) << 64 | u128::from(lanes.1)
+    hasher.write_u64(PADDING);
+    hasher.write_u64(0);
+    u128::from(hasher.high) << 64 | u128::from(hasher.low)
 }
 
-struct Lanes(u64, u64);
+/// The initial values of the lanes: the first 128 bits of the fractional part of π.
+const SEEDS: [u64; 2] = [0x243f_6a88_85a3_08d3, 0x1319_8a2e_0370_7344];
+/// The multipliers of the lanes, which are the constants of MurmurHash3's 64-bit finalizer.
+const MULTIPLIERS: [u64; 2] = [0xff51_afd7_ed55_8ccd, 0xc4ce_b9fe_1a85_ec53];
+/// The word that is hashed after each value: the fractional part of the golden ratio.
+const PADDING: u64 = 0x9e37_79b9_7f4a_7c15;
 
-impl Hasher for Lanes {
+/// Computes two 64-bit hashes ("lanes") side by side. Each mixing step is invertible, so two inputs that differ in only
+/// one word never collide.
+struct TwoLaneHasher {
+    high: u64,
+    low: u64,
+}
+
+impl Hasher for TwoLaneHasher {
     fn finish(&self) -> u64 {
-        self.0 ^ self.1
+        self.high ^ self.low
     }
 
     fn write(&mut self, bytes: &[u8]) {
@@ -120,10 +141,10 @@ impl Hasher for Lanes {
     }
 
     fn write_u64(&mut self, word: u64) {
-        self.0 = (self.0 ^ word).wrapping_mul(0xff51_afd7_ed55_8ccd);
-        self.0 ^= self.0 >> 32;
-        self.1 = (self.1.rotate_left(25) ^ word).wrapping_mul(0xc4ce_b9fe_1a85_ec53);
-        self.1 ^= self.1 >> 29;
+        self.high = (self.high ^ word).wrapping_mul(MULTIPLIERS[0]);
+        self.high ^= self.high >> 32;
+        self.low = (self.low.rotate_left(25) ^ word).wrapping_mul(MULTIPLIERS[1]);
+        self.low ^= self.low >> 29;
     }
 
     fn write_usize(&mut self, word: usize) {

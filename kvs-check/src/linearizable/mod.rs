@@ -4,17 +4,26 @@
 //! they happened. [`judge`](Linearizability::judge) can be called at any time and continues where it stopped. A history
 //! of independent parts (the keys of a store) is linearizable if each part is (Herlihy and Wing, 1990), so each part is
 //! searched separately, the smallest first.
+//!
+//! `search` looks for an order of one part. It keeps the calls and returns in `events`, and the visited configurations
+//! in [`memo`]. If there is no order, `proof` narrows the history down to a few operations that contradict each other.
 
+mod events;
 pub mod memo;
 mod proof;
 mod search;
 
 use alloc::vec::Vec;
 
-use search::{Completion, OrderSearch, SearchStatus};
+use search::{OrderSearch, ReturnStatus, SearchStatus};
 
 use crate::model::Model;
 use crate::{Budget, CheckProgress, Undecided, Verdict};
+
+/// The number of steps that each part gets in the first round of a check.
+const FIRST_ROUND_STEPS: u64 = 10_000;
+/// The factor by which the steps per part grow from one round to the next.
+const ROUND_GROWTH: u64 = 4;
 
 /// The number of an operation: its index in the order of calls.
 pub type OperationNumber = u32;
@@ -24,10 +33,9 @@ pub type OperationNumber = u32;
 pub struct NotLinearizable {
     /// Operations that contradict each other whatever the others did, in order of their calls.
     pub operations: Vec<OperationNumber>,
-    /// Whether all of them are needed. If false, the budget ran out before that was known.
+    /// Whether each of the `operations` is needed. If false, the budget ran out before that was known.
     pub is_minimal: bool,
-    /// The operation whose return breaks its part: up to this return the part has no order, up to the one before it
-    /// has. Another part may break earlier.
+    /// The operation whose return first makes its part impossible to order. Another part may have an earlier violation.
     pub cannot_be_placed: OperationNumber,
 }
 
@@ -54,13 +62,15 @@ pub struct Linearizability<M: Model> {
     model: M,
     indices: Vec<PartitionIndex>,
     parts: Vec<Partition<M>>,
+    /// The violation, once one is found. Later operations can't undo it.
     proof: Option<NotLinearizable>,
 }
 
+/// The history of one independent part of the store.
 #[derive(Clone)]
 struct Partition<M: Model> {
     search: OrderSearch<M>,
-    /// The numbers of its operations in the whole history.
+    /// Maps the part's own operation numbers to those of the whole history.
     operations: Vec<OperationNumber>,
 }
 
@@ -78,33 +88,34 @@ impl<M: Model> Linearizability<M> {
         while self.parts.len() <= part as usize {
             self.parts.push(Partition { search: OrderSearch::new(self.model.clone()), operations: Vec::new() });
         }
-        let home = &mut self.parts[part as usize];
-        home.operations.push(number);
-        self.indices.push(PartitionIndex { part, number: home.search.call(op) });
+        let partition = &mut self.parts[part as usize];
+        partition.operations.push(number);
+        self.indices.push(PartitionIndex { part, number: partition.search.call(op) });
         number
     }
 
     /// Adds the return of an operation with its outcome. Ignores operations that were not called or have already
     /// returned.
     pub fn returned(&mut self, operation: OperationNumber, op: M::Op) {
-        self.end(operation, Some(op), Completion::Done);
+        self.add_return(operation, Some(op), ReturnStatus::Done);
     }
 
+    /// Adds the return of an operation that did exactly what its call described.
     pub(crate) fn returned_as_called(&mut self, operation: OperationNumber) {
-        self.end(operation, None, Completion::Done);
+        self.add_return(operation, None, ReturnStatus::Done);
     }
 
-    /// Ends an operation with an unknown outcome: if it took effect at all, then before now.
+    /// Adds the return of an operation with an unknown outcome. It has either taken effect by now or never will.
     pub fn returned_unknown(&mut self, operation: OperationNumber) {
-        self.end(operation, None, Completion::MayBeDone);
+        self.add_return(operation, None, ReturnStatus::Unknown);
     }
 
-    fn end(&mut self, operation: OperationNumber, op: Option<M::Op>, end: Completion) {
+    fn add_return(&mut self, operation: OperationNumber, op: Option<M::Op>, status: ReturnStatus) {
         let Some(PartitionIndex { part, number }) = self.indices.get(operation as usize).copied() else { return };
         let search = &mut self.parts[part as usize].search;
-        if search.end(number) == Completion::Open {
+        if search.status(number) == ReturnStatus::Open {
             let op = op.unwrap_or_else(|| search.op(number).clone());
-            search.returned(number, op, end);
+            search.returned(number, op, status);
         }
     }
 
@@ -118,55 +129,65 @@ impl<M: Model> Linearizability<M> {
         self.judge_watched(budget, &mut |_| {})
     }
 
-    /// Like [`judge`](Self::judge), but tells `watch` how far a long search is, and where an undecided one stopped.
+    /// Like [`judge`](Self::judge), but reports progress to `watch` periodically, and once more if the search gives up.
     pub fn judge_watched(&mut self, budget: Budget, watch: &mut dyn FnMut(CheckProgress)) -> Verdict<NotLinearizable> {
         if let Some(proof) = &self.proof {
             return Verdict::Broken(proof.clone());
         }
-        let mut left = budget;
-        let mut open: Vec<usize> = (0..self.parts.len()).filter(|at| !self.parts[*at].search.is_decided()).collect();
-        open.sort_by_key(|at| self.parts[*at].search.len());
+
         // Work in rounds: a part that is hard to decide must not delay one that is easy to refute.
-        let mut round = 10_000;
+        let mut undecided = self.undecided_parts();
+        let mut spent = 0;
+        let mut round_steps = FIRST_ROUND_STEPS;
         let mut why = Undecided::OutOfSteps;
         let mut next_report = CheckProgress::INTERVAL;
-        while !open.is_empty() && left.steps > 0 {
-            let mut still_open = Vec::new();
-            let mut has_progress = false;
-            for at in open {
-                let mut share = Budget { steps: round.min(left.steps), ..budget };
-                let before = share.steps;
-                let status = self.parts[at].search.run(&mut share);
-                left.steps -= before - share.steps;
-                if budget.steps - left.steps >= next_report {
+        while !undecided.is_empty() && spent < budget.steps {
+            let mut still_undecided = Vec::new();
+            let mut can_continue = false;
+            for part in undecided {
+                let granted = round_steps.min(budget.steps - spent);
+                let mut share = Budget { steps: granted, ..budget };
+                let status = self.parts[part].search.run(&mut share);
+                spent += granted - share.steps;
+                if spent >= next_report {
                     next_report += CheckProgress::INTERVAL;
-                    watch(self.progress(budget.steps - left.steps));
+                    watch(self.progress(spent));
                 }
+
                 match status {
                     SearchStatus::Holds => {}
                     SearchStatus::Broken(event) => {
-                        let proof = self.prove(at, event);
+                        let proof = self.prove(part, event);
                         self.proof = Some(proof.clone());
                         return Verdict::Broken(proof);
                     }
                     SearchStatus::Undecided(reason) => {
                         why = reason;
-                        has_progress |= reason == Undecided::OutOfSteps;
-                        still_open.push(at);
+                        can_continue |= reason == Undecided::OutOfSteps;
+                        still_undecided.push(part);
                     }
                 }
             }
-            open = still_open;
-            round = CheckProgress::INTERVAL.min(round * 4);
-            if !has_progress {
+            undecided = still_undecided;
+            round_steps = CheckProgress::INTERVAL.min(round_steps * ROUND_GROWTH);
+            if !can_continue {
                 break;
             }
         }
-        if open.is_empty() {
+
+        if undecided.is_empty() {
             return Verdict::Holds;
         }
-        watch(self.progress(budget.steps - left.steps));
+        watch(self.progress(spent));
         Verdict::Undecided(why)
+    }
+
+    /// Returns the parts that still need a search, the smallest first.
+    fn undecided_parts(&self) -> Vec<usize> {
+        let mut undecided: Vec<usize> =
+            (0..self.parts.len()).filter(|part| !self.parts[*part].search.is_decided()).collect();
+        undecided.sort_by_key(|part| self.parts[*part].search.len());
+        undecided
     }
 
     fn progress(&self, steps: u64) -> CheckProgress {
@@ -174,15 +195,16 @@ impl<M: Model> Linearizability<M> {
         CheckProgress { steps, ordered: self.len() as u64 - missing, total: self.len() as u64 }
     }
 
+    /// Builds the proof for a part that has no order up to `event`.
     fn prove(&self, part: usize, event: u32) -> NotLinearizable {
         let Partition { search, operations } = &self.parts[part];
-        let event = search.shortest_broken(event);
-        let whole = |number: u32| operations[number as usize];
-        let proof::Core { operations, is_minimal } = proof::core(&self.model, search, event);
+        let event = search.first_broken_event(event);
+        let global_number = |number: u32| operations[number as usize];
+        let proof::ShrunkProof { operations, is_minimal } = proof::find(&self.model, search, event);
         NotLinearizable {
-            operations: operations.into_iter().map(whole).collect(),
+            operations: operations.into_iter().map(global_number).collect(),
             is_minimal,
-            cannot_be_placed: whole(search.operation_of(event)),
+            cannot_be_placed: global_number(search.operation_of(event)),
         }
     }
 }

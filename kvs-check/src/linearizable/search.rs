@@ -1,79 +1,82 @@
 //! Searches for one order of all operations that a sequential store could have executed.
 //!
 //! This is Wing and Gong's search ("Testing and verifying concurrent objects", 1993) with Lowe's cache of
-//! configurations ("Testing for linearizability", 2017): take any operation that was called before the first return of
-//! an operation that is not taken yet, backtrack from dead ends, and never visit a configuration (operations taken,
-//! state) twice. Beyond the papers:
+//! configurations ("Testing for linearizability", 2017). To *take* an operation is to append it to the order and apply
+//! it to the model. An operation may be taken if it was called before any of the remaining operations returned. The
+//! search backtracks from dead ends, and never visits a *configuration* (the set of taken operations plus the state)
+//! twice. Beyond the papers:
 //!
-//! - A read is taken as soon as it fits the state, without trying alternatives: taking it earlier changes nothing for
-//!   the others.
-//! - Operations without a return are tried last and never have to be taken. None is taken right before an operation
-//!   that leads to the same state without it.
-//! - When the history grows, the search continues where it stopped. A dead end stays one, since no later operation can
-//!   come before a return that has happened. When an operation returns, only the steps taken since its call are undone.
+//! - A read is taken as soon as it fits the state, without trying alternatives. It doesn't change the state, so
+//!   delaying it can never help.
+//! - *Open* operations, which have not returned, are tried last and never have to be taken. An open operation is never
+//!   followed directly by an operation that erases its effect.
+//! - When the history grows, the search continues where it stopped. A dead end remains a dead end, since no new
+//!   operation can come before a return that has already happened. When an operation returns, only the steps taken
+//!   since its call are undone.
 
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 use core::cell::Cell;
 
-use super::memo::{ShortMemo, fingerprint, member};
+use super::events::{EventKind, EventList, LinkedEvent, NONE, to_u32};
+use super::memo::{RevertibleMemo, fingerprint, member_fingerprint};
 use crate::model::{FutureEvent, Lookahead, Model};
 use crate::{Budget, Undecided};
 
-/// The budget for checking one shorter history.
-const PREFIX: Budget = Budget { steps: 2_000_000, configurations: 1_000_000 };
-const NONE: u32 = u32::MAX;
+/// The budget for checking one prefix of a history, when looking for the shortest prefix that has no order.
+const PREFIX_BUDGET: Budget = Budget { steps: 2_000_000, configurations: 1_000_000 };
 
+/// Whether an operation has returned, and what that implies about its effect.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Completion {
-    /// It has not returned: it may take effect at any time after its call, or never.
+pub(super) enum ReturnStatus {
+    /// The operation has not returned. It may take effect at any time after its call, or never.
     Open,
-    /// It took effect before its return.
+    /// The operation took effect before its return.
     Done,
-    /// Its outcome is unknown: it took effect before its return or never will.
-    MayBeDone,
+    /// The operation returned with an unknown outcome. It either took effect before its return or never will.
+    Unknown,
 }
 
 #[derive(Clone)]
 struct SearchedOperation<Op> {
     op: Op,
+    /// The index of the call among the events.
     call: u32,
-    end: Completion,
+    status: ReturnStatus,
+    /// The index of the return among the events, or [`NONE`].
     returned: u32,
     is_read: bool,
     is_taken: bool,
     /// An equal operation that never returns and must be taken before this one, or [`NONE`].
-    before: u32,
+    predecessor: u32,
 }
 
-/// A call or a return. The events of operations that are not taken form a linked list, in order.
-#[derive(Clone, Copy)]
-struct LinkedEvent {
-    operation: u32,
-    is_call: bool,
-    next: u32,
-    previous: u32,
-}
-
-/// The operations that the search tries next in the present configuration.
+/// The operations that the search tries next in the current configuration.
 #[derive(Clone, Copy)]
 enum Candidates {
     /// Reads that fit the state.
     Reads,
-    /// Writes that have returned, from this event on.
-    Writes(u32),
-    /// Writes that have not returned, from this event on.
-    Open(u32),
+    /// The writes of one pass, starting at the event `from`.
+    Writes { pass: WritePass, from: u32 },
+    /// Nothing is left to try, so the search must backtrack.
     Exhausted,
 }
 
+/// The search scans the writes twice: first for those that have returned, then for the open ones.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum WritePass {
+    Returned,
+    Open,
+}
+
+/// An operation that the search has taken, with what is needed to undo it.
 #[derive(Clone)]
 struct SearchStep<State> {
     operation: u32,
     /// The state before the step.
     state: State,
-    /// The alternative to try after backtracking. None if there is none.
-    instead: Option<Candidates>,
+    /// Where to continue after undoing this step. None for a read, which has no alternatives.
+    alternative: Option<Candidates>,
     /// The number of events when the operation was taken.
     events: u32,
 }
@@ -81,28 +84,26 @@ struct SearchStep<State> {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum SearchStatus {
     Holds,
-    /// There is no order, not even for the history up to this event, which is a return.
+    /// The history up to this event, which is a return, has no order.
     Broken(u32),
     Undecided(Undecided),
 }
 
+/// The history of one object, and a resumable search for an order of its operations.
 #[derive(Clone)]
 pub(super) struct OrderSearch<M: Model> {
     model: M,
-    slots: Vec<SearchedOperation<M::Op>>,
-    events: Vec<LinkedEvent>,
-    first: u32,
-    last: u32,
-    /// Events that were at the end of the list when they were unlinked. The next appended event becomes their
-    /// successor.
-    left_last: Vec<u32>,
+    operations: Vec<SearchedOperation<M::Op>>,
+    /// All calls and returns. The events of taken operations are unlinked.
+    events: EventList,
+    /// The order built so far.
     path: Vec<SearchStep<M::State>>,
     state: M::State,
     /// The fingerprint of the set of operations on the path.
     taken: u128,
-    /// The last operation on the path, if it has not returned. The next operation must need it.
+    /// The last operation on the path, if it is open. The next operation must not erase its effect.
     last_open: Option<u32>,
-    seen: ShortMemo,
+    visited: RevertibleMemo,
     /// The number of operations that have not returned.
     open: u32,
     /// The number of operations that have returned and are not taken.
@@ -110,10 +111,11 @@ pub(super) struct OrderSearch<M: Model> {
     cursor: Candidates,
     /// The latest return that the search failed at. If the history has no order, it has none up to this return.
     furthest: u32,
-    /// Whether the model has ruled out states by looking ahead. Then a shorter history may already have no order.
+    /// Whether the model has ruled out states by looking ahead. If so, the history may break before `furthest`.
     has_looked_ahead: bool,
     is_broken: bool,
-    /// Operations that could have changed the state until their return showed that they did not: each as it was called.
+    /// Operations that were called as writes but turned out to change nothing, such as a failed compare-and-set. Holds
+    /// each in the form in which it was called.
     refused: BTreeMap<u32, M::Op>,
 }
 
@@ -122,15 +124,12 @@ impl<M: Model> OrderSearch<M> {
         Self {
             state: model.initial(),
             model,
-            slots: Vec::new(),
-            events: Vec::new(),
-            first: NONE,
-            last: NONE,
-            left_last: Vec::new(),
+            operations: Vec::new(),
+            events: EventList::new(),
             path: Vec::new(),
             taken: 0,
             last_open: None,
-            seen: ShortMemo::default(),
+            visited: RevertibleMemo::default(),
             open: 0,
             missing: 0,
             cursor: Candidates::Reads,
@@ -142,7 +141,7 @@ impl<M: Model> OrderSearch<M> {
     }
 
     pub(super) fn len(&self) -> usize {
-        self.slots.len()
+        self.operations.len()
     }
 
     /// Returns the number of operations that have returned and have no place in the order yet.
@@ -155,225 +154,202 @@ impl<M: Model> OrderSearch<M> {
     }
 
     pub(super) fn op(&self, operation: u32) -> &M::Op {
-        &self.slots[operation as usize].op
+        &self.operations[operation as usize].op
     }
 
-    /// Returns an operation as it had to be understood until its return.
+    /// Returns an operation as it appeared before its return, when a refused write still looked as if it might succeed.
     pub(super) fn op_until_return(&self, operation: u32) -> &M::Op {
         self.refused.get(&operation).unwrap_or_else(|| self.op(operation))
     }
 
-    /// Returns the calls (true) and returns (false) up to an event, in order.
-    pub(super) fn events_up_to(&self, last: u32) -> impl Iterator<Item = (u32, bool)> {
-        self.events.iter().take(last as usize + 1).map(|event| (event.operation, event.is_call))
+    /// Returns the calls and returns up to and including the event `last`, each with its operation.
+    pub(super) fn events_up_to(&self, last: u32) -> impl Iterator<Item = (u32, EventKind)> {
+        self.events.iter().take(last as usize + 1).map(|event| (event.operation, event.kind))
     }
 
-    pub(super) fn end(&self, operation: u32) -> Completion {
-        self.slots[operation as usize].end
+    pub(super) fn status(&self, operation: u32) -> ReturnStatus {
+        self.operations[operation as usize].status
     }
 
     pub(super) fn operation_of(&self, event: u32) -> u32 {
-        self.events[event as usize].operation
+        self.events[event].operation
     }
 
-    /// Returns the last event of the shortest history that has no order, given that there is none up to `last`.
-    pub(super) fn shortest_broken(&self, last: u32) -> u32 {
-        let last = match self.refused.is_empty() {
-            true if !self.has_looked_ahead => return last,
-            true => last,
-            // An operation may have explained answers until its own return showed that it had no effect.
-            false => index(self.events.len() - 1),
-        };
-        let returns: Vec<u32> = (0..=last).filter(|event| !self.events[*event as usize].is_call).collect();
-        let shortest = returns.partition_point(|until| {
-            let mut search = Self::new(self.model.clone());
-            for (operation, is_call) in self.events_up_to(*until) {
-                if is_call {
-                    search.call(self.op_until_return(operation).clone());
-                } else {
-                    search.returned(operation, self.op(operation).clone(), self.end(operation));
-                }
-            }
-            !matches!(search.run(&mut PREFIX.clone()), SearchStatus::Broken(_))
-        });
+    /// Returns the last event of the shortest prefix that has no order, given that the prefix up to `last` has none.
+    pub(super) fn first_broken_event(&self, mut last: u32) -> u32 {
+        if !self.refused.is_empty() {
+            // A refused write can explain other answers until its return shows that it had no effect, so the violation
+            // may only become certain after `last`.
+            last = self.events.len() - 1;
+        } else if !self.has_looked_ahead {
+            return last;
+        }
+
+        let returns: Vec<u32> = (0..=last).filter(|event| self.events[*event].kind == EventKind::Return).collect();
+        let shortest = returns.partition_point(|event| !self.is_broken_up_to(*event));
         returns.get(shortest).or(returns.last()).copied().unwrap_or(last)
+    }
+
+    /// Whether a new search proves that the history up to the event `last` has no order.
+    fn is_broken_up_to(&self, last: u32) -> bool {
+        let mut search = Self::new(self.model.clone());
+        for (operation, kind) in self.events_up_to(last) {
+            if kind == EventKind::Call {
+                search.call(self.op_until_return(operation).clone());
+            } else {
+                search.returned(operation, self.op(operation).clone(), self.status(operation));
+            }
+        }
+        let mut budget = PREFIX_BUDGET;
+        matches!(search.run(&mut budget), SearchStatus::Broken(_))
     }
 
     /// Adds the call of an operation. Returns its number, which is its index among the calls.
     pub(super) fn call(&mut self, op: M::Op) -> u32 {
-        self.call_like(op, None)
+        self.call_after(op, None)
     }
 
-    /// Adds the call of an operation. If it never returns, `equal` can be an equal operation that never returns either
-    /// and must be taken first.
-    pub(super) fn call_like(&mut self, op: M::Op, equal: Option<u32>) -> u32 {
-        let operation = index(self.slots.len());
+    /// Adds the call of an operation that may only be taken after `predecessor`.
+    ///
+    /// Equal operations that never return are interchangeable. Chaining them keeps the search from trying all of their
+    /// permutations.
+    pub(super) fn call_after(&mut self, op: M::Op, predecessor: Option<u32>) -> u32 {
+        let operation = to_u32(self.operations.len());
         let is_read = self.model.is_read(&op);
-        let call = self.append(operation, true);
+        let call = self.events.push(operation, EventKind::Call);
         self.open += 1;
-        let before = equal.unwrap_or(NONE);
-        self.slots.push(SearchedOperation {
+        self.operations.push(SearchedOperation {
             op,
             call,
-            end: Completion::Open,
+            status: ReturnStatus::Open,
             returned: NONE,
             is_read,
             is_taken: false,
-            before,
+            predecessor: predecessor.unwrap_or(NONE),
         });
         operation
     }
 
     /// Adds the return of an operation, with what is now known about it.
-    pub(super) fn returned(&mut self, operation: u32, op: M::Op, end: Completion) {
+    pub(super) fn returned(&mut self, operation: u32, op: M::Op, status: ReturnStatus) {
         // Undo the steps since its call: they were taken without knowing the outcome.
-        let call = self.slots[operation as usize].call;
-        while self.path.last().is_some_and(|step| step.events > call) {
-            self.undo_step();
+        let call = self.operations[operation as usize].call;
+        while let Some(step) = self.path.pop_if(|step| step.events > call) {
+            self.undo(step);
         }
-        self.seen.forget(call);
+        self.visited.forget_after(call);
         self.cursor = Candidates::Reads;
-        let returned = self.append(operation, false);
+
+        let returned = self.events.push(operation, EventKind::Return);
         self.open -= 1;
         if self.open == 0 {
-            self.seen.keep();
+            self.visited.commit();
         }
+
         let is_read = self.model.is_read(&op);
-        let slot = &mut self.slots[operation as usize];
-        let called = core::mem::replace(&mut slot.op, op);
-        if is_read && !slot.is_read {
+        let entry = &mut self.operations[operation as usize];
+        let called = core::mem::replace(&mut entry.op, op);
+        if is_read && !entry.is_read {
             self.refused.insert(operation, called);
         }
-        (slot.end, slot.returned, slot.is_read) = (end, returned, is_read);
+        entry.status = status;
+        entry.returned = returned;
+        entry.is_read = is_read;
         self.missing += 1;
     }
 
-    fn append(&mut self, operation: u32, is_call: bool) -> u32 {
-        let event = index(self.events.len());
-        self.events.push(LinkedEvent { operation, is_call, next: NONE, previous: self.last });
-        match self.last {
-            NONE => self.first = event,
-            last => self.events[last as usize].next = event,
-        }
-        self.last = event;
-        for left in self.left_last.drain(..) {
-            self.events[left as usize].next = event;
-        }
-        event
+    /// Whether the path ends with an open operation whose effect `op` would erase.
+    fn absorbs_last_open(&self, op: &M::Op) -> bool {
+        self.last_open.is_some_and(|open| self.model.absorbs(op, &self.operations[open as usize].op))
     }
 
-    fn unlink(&mut self, event: u32) {
-        let LinkedEvent { next, previous, .. } = self.events[event as usize];
-        match previous {
-            NONE => self.first = next,
-            previous => self.events[previous as usize].next = next,
-        }
-        match next {
-            NONE => {
-                self.last = previous;
-                self.left_last.push(event);
-            }
-            next => self.events[next as usize].previous = previous,
-        }
-    }
-
-    fn relink(&mut self, event: u32) {
-        let LinkedEvent { next, previous, .. } = self.events[event as usize];
-        match previous {
-            NONE => self.first = event,
-            previous => self.events[previous as usize].next = event,
-        }
-        match next {
-            NONE => {
-                self.last = event;
-                self.left_last.pop();
-            }
-            next => self.events[next as usize].previous = event,
-        }
-    }
-
-    /// Whether the last operation on the path, which has not returned, would have no effect if this one came next.
-    fn is_pointless(&self, op: &M::Op) -> bool {
-        self.last_open.is_some_and(|open| self.model.absorbs(op, &self.slots[open as usize].op))
-    }
-
-    fn last_open(&self) -> Option<u32> {
+    fn find_last_open(&self) -> Option<u32> {
         let last = self.path.last()?.operation;
-        (self.slots[last as usize].end == Completion::Open).then_some(last)
+        (self.operations[last as usize].status == ReturnStatus::Open).then_some(last)
     }
 
-    fn take(&mut self, operation: u32, state: M::State, instead: Option<Candidates>) {
+    fn take(&mut self, operation: u32, state: M::State, alternative: Option<Candidates>) {
         let state = core::mem::replace(&mut self.state, state);
-        self.path.push(SearchStep { operation, state, instead, events: index(self.events.len()) });
-        self.taken ^= member(operation);
-        self.last_open = self.last_open();
-        self.slots[operation as usize].is_taken = true;
-        let SearchedOperation { call, returned, .. } = self.slots[operation as usize];
-        self.unlink(call);
+        self.path.push(SearchStep { operation, state, alternative, events: self.events.len() });
+        self.taken ^= member_fingerprint(operation);
+        self.last_open = self.find_last_open();
+        self.operations[operation as usize].is_taken = true;
+
+        let SearchedOperation { call, returned, .. } = self.operations[operation as usize];
+        self.events.unlink(call);
         if returned != NONE {
-            self.unlink(returned);
+            self.events.unlink(returned);
             self.missing -= 1;
         }
     }
 
-    /// Undoes the last step. Returns the alternative to try in its place, or None if the path was empty.
-    fn undo_step(&mut self) -> Option<Option<Candidates>> {
-        let SearchStep { operation, state, instead, .. } = self.path.pop()?;
+    /// Reverts a step that was just popped off the path.
+    fn undo(&mut self, step: SearchStep<M::State>) {
+        let SearchStep { operation, state, .. } = step;
         self.state = state;
-        self.taken ^= member(operation);
-        self.last_open = self.last_open();
-        self.slots[operation as usize].is_taken = false;
-        let SearchedOperation { call, returned, .. } = self.slots[operation as usize];
+        self.taken ^= member_fingerprint(operation);
+        self.last_open = self.find_last_open();
+        self.operations[operation as usize].is_taken = false;
+
+        let SearchedOperation { call, returned, .. } = self.operations[operation as usize];
         if returned != NONE {
-            self.relink(returned);
+            self.events.relink(returned);
             self.missing += 1;
         }
-        self.relink(call);
-        Some(instead)
+        self.events.relink(call);
     }
 
     /// Takes an operation, unless the resulting configuration was seen before or can't lead to an order.
-    fn try_to_take(&mut self, operation: u32, state: M::State, instead: Candidates) -> bool {
-        let is_open = self.slots[operation as usize].end == Completion::Open;
-        let looked_at = Cell::new(0);
-        let outlook = self.model.outlook(state, self.left_without(operation, &looked_at));
-        let state = match outlook {
+    fn try_to_take(&mut self, operation: u32, state: M::State, alternative: Candidates) -> bool {
+        let is_open = self.operations[operation as usize].status == ReturnStatus::Open;
+        let last_return = Cell::new(0);
+        let lookahead = self.model.look_ahead(state, self.remaining_events(operation, &last_return));
+        let state = match lookahead {
             // No other operation would see its effect, so the search can leave it out.
             Lookahead::Unseen(_) if is_open => return false,
-            Lookahead::Open(state) | Lookahead::Unseen(state) => state,
-            Lookahead::Doomed => {
-                self.furthest = self.furthest.max(looked_at.get());
+            Lookahead::Possible(state) | Lookahead::Unseen(state) => state,
+            Lookahead::DeadEnd => {
+                self.furthest = self.furthest.max(last_return.get());
                 self.has_looked_ahead = true;
                 return false;
             }
         };
+
         let last_open = is_open.then_some(operation);
-        let configuration = configuration(self.taken ^ member(operation), &state, last_open);
-        if !self.seen.insert(configuration, index(self.events.len())) {
+        let configuration = configuration(self.taken ^ member_fingerprint(operation), &state, last_open);
+        if !self.visited.insert(configuration, self.events.len()) {
             return false;
         }
-        self.take(operation, state, Some(instead));
+        self.take(operation, state, Some(alternative));
         true
     }
 
-    /// Returns the events that are left once an operation is taken. `looked_at` receives the last return among those
-    /// that were read.
-    fn left_without(&self, operation: u32, looked_at: &Cell<u32>) -> impl Iterator<Item = FutureEvent<'_, M::Op>> {
-        let mut event = self.first;
+    /// Returns the events that would remain after taking `operation`. The iterator stores the index of the latest
+    /// return that it has yielded in `last_return`.
+    fn remaining_events(
+        &self,
+        operation: u32,
+        last_return: &Cell<u32>,
+    ) -> impl Iterator<Item = FutureEvent<'_, M::Op>> {
+        let mut event = self.events.first();
         core::iter::from_fn(move || {
             while event != NONE {
-                let LinkedEvent { operation: other, is_call, next, .. } = self.events[event as usize];
-                let here = core::mem::replace(&mut event, next);
-                let slot = &self.slots[other as usize];
-                match (is_call, slot.end) {
-                    _ if other == operation => {}
-                    (true, Completion::Open) => return Some(FutureEvent::Open(&slot.op)),
-                    (true, _) => return Some(FutureEvent::Called(&slot.op)),
-                    (false, Completion::Done) => {
-                        looked_at.set(here);
-                        return Some(FutureEvent::Returned(&slot.op));
+                let LinkedEvent { operation: other, kind, next, .. } = self.events[event];
+                let current = core::mem::replace(&mut event, next);
+                if other == operation {
+                    continue;
+                }
+
+                let entry = &self.operations[other as usize];
+                match (kind, entry.status) {
+                    (EventKind::Call, ReturnStatus::Open) => return Some(FutureEvent::Open(&entry.op)),
+                    (EventKind::Call, _) => return Some(FutureEvent::Called(&entry.op)),
+                    (EventKind::Return, ReturnStatus::Done) => {
+                        last_return.set(current);
+                        return Some(FutureEvent::Returned(&entry.op));
                     }
-                    (false, _) => {}
+                    // An operation with an unknown outcome need not take effect, so its return rules nothing out.
+                    (EventKind::Return, _) => {}
                 }
             }
             None
@@ -383,7 +359,7 @@ impl<M: Model> OrderSearch<M> {
     /// Continues the search until it has an answer or the budget runs out.
     pub(super) fn run(&mut self, budget: &mut Budget) -> SearchStatus {
         while !self.is_decided() {
-            if self.seen.len() >= budget.configurations as usize {
+            if self.visited.len() >= budget.configurations as usize {
                 return SearchStatus::Undecided(Undecided::OutOfMemory);
             }
             if !budget.take() {
@@ -391,85 +367,91 @@ impl<M: Model> OrderSearch<M> {
             }
             self.cursor = match self.cursor {
                 Candidates::Reads => self.take_reads(budget),
-                Candidates::Writes(from) => self.take_write(from, Completion::Done, budget),
-                Candidates::Open(from) => self.take_write(from, Completion::Open, budget),
-                Candidates::Exhausted => match self.backtrack() {
-                    Some(instead) => instead,
-                    None => {
-                        self.is_broken = true;
-                        Candidates::Exhausted
-                    }
-                },
+                Candidates::Writes { pass, from } => self.take_write(pass, from, budget),
+                Candidates::Exhausted => self.backtrack(),
             };
         }
         if self.is_broken { SearchStatus::Broken(self.furthest) } else { SearchStatus::Holds }
     }
 
-    fn backtrack(&mut self) -> Option<Candidates> {
-        loop {
-            if let Some(instead) = self.undo_step()? {
-                return Some(instead);
+    /// Undoes steps until one has an alternative, and returns that alternative. If none has, the history is broken.
+    fn backtrack(&mut self) -> Candidates {
+        while let Some(step) = self.path.pop() {
+            let alternative = step.alternative;
+            self.undo(step);
+            if let Some(alternative) = alternative {
+                return alternative;
             }
         }
+        self.is_broken = true;
+        Candidates::Exhausted
     }
 
+    /// Takes all completed reads that may come next and fit the state. Returns what to try next.
     fn take_reads(&mut self, budget: &mut Budget) -> Candidates {
-        let mut event = self.first;
+        let mut event = self.events.first();
         while event != NONE {
-            let LinkedEvent { operation, is_call, next, previous } = self.events[event as usize];
-            let slot = &self.slots[operation as usize];
-            if !is_call {
+            let LinkedEvent { operation, kind, next, previous } = self.events[event];
+            let entry = &self.operations[operation as usize];
+            if kind == EventKind::Return {
                 break;
             }
             event = next;
-            if !slot.is_read || slot.end != Completion::Done {
+            if !entry.is_read || entry.status != ReturnStatus::Done {
                 continue;
             }
-            budget.steps = budget.steps.saturating_sub(1);
-            if let Some(state) = self.model.step(&self.state, &slot.op) {
+
+            budget.charge(1);
+            if let Some(state) = self.model.step(&self.state, &entry.op) {
                 self.take(operation, state, None);
                 // The operation's return may have been the next event, which is unlinked now.
-                event = if previous == NONE { self.first } else { self.events[previous as usize].next };
+                event = if previous == NONE { self.events.first() } else { self.events[previous].next };
             }
         }
-        Candidates::Writes(self.first)
+        Candidates::Writes { pass: WritePass::Returned, from: self.events.first() }
     }
 
-    /// Tries writes up to the first return: those that have returned, or those that have not.
-    fn take_write(&mut self, from: u32, which: Completion, budget: &mut Budget) -> Candidates {
+    /// Takes the first possible write that was called between the event `from` and the first remaining return. Returns
+    /// what to try next.
+    fn take_write(&mut self, pass: WritePass, from: u32, budget: &mut Budget) -> Candidates {
         let mut event = from;
         while event != NONE {
-            let LinkedEvent { operation, is_call, next, .. } = self.events[event as usize];
-            let slot = &self.slots[operation as usize];
-            if !is_call {
-                return self.at_return(event, which);
+            let LinkedEvent { operation, kind, next, .. } = self.events[event];
+            if kind == EventKind::Return {
+                break;
             }
             event = next;
-            let is_second = slot.before != NONE && !self.slots[slot.before as usize].is_taken;
-            if slot.is_read || (slot.end == Completion::Open) != (which == Completion::Open) || is_second {
+
+            let entry = &self.operations[operation as usize];
+            let is_in_pass = (entry.status == ReturnStatus::Open) == (pass == WritePass::Open);
+            let must_wait = entry.predecessor != NONE && !self.operations[entry.predecessor as usize].is_taken;
+            if entry.is_read || !is_in_pass || must_wait {
                 continue;
             }
-            budget.steps = budget.steps.saturating_sub(1);
-            let instead = if which == Completion::Open { Candidates::Open(next) } else { Candidates::Writes(next) };
-            if !self.is_pointless(&slot.op)
-                && let Some(state) = self.model.step(&self.state, &slot.op)
-                && self.try_to_take(operation, state, instead)
-            {
+
+            budget.charge(1);
+            if self.absorbs_last_open(&entry.op) {
+                continue;
+            }
+            let Some(state) = self.model.step(&self.state, &entry.op) else { continue };
+            if self.try_to_take(operation, state, Candidates::Writes { pass, from: next }) {
                 return Candidates::Reads;
             }
         }
-        if which == Completion::Open { Candidates::Exhausted } else { Candidates::Open(self.first) }
+
+        match pass {
+            WritePass::Returned => Candidates::Writes { pass: WritePass::Open, from: self.events.first() },
+            WritePass::Open if event == NONE => Candidates::Exhausted,
+            WritePass::Open => self.try_to_pass_return(event),
+        }
     }
 
-    /// Handles the first return of an operation that is not taken: it must be taken before any operation that was
-    /// called later.
-    fn at_return(&mut self, event: u32, which: Completion) -> Candidates {
-        if which == Completion::Done {
-            return Candidates::Open(self.first);
-        }
+    /// Handles the first remaining return after all calls before it have been tried. This is a dead end, unless the
+    /// returning operation has an unknown outcome.
+    fn try_to_pass_return(&mut self, event: u32) -> Candidates {
         let operation = self.operation_of(event);
-        if self.slots[operation as usize].end == Completion::MayBeDone {
-            // It has not taken effect by now, so it never will.
+        if self.operations[operation as usize].status == ReturnStatus::Unknown {
+            // Assume that the operation never took effect, and take it without changing the state.
             let state = self.state.clone();
             if self.try_to_take(operation, state, Candidates::Exhausted) {
                 return Candidates::Reads;
@@ -481,13 +463,9 @@ impl<M: Model> OrderSearch<M> {
     }
 }
 
-/// Returns the fingerprint of what the rest of the search depends on.
+/// Returns the fingerprint of a configuration, which covers everything that the rest of the search depends on.
 fn configuration(taken: u128, state: &impl core::hash::Hash, last_open: Option<u32>) -> u128 {
-    // Rotate the parts, so that a state is never taken for an operation.
-    let open = last_open.map_or(0, |open| member(open).rotate_left(32));
+    // Rotate each component differently, so that equal fingerprints in different roles don't cancel out.
+    let open = last_open.map_or(0, |open| member_fingerprint(open).rotate_left(32));
     taken ^ fingerprint(state).rotate_left(64) ^ open
-}
-
-fn index(number: usize) -> u32 {
-    u32::try_from(number).unwrap_or(NONE)
 }

@@ -1,3 +1,5 @@
+//! The sequential model of a counter that clients add to and read.
+
 use super::Model;
 
 /// A counter that starts at 0.
@@ -7,14 +9,14 @@ pub struct Counter;
 /// An operation on a counter.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum CounterOp {
-    /// An addition (negative to subtract), and the sum after it, if the answer said so.
+    /// An addition of an amount, which may be negative, and the resulting sum if the answer included it.
     Add(i64, Option<i64>),
     /// A read that returned this sum.
     Read(i64),
 }
 
 impl Model for Counter {
-    /// Wide enough for the sum of any history.
+    /// The sum. It is wider than the amounts, so that no history can overflow it.
     type State = i128;
     type Op = CounterOp;
 

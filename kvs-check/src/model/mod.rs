@@ -1,8 +1,10 @@
-//! Models of sequential stores: the answers of a single copy that executes one operation at a time.
+//! Models of sequential stores, which define the answers of a single copy that executes one operation at a time.
+//!
+//! A checker searches for an order of a history's operations in which a [`Model`] gives the recorded answers.
 //!
 //! | model | operations | what is checked separately |
 //! |---|---|---|
-//! | [`StoreModel`] | read, write and delete, with conditions; size, list, clear, batches | each group of keys that operations use together |
+//! | [`StoreModel`] | read, write and delete, with conditions; size, list, clear, batches | each group of keys |
 //! | [`TextModel`] | get, put, append, delete | each key |
 //! | [`Counter`] | add, read | each key |
 
@@ -18,10 +20,10 @@ pub use store::{Access, ModelEntry, ModelState, Modification, Observed, StoreMod
 pub use text::{TextModel, TextOp, TextSeen, TextState};
 pub use version::Version;
 
-/// Stands for a key or a value. Equal ones have equal IDs.
+/// Identifies a key or a value. Equal keys or values have equal IDs.
 pub type Id = u64;
 
-/// An event in the rest of a history, while the search looks for an order.
+/// The call or return of an operation that the search has not yet placed in its order.
 #[derive(Clone, Copy, Debug)]
 pub enum FutureEvent<'a, Op> {
     /// The call of an operation that has returned, so its outcome is known.
@@ -32,16 +34,16 @@ pub enum FutureEvent<'a, Op> {
     Returned(&'a Op),
 }
 
-/// The prospects of a state, given the rest of the history.
+/// What the rest of the history reveals about a state. See [`Model::look_ahead`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Lookahead<State> {
     /// The state is possible, and its value matters.
-    Open(State),
-    /// The state will be replaced before an operation can see it. The contained state represents all states of this
-    /// kind.
+    Possible(State),
+    /// The state will be overwritten before any operation can see it. The contained state is a placeholder for all such
+    /// states, so that the search treats them as equal.
     Unseen(State),
     /// No order of the remaining operations can begin with this state.
-    Doomed,
+    DeadEnd,
 }
 
 /// A model of a sequential store.
@@ -60,37 +62,41 @@ pub trait Model: Clone {
     /// Whether the operation, with its outcome, leaves every state unchanged.
     fn is_read(&self, op: &Self::Op) -> bool;
 
-    /// Whether `op` leads to the same state and has the same outcome with and without `before` right in front of it.
+    /// Whether `op` has the same outcome and leads to the same state regardless of whether `before` directly precedes
+    /// it. For example, a put absorbs an earlier put to the same key.
+    ///
     /// Returning false is always correct, but makes the search slower.
     fn absorbs(&self, op: &Self::Op, before: &Self::Op) -> bool {
         let _ = (op, before);
         false
     }
 
-    /// Whether the operation leads to one and the same state from every state in which it is possible. Returning false
-    /// is always correct, but makes the search slower.
-    fn settles(&self, op: &Self::Op) -> bool {
+    /// Whether the state after the operation is independent of the state before it.
+    ///
+    /// Returning false is always correct, but makes the search slower.
+    fn determines_state(&self, op: &Self::Op) -> bool {
         let _ = op;
         false
     }
 
-    /// Predicts cheaply what can become of a state.
+    /// Compares a state with the `remaining` events of the history, so that the search can skip dead ends early.
     ///
-    /// `left` contains the remaining events in order. The search asks again when an operation returns that is open now.
-    fn outlook<'a>(
+    /// The answer need not anticipate the outcomes of open operations: the search asks again when they return.
+    fn look_ahead<'a>(
         &self,
         state: Self::State,
-        left: impl Iterator<Item = FutureEvent<'a, Self::Op>>,
+        remaining: impl Iterator<Item = FutureEvent<'a, Self::Op>>,
     ) -> Lookahead<Self::State>
     where
         Self::Op: 'a,
     {
-        let _ = left;
-        Lookahead::Open(state)
+        let _ = remaining;
+        Lookahead::Possible(state)
     }
 
-    /// Whether `helper`, which may be left out, can affect the outcome of `op`. Returning true is always correct, but
-    /// makes the search slower.
+    /// Whether executing the optional operation `helper` could help to explain the outcome of `op`.
+    ///
+    /// Returning true is always correct, but makes the search slower.
     fn helps(&self, helper: &Self::Op, op: &Self::Op) -> bool {
         let _ = (helper, op);
         true

@@ -1,3 +1,9 @@
+//! The sequential model of a key-value store with conditional writes, versions, expiry and batches.
+//!
+//! Every operation on a single key is expressed as an [`Access`]: a condition on the key's entry ([`Observed`]) and a
+//! change to it ([`Modification`]). For example, a successful compare-and-set observes the old value and puts the new
+//! one. An access is possible in exactly the states that meet its condition.
+
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::hash::{Hash, Hasher};
@@ -48,13 +54,13 @@ pub enum Observed {
     Something,
     /// This value.
     Value(Id),
-    /// Another value than this, or none.
+    /// A value other than this one, or no value.
     NotValue(Id),
     /// This value, with this version.
     ValueAt(Id, Version),
     /// A value with this version.
     Version(Version),
-    /// A value with another version than this.
+    /// A value with a version other than this one.
     NotVersion(Version),
     /// This value, which may expire.
     Expiring(Id),
@@ -87,7 +93,7 @@ pub struct ModelEntry {
     may_expire: bool,
 }
 
-/// Searches hash states all the time, so this writes few words. A generation follows only if there is one.
+/// Hashing states is on the hot path of the search, so this packs an entry into as few words as possible.
 impl Hash for ModelEntry {
     fn hash<H: Hasher>(&self, state: &mut H) {
         let Self { key, value, version, may_expire } = self;
@@ -131,31 +137,43 @@ impl StoreOp {
         })
     }
 
-    /// Returns a put that expected a version, and replaced it by `made`. If the answer doesn't say which version it
-    /// made, `made` is None.
-    pub fn put_at(key: Id, value: Id, expected: Version, made: Option<Version>) -> Self {
-        let (found, next) = match expected.number {
-            0 => (Observed::Nothing, Version::ABSENT),
-            _ => (Observed::Version(expected), expected.next()),
+    /// Returns a conditional put that found the `expected` version and replaced it with the `created` one. `created` is
+    /// None if the answer doesn't include the new version.
+    pub fn put_at(key: Id, value: Id, expected: Version, created: Option<Version>) -> Self {
+        let is_new_key = expected.number == 0;
+        let next = if is_new_key { Version::ABSENT } else { expected.next() };
+        // A new key starts at version 1, but may do so in any generation.
+        let is_plausible = created.is_none_or(|created| if is_new_key { created.number == 1 } else { created == next });
+
+        let found = if !is_plausible {
+            Observed::Impossible
+        } else if is_new_key {
+            Observed::Nothing
+        } else {
+            Observed::Version(expected)
         };
-        let follows = |made: Version| if expected.number == 0 { made.number == 1 } else { made == next };
-        let found = if made.is_none_or(follows) { found } else { Observed::Impossible };
-        Self::One(Access { key, found, change: Modification::PutAt(value, made.unwrap_or(next)) })
+        Self::One(Access { key, found, change: Modification::PutAt(value, created.unwrap_or(next)) })
     }
 
-    /// Returns what the operation does to one key. Of a batch, only the last change counts, or else the last read.
+    /// Returns what the operation does to `key`. For a batch, this is its last change of the key, or its last read if
+    /// it doesn't change the key.
     pub fn on(&self, key: Id) -> Access {
-        let access = |found, change| Access { key, found, change };
+        let untouched = Access { key, found: Observed::Anything, change: Modification::None };
         match self {
             Self::One(access) if access.key == key => *access,
-            Self::Clear => access(Observed::Anything, Modification::Delete),
+            Self::Clear => Access { change: Modification::Delete, ..untouched },
             Self::Batch(ops) => {
-                ops.iter().map(|op| op.on(key)).fold(access(Observed::Anything, Modification::None), |last, next| {
-                    let is_read = last.change == Modification::None && next.found != Observed::Anything;
-                    if is_read || next.change != Modification::None { next } else { last }
-                })
+                let mut last = untouched;
+                for access in ops.iter().map(|op| op.on(key)) {
+                    let is_change = access.change != Modification::None;
+                    let is_read = access.found != Observed::Anything;
+                    if is_change || (is_read && last.change == Modification::None) {
+                        last = access;
+                    }
+                }
+                last
             }
-            Self::One(_) | Self::Size(_) | Self::List(_) => access(Observed::Anything, Modification::None),
+            Self::One(_) | Self::Size(_) | Self::List(_) => untouched,
         }
     }
 }
@@ -174,19 +192,20 @@ impl Access {
 }
 
 impl Observed {
+    /// Whether an operation could have made this observation if the key had `entry`.
     fn fits(self, entry: Option<&ModelEntry>) -> bool {
-        // A read of the first version of any generation fits a key whose generation is unknown.
+        // A stored version of `ABSENT` has an unknown generation, so it matches version 1 of any generation.
         let is_at =
-            |kept: Version, version: Version| kept == version || (kept == Version::ABSENT && version.number == 1);
+            |stored: Version, version: Version| stored == version || (stored == Version::ABSENT && version.number == 1);
         match (self, entry) {
             (Self::Anything, _) | (Self::Something, Some(_)) => true,
             (Self::Nothing, entry) => entry.is_none(),
-            (Self::NotValue(value), entry) => entry.is_none_or(|kept| kept.value != value),
-            (Self::Value(value), Some(kept)) => kept.value == value,
-            (Self::ValueAt(value, version), Some(kept)) => kept.value == value && is_at(kept.version, version),
-            (Self::Version(version), Some(kept)) => is_at(kept.version, version),
-            (Self::NotVersion(version), Some(kept)) => kept.version != version,
-            (Self::Expiring(value), Some(kept)) => kept.value == value && kept.may_expire,
+            (Self::NotValue(value), entry) => entry.is_none_or(|stored| stored.value != value),
+            (Self::Value(value), Some(stored)) => stored.value == value,
+            (Self::ValueAt(value, version), Some(stored)) => stored.value == value && is_at(stored.version, version),
+            (Self::Version(version), Some(stored)) => is_at(stored.version, version),
+            (Self::NotVersion(version), Some(stored)) => stored.version != version,
+            (Self::Expiring(value), Some(stored)) => stored.value == value && stored.may_expire,
             (_, None) | (Self::Impossible, _) => false,
         }
     }
@@ -207,7 +226,7 @@ impl Modification {
 }
 
 impl ModelState {
-    fn all(&self) -> &[ModelEntry] {
+    fn entries(&self) -> &[ModelEntry] {
         match self {
             Self::Few(entry) => entry.as_slice(),
             Self::Many(entries) => entries,
@@ -217,23 +236,26 @@ impl ModelState {
     fn get(&self, key: Id) -> Option<&ModelEntry> {
         match self {
             Self::Few(entry) => entry.as_ref().filter(|entry| entry.key == key),
-            Self::Many(all) => all.binary_search_by_key(&key, |entry| entry.key).ok().map(|index| &all[index]),
+            Self::Many(entries) => {
+                entries.binary_search_by_key(&key, |entry| entry.key).ok().map(|index| &entries[index])
+            }
         }
     }
 
-    /// Replaces the entry of a key.
-    fn with(&self, key: Id, entry: Option<ModelEntry>) -> Self {
-        if let Self::Few(kept) = self
-            && kept.is_none_or(|kept| kept.key == key)
+    /// Returns a copy of the state in which the entry of `key` is replaced, or removed if `entry` is None.
+    fn with_entry(&self, key: Id, entry: Option<ModelEntry>) -> Self {
+        if let Self::Few(stored) = self
+            && stored.is_none_or(|stored| stored.key == key)
         {
             return Self::Few(entry);
         }
-        let others = self.all().iter().filter(|other| other.key != key);
-        let mut all: Vec<ModelEntry> = others.copied().collect();
+
+        let others = self.entries().iter().filter(|other| other.key != key);
+        let mut entries: Vec<ModelEntry> = others.copied().collect();
         if let Some(entry) = entry {
-            all.insert(all.partition_point(|other| other.key < key), entry);
+            entries.insert(entries.partition_point(|other| other.key < key), entry);
         }
-        if let [one] = all[..] { Self::Few(Some(one)) } else { Self::Many(all.into()) }
+        if let [one] = entries[..] { Self::Few(Some(one)) } else { Self::Many(entries.into()) }
     }
 }
 
@@ -246,17 +268,22 @@ impl Model for StoreModel {
     }
 
     fn step(&self, state: &ModelState, op: &StoreOp) -> Option<ModelState> {
-        let fits = |fits: bool| fits.then(|| state.clone());
         match op {
-            StoreOp::One(Access { key, found, change }) => match change {
-                _ if !found.fits(state.get(*key)) => None,
-                Modification::None => Some(state.clone()),
-                change => Some(state.with(*key, change.entry(*key))),
-            },
+            StoreOp::One(Access { key, found, change }) => {
+                if !found.fits(state.get(*key)) {
+                    return None;
+                }
+                match change {
+                    Modification::None => Some(state.clone()),
+                    change => Some(state.with_entry(*key, change.entry(*key))),
+                }
+            }
             StoreOp::Batch(ops) => ops.iter().try_fold(state.clone(), |state, op| self.step(&state, op)),
-            StoreOp::Size(seen) => fits(state.all().len() as u64 == *seen),
-            StoreOp::List(seen) => {
-                fits(seen.as_ref().is_none_or(|seen| state.all().iter().map(|entry| &entry.key).eq(seen.iter())))
+            StoreOp::Size(size) => (state.entries().len() as u64 == *size).then(|| state.clone()),
+            StoreOp::List(None) => Some(state.clone()),
+            StoreOp::List(Some(listed)) => {
+                let keys = state.entries().iter().map(|entry| &entry.key);
+                keys.eq(listed.iter()).then(|| state.clone())
             }
             StoreOp::Clear => Some(self.initial()),
         }
@@ -284,7 +311,7 @@ impl Model for StoreModel {
         }
     }
 
-    fn settles(&self, op: &StoreOp) -> bool {
+    fn determines_state(&self, op: &StoreOp) -> bool {
         self.has_one_key && matches!(op, StoreOp::One(access) if access.change != Modification::None)
     }
 
@@ -292,6 +319,7 @@ impl Model for StoreModel {
         match (helper, op) {
             (StoreOp::Batch(helpers), _) => helpers.iter().any(|helper| self.helps(helper, op)),
             (_, StoreOp::Batch(ops)) => ops.iter().any(|op| self.helps(helper, op)),
+            // A read can't help, and an operation that observes nothing needs no help.
             (StoreOp::One(Access { change: Modification::None, .. }) | StoreOp::Size(_) | StoreOp::List(_), _)
             | (_, StoreOp::One(Access { found: Observed::Anything, .. }) | StoreOp::Clear) => false,
             (StoreOp::One(helper), StoreOp::One(op)) => {

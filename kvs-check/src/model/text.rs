@@ -1,3 +1,8 @@
+//! The sequential model of a text that clients get, put and append to.
+//!
+//! The search creates and compares many states, and appends make texts long. So the model works on fingerprints of a
+//! fixed size instead of on the texts themselves.
+
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
@@ -34,23 +39,23 @@ const PRIME: u64 = (1 << 61) - 1;
 /// Nothing-up-my-sleeve numbers: the fractional parts of √2 and √3.
 const BASES: [u64; 2] = [0x6a09_e667_f3bc_c908 % PRIME, 0xbb67_ae85_84ca_a73b % PRIME];
 
-fn times(a: u64, b: u64) -> u64 {
+#[expect(clippy::cast_possible_truncation, reason = "the product has at most 122 bits, so both halves have 61")]
+fn multiply_mod_prime(a: u64, b: u64) -> u64 {
+    // 2⁶¹ is 1 modulo the prime, so the high bits can simply be added to the low 61 bits.
     let product = u128::from(a) * u128::from(b);
-    #[expect(
-        clippy::cast_possible_truncation,
-        reason = "the product has at most 122 bits, so that both halves have 61"
-    )]
-    let (low, high) = ((product & u128::from(PRIME)) as u64, (product >> 61) as u64);
-    reduced(low + high)
+    let low = (product & u128::from(PRIME)) as u64;
+    let high = (product >> 61) as u64;
+    reduce(low + high)
 }
 
-fn reduced(sum: u64) -> u64 {
+/// Returns `sum` modulo the prime. `sum` must be less than twice the prime.
+fn reduce(sum: u64) -> u64 {
     if sum >= PRIME { sum - PRIME } else { sum }
 }
 
-fn digested(digests: [u64; 2], byte: u8) -> [u64; 2] {
+fn extend_digests(digests: [u64; 2], byte: u8) -> [u64; 2] {
     // Add 1 to the byte, so that zero bytes count.
-    let lane = |i: usize| reduced(times(digests[i], BASES[i]) + u64::from(byte) + 1);
+    let lane = |i: usize| reduce(multiply_mod_prime(digests[i], BASES[i]) + u64::from(byte) + 1);
     [lane(0), lane(1)]
 }
 
@@ -71,22 +76,26 @@ impl TextState {
 
     fn push(&mut self, byte: u8) {
         self.length = self.length.wrapping_add(1);
-        self.digests = digested(self.digests, byte);
+        self.digests = extend_digests(self.digests, byte);
         for (power, base) in self.powers.iter_mut().zip(BASES) {
-            *power = times(*power, base);
+            *power = multiply_mod_prime(*power, base);
         }
     }
 
+    /// Returns the fingerprint of the concatenation of both texts.
     #[must_use]
     fn followed_by(&self, other: &Self) -> Self {
         if *self == Self::ERASED {
             return *self;
         }
-        let lane = |i: usize| reduced(times(self.digests[i], other.powers[i]) + other.digests[i]);
+        let lane = |i: usize| reduce(multiply_mod_prime(self.digests[i], other.powers[i]) + other.digests[i]);
         Self {
             length: self.length.wrapping_add(other.length),
             digests: [lane(0), lane(1)],
-            powers: [times(self.powers[0], other.powers[0]), times(self.powers[1], other.powers[1])],
+            powers: [
+                multiply_mod_prime(self.powers[0], other.powers[0]),
+                multiply_mod_prime(self.powers[1], other.powers[1]),
+            ],
         }
     }
 }
@@ -99,33 +108,34 @@ pub struct TextSeen(Arc<ReadText>);
 struct ReadText {
     text: Arc<str>,
     state: TextState,
-    /// The digests of its first `STRIDE`, 2 `STRIDE`, … bytes.
-    beginnings: Vec<[u64; 2]>,
+    /// The digests of the prefixes whose lengths are positive multiples of [`STRIDE`].
+    prefix_digests: Vec<[u64; 2]>,
 }
 
+/// The distance in bytes between stored prefixes. Testing any other prefix hashes fewer than this many bytes.
 const STRIDE: usize = 16;
 
 impl TextSeen {
     /// Computes the fingerprints of a text.
     pub fn new(text: &str) -> Self {
         let mut state = TextState::EMPTY;
-        let mut beginnings = Vec::new();
-        for (index, byte) in (1..).zip(text.bytes()) {
+        let mut prefix_digests = Vec::new();
+        for (length, byte) in (1..).zip(text.bytes()) {
             state.push(byte);
-            if index % STRIDE == 0 {
-                beginnings.push(state.digests);
+            if length % STRIDE == 0 {
+                prefix_digests.push(state.digests);
             }
         }
-        Self(Arc::new(ReadText { text: text.into(), state, beginnings }))
+        Self(Arc::new(ReadText { text: text.into(), state, prefix_digests }))
     }
 
     fn begins_with(&self, state: &TextState) -> bool {
         let length = state.length as usize;
         let Some(bytes) = self.0.text.as_bytes().get(..length) else { return false };
         let strides = length / STRIDE;
-        let mut digests = strides.checked_sub(1).map_or([0; 2], |last| self.0.beginnings[last]);
+        let mut digests = strides.checked_sub(1).map_or([0; 2], |last| self.0.prefix_digests[last]);
         for byte in &bytes[strides * STRIDE..] {
-            digests = digested(digests, *byte);
+            digests = extend_digests(digests, *byte);
         }
         digests == state.digests
     }
@@ -155,40 +165,47 @@ impl Model for TextModel {
         matches!(op, TextOp::Put(_))
     }
 
-    /// A text that must be read begins with the present one, unless a put replaces the present one first. In that case
-    /// the present text doesn't matter, unless it is read before.
-    fn outlook<'a>(
+    /// Appends only extend the text. So every later read must begin with the current text, or with the text of a put
+    /// that was called before the read returned.
+    fn look_ahead<'a>(
         &self,
         state: TextState,
-        left: impl Iterator<Item = FutureEvent<'a, TextOp>>,
+        remaining: impl Iterator<Item = FutureEvent<'a, TextOp>>,
     ) -> Lookahead<TextState> {
-        /// The number of reads to look at. Those that matter come soon.
-        const GLANCE: usize = 16;
-        let mut put: Vec<&TextState> = Vec::new();
-        let mut is_read = false;
+        /// The number of upcoming reads to examine. A wrong state is usually exposed by one of the first few.
+        const READS_MAX: usize = 16;
+
+        let mut puts: Vec<&TextState> = Vec::new();
+        let mut may_be_seen = false;
         let mut reads = 0;
-        for piece in left {
-            match piece {
-                FutureEvent::Returned(TextOp::Get(_)) if reads == GLANCE => break,
-                FutureEvent::Called(TextOp::Put(text)) | FutureEvent::Open(TextOp::Put(text)) => put.push(text),
-                FutureEvent::Called(TextOp::Get(seen)) => is_read |= seen.begins_with(&state),
-                FutureEvent::Returned(TextOp::Get(seen)) if !seen.begins_with(&state) => {
-                    reads += 1;
-                    if !put.iter().any(|text| seen.begins_with(text)) {
-                        return Lookahead::Doomed;
+        for event in remaining {
+            match event {
+                FutureEvent::Called(TextOp::Put(text)) | FutureEvent::Open(TextOp::Put(text)) => puts.push(text),
+                FutureEvent::Called(TextOp::Get(seen)) => may_be_seen |= seen.begins_with(&state),
+                FutureEvent::Returned(TextOp::Get(seen)) => {
+                    if reads == READS_MAX {
+                        break;
                     }
-                    if !is_read {
+                    reads += 1;
+                    if seen.begins_with(&state) {
+                        continue;
+                    }
+
+                    // A put must have replaced the current text before this read.
+                    if !puts.iter().any(|text| seen.begins_with(text)) {
+                        return Lookahead::DeadEnd;
+                    }
+                    if !may_be_seen {
                         return Lookahead::Unseen(TextState::ERASED);
                     }
                 }
-                FutureEvent::Returned(TextOp::Get(_)) => reads += 1,
                 FutureEvent::Called(_) | FutureEvent::Open(_) | FutureEvent::Returned(_) => {}
             }
         }
-        Lookahead::Open(state)
+        Lookahead::Possible(state)
     }
 
-    fn settles(&self, op: &TextOp) -> bool {
+    fn determines_state(&self, op: &TextOp) -> bool {
         matches!(op, TextOp::Put(_))
     }
 
@@ -224,6 +241,7 @@ mod tests {
         for end in [0, 1, STRIDE - 1, STRIDE, STRIDE + 1, 2 * STRIDE, 999, 1_000] {
             assert!(seen.begins_with(&TextState::new(&text[..end])), "{end}");
         }
-        assert!(!seen.begins_with(&TextState::new("b")) && !seen.begins_with(&TextState::new(&(text + "m"))));
+        assert!(!seen.begins_with(&TextState::new("b")));
+        assert!(!seen.begins_with(&TextState::new(&(text + "m"))));
     }
 }

@@ -3,8 +3,8 @@
 /// The version of a key in a store with conditional puts.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Version {
-    /// The generation in which the key was created; 0 is the first. A store that may have lost track of its versions
-    /// starts another one.
+    /// The generation in which the key was created, starting at 0. A store starts a new generation whenever it may have
+    /// lost track of its version numbers.
     pub generation: u64,
     /// The number of puts since the key was created, from 1; 0 means that the key does not exist.
     pub number: u64,

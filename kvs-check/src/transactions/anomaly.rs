@@ -1,15 +1,20 @@
+//! Isolation anomalies: how a cycle of dependencies is classified, and how it is described to the user.
+//!
+//! The kind of an anomaly depends mostly on the *anti-dependencies* in its cycle, where one transaction read a key and
+//! missed another's change to it. Labels such as G0 and G1a come from Adya, *Weak Consistency* (MIT, 1999).
+
 use alloc::string::String;
 use alloc::vec::Vec;
 
 use super::IsolationLevel;
 
-/// A dependency that contradicts others, or a cycle of them.
+/// A violation of isolation: a single invalid read, or a cycle of dependencies between transactions.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct IsolationAnomaly {
-    /// Its kind.
+    /// The kind of anomaly.
     pub kind: Phenomenon,
-    /// The weakest level that is known to forbid it. This is stronger than usual for its kind if only the rules of that
-    /// level give the order of the writes.
+    /// The weakest level that is known to forbid the anomaly. This can be stronger than is usual for its kind, if the
+    /// order of the writes follows only from the stronger level's rules.
     pub level: IsolationLevel,
     /// The dependencies. In a cycle, each begins at the transaction at which the previous one ends.
     pub steps: Vec<CycleStep>,
@@ -24,20 +29,20 @@ pub struct CycleStep {
     pub from: u32,
     /// The transaction that depends on it.
     pub to: u32,
-    /// Why.
+    /// The reason for this order.
     pub why: Dependency,
 }
 
 /// Why one transaction comes before another.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Dependency {
-    /// The second one changed this key after the first one had (ww).
+    /// The second transaction changed this key after the first one had (ww).
     Changed(u32),
-    /// The second one read what the first one had written to this key (wr).
+    /// The second transaction read what the first one had written to this key (wr).
     Read(u32),
-    /// The first one read this key, and the second one then changed it (rw).
+    /// The first transaction read this key, and the second one then changed it (rw, an anti-dependency).
     Missed(u32),
-    /// The first one had ended when the second one began.
+    /// The first transaction had ended when the second one began.
     Time,
 }
 
@@ -50,7 +55,7 @@ pub enum Phenomenon {
     OwnWriteMissed,
     /// Two reads of a list show its values in different orders.
     Disordered,
-    /// A list has a value twice, or has the values of a transaction in another order than it appended them.
+    /// A list has a value twice, or has the values of a transaction in a different order than they were appended.
     Garbled,
     /// Transactions overwrote each other's changes in different orders (G0).
     DirtyWrite,
@@ -62,17 +67,18 @@ pub enum Phenomenon {
     CircularFlow,
     /// Two transactions read the same value, and both changed it (P4).
     LostUpdate,
-    /// A transaction saw one change of another one, but not all (G-single).
+    /// A transaction saw some, but not all, of another transaction's changes (G-single).
     ReadSkew,
     /// Two transactions saw the changes of others in different orders.
     LongFork,
     /// Transactions read what the others then changed, and none saw these changes (G2).
     WriteSkew,
-    /// A transaction didn't see a change although it began after that one had ended, or after another sign of it.
+    /// A transaction missed a change, although it began after the writer, or a transaction that depends on the writer,
+    /// had ended.
     StaleRead,
     /// The transactions have an order, but not the one in which they happened.
     WrongOrder,
-    /// No order explains all replies. This is known only from a search for one.
+    /// The search found that no order explains all replies, but there is no single cycle to show for it.
     NoOrder,
 }
 
@@ -103,7 +109,7 @@ impl Phenomenon {
         match self {
             Self::Invented | Self::Disordered | Self::Garbled | Self::DirtyWrite => IsolationLevel::ReadUncommitted,
             Self::AbortedRead | Self::IntermediateRead | Self::CircularFlow => IsolationLevel::ReadCommitted,
-            // As in Elle, read committed is only about what others see.
+            // As in Jepsen's checker Elle, read committed doesn't require a transaction to see its own writes.
             Self::OwnWriteMissed | Self::LostUpdate | Self::ReadSkew | Self::LongFork => IsolationLevel::Snapshot,
             Self::WriteSkew => IsolationLevel::Serializable,
             Self::StaleRead | Self::WrongOrder => IsolationLevel::StrongSnapshot,
@@ -116,12 +122,26 @@ impl Phenomenon {
     }
 }
 
-/// Adds an anomaly that a single read shows, unless one of its kind is known.
-pub(super) fn report(anomalies: &mut Vec<IsolationAnomaly>, kind: Phenomenon, writer: u32, reader: u32, key: u32) {
+impl IsolationLevel {
+    /// Whether a history with this anomaly can't have this level.
+    pub fn forbids(self, anomaly: &IsolationAnomaly) -> bool {
+        self.implies(anomaly.level)
+    }
+}
+
+/// Adds an anomaly that a single read shows, unless `anomalies` already has one of this kind.
+pub(super) fn report_read(anomalies: &mut Vec<IsolationAnomaly>, kind: Phenomenon, writer: u32, reader: u32, key: u32) {
     report_cycle(anomalies, kind, &[CycleStep { from: writer, to: reader, why: Dependency::Read(key) }]);
 }
 
-/// Adds an anomaly, unless one of its kind is known.
+/// Adds a lost update in which two transactions missed each other's change of `key`, unless one is already known.
+pub(super) fn report_lost_update(anomalies: &mut Vec<IsolationAnomaly>, first: u32, second: u32, key: u32) {
+    let why = Dependency::Missed(key);
+    let steps = [CycleStep { from: first, to: second, why }, CycleStep { from: second, to: first, why }];
+    report_cycle(anomalies, Phenomenon::LostUpdate, &steps);
+}
+
+/// Adds an anomaly, unless `anomalies` already has one of this kind.
 pub(super) fn report_cycle(anomalies: &mut Vec<IsolationAnomaly>, kind: Phenomenon, steps: &[CycleStep]) {
     if anomalies.iter().all(|known| known.kind != kind) {
         anomalies.push(IsolationAnomaly {
@@ -134,36 +154,19 @@ pub(super) fn report_cycle(anomalies: &mut Vec<IsolationAnomaly>, kind: Phenomen
 }
 
 impl IsolationAnomaly {
-    /// The number of witnesses that a proof names.
+    /// The maximum number of witnesses that a description lists by name.
     pub(crate) const NAMED_MAX: usize = 12;
 
-    /// Names the anomaly that a cycle shows.
-    pub(super) fn of_cycle(steps: Vec<CycleStep>, level: IsolationLevel) -> Self {
+    /// Creates the anomaly that a cycle shows.
+    pub(super) fn from_cycle(steps: Vec<CycleStep>, level: IsolationLevel) -> Self {
         let mut steps = without_repetitions(steps);
-        let first = (0..steps.len()).min_by_key(|index| (!steps[*index].is_miss(), steps[*index].from));
+        // Begin at an anti-dependency if there is one. `is_lost_update` and `non_repeatable_read` rely on this.
+        let first = (0..steps.len()).min_by_key(|index| (!steps[*index].is_anti_dependency(), steps[*index].from));
         steps.rotate_left(first.unwrap_or(0));
-        let misses = steps.iter().filter(|step| step.is_miss()).count();
-        let kind = if steps.is_empty() {
-            Phenomenon::NoOrder
-        } else if steps.iter().any(|step| step.why == Dependency::Time) {
-            if misses == 1 { Phenomenon::StaleRead } else { Phenomenon::WrongOrder }
-        } else if steps.iter().all(|step| matches!(step.why, Dependency::Changed(_))) {
-            Phenomenon::DirtyWrite
-        } else if misses == 0 {
-            Phenomenon::CircularFlow
-        } else if is_lost_update(&steps) {
-            Phenomenon::LostUpdate
-        } else if misses == 1 {
-            Phenomenon::ReadSkew
-        } else if has_misses_in_a_row(&steps) {
-            Phenomenon::WriteSkew
-        } else {
-            Phenomenon::LongFork
-        };
-        Self { kind, level, steps, witnesses: Vec::new() }
+        Self { kind: classify(&steps), level, steps, witnesses: Vec::new() }
     }
 
-    /// Returns the transactions in it, as indices in ascending order.
+    /// Returns the indices of all transactions involved, in ascending order.
     pub fn transactions(&self) -> Vec<u32> {
         let mut all = self.witnesses.clone();
         all.extend(self.steps.iter().flat_map(|step| [step.from, step.to]));
@@ -172,50 +175,31 @@ impl IsolationAnomaly {
         all
     }
 
-    /// Returns a transaction and a key, if a search has found that it both read and missed one write of that key. The
-    /// cycle then assumes one order of the writes, although the two reads contradict each other in any order.
-    fn changing_read(&self) -> Option<(u32, u32)> {
+    /// Returns the reader and the key if the search found a transaction that both saw and missed the same write.
+    ///
+    /// This case gets its own description: the cycle assumes a particular order of the writes, but the two reads
+    /// contradict each other in any order.
+    fn non_repeatable_read(&self) -> Option<(u32, u32)> {
         let [missed, read] = self.steps[..] else { return None };
         let Dependency::Missed(key) = missed.why else { return None };
         (read.why == Dependency::Read(key) && !self.witnesses.is_empty()).then_some((missed.from, key))
     }
 
-    /// Describes each dependency in a sentence. The arguments name transactions and keys.
-    pub fn sentences(&self, transaction: impl Fn(u32) -> String, key: impl Fn(u32) -> String) -> Vec<String> {
-        if let Some((reader, of)) = self.changing_read() {
-            return [format!("{} read {} twice, and got different values.", transaction(reader), key(of))].into();
+    /// Describes each dependency in a sentence.
+    pub fn sentences(&self, transaction_name: impl Fn(u32) -> String, key_name: impl Fn(u32) -> String) -> Vec<String> {
+        if let Some((reader, key)) = self.non_repeatable_read() {
+            return vec![format!(
+                "{} read {} twice, and got different values.",
+                transaction_name(reader),
+                key_name(key)
+            )];
         }
-        let sentence = |step: &CycleStep| {
-            let (from, to) = (transaction(step.from), transaction(step.to));
-            match (self.kind, step.why) {
-                (Phenomenon::Invented, Dependency::Read(of)) => {
-                    format!("{to} read a value of {} that no transaction had written.", key(of))
-                }
-                (Phenomenon::OwnWriteMissed, Dependency::Read(of)) => {
-                    format!("{to} read {} without its own change.", key(of))
-                }
-                (Phenomenon::Garbled, Dependency::Read(of)) => {
-                    format!("{to} read {}, and the values of {from} in it are not as they were appended.", key(of))
-                }
-                (Phenomenon::Disordered, Dependency::Read(of)) => {
-                    format!("{from} and {to} read the values of {} in different orders.", key(of))
-                }
-                (Phenomenon::AbortedRead, Dependency::Read(of)) => {
-                    format!("{to} read what {from} had written to {}, but {from} was rolled back.", key(of))
-                }
-                (Phenomenon::IntermediateRead, Dependency::Read(of)) => {
-                    format!("{to} read what {from} had written to {}, but {from} then changed it again.", key(of))
-                }
-                (_, Dependency::Changed(of)) => format!("{to} changed {} after {from}.", key(of)),
-                (_, Dependency::Read(of)) => format!("{to} read what {from} had written to {}.", key(of)),
-                (_, Dependency::Missed(of)) => format!("{from} read {} before {to} changed it.", key(of)),
-                (_, Dependency::Time) => format!("{from} had ended when {to} began."),
-            }
-        };
-        let mut sentences: Vec<String> = self.steps.iter().map(sentence).collect();
+
+        let mut sentences: Vec<String> =
+            self.steps.iter().map(|step| self.describe_step(step, &transaction_name, &key_name)).collect();
         if !self.witnesses.is_empty() {
             let mut names: Vec<String> =
-                self.witnesses.iter().take(Self::NAMED_MAX).map(|one| transaction(*one)).collect();
+                self.witnesses.iter().take(Self::NAMED_MAX).map(|witness| transaction_name(*witness)).collect();
             if self.witnesses.len() > Self::NAMED_MAX {
                 names.push(format!("and {} more", self.witnesses.len() - Self::NAMED_MAX));
             }
@@ -224,27 +208,91 @@ impl IsolationAnomaly {
         }
         sentences
     }
+
+    fn describe_step(
+        &self,
+        step: &CycleStep,
+        transaction_name: impl Fn(u32) -> String,
+        key_name: impl Fn(u32) -> String,
+    ) -> String {
+        let from = transaction_name(step.from);
+        let to = transaction_name(step.to);
+        match (self.kind, step.why) {
+            (Phenomenon::Invented, Dependency::Read(key)) => {
+                format!("{to} read a value of {} that no transaction had written.", key_name(key))
+            }
+            (Phenomenon::OwnWriteMissed, Dependency::Read(key)) => {
+                format!("{to} read {} without its own change.", key_name(key))
+            }
+            (Phenomenon::Garbled, Dependency::Read(key)) => {
+                format!("{to} read {}, and the values of {from} in it are not as they were appended.", key_name(key))
+            }
+            (Phenomenon::Disordered, Dependency::Read(key)) => {
+                format!("{from} and {to} read the values of {} in different orders.", key_name(key))
+            }
+            (Phenomenon::AbortedRead, Dependency::Read(key)) => {
+                format!("{to} read what {from} had written to {}, but {from} was rolled back.", key_name(key))
+            }
+            (Phenomenon::IntermediateRead, Dependency::Read(key)) => {
+                format!("{to} read what {from} had written to {}, but {from} then changed it again.", key_name(key))
+            }
+            (_, Dependency::Changed(key)) => format!("{to} changed {} after {from}.", key_name(key)),
+            (_, Dependency::Read(key)) => format!("{to} read what {from} had written to {}.", key_name(key)),
+            (_, Dependency::Missed(key)) => format!("{from} read {} before {to} changed it.", key_name(key)),
+            (_, Dependency::Time) => format!("{from} had ended when {to} began."),
+        }
+    }
 }
 
 impl CycleStep {
-    fn is_miss(&self) -> bool {
+    fn is_anti_dependency(&self) -> bool {
         matches!(self.why, Dependency::Missed(_))
     }
 }
 
-fn has_misses_in_a_row(cycle: &[CycleStep]) -> bool {
-    cycle.iter().zip(cycle.iter().cycle().skip(1)).any(|(one, next)| one.is_miss() && next.is_miss())
+/// Returns the kind of anomaly that a cycle shows.
+fn classify(steps: &[CycleStep]) -> Phenomenon {
+    let anti_dependencies = steps.iter().filter(|step| step.is_anti_dependency()).count();
+    if steps.is_empty() {
+        Phenomenon::NoOrder
+    } else if steps.iter().any(|step| step.why == Dependency::Time) {
+        if anti_dependencies == 1 { Phenomenon::StaleRead } else { Phenomenon::WrongOrder }
+    } else if steps.iter().all(|step| matches!(step.why, Dependency::Changed(_))) {
+        Phenomenon::DirtyWrite
+    } else if anti_dependencies == 0 {
+        Phenomenon::CircularFlow
+    } else if is_lost_update(steps) {
+        Phenomenon::LostUpdate
+    } else if anti_dependencies == 1 {
+        Phenomenon::ReadSkew
+    } else if has_adjacent_anti_dependencies(steps) {
+        Phenomenon::WriteSkew
+    } else {
+        Phenomenon::LongFork
+    }
 }
 
-/// Shortens a cycle that passes a transaction twice, at its start and at its commit. It consists of two cycles then,
-/// and one of them again has no two missed changes in a row.
+fn has_adjacent_anti_dependencies(cycle: &[CycleStep]) -> bool {
+    cycle
+        .iter()
+        .zip(cycle.iter().cycle().skip(1))
+        .any(|(step, next)| step.is_anti_dependency() && next.is_anti_dependency())
+}
+
+/// Shortens a cycle until it visits each transaction only once.
+///
+/// With snapshots, a cycle can visit a transaction twice: at its start and at its commit. It then splits into two
+/// shorter cycles. At least one of them has no adjacent anti-dependencies, so it still violates snapshot isolation.
 fn without_repetitions(mut steps: Vec<CycleStep>) -> Vec<CycleStep> {
     loop {
         let mut visits: Vec<(u64, u32)> = steps.iter().map(|step| u64::from(step.from)).zip(0..).collect();
         visits.sort_unstable();
         let Some(pair) = visits.windows(2).find(|pair| pair[0].0 == pair[1].0) else { return steps };
-        let inner: Vec<CycleStep> = steps.drain(pair[0].1 as usize..pair[1].1 as usize).collect();
-        if !has_misses_in_a_row(&inner) {
+        let (_, first_visit) = pair[0];
+        let (_, second_visit) = pair[1];
+
+        let inner: Vec<CycleStep> = steps.drain(first_visit as usize..second_visit as usize).collect();
+        if !has_adjacent_anti_dependencies(&inner) {
             steps = inner;
         }
     }

@@ -1,47 +1,52 @@
-//! Finds short cycles of different kinds in a graph.
+//! Finds short cycles in a dependency graph, as examples of the different kinds of anomalies.
+//!
+//! Every cycle lies within one strongly connected component. So this module computes the components first, and then
+//! runs breadth-first searches inside each of them.
 
 use alloc::vec::Vec;
 
 use super::anomaly::{Dependency, IsolationAnomaly};
-use super::graph::{Edge, Graph};
-use super::paths::{Paths, Turn};
+use super::cycle_finder::{CycleFinder, EdgePriority};
+use super::graph::{Edge, Edges, Graph};
 use super::{IsolationLevel, NONE, count};
 
-/// How many edges the search may follow in a component: this many for each of its nodes, and the second number.
-const EFFORT: (u64, u64) = (16, 20_000);
+/// The number of edges that the searches may examine in any component, however small.
+const BASE_EFFORT: u64 = 20_000;
+/// The number of further edges that the searches may examine for each node of the component.
+const EFFORT_PER_NODE: u64 = 16;
 
-/// Returns the shortest cycle of each kind that it finds in the graph of `level`, as an anomaly that `label` forbids.
+/// Returns the shortest cycle found for each kind of anomaly in the graph of `level`. The anomalies are marked as
+/// violations of `reported_level`.
 ///
-/// It tries the cycle through each edge of the type that this level adds to weaker ones. In a large component, it tries
-/// only some of them, but at least one.
-pub(super) fn find(graph: &Graph, level: IsolationLevel, label: IsolationLevel) -> Vec<IsolationAnomaly> {
-    let components = components(graph);
-    let mut effort = vec![EFFORT.1; graph.nodes()];
-    components.iter().for_each(|component| effort[*component as usize] += EFFORT.0);
-    let mut paths = Paths::new(graph);
+/// In a large component, only some edges are tried as the start of a cycle, but always at least one.
+pub(super) fn find(graph: &Graph, level: IsolationLevel, reported_level: IsolationLevel) -> Vec<IsolationAnomaly> {
+    let components = strongly_connected_components(graph);
+    let mut effort = vec![BASE_EFFORT; graph.nodes()];
+    for &component in &components {
+        effort[component as usize] += EFFORT_PER_NODE;
+    }
+
+    let mut finder = CycleFinder::new(graph);
     let mut found: Vec<IsolationAnomaly> = Vec::new();
     for (index, edge) in (0..).zip(&graph.edges) {
-        let is_added = match edge.why {
-            Some(Dependency::Changed(_)) => level == IsolationLevel::ReadUncommitted,
-            Some(Dependency::Read(_)) => level == IsolationLevel::ReadCommitted,
-            Some(Dependency::Missed(_) | Dependency::Time) => graph.transaction(edge.from).is_some(),
-            None => false,
-        };
         let component = components[edge.from as usize];
         let effort = &mut effort[component as usize];
-        if !is_added || component != components[edge.to as usize] || *effort == 0 {
+        if !is_starting_edge(graph, edge, level) || component != components[edge.to as usize] || *effort == 0 {
             continue;
         }
-        let cycle = paths.cycle_through(graph, index, |_, next| {
+
+        let cycle = finder.cycle_through(graph, index, |_, next| {
             *effort = effort.saturating_sub(1);
             if components[next.to as usize] != component {
-                return Turn::Never;
+                return EdgePriority::Never;
             }
-            // An edge from a junction only continues a dependency.
-            if next.why.is_some() && graph.transaction(next.from).is_some() { Turn::Queued } else { Turn::Next }
+            // The length of a cycle is its number of dependencies, so edges that don't begin a new one are free.
+            let begins_dependency = next.why.is_some() && graph.transaction(next.from).is_some();
+            if begins_dependency { EdgePriority::Queued } else { EdgePriority::Immediate }
         });
         let cycle: Vec<Edge> = cycle.into_iter().flatten().map(|index| graph.edges[index as usize]).collect();
-        let anomaly = IsolationAnomaly::of_cycle(graph.steps(&cycle), label);
+
+        let anomaly = IsolationAnomaly::from_cycle(graph.steps(&cycle), reported_level);
         match found.iter_mut().find(|known| known.kind == anomaly.kind) {
             Some(known) if anomaly.steps.len() < known.steps.len() => *known = anomaly,
             Some(_) => {}
@@ -51,40 +56,67 @@ pub(super) fn find(graph: &Graph, level: IsolationLevel, label: IsolationLevel) 
     found
 }
 
-/// Returns for each node a node that stands for all that it can reach and be reached from. This is Tarjan's algorithm,
-/// without recursion.
-fn components(graph: &Graph) -> Vec<u32> {
+/// Whether to search for a cycle through `edge`. Write and read dependencies qualify only at the weakest level that has
+/// them, so that stronger levels don't find the same cycles again.
+fn is_starting_edge(graph: &Graph, edge: &Edge, level: IsolationLevel) -> bool {
+    match edge.why {
+        Some(Dependency::Changed(_)) => level == IsolationLevel::ReadUncommitted,
+        Some(Dependency::Read(_)) => level == IsolationLevel::ReadCommitted,
+        Some(Dependency::Missed(_) | Dependency::Time) => graph.transaction(edge.from).is_some(),
+        None => false,
+    }
+}
+
+/// A node on the current path of the depth-first search.
+struct TarjanFrame<'a> {
+    node: u32,
+    remaining_edges: Edges<'a>,
+    /// The earliest discovery time among the nodes on the stack that `node` is known to reach.
+    low_link: u32,
+}
+
+/// Labels each node with the root of its strongly connected component. This is Tarjan's algorithm, without recursion.
+fn strongly_connected_components(graph: &Graph) -> Vec<u32> {
+    const UNDISCOVERED: u32 = 0;
+
+    let new_frame = |node| TarjanFrame { node, remaining_edges: graph.edges_from(node), low_link: NONE };
     let mut components = vec![NONE; graph.nodes()];
-    // When each node was reached, from 1.
-    let mut reached = vec![0_u32; graph.nodes()];
-    let (mut stack, mut path, mut time) = (Vec::new(), Vec::new(), 0);
+    let mut discovered_at = vec![UNDISCOVERED; graph.nodes()];
+    let mut time = 0;
+    // The discovered nodes that don't belong to a component yet.
+    let mut stack = Vec::new();
+    let mut path = Vec::new();
+
     for root in 0..count(graph.nodes()) {
-        if reached[root as usize] == 0 {
-            // A node, its remaining edges, and the earliest node on the stack that it reaches.
-            path.push((root, graph.edges_from(root), NONE));
+        if discovered_at[root as usize] == UNDISCOVERED {
+            path.push(new_frame(root));
         }
-        while let Some((node, edges, earliest)) = path.last_mut() {
-            if reached[*node as usize] == 0 {
+        while let Some(frame) = path.last_mut() {
+            if discovered_at[frame.node as usize] == UNDISCOVERED {
                 time += 1;
-                (reached[*node as usize], *earliest) = (time, time);
-                stack.push(*node);
+                discovered_at[frame.node as usize] = time;
+                frame.low_link = time;
+                stack.push(frame.node);
             }
-            if let Some((_, &Edge { to, .. })) = edges.next() {
-                if reached[to as usize] == 0 {
-                    path.push((to, graph.edges_from(to), NONE));
+
+            if let Some((_, &Edge { to, .. })) = frame.remaining_edges.next() {
+                if discovered_at[to as usize] == UNDISCOVERED {
+                    path.push(new_frame(to));
                 } else if components[to as usize] == NONE {
-                    *earliest = reached[to as usize].min(*earliest);
+                    frame.low_link = frame.low_link.min(discovered_at[to as usize]);
                 }
                 continue;
             }
-            let (node, earliest) = (*node, *earliest);
+
+            // All edges are done. If the node reaches no earlier node on the stack, it is the root of a component.
+            let TarjanFrame { node, low_link, .. } = *frame;
             path.pop();
-            if earliest == reached[node as usize] {
-                while let Some(member) = stack.pop_if(|member| reached[*member as usize] >= earliest) {
+            if low_link == discovered_at[node as usize] {
+                while let Some(member) = stack.pop_if(|member| discovered_at[*member as usize] >= low_link) {
                     components[member as usize] = node;
                 }
-            } else if let Some((_, _, of_caller)) = path.last_mut() {
-                *of_caller = earliest.min(*of_caller);
+            } else if let Some(parent) = path.last_mut() {
+                parent.low_link = parent.low_link.min(low_link);
             }
         }
     }

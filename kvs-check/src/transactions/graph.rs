@@ -1,29 +1,36 @@
-//! The graph of what must happen before what, at one isolation level. The level allows no cycle in it.
+//! The graph of what must happen before what, at one isolation level. A cycle in the graph violates the level.
 //!
-//! With snapshots, a transaction has two nodes: its start, at which it reads, and its commit, at which it writes. A
-//! missed change leads from a start to a commit, and every other dependency from a commit to a start. So a cycle can't
-//! have two missed changes in a row, which is Cerone and Gotsman's rule. At the other levels, both are the same node.
+//! With snapshots, a transaction has two nodes: its start, at which it reads, and its commit, at which it writes. An
+//! anti-dependency (a read that missed a change) leads from a start to a commit, and every other dependency from a
+//! commit to a start. So a cycle can't have two anti-dependencies in a row, which matches Cerone and Gotsman's
+//! characterization of snapshot isolation. At the other levels, start and commit are the same node.
+//!
+//! Two kinds of nodes belong to no transaction. A *junction* bundles the dependencies of many transactions on many
+//! others. The *horizon* marks the end of the execution: a transaction that is ordered after it never took effect.
 
 use alloc::collections::BinaryHeap;
 use alloc::vec::Vec;
 use core::cmp::Reverse;
 
 use super::anomaly::{CycleStep, Dependency};
-use super::dependencies::Dependencies;
-use super::versions::{Effect, Versions};
+use super::dependencies::KnownDependencies;
+use super::versions::{CommitEvidence, VersionTable};
 use super::{IsolationLevel, NONE, count};
 
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Edge {
     pub(super) from: u32,
     pub(super) to: u32,
-    /// None within a transaction, and to or from the [horizon](Graph::horizon).
+    /// The dependency that the edge stands for. None for the edge from a start to its commit, and at the horizon.
     pub(super) why: Option<Dependency>,
     /// The previous edge from the same node.
     previous: u32,
 }
 
-/// The nodes are the starts of the transactions, the junctions, the horizon, and with snapshots the commits.
+/// A directed graph whose latest edges can be removed cheaply.
+///
+/// Nodes are numbered in this order: the starts of the transactions, the junctions, the horizon, and the commits if the
+/// level has snapshots.
 pub(super) struct Graph {
     transactions: u32,
     /// The node after all transactions that took effect.
@@ -31,29 +38,31 @@ pub(super) struct Graph {
     /// What to add to a transaction's number to get the node of its commit.
     commit_offset: u32,
     pub(super) edges: Vec<Edge>,
-    /// For each node, the last edge from it.
-    last: Vec<u32>,
+    /// For each node, its latest outgoing edge, which is the head of a list linked by [`Edge::previous`].
+    last_edge: Vec<u32>,
 }
 
 impl Graph {
-    pub(super) fn new(dependencies: &Dependencies, level: IsolationLevel) -> Self {
-        let Dependencies { transactions, points: horizon, ref of_data, ref of_time } = *dependencies;
-        let (commit_offset, commits) = if level.has_snapshots() { (horizon + 1, transactions) } else { (0, 0) };
-        let of_time = if level.has_real_time() { &of_time[..] } else { &[] };
-        let edges = Vec::with_capacity(commits as usize + of_data.len() + of_time.len());
-        let last = vec![NONE; (horizon + 1 + commits) as usize];
-        let mut graph = Self { transactions, horizon, commit_offset, edges, last };
+    pub(super) fn new(dependencies: &KnownDependencies, level: IsolationLevel) -> Self {
+        let KnownDependencies { transactions, points: horizon, ref from_data, ref from_real_time } = *dependencies;
+        let commits = if level.has_snapshots() { transactions } else { 0 };
+        let commit_offset = if level.has_snapshots() { horizon + 1 } else { 0 };
+        let from_real_time = if level.has_real_time() { &from_real_time[..] } else { &[] };
+        let edges = Vec::with_capacity(commits as usize + from_data.len() + from_real_time.len());
+        let last_edge = vec![NONE; (horizon + 1 + commits) as usize];
+        let mut graph = Self { transactions, horizon, commit_offset, edges, last_edge };
+
         for start in 0..commits {
             graph.push(start, graph.commit(start), None);
         }
-        for step in of_data.iter().chain(of_time) {
-            let counts = match (level, step.why) {
+        for step in from_data.iter().chain(from_real_time) {
+            let applies = match (level, step.why) {
                 (IsolationLevel::ReadUncommitted, why) => matches!(why, Dependency::Changed(_)),
                 (IsolationLevel::ReadCommitted, why) => !matches!(why, Dependency::Missed(_)),
                 _ => true,
             };
-            if counts {
-                let (from, to) = graph.ends(*step);
+            if applies {
+                let (from, to) = graph.endpoints(*step);
                 graph.push(from, to, Some(step.why));
             }
         }
@@ -61,10 +70,10 @@ impl Graph {
     }
 
     pub(super) fn nodes(&self) -> usize {
-        self.last.len()
+        self.last_edge.len()
     }
 
-    /// Returns the node of a transaction's commit. A junction has only one node.
+    /// Returns the node of a transaction's commit. If `point` is a junction, returns its only node.
     pub(super) fn commit(&self, point: u32) -> u32 {
         if point < self.transactions { point + self.commit_offset } else { point }
     }
@@ -76,48 +85,43 @@ impl Graph {
     }
 
     /// Returns the nodes that a dependency connects.
-    pub(super) fn ends(&self, CycleStep { from, to, why }: CycleStep) -> (u32, u32) {
+    pub(super) fn endpoints(&self, CycleStep { from, to, why }: CycleStep) -> (u32, u32) {
         if matches!(why, Dependency::Missed(_)) { (from, self.commit(to)) } else { (self.commit(from), to) }
     }
 
     pub(super) fn push(&mut self, from: u32, to: u32, why: Option<Dependency>) {
-        let previous = core::mem::replace(&mut self.last[from as usize], count(self.edges.len()));
+        let previous = core::mem::replace(&mut self.last_edge[from as usize], count(self.edges.len()));
         self.edges.push(Edge { from, to, why, previous });
     }
 
     /// Removes the latest edges, so that this many remain.
     pub(super) fn truncate(&mut self, edges: u32) {
         for edge in self.edges.drain(edges as usize..).rev() {
-            self.last[edge.from as usize] = edge.previous;
+            self.last_edge[edge.from as usize] = edge.previous;
         }
     }
 
     pub(super) fn edges_from(&self, node: u32) -> Edges<'_> {
-        Edges { edges: &self.edges, next: self.last[node as usize] }
+        Edges { edges: &self.edges, next: self.last_edge[node as usize] }
     }
 
-    /// Returns an order of the nodes in which all edges lead forward, and which is close to real time. None if there is
-    /// a cycle.
-    pub(super) fn order(&self, versions: &Versions<'_>) -> Option<Vec<u32>> {
-        let entry = |node: u32| {
-            let time = match self.transaction(node).map(|number| (number, versions.effects[number as usize])) {
-                Some((number, Effect::Certain(ended))) if node == self.commit(number) => ended,
-                Some((number, _)) => versions.transactions[number as usize].began,
-                None if node == self.horizon => NONE,
-                None => 0,
-            };
-            Reverse((u64::from(time) + u64::from(node == self.horizon), node))
-        };
-        let mut waits_for = vec![0_u32; self.nodes()];
-        self.edges.iter().for_each(|edge| waits_for[edge.to as usize] += 1);
+    /// Sorts the nodes topologically, staying close to real time. Returns None if there is a cycle.
+    pub(super) fn topological_order(&self, versions: &VersionTable<'_>) -> Option<Vec<u32>> {
+        let mut in_degrees = vec![0_u32; self.nodes()];
+        for edge in &self.edges {
+            in_degrees[edge.to as usize] += 1;
+        }
+
+        // Kahn's algorithm, which here always picks the earliest node that has no predecessors left.
+        let entry = |node| Reverse((self.preferred_time(node, versions), node));
         let mut ready: BinaryHeap<_> =
-            (0..).zip(&waits_for).filter(|(_, edges)| **edges == 0).map(|(node, _)| entry(node)).collect();
+            (0..).zip(&in_degrees).filter(|(_, degree)| **degree == 0).map(|(node, _)| entry(node)).collect();
         let mut order = Vec::with_capacity(self.nodes());
         while let Some(Reverse((_, node))) = ready.pop() {
             order.push(node);
             for (_, edge) in self.edges_from(node) {
-                waits_for[edge.to as usize] -= 1;
-                if waits_for[edge.to as usize] == 0 {
+                in_degrees[edge.to as usize] -= 1;
+                if in_degrees[edge.to as usize] == 0 {
                     ready.push(entry(edge.to));
                 }
             }
@@ -125,15 +129,30 @@ impl Graph {
         (order.len() == self.nodes()).then_some(order)
     }
 
+    /// Returns the time at which to place a node if the edges leave a choice. Junctions come as early as possible, and
+    /// the horizon as late as possible.
+    fn preferred_time(&self, node: u32, versions: &VersionTable<'_>) -> u64 {
+        if node == self.horizon {
+            return u64::MAX;
+        }
+        let Some(transaction) = self.transaction(node) else { return 0 };
+        match versions.evidence[transaction as usize] {
+            CommitEvidence::Certain(ended) if node == self.commit(transaction) => ended.into(),
+            _ => versions.transactions[transaction as usize].began.into(),
+        }
+    }
+
     /// Returns the dependencies between transactions along a cycle of edges.
     pub(super) fn steps(&self, cycle: &[Edge]) -> Vec<CycleStep> {
+        // A dependency may span several edges. It begins at an edge that leaves a transaction, and ends where the next
+        // dependency begins.
         let leaving = cycle.iter().filter_map(|edge| Some((self.transaction(edge.from)?, edge.why?)));
         let next = leaving.clone().chain(leaving.clone()).skip(1);
         leaving.zip(next).map(|((from, why), (to, _))| CycleStep { from, to, why }).collect()
     }
 }
 
-/// The edges from one node, the latest first.
+/// Iterates over the edges from one node and their indices, the latest first.
 pub(super) struct Edges<'a> {
     edges: &'a [Edge],
     next: u32,
@@ -144,6 +163,7 @@ impl<'a> Iterator for Edges<'a> {
 
     fn next(&mut self) -> Option<Self::Item> {
         let edge = self.edges.get(self.next as usize)?;
-        Some((core::mem::replace(&mut self.next, edge.previous), edge))
+        let index = core::mem::replace(&mut self.next, edge.previous);
+        Some((index, edge))
     }
 }

@@ -3,8 +3,6 @@
 use alloc::string::String;
 use core::str::FromStr;
 
-use super::IsolationAnomaly;
-
 /// An isolation level. The levels are only partly ordered: see [`implies`](Self::implies).
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum IsolationLevel {
@@ -16,7 +14,7 @@ pub enum IsolationLevel {
     Snapshot,
     /// The result is that of some serial order.
     Serializable,
-    /// Snapshot isolation in which a snapshot contains all transactions that had ended before.
+    /// Snapshot isolation in which a snapshot contains all transactions that ended before its own began.
     StrongSnapshot,
     /// The result is that of a serial order that agrees with real time.
     #[default]
@@ -24,7 +22,7 @@ pub enum IsolationLevel {
 }
 
 impl IsolationLevel {
-    /// All levels. Each comes after those that it implies.
+    /// All levels, each listed after the weaker levels that it implies.
     pub const ALL: [Self; 6] = [
         Self::ReadUncommitted,
         Self::ReadCommitted,
@@ -34,7 +32,7 @@ impl IsolationLevel {
         Self::StrictSerializable,
     ];
 
-    /// Returns the name in options, which is also Elle's.
+    /// Returns the name that command-line options use. Jepsen's checker Elle uses the same names.
     pub fn name(self) -> &'static str {
         match self {
             Self::ReadUncommitted => "read-uncommitted",
@@ -46,7 +44,7 @@ impl IsolationLevel {
         }
     }
 
-    /// Returns the name in sentences.
+    /// Returns the name for use in a sentence.
     pub fn title(self) -> &'static str {
         match self {
             Self::ReadUncommitted => "read uncommitted",
@@ -60,14 +58,11 @@ impl IsolationLevel {
 
     /// Whether every history with this level also has the other one.
     pub fn implies(self, other: Self) -> bool {
+        // The variants go from weak to strong, except that strong snapshot isolation still allows write skew.
         other as u8 <= self as u8 && (self, other) != (Self::StrongSnapshot, Self::Serializable)
     }
 
-    /// Whether a history with this anomaly can't have this level.
-    pub fn forbids(self, anomaly: &IsolationAnomaly) -> bool {
-        self.implies(anomaly.level)
-    }
-
+    /// Whether a transaction must be ordered after all transactions that ended before it began.
     pub(super) fn has_real_time(self) -> bool {
         matches!(self, Self::StrongSnapshot | Self::StrictSerializable)
     }
@@ -79,10 +74,16 @@ impl IsolationLevel {
 }
 
 impl FromStr for IsolationLevel {
-    type Err = String;
+    type Err = ParseLevelError;
 
-    fn from_str(word: &str) -> Result<Self, String> {
-        let found = Self::ALL.into_iter().find(|level| level.name() == word);
-        found.ok_or_else(|| format!("unknown level `{word}`: expected one of {}", Self::ALL.map(Self::name).join(", ")))
+    fn from_str(name: &str) -> Result<Self, Self::Err> {
+        Self::ALL.into_iter().find(|level| level.name() == name).ok_or_else(|| ParseLevelError { name: name.into() })
     }
+}
+
+/// The error for a string that is not the [name](IsolationLevel::name) of an isolation level.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("unknown level `{name}`: expected one of {}", IsolationLevel::ALL.map(IsolationLevel::name).join(", "))]
+pub struct ParseLevelError {
+    name: String,
 }

@@ -1,32 +1,39 @@
-//! Searches for an execution that explains all replies.
+//! Searches for an execution of a history's transactions that explains all replies.
 //!
-//! The search keeps an order of the graph's nodes, and replays the transactions in it. If the replay reaches the
-//! horizon, the level holds. Otherwise it stops at a [`Mismatch`], and every execution avoids this mismatch in one of a
-//! few ways. The search adds the edges of one way and repairs the order (Marchetti-Spaccamela, Nanni and Rohnert,
-//! *Maintaining a topological order under edge insertions*, 1996). If each way closes a cycle, it jumps back to the
-//! latest choice that is in these cycles (Prosser, *Hybrid algorithms for the constraint satisfaction problem*, 1993).
+//! The search keeps a topological order of the dependency graph, and replays the transactions in that order. If the
+//! replay reaches the graph's *horizon*, the node that follows all committed transactions, the isolation level holds.
+//! Otherwise it stops at a [`Mismatch`], which a valid execution must avoid by one of a few [`Constraint`]s. The search
+//! adds the edges of one constraint and repairs the order (Marchetti-Spaccamela, Nanni and Rohnert, *Maintaining a
+//! topological order under edge insertions*, 1996). If every constraint closes a cycle, it jumps back to the latest
+//! choice that contributed to these cycles (Prosser, *Hybrid algorithms for the constraint satisfaction problem*,
+//! 1993).
 //!
-//! The first order follows real time. So most repairs are local, and most histories take about linear time.
+//! The initial order follows real time. So most repairs are local, and most histories take about linear time.
 
 use alloc::vec::Vec;
 
 use super::anomaly::{CycleStep, Dependency, IsolationAnomaly};
+use super::cycle_finder::{CycleFinder, EdgePriority};
 use super::graph::{Edge, Graph};
-use super::paths::{Paths, Turn};
-use super::versions::{Effect, Read, Versions};
+use super::versions::{CommitEvidence, ExternalRead, VersionTable};
 use super::{IsolationLevel, NONE, count};
 use crate::{Budget, CheckProgress, Undecided, Verdict};
 
+/// Shifting nodes within the order is cheap, so this many positions count as one step of the budget.
+const POSITIONS_PER_STEP: u64 = 8;
+
+/// A reason why the replay can't continue in the current order.
 #[derive(Clone, Copy)]
 enum Mismatch<'a> {
-    /// A transaction would read another value: that of the writer `seen`, or none.
-    Value { reader: u32, read: &'a Read, seen: Option<u32> },
+    /// A read would not get its recorded result. `seen` is the transaction whose write it would get instead, if any.
+    Value { reader: u32, read: &'a ExternalRead, seen: Option<u32> },
     /// Two transactions that overlap would write the same key.
     Overlap { first: u32, second: u32, key: u32 },
 }
 
+/// An assumption about the execution that avoids a mismatch.
 #[derive(Clone, Copy)]
-enum Way {
+enum Constraint {
     /// The transaction, which got no reply, did not commit.
     Abort(u32),
     /// The reader sees the value of `writer`, which overwrites that of `seen`.
@@ -35,85 +42,65 @@ enum Way {
     Order(CycleStep),
 }
 
-/// A mismatch, and what is known about the ways to avoid it.
-struct Choice<'a> {
+/// A mismatch at which the search has to choose a constraint.
+struct ChoicePoint<'a> {
     mismatch: Mismatch<'a>,
-    /// The ways that were not tried yet, the next one last.
-    ways: Vec<Way>,
+    /// The constraints that have not been tried yet. The last one is tried next.
+    constraints: Vec<Constraint>,
     /// The number of edges before this choice.
     edges: u32,
-    /// The earlier choices because of which the ways so far failed.
+    /// The indices of the earlier choices that made the constraints tried so far fail.
     blamed: Vec<u32>,
-    /// The transactions because of which they failed.
+    /// The transactions involved in those failures.
     witnesses: Vec<u32>,
 }
 
-struct Search<'a> {
-    versions: &'a Versions<'a>,
+struct ExecutionSearch<'a> {
+    versions: &'a VersionTable<'a>,
     level: IsolationLevel,
     graph: Graph,
     /// The number of edges that were there before any choice.
-    facts: u32,
+    fixed_edges: u32,
+    /// The nodes of the graph in topological order.
     order: Vec<u32>,
     /// The index of each node in `order`.
-    places: Vec<u32>,
+    positions: Vec<u32>,
     /// The number of nodes that were replayed.
     replayed: u32,
     /// The last write of each key in the replay.
     current: Vec<u32>,
     /// The previous content of `current` for each replayed write.
     undo: Vec<u32>,
-    choices: Vec<Choice<'a>>,
-    /// The cycle that the last failed way would have closed.
+    choices: Vec<ChoicePoint<'a>>,
+    /// The cycle that the last failed constraint would have closed.
     cycle: Vec<Edge>,
-    paths: Paths,
+    cycle_finder: CycleFinder,
+    /// The work done so far, in steps of the budget.
     steps: u64,
 }
 
-/// Searches for an execution at a level from read committed on. `order` is an order of the graph.
+/// Searches for an execution at `level`, which must be read committed or stronger. `order` must be a topological order
+/// of `graph`.
 pub(super) fn run(
-    versions: &Versions<'_>,
+    versions: &VersionTable<'_>,
     level: IsolationLevel,
-    mut graph: Graph,
+    graph: Graph,
     order: Vec<u32>,
     budget: Budget,
     watch: &mut dyn FnMut(CheckProgress),
 ) -> Verdict<IsolationAnomaly> {
-    let total = count(versions.transactions.len());
-    if versions.effects.contains(&Effect::Possible) {
-        for number in (0..total).filter(|number| versions.is_certain(*number)) {
-            graph.push(graph.commit(number), graph.horizon, None);
-        }
-    }
-    let mut places = vec![0; order.len()];
-    for (place, node) in (0..).zip(&order) {
-        places[*node as usize] = place;
-    }
-    let mut search = Search {
-        versions,
-        level,
-        facts: count(graph.edges.len()),
-        paths: Paths::new(&graph),
-        graph,
-        order,
-        places,
-        replayed: 0,
-        current: vec![NONE; versions.lists.len()],
-        undo: Vec::new(),
-        choices: Vec::new(),
-        cycle: Vec::new(),
-        steps: 0,
-    };
+    let total = versions.transactions.len() as u64;
+    let mut search = ExecutionSearch::new(versions, level, graph, order);
     let mut next_report = CheckProgress::INTERVAL;
     while let Some(mismatch) = search.replay() {
-        let (ways, edges) = (search.ways(mismatch), count(search.graph.edges.len()));
-        search.cycle.clear();
-        search.choices.push(Choice { mismatch, ways, edges, blamed: Vec::new(), witnesses: Vec::new() });
+        search.push_choice(mismatch);
+
+        // Try constraints, jumping back to earlier choices if necessary, until one fits into the graph.
         loop {
             if search.steps >= next_report {
                 next_report = search.steps + CheckProgress::INTERVAL;
-                let ordered = u64::from(search.replayed) * u64::from(total) / search.order.len() as u64;
-                watch(CheckProgress { steps: search.steps, ordered, total: total.into() });
+                let ordered = u64::from(search.replayed) * total / search.order.len() as u64;
+                watch(CheckProgress { steps: search.steps, ordered, total });
             }
             if search.steps > budget.steps {
                 return Verdict::Undecided(Undecided::OutOfSteps);
@@ -121,135 +108,222 @@ pub(super) fn run(
             if search.choices.len() > budget.configurations as usize {
                 return Verdict::Undecided(Undecided::OutOfMemory);
             }
-            match search.choices.last_mut().and_then(|choice| choice.ways.pop()) {
-                Some(way) if search.take(way) => break,
-                Some(_) => {}
-                None => {
-                    if let Some(witnesses) = search.jump_back() {
-                        return Verdict::Broken(search.explain(witnesses));
-                    }
+
+            if let Some(constraint) = search.choices.last_mut().and_then(|choice| choice.constraints.pop()) {
+                if search.try_constraint(constraint) {
+                    break;
                 }
+            } else if let Some(witnesses) = search.jump_back() {
+                return Verdict::Broken(search.explain(witnesses));
             }
         }
     }
     Verdict::Holds
 }
 
-impl<'a> Search<'a> {
-    /// Returns the transaction that starts or commits at a place in the order, if it matters.
-    fn at(&self, place: u32) -> Option<(u32, u32)> {
-        let node = self.order[place as usize];
-        let number = self.graph.transaction(node)?;
-        (self.versions.effects[number as usize] != Effect::None).then_some((node, number))
+impl<'a> ExecutionSearch<'a> {
+    fn new(versions: &'a VersionTable<'a>, level: IsolationLevel, mut graph: Graph, order: Vec<u32>) -> Self {
+        // The search aborts a transaction by moving it past the horizon. That must not drag committed ones along.
+        if versions.evidence.contains(&CommitEvidence::Possible) {
+            for transaction in 0..count(versions.transactions.len()) {
+                if versions.has_committed(transaction) {
+                    graph.push(graph.commit(transaction), graph.horizon, None);
+                }
+            }
+        }
+
+        let mut positions = vec![0; order.len()];
+        for (position, node) in (0..).zip(&order) {
+            positions[*node as usize] = position;
+        }
+
+        Self {
+            versions,
+            level,
+            fixed_edges: count(graph.edges.len()),
+            cycle_finder: CycleFinder::new(&graph),
+            graph,
+            order,
+            positions,
+            replayed: 0,
+            current: vec![NONE; versions.key_count()],
+            undo: Vec::new(),
+            choices: Vec::new(),
+            cycle: Vec::new(),
+            steps: 0,
+        }
     }
 
-    /// Continues the replay up to the next mismatch. None if it reaches the horizon.
+    /// Returns the transaction that starts or commits at `node`, unless it is known to have no effect on the history.
+    fn relevant_transaction(&self, node: u32) -> Option<u32> {
+        let transaction = self.graph.transaction(node)?;
+        (self.versions.evidence[transaction as usize] != CommitEvidence::None).then_some(transaction)
+    }
+
+    /// Continues the replay up to the next mismatch. Returns None if it reaches the horizon.
     fn replay(&mut self) -> Option<Mismatch<'a>> {
-        let versions = self.versions;
-        while self.order[self.replayed as usize] != self.graph.horizon {
-            if let Some((node, number)) = self.at(self.replayed) {
-                if node == number
-                    && let Some(read) = versions.reads_of(number).iter().find(|read| !self.fits(number, read))
-                {
-                    let is_hiding = self.level != IsolationLevel::ReadCommitted;
-                    let seen = if is_hiding { versions.writer(self.current[read.key as usize]) } else { None };
-                    return Some(Mismatch::Value { reader: number, read, seen });
-                }
-                if node == self.graph.commit(number) {
-                    let keys = versions.final_writes.of(number).iter().map(|write| (*write, versions.key(*write)));
-                    if let Some(overlap) = keys.clone().find_map(|(_, key)| self.overlap(number, key)) {
-                        return Some(overlap);
-                    }
-                    for (write, key) in keys {
-                        self.undo.push(core::mem::replace(&mut self.current[key as usize], write));
-                    }
-                }
+        loop {
+            let node = self.order[self.replayed as usize];
+            if node == self.graph.horizon {
+                return None;
+            }
+            if let Err(mismatch) = self.replay_node(node) {
+                return Some(mismatch);
             }
             self.replayed += 1;
         }
-        None
     }
 
-    /// Whether a read gets its result at the present point of the replay.
-    fn fits(&self, reader: u32, read: &Read) -> bool {
+    /// Checks a transaction's reads at its start, and applies its writes at its commit. One node may be both.
+    fn replay_node(&mut self, node: u32) -> Result<(), Mismatch<'a>> {
+        let versions = self.versions;
+        let Some(transaction) = self.relevant_transaction(node) else { return Ok(()) };
+
+        let is_start = node == transaction;
+        if is_start && let Some(read) = versions.reads_of(transaction).iter().find(|read| !self.fits(transaction, read))
+        {
+            let seen = match self.level {
+                // This level may read any earlier version, so the latest write is never in the way.
+                IsolationLevel::ReadCommitted => None,
+                _ => versions.writer(self.current[read.key as usize]),
+            };
+            return Err(Mismatch::Value { reader: transaction, read, seen });
+        }
+
+        if node == self.graph.commit(transaction) {
+            let writes = versions.final_writes.get(transaction);
+            if let Some(overlap) = writes.iter().find_map(|write| self.overlap(transaction, versions.key(*write))) {
+                return Err(overlap);
+            }
+            for &write in writes {
+                let previous = core::mem::replace(&mut self.current[versions.key(write) as usize], write);
+                self.undo.push(previous);
+            }
+        }
+        Ok(())
+    }
+
+    /// Whether a read gets its recorded result at the current point of the replay.
+    fn fits(&self, reader: u32, read: &ExternalRead) -> bool {
         if self.level == IsolationLevel::ReadCommitted {
             let is_earlier =
-                |write: u32| self.place_of_commit(self.versions.writes[write as usize].writer) < self.replayed;
-            return read.may_be_initial || self.versions.of_others(reader, &read.sources).any(is_earlier);
+                |write: u32| self.commit_position(self.versions.writes[write as usize].writer) < self.replayed;
+            return read.may_be_initial || self.versions.writes_by_others(reader, &read.sources).any(is_earlier);
         }
-        let current = self.current[read.key as usize];
-        !read.misses_own_write && if current == NONE { read.may_be_initial } else { read.sources.contains(&current) }
+        if read.misses_own_write {
+            return false;
+        }
+        match self.current[read.key as usize] {
+            NONE => read.may_be_initial,
+            current => read.sources.contains(&current),
+        }
     }
 
     /// Checks whether another transaction has committed a change of the key since `second` started.
     fn overlap(&self, second: u32, key: u32) -> Option<Mismatch<'a>> {
         let first = self.versions.writer(self.current[key as usize])?;
-        (self.place_of_commit(first) > self.places[second as usize]).then_some(Mismatch::Overlap { first, second, key })
+        (self.commit_position(first) > self.positions[second as usize]).then_some(Mismatch::Overlap {
+            first,
+            second,
+            key,
+        })
     }
 
-    fn place_of_commit(&self, transaction: u32) -> u32 {
-        self.places[self.graph.commit(transaction) as usize]
+    fn commit_position(&self, transaction: u32) -> u32 {
+        self.positions[self.graph.commit(transaction) as usize]
     }
 
-    /// Undoes the replay from a place on.
-    fn rewind(&mut self, place: u32) {
-        while self.replayed > place {
+    /// Undoes the replay back to `position`.
+    fn rewind(&mut self, position: u32) {
+        while self.replayed > position {
             self.replayed -= 1;
             self.steps += 1;
-            let Some((_, number)) = self.at(self.replayed).filter(|(node, it)| *node == self.graph.commit(*it)) else {
+            let node = self.order[self.replayed as usize];
+            let Some(transaction) = self.relevant_transaction(node) else { continue };
+            if node != self.graph.commit(transaction) {
                 continue;
-            };
-            for write in self.versions.final_writes.of(number).iter().rev() {
+            }
+            for write in self.versions.final_writes.get(transaction).iter().rev() {
                 debug_assert!(!self.undo.is_empty(), "each replayed write can be undone");
                 self.current[self.versions.key(*write) as usize] = self.undo.pop().unwrap_or(NONE);
             }
         }
     }
 
-    /// Returns all ways to avoid a mismatch, the one to try first at the end.
-    fn ways(&mut self, mismatch: Mismatch<'_>) -> Vec<Way> {
-        let versions = self.versions;
-        let (reader, read, seen) = match mismatch {
-            Mismatch::Value { reader, read, seen } => (reader, read, seen),
+    /// Opens a choice among all constraints that avoid `mismatch`.
+    fn push_choice(&mut self, mismatch: Mismatch<'a>) {
+        let constraints = match mismatch {
+            Mismatch::Value { reader, read, seen } => self.constraints_for_read(reader, read, seen),
             Mismatch::Overlap { first, second, key } => {
-                let way = |(from, to)| Way::Order(CycleStep { from, to, why: Dependency::Changed(key) });
-                return [(second, first), (first, second)].map(way).into();
+                let why = Dependency::Changed(key);
+                vec![
+                    Constraint::Order(CycleStep { from: second, to: first, why }),
+                    Constraint::Order(CycleStep { from: first, to: second, why }),
+                ]
             }
         };
-        let (key, mut ways) = (read.key, Vec::with_capacity(2));
-        if !read.misses_own_write || self.level == IsolationLevel::ReadCommitted {
-            // This way is tried last, so that the last cycle has the missed change, by which anomalies are named.
-            ways.extend(seen.map(|to| Way::Order(CycleStep { from: reader, to, why: Dependency::Missed(key) })));
-            let writers = versions.of_others(reader, &read.sources).map(|write| versions.writes[write as usize].writer);
-            let possible = writers.filter(|writer| {
-                !seen.is_some_and(|seen| self.ends_before(*writer, seen)) && !self.ends_before(reader, *writer)
-            });
-            let distance = |writer: u32| u64::from(self.place_of_commit(writer).abs_diff(self.replayed));
-            let mut writers: Vec<(u64, u32)> = possible.map(|writer| (distance(writer), writer)).collect();
+        let edges = count(self.graph.edges.len());
+        self.cycle.clear();
+        self.choices.push(ChoicePoint { mismatch, constraints, edges, blamed: Vec::new(), witnesses: Vec::new() });
+    }
+
+    /// Returns the constraints that avoid a [`Mismatch::Value`], with the one to try first at the end.
+    fn constraints_for_read(&mut self, reader: u32, read: &ExternalRead, seen: Option<u32>) -> Vec<Constraint> {
+        let versions = self.versions;
+        let key = read.key;
+        let mut constraints = Vec::with_capacity(2);
+
+        let can_reordering_help = !read.misses_own_write || self.level == IsolationLevel::ReadCommitted;
+        if can_reordering_help {
+            // Try this constraint last. If it fails too, the reported cycle then includes the change that the read
+            // missed, which is needed to classify the anomaly.
+            if let Some(to) = seen {
+                constraints.push(Constraint::Order(CycleStep { from: reader, to, why: Dependency::Missed(key) }));
+            }
+
+            // Among the writers of the right value, try the closest in the current order first.
+            let mut writers: Vec<(u64, u32)> = Vec::new();
+            for write in versions.writes_by_others(reader, &read.sources) {
+                let writer = versions.writes[write as usize].writer;
+                let is_overwritten = seen.is_some_and(|seen| self.must_precede(writer, seen));
+                if !is_overwritten && !self.must_precede(reader, writer) {
+                    let distance = self.commit_position(writer).abs_diff(self.replayed);
+                    writers.push((distance.into(), writer));
+                }
+            }
             writers.sort_unstable();
-            ways.extend(writers.into_iter().rev().map(|(_, writer)| Way::ReadFrom { writer, reader, seen, key }));
+            constraints.extend(writers.into_iter().rev().map(|(_, writer)| Constraint::ReadFrom {
+                writer,
+                reader,
+                seen,
+                key,
+            }));
             self.steps += read.sources.len() as u64;
         }
-        if !versions.is_certain(reader) {
-            ways.push(Way::Abort(reader));
+
+        if !versions.has_committed(reader) {
+            constraints.push(Constraint::Abort(reader));
         }
-        ways
+        constraints
     }
 
-    /// Whether real time counts, and one transaction had ended before the other began.
-    fn ends_before(&self, one: u32, other: u32) -> bool {
-        let all = self.versions.transactions;
-        self.level.has_real_time() && all[one as usize].ended().is_some_and(|at| at < all[other as usize].began)
+    /// Whether real time forces the transaction `first` to come before `second` at this level.
+    fn must_precede(&self, first: u32, second: u32) -> bool {
+        self.level.has_real_time() && self.versions.ends_before(first, second)
     }
 
-    /// Adds the edges of a way for the latest choice. If they close a cycle, notes the reasons and returns false.
-    fn take(&mut self, way: Way) -> bool {
-        let is_possible = match way {
-            Way::Abort(transaction) => self.add(self.graph.horizon, transaction, None),
-            Way::Order(step) => self.add_step(step),
-            Way::ReadFrom { writer, reader, seen, key } => {
-                seen.is_none_or(|from| self.add_step(CycleStep { from, to: writer, why: Dependency::Changed(key) }))
-                    && self.add_step(CycleStep { from: writer, to: reader, why: Dependency::Read(key) })
+    /// Adds the edges of a constraint for the latest choice. If they close a cycle, records the reasons, removes the
+    /// edges again, and returns false.
+    fn try_constraint(&mut self, constraint: Constraint) -> bool {
+        let is_possible = match constraint {
+            Constraint::Abort(transaction) => self.try_add_edge(self.graph.horizon, transaction, None),
+            Constraint::Order(step) => self.try_add_step(step),
+            Constraint::ReadFrom { writer, reader, seen, key } => {
+                let can_overwrite = match seen {
+                    Some(from) => self.try_add_step(CycleStep { from, to: writer, why: Dependency::Changed(key) }),
+                    None => true,
+                };
+                can_overwrite && self.try_add_step(CycleStep { from: writer, to: reader, why: Dependency::Read(key) })
             }
         };
         if !is_possible && let Some(choice) = self.choices.last() {
@@ -258,37 +332,47 @@ impl<'a> Search<'a> {
         is_possible
     }
 
-    fn add_step(&mut self, step: CycleStep) -> bool {
-        let (from, to) = self.graph.ends(step);
-        self.add(from, to, Some(step.why))
+    fn try_add_step(&mut self, step: CycleStep) -> bool {
+        let (from, to) = self.graph.endpoints(step);
+        self.try_add_edge(from, to, Some(step.why))
     }
 
-    /// Adds an edge. If it leads backwards, moves all that must follow its end after its beginning. Returns false if
-    /// it closes a cycle.
-    fn add(&mut self, from: u32, to: u32, why: Option<Dependency>) -> bool {
+    /// Adds an edge, and repairs the order if the edge leads backward. Returns false if the edge closes a cycle.
+    fn try_add_edge(&mut self, from: u32, to: u32, why: Option<Dependency>) -> bool {
         let edge = count(self.graph.edges.len());
         self.graph.push(from, to, why);
-        let (first, last) = (self.places[to as usize], self.places[from as usize]);
+        let first = self.positions[to as usize];
+        let last = self.positions[from as usize];
         if last < first {
             return true;
         }
-        // Facts come first and then the oldest choices, so that a cycle blames choices that are as early as possible.
-        let cycle = self.paths.cycle_through(&self.graph, edge, |index, next| {
-            if self.places[next.to as usize] > last {
-                return Turn::Never;
+
+        // Prefer fixed edges, and then the edges of the oldest choices, so that a cycle allows a long jump back.
+        let cycle = self.cycle_finder.cycle_through(&self.graph, edge, |index, next| {
+            if self.positions[next.to as usize] > last {
+                return EdgePriority::Never;
             }
-            if index < self.facts { Turn::Queued } else { Turn::Last }
+            if index < self.fixed_edges { EdgePriority::Queued } else { EdgePriority::Deferred }
         });
-        self.steps += self.paths.reached() as u64;
+        self.steps += self.cycle_finder.reached() as u64;
         if let Some(cycle) = cycle {
             self.blame(&cycle);
             return false;
         }
+
         self.rewind(first);
-        let (mut free, mut moved) = (first as usize, Vec::with_capacity(self.paths.reached()));
-        for place in first as usize..=last as usize {
-            let node = self.order[place];
-            if self.paths.has_reached(node) {
+        self.move_reached_nodes_to_end(first, last);
+        true
+    }
+
+    /// Reorders the positions `first..=last`, so that the nodes that the latest cycle search reached come after all
+    /// others. Both groups keep their internal order.
+    fn move_reached_nodes_to_end(&mut self, first: u32, last: u32) {
+        let mut free = first as usize;
+        let mut moved = Vec::with_capacity(self.cycle_finder.reached());
+        for position in first as usize..=last as usize {
+            let node = self.order[position];
+            if self.cycle_finder.has_reached(node) {
                 moved.push(node);
             } else {
                 self.order[free] = node;
@@ -296,11 +380,11 @@ impl<'a> Search<'a> {
             }
         }
         self.order[free..=last as usize].copy_from_slice(&moved);
-        for place in first..=last {
-            self.places[self.order[place as usize] as usize] = place;
+
+        for position in first..=last {
+            self.positions[self.order[position as usize] as usize] = position;
         }
-        self.steps += u64::from(last - first) / 8;
-        true
+        self.steps += u64::from(last - first) / POSITIONS_PER_STEP;
     }
 
     /// Notes the cycle that an edge of the latest choice has closed, and the choices and transactions in it.
@@ -312,17 +396,22 @@ impl<'a> Search<'a> {
         for &index in edges {
             let edge = graph.edges[index as usize];
             cycle.push(edge);
-            choice.witnesses.extend(graph.transaction(edge.from));
-            if index < choice.edges {
-                choice.blamed.extend(earlier.partition_point(|other| other.edges <= index).checked_sub(1).map(count));
+            if let Some(transaction) = graph.transaction(edge.from) {
+                choice.witnesses.push(transaction);
+            }
+            // Blame the earlier choice that added this edge. Fixed edges predate all choices.
+            if index < choice.edges
+                && let Some(owner) = earlier.partition_point(|other| other.edges <= index).checked_sub(1)
+            {
+                choice.blamed.push(count(owner));
             }
         }
     }
 
-    /// Gives up the latest choice, and returns to the latest one that made it fail. If there is none, the level is
-    /// broken: returns the transactions that prove it.
+    /// Gives up the latest choice, and goes back to the most recent choice that is to blame for its failure. If no
+    /// choice is to blame, the level is broken, and this returns the transactions that prove it.
     fn jump_back(&mut self) -> Option<Vec<u32>> {
-        let Choice { mismatch, mut blamed, mut witnesses, .. } = self.choices.pop()?;
+        let ChoicePoint { mismatch, mut blamed, mut witnesses, .. } = self.choices.pop()?;
         match mismatch {
             Mismatch::Value { reader, read, seen } => {
                 let source = self.versions.only_source(reader, read).and_then(|write| self.versions.writer(write));
@@ -330,13 +419,15 @@ impl<'a> Search<'a> {
             }
             Mismatch::Overlap { first, second, .. } => witnesses.extend([first, second]),
         }
+
         for numbers in [&mut blamed, &mut witnesses] {
             self.steps += numbers.len() as u64;
             numbers.sort_unstable();
             numbers.dedup();
         }
+
         let Some(latest) = blamed.pop() else { return Some(witnesses) };
-        // The order stays valid without these edges, and keeps what the dropped choices have achieved.
+        // Removing edges can't invalidate the order, so keep it, with all repairs that the dropped choices made.
         self.choices.truncate(latest as usize + 1);
         let choice = &mut self.choices[latest as usize];
         choice.blamed.append(&mut blamed);
@@ -345,11 +436,12 @@ impl<'a> Search<'a> {
         None
     }
 
-    /// Names the last cycle. All choices in it had no other way left, so the history implies each of its edges.
+    /// Turns the last cycle into an anomaly. The choices involved had no alternatives left, so the history implies each
+    /// edge of the cycle.
     fn explain(&self, mut witnesses: Vec<u32>) -> IsolationAnomaly {
         let needs_abort = self.cycle.iter().any(|edge| edge.from == self.graph.horizon);
         let steps = if needs_abort { Vec::new() } else { self.graph.steps(&self.cycle) };
-        let anomaly = IsolationAnomaly::of_cycle(steps, self.level);
+        let anomaly = IsolationAnomaly::from_cycle(steps, self.level);
         witnesses.retain(|witness| anomaly.steps.iter().all(|step| step.from != *witness));
         IsolationAnomaly { witnesses, ..anomaly }
     }

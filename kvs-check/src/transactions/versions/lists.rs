@@ -1,0 +1,215 @@
+//! Infers the order of a key's versions from the lists that transactions read.
+//!
+//! A list only grows by appends, so a read of `[1, 2, 3]` shows in which order these three values were written. Any two
+//! reads of a key must agree: one list has to be a prefix of the other.
+
+use alloc::vec::Vec;
+
+use super::{CommitEvidence, ExternalRead, ListOrder, VersionTable, WriteVisibility};
+use crate::transactions::anomaly::{IsolationAnomaly, Phenomenon, report_read};
+use crate::transactions::{MicroOp, NONE, count};
+
+/// A list that a committed transaction has read.
+#[derive(Clone, Copy)]
+struct ListRead<'a> {
+    key: u32,
+    reader: u32,
+    values: &'a [u32],
+}
+
+impl<'a> VersionTable<'a> {
+    /// Finds the keys that hold lists, and the order of their values.
+    pub(super) fn order_lists(&mut self, reads_uncommitted: bool, anomalies: &mut Vec<IsolationAnomaly>) {
+        let reads = self.collect_list_reads();
+
+        // If a value was appended twice, there is no telling which of the appends a list shows.
+        for ListRead { key, values, .. } in &reads {
+            let is_repeated = |value: &u32| {
+                let second = self.writes_of_value(*key, Some(*value)).nth(1).map(|index| self.writes[index as usize]);
+                second.is_some_and(|write| reads_uncommitted || write.visibility != WriteVisibility::Aborted)
+            };
+            if values.iter().any(is_repeated) {
+                self.lists[*key as usize] = Some(ListOrder::Ambiguous);
+                self.is_ambiguous = true;
+            }
+        }
+
+        let mut seen = vec![0; self.transactions.len()];
+        for list in reads.into_iter().filter(|list| !list.values.is_empty()) {
+            if !matches!(self.lists[list.key as usize], Some(ListOrder::Ambiguous)) {
+                let writes = self.writes_in(list, &mut seen, anomalies);
+                self.merge_order(list, writes, anomalies);
+            }
+        }
+    }
+
+    /// Marks the keys that hold lists. Returns the longest read of each key, indexed by key, followed by the reads that
+    /// disagree with it. All other reads are prefixes of these, and add nothing to the order.
+    fn collect_list_reads(&mut self) -> Vec<ListRead<'a>> {
+        let mut reads: Vec<_> =
+            (0..count(self.key_count())).map(|key| ListRead { key, reader: NONE, values: &[] }).collect();
+        for (reader, transaction) in (0..).zip(self.transactions) {
+            for request in &transaction.requests {
+                let (MicroOp::Append { key, .. } | MicroOp::ReadList { key, .. }) = *request else { continue };
+                self.lists[key as usize].get_or_insert(ListOrder::Known { writes: Vec::new(), reader: NONE });
+
+                if let MicroOp::ReadList { values, .. } = request
+                    && transaction.ended().is_some()
+                {
+                    let read = ListRead { key, reader, values };
+                    let longest = &mut reads[key as usize];
+                    if values.starts_with(longest.values) {
+                        *longest = read;
+                    } else if !longest.values.starts_with(values) {
+                        reads.push(read);
+                    }
+                }
+            }
+        }
+        reads
+    }
+
+    /// Returns the writes in a list, without those that were rolled back. Returns None if no order of the appends can
+    /// produce the list.
+    ///
+    /// `seen` is scratch space for counting each transaction's values. It is all zeros before and after the call.
+    fn writes_in(
+        &mut self,
+        ListRead { key, reader, values }: ListRead<'_>,
+        seen: &mut [u32],
+        anomalies: &mut Vec<IsolationAnomaly>,
+    ) -> Option<Vec<u32>> {
+        let mut writes = Vec::with_capacity(values.len());
+        let mut is_possible = true;
+        for value in values {
+            let Some(index) = self.writes_of_value(key, Some(*value)).next() else {
+                report_read(anomalies, Phenomenon::Invented, reader, reader, key);
+                is_possible = false;
+                continue;
+            };
+            let write = self.writes[index as usize];
+            if write.visibility == WriteVisibility::Aborted {
+                report_read(anomalies, Phenomenon::AbortedRead, write.writer, reader, key);
+                continue;
+            }
+
+            // A transaction's values must appear in the order of its appends, without gaps or repetitions.
+            if seen[write.writer as usize] != write.earlier_changes {
+                report_read(anomalies, Phenomenon::Garbled, write.writer, reader, key);
+                is_possible = false;
+            }
+            seen[write.writer as usize] += 1;
+
+            // Even a writer that got no reply must have committed, since a committed transaction has read its value.
+            if self.evidence[write.writer as usize] == CommitEvidence::None {
+                self.evidence[write.writer as usize] = self.evidence[reader as usize];
+            }
+            writes.push(index);
+        }
+
+        for index in &writes {
+            seen[self.writes[*index as usize].writer as usize] = 0;
+        }
+        is_possible.then_some(writes)
+    }
+
+    /// Combines the order in one list with what other lists have shown.
+    fn merge_order(&mut self, list: ListRead<'_>, found: Option<Vec<u32>>, anomalies: &mut Vec<IsolationAnomaly>) {
+        let order = &mut self.lists[list.key as usize];
+        let Some(ListOrder::Known { writes, reader }) = order else { return };
+        match found {
+            Some(found) if found.starts_with(writes) => {
+                *writes = found;
+                *reader = list.reader;
+            }
+            Some(found) if writes.starts_with(&found) => {}
+            Some(_) => {
+                report_read(anomalies, Phenomenon::Disordered, *reader, list.reader, list.key);
+                *order = Some(ListOrder::Contradictory);
+            }
+            None => *order = Some(ListOrder::Contradictory),
+        }
+    }
+
+    /// Checks a request for a list against the transaction's `earlier` requests for that key, given latest first. If it
+    /// is a valid read, returns what it saw of other transactions' writes.
+    pub(super) fn match_list<'r>(
+        &self,
+        reader: u32,
+        request: &MicroOp,
+        mut earlier: impl Iterator<Item = &'r MicroOp>,
+        anomalies: &mut Vec<IsolationAnomaly>,
+    ) -> Option<ExternalRead> {
+        let key = request.key();
+        let is_ambiguous = matches!(self.lists[key as usize], Some(ListOrder::Ambiguous));
+        if is_ambiguous || self.transactions[reader as usize].ended().is_none() {
+            return None;
+        }
+
+        let mut values = match request {
+            MicroOp::ReadList { values, .. } => &values[..],
+            MicroOp::Read { value: None, .. } => &[],
+            MicroOp::Append { value, .. } => {
+                // The transaction can't have read this value before appending it.
+                if earlier.any(|read| matches!(read, MicroOp::ReadList { values, .. } if values.contains(value))) {
+                    report_read(anomalies, Phenomenon::Invented, reader, reader, key);
+                }
+                return None;
+            }
+            // A key that holds a list can't return a single value.
+            MicroOp::Read { .. } => {
+                report_read(anomalies, Phenomenon::Invented, reader, reader, key);
+                return None;
+            }
+            MicroOp::Write { .. } => return None,
+        };
+
+        // The list must end with the transaction's own appends. Strip them to get what the others wrote.
+        let mut misses_own_write = false;
+        for request in earlier {
+            let MicroOp::Append { value, .. } = request else { continue };
+            let Some(before) = values.strip_suffix(&[*value]) else {
+                report_read(anomalies, Phenomenon::OwnWriteMissed, reader, reader, key);
+                misses_own_write = true;
+                break;
+            };
+            values = before;
+        }
+
+        if values.is_empty() {
+            return Some(ExternalRead { key, sources: 0..0, may_be_initial: true, misses_own_write });
+        }
+        let source = self.list_source(ListRead { key, reader, values }, anomalies)?;
+        Some(ExternalRead { key, sources: source..source + 1, may_be_initial: false, misses_own_write })
+    }
+
+    /// Returns the write that appended the last value of a list, provided that the reader was allowed to see it.
+    fn list_source(
+        &self,
+        ListRead { key, reader, values }: ListRead<'_>,
+        anomalies: &mut Vec<IsolationAnomaly>,
+    ) -> Option<u32> {
+        let write_of = |value: &u32| self.writes_of_value(key, Some(*value)).next();
+        let index = write_of(values.last()?)?;
+        let write = self.writes[index as usize];
+        if write.writer == reader {
+            return None;
+        }
+
+        if write.visibility != WriteVisibility::Final {
+            // If the writer's final value comes earlier in the list, the list has already been reported as garbled.
+            let is_garbled = values.iter().filter_map(write_of).any(|index| {
+                let other = self.writes[index as usize];
+                other.writer == write.writer && other.visibility == WriteVisibility::Final
+            });
+            if !is_garbled {
+                report_read(anomalies, write.visibility.phenomenon(), write.writer, reader, key);
+            }
+            return None;
+        }
+
+        // If the values have no consistent order, the last value doesn't imply which others the reader has seen.
+        let has_order = !matches!(self.lists[key as usize], Some(ListOrder::Contradictory));
+        has_order.then_some(index)
+    }
+}
