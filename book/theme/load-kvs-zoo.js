@@ -1,2 +1,2 @@
-// mdBook supports only classic scripts, so this one loads the module. The book is a folder of the built page.
+// Loads the element <kvs-zoo> from the folder above the book. mdBook can include only classic scripts, not modules.
 import("../../kvs-zoo.js").catch((error) => console.error(error));

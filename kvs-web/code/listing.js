@@ -1,10 +1,20 @@
-// Finds the functions and the rules in the text of a listing. It goes by indentation, as rustfmt leaves it.
+// Finds the functions in a Rust file, and its safety rules: the checks `cx.rule(Rule::Name, condition)` that readers
+// can turn off. Instead of parsing, it relies on the indentation that rustfmt produces.
 
 import { tokens } from "./rust.js";
 
+/** Matches the declaration of a rule, such as `VoteOnce = ("vote-once"`, and captures both names. */
+const RULE_DECLARATION = /\b([A-Z]\w*)\s*=\s*\(\s*"([\w-]+)"/g;
+/** Matches the start of a rule's check, up to the variant: `cx.rule(Rule::`. */
+const RULE_CALL = /^\w+\.rule\(\w+::$/;
+/** The number of tokens in `cx.rule(`. */
+const TOKENS_BEFORE_ARGUMENTS = 4;
+/** The number of tokens in `cx.rule(Rule::`. */
+const TOKENS_BEFORE_VARIANT = 7;
+
 export const indentOf = (line) => line.length - line.trimStart().length;
 
-/** Returns the index of the line that closes the block which a line opens. */
+/** Returns the index of the line that closes the block opened by `lines[start]`. */
 function endOfBlock(lines, start) {
   const closes = (line) => line.trimStart().startsWith("}") && indentOf(line) <= indentOf(lines[start]);
   const end = lines.findIndex((line, index) => index > start && closes(line));
@@ -12,25 +22,32 @@ function endOfBlock(lines, start) {
 }
 
 /** Returns the functions and structs of a file, each with its doc comment and the number of its first line. */
-export function functionsOf(file) {
+function functionsOf(file) {
   const lines = file.split("\n");
   return lines.flatMap((line, start) => {
     const code = line.split("//")[0].trimEnd();
     const [, name] = /\bfn (\w+)[(<]/.exec(code) ?? /\bstruct (\w+) \{$/.exec(code) ?? [];
     if (!name) return [];
+
     const end = code.endsWith("}") ? start : endOfBlock(lines, start);
-    while (lines[start - 1]?.trimStart().startsWith("///")) start -= 1;
-    return { name, first: start + 1, text: lines.slice(start, end + 1).join("\n") };
+    let docStart = start;
+    while (lines[docStart - 1]?.trimStart().startsWith("///")) docStart -= 1;
+    return [{ name, first: docStart + 1, text: lines.slice(docStart, end + 1).join("\n") }];
   });
 }
 
-/** Returns the first of them with this name. Undefined if none. */
-export const functionOf = (file, name) => functionsOf(file).find((each) => each.name === name);
+/** Returns the first function or struct with this name, or undefined. */
+export const functionOf = (file, name) => functionsOf(file).find((excerpt) => excerpt.name === name);
+
+/** Returns the innermost of these functions that contains the line with this number, or undefined. */
+export function functionAround(functions, line) {
+  return functions.findLast(({ first, text }) => first <= line && line < first + text.split("\n").length);
+}
 
 /** Returns the `files` and the `rules` of an author's file, as scripts/excerpts does for the compiled stores. */
 export function excerptsOf(path, file) {
   const calls = rulesIn(file);
-  const rules = [...file.matchAll(/\b([A-Z]\w*)\s*=\s*\(\s*"([\w-]+)"/g)].map(([, ident, name]) => {
+  const rules = [...file.matchAll(RULE_DECLARATION)].map(([, ident, name]) => {
     const places = calls.filter((call) => call.ident === ident).map(({ index }) => `${path}:${index + 1}`);
     return { name, ident, help: "", places };
   });
@@ -38,23 +55,36 @@ export function excerptsOf(path, file) {
 }
 
 /**
- * Returns the calls of `cx.rule` in a function: the rule's variant, the index of its line, and the indices of the lines
- * that run only if the call returns true.
+ * Returns the calls of `cx.rule` in a text. Each has the rule's variant as `ident`, the `index` of its line, and the
+ * indices of the `guarded` lines, which run only if the call returns true.
  */
 export function rulesIn(text) {
   const lines = text.split("\n");
-  return lines.flatMap((line, index) => {
-    const words = tokens(line).flatMap(({ kind, text }) => (kind === "space" || kind === "comment" ? [] : [text]));
-    const starts = [...words.keys()].filter((start) =>
-      /^\w+\.rule\(\w+::$/.test(words.slice(start, start + 7).join("")),
-    );
-    return starts.map((start) => {
-      let [end, depth] = [start + 4, 1];
-      for (; depth > 0 && end < words.length; end += 1)
-        depth += Number(words[end] === "(") - Number(words[end] === ")");
-      const isCondition = words[start - 1] === "if" && words.slice(end).join("") === "{";
-      const guarded = isCondition ? [...lines.keys()].slice(index + 1, endOfBlock(lines, index)) : [];
-      return { ident: words[start + 7], index, guarded };
-    });
-  });
+  const calls = [];
+  for (const [index, line] of lines.entries()) {
+    const words = tokens(line)
+      .filter(({ kind }) => kind !== "space" && kind !== "comment")
+      .map((token) => token.text);
+    for (const start of words.keys()) {
+      const variantIndex = start + TOKENS_BEFORE_VARIANT;
+      if (!RULE_CALL.test(words.slice(start, variantIndex).join(""))) continue;
+
+      const end = endOfArguments(words, start + TOKENS_BEFORE_ARGUMENTS);
+      const isWholeCondition = words[start - 1] === "if" && words.slice(end).join("") === "{";
+      const guarded = isWholeCondition ? [...lines.keys()].slice(index + 1, endOfBlock(lines, index)) : [];
+      calls.push({ ident: words[variantIndex], index, guarded });
+    }
+  }
+  return calls;
+}
+
+/** Returns the index after the closing parenthesis of the call whose arguments begin at `words[start]`. */
+function endOfArguments(words, start) {
+  let depth = 1;
+  for (let index = start; index < words.length; index += 1) {
+    if (words[index] === "(") depth += 1;
+    if (words[index] === ")") depth -= 1;
+    if (depth === 0) return index + 1;
+  }
+  return words.length;
 }

@@ -1,7 +1,5 @@
-// The styles inside the editor. The colors of tokens are those of `styles/code.css`, which reach them as parts.
+// The styles inside the editor's shadow DOM. Tokens get their colors from kvs-web/styles/code.css, through `::part()`.
 import { EditorView } from "@codemirror/view";
-
-const tint = (color, percent) => `color-mix(in srgb, var(--${color}) ${percent}%, transparent)`;
 
 export const theme = EditorView.theme({
   "&": { height: "100%", maxHeight: "inherit", "--edge": "var(--glow)" },
@@ -9,7 +7,7 @@ export const theme = EditorView.theme({
   ".cm-scroller": { font: "inherit", scrollbarWidth: "thin" },
   ".cm-content": { padding: "2px 8px 8px 0", caretColor: "var(--fg)" },
   ".cm-gutters": { border: "0", background: "none", color: "var(--muted)", fontSize: "0.85em" },
-  // A line that wraps stays indented.
+  // A hanging indent keeps a line indented when it wraps.
   ".cm-line": {
     display: "flow-root",
     padding: "0 4px 0 calc(4px + var(--indent, 0) * var(--space) + 2ch)",
@@ -18,7 +16,9 @@ export const theme = EditorView.theme({
   },
   ".indent": { letterSpacing: "calc(var(--space) - 1ch)" },
   ".apart": { boxShadow: "0 -1px var(--line)" },
-  ".hole": { borderColor: "var(--edge)", backgroundColor: tint("glow", 12) },
+
+  // The frame around the hole: the lines that the reader fills in.
+  ".hole": { borderColor: "var(--edge)", backgroundColor: "color-mix(in srgb, var(--glow) 12%, transparent)" },
   ".first": { borderTop: "2px solid var(--edge)", borderTopLeftRadius: "8px", borderTopRightRadius: "8px" },
   ".last": {
     paddingBottom: "3px",
@@ -27,11 +27,14 @@ export const theme = EditorView.theme({
     borderBottomRightRadius: "8px",
   },
   ".empty::after": { content: "'Type your rule here.'", color: "var(--muted)", fontStyle: "italic" },
+
+  // Lines that didn't run in the current step, and folded code.
   ".skipped, .skipped [part]": { color: "color-mix(in srgb, var(--muted) 92%, var(--panel)) !important" },
   ".skipped": { fontStyle: "italic" },
   ".fold": { color: "var(--ok)", cursor: "pointer" },
   ".fold ~ .values": { display: "none" },
 
+  // The values that are shown beside a line.
   ".values": { float: "right", display: "flex", flexWrap: "wrap", justifyContent: "end", gap: "2px 4px" },
   ".values > *": {
     margin: "1px 0 1px 4px",

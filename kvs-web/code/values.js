@@ -1,10 +1,14 @@
-// The values of a step, beside the lines that have run in it.
+// An editor extension that shows what one step of the simulation did: each line's values appear beside it, and lines
+// that didn't run are dimmed.
 import { Decoration, EditorView, WidgetType } from "@codemirror/view";
-import { settable } from "./hole.js";
+import { createElement } from "../dom.js";
+import { settableField } from "./field.js";
 
-const span = (className, textContent = "") => Object.assign(document.createElement("span"), { className, textContent });
+/** Roughly how many lines the editor shows at once. */
+const VISIBLE_LINES = 16;
 
-class Values extends WidgetType {
+/** The values beside one line. A click on a shortened value toggles its full text. */
+class ValuesWidget extends WidgetType {
   constructor(values) {
     super();
     this.values = values;
@@ -15,39 +19,43 @@ class Values extends WidgetType {
   }
 
   toDOM(view) {
-    const all = span("values");
+    const container = createElement("span", { className: "values" });
     for (const { kind, text, full } of this.values) {
-      const value = all.appendChild(span(kind.toLowerCase(), text));
+      const value = createElement("span", { className: kind.toLowerCase(), textContent: text });
+      container.append(value);
       if (!full) continue;
+
       value.title = full;
       value.onclick = () => {
         value.textContent = value.textContent === text ? full : text;
         view.requestMeasure();
       };
     }
-    return all;
+    return container;
   }
 }
 
-const [decorations, setDecorations] = settable(Decoration.none, (old, { changes }) => old.map(changes));
+const [decorations, setDecorations] = settableField(Decoration.none, (old, { changes }) => old.map(changes));
 
 export const withValues = [decorations, EditorView.decorations.from(decorations)];
 
-/** Returns the effect that shows these `LineValues` of `kvs-interpreter`. */
+/** Returns the effect that shows these values. Each of the `lines` is a `LineValues` from the crate kvs-interpreter. */
 export function showValues(doc, lines) {
-  const all = [];
-  for (const { line, has_run, values } of lines.filter(({ line }) => line >= 1 && line <= doc.lines)) {
+  const ranges = [];
+  for (const { line, has_run, values } of lines) {
+    if (line < 1 || line > doc.lines) continue;
     const { from, to } = doc.line(line);
-    if (!has_run) all.push(Decoration.line({ class: "skipped" }).range(from));
-    if (values.length > 0) all.push(Decoration.widget({ widget: new Values(values), side: 1 }).range(to));
+    if (!has_run) ranges.push(Decoration.line({ class: "skipped" }).range(from));
+    if (values.length > 0) ranges.push(Decoration.widget({ widget: new ValuesWidget(values), side: 1 }).range(to));
   }
-  return setDecorations.of(Decoration.set(all, true));
+  return setDecorations.of(Decoration.set(ranges, true));
 }
 
-/** Returns the number of the line from which a screen shows the most values. Undefined if there are none. */
-export function busiest(lines) {
-  const SCREEN = 16;
+/** Returns the line to scroll to so that the most lines with values are visible, or undefined if no line has any. */
+export function bestLineForValues(lines) {
   const numbers = lines.filter(({ values }) => values.length > 0).map(({ line }) => line);
-  const shownFrom = (first) => numbers.filter((line) => first <= line && line < first + SCREEN).length;
-  return numbers.toSorted((one, other) => shownFrom(other) - shownFrom(one) || one - other)[0];
+  const countFrom = (first) => numbers.filter((line) => first <= line && line < first + VISIBLE_LINES).length;
+  // In a tie, the earlier line wins.
+  numbers.sort((left, right) => countFrom(right) - countFrom(left) || left - right);
+  return numbers[0];
 }

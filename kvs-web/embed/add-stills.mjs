@@ -1,22 +1,29 @@
 // Gives each <kvs-zoo> of a built book a still picture of its run: node kvs/add-stills.mjs FOLDER
 //
-// Readers see it without scripts, on paper, and until the element is loaded. That of a scene shows how the author's run
-// ends, so it is hidden while the scene can be played. A scene also gets its first picture, which it shows while the
-// program loads. The pictures go into FOLDER/stills.
+// Readers see the picture if scripts are off, in print, and until the element is loaded. A scene's picture shows how
+// the author's run ends, so it stays hidden wherever the scene can be played. While the program loads, a scene shows a
+// picture of its start instead. All pictures are written to FOLDER/stills.
 import { createHash } from "node:crypto";
 import { existsSync, mkdirSync, readFileSync, readdirSync, writeFileSync } from "node:fs";
 import { dirname, join, posix } from "node:path";
 
-/** The size that pictures are drawn for, in pixels. A figure with many rows is higher. */
-const [WIDTH, HEIGHT] = [720, 280];
+/** The size that pictures are drawn for, in pixels. A figure with many rows is taller. */
+const WIDTH = 720;
+const HEIGHT = 280;
 /** The sizes of a scene's first picture, for a phone and for a wider screen. */
 const FIRST_SIZES = [
-  [378, 460],
-  [900, 420],
+  { width: 378, height: 460 },
+  { width: 900, height: 420 },
 ];
-/** An element, or else a part of a page in which a tag is only text. */
+/** An error message quotes at most this many characters of a tag, which may contain a whole schedule. */
+const QUOTED_TAG_LENGTH = 200;
+/**
+ * Matches a <kvs-zoo>, and captures its opening tag and the rest. It also matches comments, scripts and text areas, so
+ * that tags inside them are skipped.
+ */
 const ELEMENT =
   /(<kvs-zoo(?=[\s>])(?:"[^"]*"|'[^']*'|[^"'>])*>)(.*?<\/kvs-zoo>)|<!--.*?-->|<(script|textarea)\b.*?<\/\3>/gis;
+/** Captures an attribute's name, and its value in double quotes, in single quotes, or without quotes. */
 const ATTRIBUTE = /\s([^\s"'=>]+)(?:\s*=\s*(?:"([^"]*)"|'([^']*)'|([^\s>]+)))?/g;
 const ENTITIES = { quot: '"', apos: "'", lt: "<", gt: ">", amp: "&" };
 
@@ -24,16 +31,24 @@ const [folder] = process.argv.slice(2);
 if (!folder || !existsSync(folder)) fail("usage: node add-stills.mjs FOLDER, where FOLDER contains the built book");
 
 const program = await loadProgram();
-/** The pictures for each start of a run. Pages such as mdBook's print.html repeat the elements of others. */
+/** Caches pictures by the options of their run, because pages such as mdBook's print.html repeat elements. */
 const pictures = new Map();
 mkdirSync(join(folder, "stills"), { recursive: true });
-for (const page of readdirSync(folder, { recursive: true }).filter((name) => name.endsWith(".html"))) {
+for (const page of readdirSync(folder, { recursive: true })) {
+  if (page.endsWith(".html")) addStills(page);
+}
+
+/** Rewrites a page so that each of its elements has a picture. */
+function addStills(page) {
   const html = readFileSync(join(folder, page), "utf8");
   const withStills = html.replace(ELEMENT, (element, tag, rest) => {
+    if (!tag) return element;
+    const hasPicture = /<(img|picture|svg)\b/i.test(rest);
+    if (hasPicture) return element;
     try {
-      return !tag || /<(img|picture|svg)\b/i.test(rest) ? element : withPictures(page, tag) + rest;
+      return withPictures(page, tag) + rest;
     } catch (error) {
-      fail(`${page}: ${tag.slice(0, 200)}: ${error.message}`);
+      fail(`${page}: ${tag.slice(0, QUOTED_TAG_LENGTH)}: ${error.message}`);
     }
   });
   if (withStills !== html) writeFileSync(join(folder, page), withStills);
@@ -44,58 +59,67 @@ function fail(message) {
   process.exit(1);
 }
 
-/** Loads the playground. */
+/** Starts the WebAssembly program that is beside this script, and returns its module. */
 async function loadProgram() {
-  // The folder may have the files of earlier releases, too. In the package for JavaScript, names have no checksum.
+  // The folder may also hold earlier releases, so take the current checksum from playground.js. In the npm package,
+  // names have no checksum.
   const script = readFileSync(new URL("playground.js", import.meta.url));
   const [release] = /playground-[0-9a-f]{16}/.exec(script) ?? ["playground"];
   const read = (ending) => readFileSync(new URL(release + ending, import.meta.url));
-  // As a `data:` URL it is a module, whatever the folder around the file says.
+
+  // Node treats a `data:` URL as an ES module, whatever the nearest package.json says.
   const program = await import(`data:text/javascript;base64,${read(".js").toString("base64")}`);
   await program.default({ module_or_path: read("_bg.wasm") });
   return program;
 }
 
-/** Reads attributes as a browser does: the first one of a name counts. */
-function attributesOf(tag) {
-  const character = (entity, name, hex, decimal) => {
-    if (!name) return String.fromCodePoint(hex ? parseInt(hex, 16) : +decimal);
-    if (Object.hasOwn(ENTITIES, name)) return ENTITIES[name];
-    throw new Error(`Write the character itself in place of ${entity}.`);
-  };
-  const decode = (text) => text.replace(/&(?:([a-z]+)|#x([\da-f]+)|#(\d+));/gi, character);
+/** Returns the attributes of a tag that describe its run. As in a browser, the first of two equal names wins. */
+function parseRunAttributes(tag) {
   const attributes = {};
-  for (const [, written, ...values] of tag.matchAll(ATTRIBUTE)) {
-    const [name, value] = [written.toLowerCase(), values.join("")];
-    attributes[name] ??= isOfRun(name) ? decode(value) : value;
+  for (const [, writtenName, doubleQuoted, singleQuoted, unquoted] of tag.matchAll(ATTRIBUTE)) {
+    const name = writtenName.toLowerCase();
+    if (isRunAttribute(name)) attributes[name] ??= decodeEntities(doubleQuoted ?? singleQuoted ?? unquoted ?? "");
   }
   return attributes;
 }
 
-/** Whether an attribute of an element describes its run. */
-function isOfRun(name) {
+function decodeEntities(text) {
+  return text.replace(/&(?:([a-z]+)|#x([\da-f]+)|#(\d+));/gi, (entity, name, hex, decimal) => {
+    if (hex) return String.fromCodePoint(parseInt(hex, 16));
+    if (decimal) return String.fromCodePoint(Number(decimal));
+    if (Object.hasOwn(ENTITIES, name)) return ENTITIES[name];
+    throw new Error(`Write the character itself in place of ${entity}.`);
+  });
+}
+
+function isRunAttribute(name) {
   return name === "src" || name === "files" || program.attributes().includes(name);
 }
 
-/** Returns what `Run` takes, for the run that kvs-zoo.js starts with these attributes. */
-function startOf(page, attributes) {
-  const { src, ...start } = Object.fromEntries(Object.entries(attributes).filter(([name]) => isOfRun(name)));
+/** Returns the argument for `new Run` that an element with these attributes uses in the browser. */
+function runOptions(page, attributes) {
+  const { src, ...options } = attributes;
   // A link replaces the store and the schedule.
-  if ("run" in start) return start;
+  if ("run" in options) return options;
+
   let folders = [folder, join(folder, dirname(page))];
   if (src) {
-    if ("schedule" in start) throw new Error("An element takes only one schedule: remove `src` or `schedule`.");
-    const file = find(src, folders);
-    [start.schedule, folders] = [readFileSync(file, "utf8"), [dirname(file)]];
+    if ("schedule" in options) throw new Error("An element takes only one schedule: remove `src` or `schedule`.");
+    const file = findFile(src, folders);
+    options.schedule = readFileSync(file, "utf8");
+    // Paths in a schedule file are relative to that file.
+    folders = [dirname(file)];
   }
-  const files = JSON.parse(start.files ?? "{}");
-  for (const path of program.namedFiles(start.schedule, start.store))
-    files[path] ??= readFileSync(find(path, folders), "utf8");
-  return { ...start, files };
+
+  const files = JSON.parse(options.files ?? "{}");
+  for (const path of program.namedFiles(options.schedule, options.store)) {
+    files[path] ??= readFileSync(findFile(path, folders), "utf8");
+  }
+  return { ...options, files };
 }
 
 /** Returns the path of a file in the first of these folders that has it. */
-function find(address, folders) {
+function findFile(address, folders) {
   const path = decodeURIComponent(address.replace(/[?#].*/, ""));
   const file = folders.map((folder) => join(folder, path)).find(existsSync);
   if (!file) throw new Error(`There is no file ${path} in ${[...new Set(folders)].join(" or ")}.`);
@@ -104,26 +128,31 @@ function find(address, folders) {
 
 /** Returns an element's opening tag, followed by the tags of its pictures. */
 function withPictures(page, tag) {
-  const start = startOf(page, attributesOf(tag));
-  const key = JSON.stringify(start);
-  if (!pictures.has(key)) pictures.set(key, draw(start));
+  const options = runOptions(page, parseRunAttributes(tag));
+  const key = JSON.stringify(options);
+  if (!pictures.has(key)) pictures.set(key, draw(options));
   const { first, last } = pictures.get(key);
+
   const addressOf = (file) => posix.relative(dirname(page), file);
-  const images = (extra) =>
+  const images = (extraAttributes) =>
     last.map(
       ({ file, height, label }) =>
-        `<img ${extra}src="${addressOf(file)}" alt="${label}" width="${WIDTH}" height="${height}">`,
+        `<img ${extraAttributes}src="${addressOf(file)}" alt="${label}" width="${WIDTH}" height="${height}">`,
     );
-  const isScene = "schedule" in start && !("at" in start || "run" in start);
+
+  const isScene = "schedule" in options && !("at" in options || "run" in options);
   if (!isScene) return [tag, ...images("")].join("");
   const opening = `${tag.slice(0, -1)} data-first-pictures="${first.map(addressOf).join(" ")}">`;
   return [opening, "<noscript>", ...images(""), "</noscript>", ...images("hidden ")].join("");
 }
 
-/** Draws the `last` picture of a run. For a scene, it also draws the second figure, and the `first` picture. */
-function draw(start) {
-  const run = new program.Run(start);
-  const first = FIRST_SIZES.map((size) => run.firstSvg(...size)).filter(Boolean);
+/**
+ * Draws and saves the pictures of a run. `last` shows how the run ends: the stage, and the second figure if there is
+ * one. `first` shows how a scene starts, in each of `FIRST_SIZES`.
+ */
+function draw(options) {
+  const run = new program.Run(options);
+  const first = FIRST_SIZES.map(({ width, height }) => run.firstSvg(width, height)).filter(Boolean);
   const last = [run.svg(WIDTH, HEIGHT), run.figureSvg(WIDTH, HEIGHT)].filter(Boolean);
   run.free();
   return { first: first.map(save), last: last.map(saveImage) };
@@ -136,7 +165,9 @@ function save(svg) {
   return file;
 }
 
+/** Writes a picture, and returns the values that its <img> tag needs. */
 function saveImage(svg) {
   const [, height] = /viewBox="0 0 \S+ ([\d.]+)"/.exec(svg);
-  return { file: save(svg), height: Math.ceil(height), label: /aria-label="([^"]*)"/.exec(svg)[1] };
+  const [, label] = /aria-label="([^"]*)"/.exec(svg);
+  return { file: save(svg), height: Math.ceil(height), label };
 }

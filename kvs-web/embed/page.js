@@ -1,30 +1,32 @@
-// Starts the playground's own page.
+// The script of index.html. Starts the WebAssembly program, tells the reader if that fails or if the program crashes
+// later, and registers the service worker.
 import "../../book/theme/memory/front.js";
 import "../search/element.js";
 import { crashNotice, onCrash } from "./crash.js";
 
 const page = document.getElementById("kvs-zoo-page");
 let loading = document.getElementById("loading");
-// The page contains the beginning of the front page. A link to something else opens that.
+// The HTML comes with the top of the front page prerendered. If the URL leads elsewhere, keep only the loading message.
 if (location.hash.length > 1) {
-  // A copy appears in its place. The original would move there, and readers see that as a jump.
+  // Use a copy, because moving the original would be a layout shift.
   loading = loading.cloneNode(true);
   page.replaceChildren(loading);
 }
 
 onCrash((crash) => {
   const notice = crashNotice(crash, location.href);
-  const again = notice.querySelector("a");
-  // The address is up to date, so a link to it would only scroll.
-  again.addEventListener("click", (event) => {
+  const reopenLink = notice.querySelector("a");
+  // The link leads to the current URL, so following it would only scroll. Reload instead, unless it opens a new tab.
+  reopenLink.addEventListener("click", (event) => {
     if (event.ctrlKey || event.metaKey || event.shiftKey) return;
     event.preventDefault();
     location.reload();
   });
+
   page.before(notice);
   if (crash.isInWorker) return;
   page.inert = true;
-  again.focus({ preventScroll: true });
+  reopenLink.focus({ preventScroll: true });
 });
 
 try {
@@ -37,6 +39,7 @@ try {
     : "The cluster couldn't be loaded. Check your connection, and reload the page.";
   throw error;
 }
+
 navigator.serviceWorker?.register("sw.js").catch((error) => {
   console.info("The playground won't work offline:", error.message);
 });

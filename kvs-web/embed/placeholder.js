@@ -1,27 +1,65 @@
-// The contents of a scene's frame while the program loads: its task and its first picture, but no answer.
+// What a <kvs-zoo> shows while the program loads.
+//
+// A store shows a still picture, which the build has drawn. A scene shows its task and its first picture, in a frame of
+// about the scene's final height, so that the text below it moves little when the scene appears.
+import { createElement } from "../dom.js";
+import { findPrompt, hasControls, hasStatement, hasWorkbench, needsRoomForAnswers } from "./schedule.js";
 
-/** The lines of a schedule that can tell the reader what to do. The first pattern that matches counts. */
-const PROMPTS = [/order [\w-]+|lattice [^"]*:/, /task|puzzle/, /hole .*?:/, /say|ask/, /title/].map(
-  ({ source }) => new RegExp(String.raw`^\s*(?:${source}) +"((?:[^"\\]|\\.)*)"`, "m"),
-);
 /** Up to this width in pixels, a scene has the layout for phones. See kvs-web/styles/scene.css. */
 const PHONE_WIDTH = 600;
+const DEFAULT_STORE = "replicated";
 
-const create = (name, properties) => Object.assign(document.createElement(name), properties);
-
-/** Returns the task of a schedule, the element for its picture, and a line that says that the scene is loading. */
-export function placeholder(schedule, picture) {
-  // A second part may name the fix.
-  const [firstPart] = schedule.split(/^\s*(?:fix|instead)\b/m);
-  const [, prompt = ""] = PROMPTS.map((pattern) => pattern.exec(firstPart)).find(Boolean) ?? [];
-  const pieces = prompt.replace(/[`\\]/g, "").split("**");
-  const task = create("p", { className: "first-task" });
-  task.append(...pieces.map((textContent, index) => create(index % 2 === 1 ? "b" : "span", { textContent })));
-  return [task, picture, create("p", { className: "hint", textContent: "Loading the scene…" })];
+let stills;
+/** Fetches the still pictures, once per page. Resolves with `{ [store]: { [width]: svg } }`, or `{}` on failure. */
+export function fetchStills() {
+  stills ??= fetch(new URL("./stills.json", import.meta.url))
+    .then((response) => response.json())
+    .catch(() => ({}));
+  return stills;
 }
 
-/** Fetches the first picture that add-stills.mjs has drawn for an element. Returns no text if there is none. */
-export async function firstPicture(element) {
+/** Returns the picture that was drawn for the width closest to `width`, or undefined if there are no pictures. */
+export function closestStill(svgByWidth, width) {
+  const widths = Object.keys(svgByWidth);
+  widths.sort((left, right) => Math.abs(left - width) - Math.abs(right - width));
+  return svgByWidth[widths[0]];
+}
+
+/** Returns the name of the store that an element with these attributes runs. */
+export function storeName({ preset, store, run, schedule }) {
+  const fromLink = run?.match(/^(?:.*#)?\s*([\w-]+)/s)?.[1];
+  const fromSchedule = schedule?.match(/^\s*zoo\s+([\w-]+)/m)?.[1];
+  return store ?? fromLink ?? fromSchedule ?? (preset || DEFAULT_STORE);
+}
+
+/** Returns the CSS classes that reserve room for the parts of a scene, each with whether it applies. */
+export function sceneClasses({ schedule, figure, code }) {
+  // The element's attribute overrides the schedule's statement.
+  const hasFigure = figure === undefined ? hasStatement(schedule, "figure") : figure !== "network";
+  return {
+    "has-controls": hasControls(schedule),
+    "has-question": needsRoomForAnswers(schedule),
+    "has-figure": code || hasFigure,
+    "has-listing": hasStatement(schedule, "listing"),
+    "has-hole": hasWorkbench(schedule),
+    "has-puzzle": hasStatement(schedule, "puzzle"),
+  };
+}
+
+/** Returns the elements in the frame of a loading scene: its task, the given `picture`, and a status line. */
+export function scenePlaceholder(schedule, picture) {
+  // Of the prompt's markup, only **bold** is rendered. Backticks and backslashes are dropped.
+  const pieces = findPrompt(schedule).replace(/[`\\]/g, "").split("**");
+  const task = createElement("p", { className: "first-task" });
+  for (const [index, textContent] of pieces.entries()) {
+    const isBold = index % 2 === 1;
+    task.append(createElement(isBold ? "b" : "span", { textContent }));
+  }
+  return [task, picture, createElement("p", { className: "hint" }, "Loading the scene…")];
+}
+
+/** Fetches the SVG that add-stills.mjs has drawn of a scene's start. Returns an empty string if there is none. */
+export async function fetchFirstPicture(element) {
   const [narrow, wide] = element.dataset.firstPictures?.split(" ") ?? [];
   if (!narrow) return "";
   const response = await fetch(element.clientWidth <= PHONE_WIDTH ? narrow : wide, { mode: "same-origin" });

@@ -6,5 +6,5 @@ async function start(program) {
   serve(self);
 }
 
-// The page would not learn of a rejected promise.
+// A rejected promise wouldn't reach the main thread, so `reportError` turns it into an uncaught error.
 addEventListener("message", ({ data }) => start(data).catch(reportError), { once: true });

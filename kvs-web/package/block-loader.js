@@ -1,12 +1,13 @@
-// The webpack loader for a block that names files.
+// The webpack loader for a fenced `kvs` block whose schedule refers to other files.
 //
-// A remark plugin can't say which files a page depends on, so a cached page would keep their old texts. A loader can.
+// A remark plugin can't declare that a page depends on those files, so a cached page would miss changes to them. A
+// loader can, which is why remark.js hands such blocks to this one.
 import { dirname, join } from "node:path";
 import { compile } from "./block.js";
 import { namedFiles } from "./playground.js";
 import { loadProgram } from "./program.js";
 
-/** Its query is the block as JSON in Base64. Returns a module that exports the compiled block. */
+/** Returns a module that exports the compiled block. The loader's query holds the block as Base64-encoded JSON. */
 export default async function blockLoader() {
   const block = JSON.parse(Buffer.from(this.query.slice(1), "base64url"));
   await loadProgram();

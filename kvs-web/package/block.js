@@ -7,22 +7,22 @@ import { altOf, loadProgram, readNamedFiles } from "./program.js";
 
 /** The width that pictures are drawn for, in pixels. */
 const WIDTH = 720;
-/** The moments that the picture shows, by the word after `kvs`. */
+/** For each kind of block (`kvs`, `kvs still`, `kvs steps`), which moments of the run its picture shows. */
 const MOMENTS = { "": "end", still: undefined, steps: "steps" };
 const ENTITIES = { "&quot;": '"', "&lt;": "<", "&gt;": ">", "&amp;": "&" };
 
 /**
  * @typedef {object} Block
- * @property {string} schedule Its text.
+ * @property {string} schedule The text between the fences.
  * @property {string} kind The word after `kvs`. Empty for a scene.
  * @property {string} page The path of its page.
  * @property {number} line The line of its opening fence.
- * @property {boolean} quick Whether the suggestions of its hole are left untested.
+ * @property {boolean} quick Whether to skip testing the suggested answers of a coding exercise.
  */
 
 /**
- * Returns the `src` and the `alt` of a block's picture, and the `files` that it names as JSON. Throws at its first
- * mistake.
+ * Returns the `src` and the `alt` of a block's picture, and the `files` that it names as JSON. Throws if the block
+ * has a mistake.
  *
  * @param {Block} block
  */
@@ -31,6 +31,7 @@ export async function compile({ schedule, kind, page, line, quick }) {
     throw new Error(`kvs-zoo: ${basename(page)}:${line + lineInBlock}: ${message}`);
   };
   if (!Object.hasOwn(MOMENTS, kind)) fail(`expected \`kvs\`, \`kvs still\` or \`kvs steps\`, not \`kvs ${kind}\``);
+
   await loadProgram();
   let files;
   try {
@@ -38,7 +39,9 @@ export async function compile({ schedule, kind, page, line, quick }) {
   } catch (error) {
     fail(`there is no file ${error.path}; paths in a scene are relative to your page's folder`);
   }
-  const [mistake] = checkScene(schedule, files, quick || kind ? undefined : attacksOfBook());
+
+  const testsSuggestions = kind === "" && !quick;
+  const [mistake] = checkScene(schedule, files, testsSuggestions ? attacksOfBook() : undefined);
   if (mistake?.file) fail(`${mistake.file}:${mistake.line}:${mistake.column}: ${mistake.message}`);
   if (mistake) fail(mistake.message, mistake.line);
 
@@ -53,7 +56,7 @@ export async function compile({ schedule, kind, page, line, quick }) {
 }
 
 let attacks;
-/** Returns the scenes with which a hole in a store of the book is attacked: those that switch something off. */
+/** Returns the book's scenes that turn an option off. They serve as attacks on the code that fills a hole. */
 function attacksOfBook() {
   const folder = fileURLToPath(new URL("scenes", import.meta.url));
   attacks ??= readdirSync(folder, { recursive: true })

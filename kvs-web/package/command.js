@@ -25,31 +25,37 @@ const COMMANDS = {
     console.error(`Publish these beside your page: ${paths.join(", ")}. Paste this into the page:\n`);
     console.log(html);
     console.error("\nDocusaurus and Gatsby don't publish files beside a page. Use the kvs-zoo/remark plugin instead.");
-    if (live) console.error("\nThe puzzle and the suggestions were not checked. Use `kvs scenes` for that.");
-    if (live) console.error("Browsers play it only from a server, not from a file. Try it with: npx http-server");
+    if (live) {
+      console.error("\nThe puzzle and the suggestions were not checked. Use `kvs scenes` for that.");
+      console.error("Browsers play it only from a server, not from a file. Try it with: npx http-server");
+    }
   },
   async offline(path) {
     console.log(await offline(path));
   },
 };
 
-function parse() {
+function parseCommandLine() {
   try {
     return parseArgs({ options: OPTIONS, allowPositionals: true });
   } catch (error) {
-    throw new UsageError(`${error.message.split(". ")[0]}. See kvs-zoo --help.`);
+    const [firstSentence] = error.message.split(". ");
+    throw new UsageError(`${firstSentence}. See kvs-zoo --help.`);
   }
 }
 
 async function main() {
-  const { values, positionals } = parse();
+  const { values, positionals } = parseCommandLine();
   const [command, path, ...rest] = positionals;
   if (values.help) return console.log(USAGE);
+
   if (!command) throw new UsageError(`the command is missing\n\n${USAGE}`);
-  if (!Object.hasOwn(COMMANDS, command))
+  if (!Object.hasOwn(COMMANDS, command)) {
     throw new UsageError(`there is no command "${command}"; there are ${Object.keys(COMMANDS).join(", ")}`);
+  }
   if (!path || rest.length) throw new UsageError(`${command} takes one file`);
   if (!statSync(path, { throwIfNoEntry: false })?.isFile()) throw new UsageError(`there is no file ${path}`);
+
   await COMMANDS[command](path, values);
 }
 

@@ -7,19 +7,26 @@ import { UsageError } from "./error.js";
 import { Run } from "./playground.js";
 import { altOf, copyElement, loadProgram, readNamedFiles } from "./program.js";
 
+/** The width of the picture for a column of text, in pixels. */
+const COLUMN_WIDTH = 720;
+/** The width of the picture for phones, in pixels. */
+const PHONE_WIDTH = 375;
+
 /**
  * Writes the pictures of a schedule beside it: one for a column of text, and one for phones. With `isLive`, also copies
  * the element there. Returns the `html` for a page in that folder, and the `paths` that the page needs.
  */
 export async function draw(path, isLive) {
   const stem = path.replace(/\.kvs$/, "");
-  const [wide, narrow] = [`${stem}.svg`, `${stem}-narrow.svg`];
-  if (existsSync(wide) && isOutput(wide)) throw new UsageError(`draw writes ${wide} itself: leave out ">${wide}"`);
+  const wide = `${stem}.svg`;
+  const narrow = `${stem}-narrow.svg`;
+  if (existsSync(wide) && isStdout(wide)) throw new UsageError(`draw writes ${wide} itself: leave out ">${wide}"`);
 
-  const { run, named } = await runOf(path);
-  const svg = run.storySvg(720);
+  const { run, namedPaths } = await runSchedule(path);
+  const svg = run.storySvg(COLUMN_WIDTH);
   writeFileSync(wide, svg);
-  writeFileSync(narrow, run.storySvg(375));
+  writeFileSync(narrow, run.storySvg(PHONE_WIDTH));
+
   const picture = [
     "<picture>",
     `  <source media="(max-width: 540px)" srcSet="${addressOf(narrow)}" />`,
@@ -30,31 +37,34 @@ export async function draw(path, isLive) {
 
   const folder = join(dirname(path), "kvs");
   copyElement(folder);
-  // In Markdown, `<div>` begins a block of HTML.
+  // The `<div>` makes Markdown treat these lines as a block of HTML.
   const element = `<div><kvs-zoo src="${addressOf(path)}"><noscript>\n${picture}\n</noscript></kvs-zoo></div>`;
   const html = `<script type="module" src="kvs/kvs-zoo.js"></script>\n${element}`;
-  return { html, paths: [path, ...named, wide, narrow, folder] };
+  return { html, paths: [path, ...namedPaths, wide, narrow, folder] };
 }
 
-/** Returns the `run` of a schedule, and the files that it has `named`. Throws if it is invalid, or if it fails. */
-async function runOf(path) {
+/** Returns the `run` of a schedule file, and the paths of the files it names. Throws if it is invalid or fails. */
+async function runSchedule(path) {
   const bytes = readFileSync(path);
-  // Windows PowerShell writes UTF-16.
+  // Windows PowerShell writes UTF-16, with a byte order mark that begins with 0xff.
   const schedule = new TextDecoder(bytes[0] === 0xff ? "utf-16le" : "utf-8").decode(bytes);
+
   await loadProgram();
   try {
     const folder = dirname(path);
     const files = readNamedFiles(schedule, folder);
-    return { run: new Run({ schedule, files }), named: Object.keys(files).map((name) => join(folder, name)) };
+    return { run: new Run({ schedule, files }), namedPaths: Object.keys(files).map((name) => join(folder, name)) };
   } catch (error) {
-    const advice = /: expected .*, found /.test(error.message) ? " To see what happens, leave out that `expect`." : "";
+    const isFailedExpectation = /: expected .*, found /.test(error.message);
+    const advice = isFailedExpectation ? " To see what happens, leave out that `expect`." : "";
     throw new UsageError(`${path}: ${error.message}${advice}`);
   }
 }
 
 /** Whether the standard output goes to this file. */
-function isOutput(path) {
-  const [file, output] = [statSync(path), fstatSync(process.stdout.fd)];
+function isStdout(path) {
+  const file = statSync(path);
+  const output = fstatSync(process.stdout.fd);
   return output.isFile() && file.ino === output.ino && file.dev === output.dev;
 }
 

@@ -1,36 +1,48 @@
-// Puts a page with stores and the playground into one file, which needs neither a server nor a network: `kvs-zoo
-// offline page.html`.
+// `kvs-zoo offline`: inlines the playground into an HTML page, so that the page needs neither a server nor a network.
 import { readFileSync } from "node:fs";
 import { extname } from "node:path";
 import { fileURLToPath } from "node:url";
 import { UsageError } from "./error.js";
 
-const TYPES = { ".wasm": "application/wasm", ".css": "text/css", ".json": "application/json" };
-const beside = (name) => new URL(name, import.meta.url);
-const SCRIPT = /<script\b[^>]*\bsrc=["'][^"']*kvs-zoo\.js["'][^>]*>\s*<\/script>/;
+const MIME_TYPES = { ".wasm": "application/wasm", ".css": "text/css", ".json": "application/json" };
+const SCRIPT_TAG = /<script\b[^>]*\bsrc=["'][^"']*kvs-zoo\.js["'][^>]*>\s*<\/script>/;
+/** Matches `new URL("./NAME", import.meta.url)`, by which a script refers to a file beside it. Captures the name. */
+const ASSET_URL = /new URL\(\s*["'](?:\.\/)?([\w-]+\.\w+)["'],\s*import\.meta\.url\s*\)/g;
 
-/** Replaces the addresses of files beside a script by the files themselves. */
-const inline = {
+const packageFile = (name) => new URL(name, import.meta.url);
+const dataUrl = (name) => `data:${MIME_TYPES[extname(name)]};base64,${readFileSync(packageFile(name), "base64")}`;
+
+/** An esbuild plugin that embeds the files that a script refers to as `data:` URLs. */
+const inlineAssets = {
   name: "inline",
-  setup: ({ onLoad }) =>
+  setup({ onLoad }) {
     onLoad({ filter: /\.js$/ }, ({ path }) => {
-      const address = /new URL\(\s*["'](?:\.\/)?([\w-]+\.\w+)["'],\s*import\.meta\.url\s*\)/g;
-      const data = (_, name) =>
-        `new URL("data:${TYPES[extname(name)]};base64,${readFileSync(beside(name), "base64")}")`;
-      return { contents: readFileSync(path, "utf8").replace(address, data) };
-    }),
+      const script = readFileSync(path, "utf8");
+      return { contents: script.replace(ASSET_URL, (_match, name) => `new URL("${dataUrl(name)}")`) };
+    });
+  },
 };
 
 /** Returns the page at this path with the playground in it. */
 export async function offline(path) {
   const page = readFileSync(path, "utf8");
-  if (!SCRIPT.test(page)) throw new UsageError(`${path} has no <script> with the address of kvs-zoo.js`);
-  // An optional dependency, because nothing else needs it.
+  if (!SCRIPT_TAG.test(page)) throw new UsageError(`${path} has no <script> with the address of kvs-zoo.js`);
+
+  // esbuild is an optional dependency, because only this command needs it.
   const { build } = await import("esbuild").catch(() => {
     throw new UsageError("offline needs esbuild: npm install esbuild");
   });
-  const options = { bundle: true, write: false, format: "esm", minify: true, plugins: [inline], logLevel: "silent" };
-  const { outputFiles } = await build({ ...options, entryPoints: [fileURLToPath(beside("kvs-zoo.js"))] });
+  const { outputFiles } = await build({
+    entryPoints: [fileURLToPath(packageFile("kvs-zoo.js"))],
+    bundle: true,
+    write: false,
+    format: "esm",
+    minify: true,
+    plugins: [inlineAssets],
+    logLevel: "silent",
+  });
+
+  // A literal "</script" would end the inline script early.
   const script = outputFiles[0].text.replaceAll("</script", "<\\/script");
-  return page.replace(SCRIPT, () => `<script type="module">${script}</script>`);
+  return page.replace(SCRIPT_TAG, () => `<script type="module">${script}</script>`);
 }

@@ -10,7 +10,7 @@ import { copyElement, loadProgram } from "./program.js";
  *
  * @param {object} [options]
  * @param {string} [options.staticFolder] The folder whose files the site serves as they are. The default is `static`.
- * @param {boolean} [options.quick] Whether the suggestions of a hole are left untested. They take some seconds each.
+ * @param {boolean} [options.quick] Whether to skip testing an exercise's suggested answers, which take seconds each.
  */
 export default function kvsZoo({ staticFolder = "static", quick = false } = {}) {
   copyElement(join(staticFolder, "kvs"));
@@ -20,24 +20,29 @@ export default function kvsZoo({ staticFolder = "static", quick = false } = {}) 
   };
 }
 
+/** Replaces the `kvs` blocks in a page's syntax tree, and adds the imports that their replacements need. */
 async function transform(tree, file, quick) {
   const imports = [];
-  for (const node of [...descendants(tree)].filter(({ type, lang }) => type === "code" && lang === "kvs")) {
+  const blockNodes = [...descendants(tree)].filter(({ type, lang }) => type === "code" && lang === "kvs");
+  for (const node of blockNodes) {
     const kind = node.meta?.trim() ?? "";
     const block = { schedule: node.value, kind, page: resolve(file.path), line: node.position.start.line, quick };
     await loadProgram();
+
     let compiled;
     if (namedFiles(block.schedule).length === 0) {
       compiled = await compile(block);
     } else {
+      // Leave the block to the webpack loader, so that the page is rebuilt when one of the named files changes.
       const name = `kvsBlock${imports.length}`;
       const query = Buffer.from(JSON.stringify(block)).toString("base64url");
-      // The loader ignores the file after it, so any will do.
+      // Webpack requires a file after the last "!". The loader ignores that file, so any file will do.
       imports.push(importOf(`!!kvs-zoo/block-loader.js?${query}!kvs-zoo/load`, name));
       compiled = { src: member(name, "src"), alt: member(name, "alt"), files: member(name, "files") };
     }
     Object.assign(node, elementOf(block, compiled));
   }
+
   const hasElement = [...descendants(tree)].some(({ type, name }) => type.startsWith("mdxJsx") && name === "kvs-zoo");
   if (hasElement) imports.push(importOf("kvs-zoo/load"));
   tree.children.push(...imports);
@@ -60,7 +65,7 @@ function elementOf({ schedule, kind }, { src, alt, files }) {
   return element("kvs-zoo", { schedule, files }, [withoutScripts, onPaper]);
 }
 
-// ---- the nodes of MDX
+// ---- constructors for the nodes of MDX's syntax tree
 
 function element(name, values, children = []) {
   const attributes = Object.entries(values).map(([name, value]) => ({ type: "mdxJsxAttribute", name, value }));

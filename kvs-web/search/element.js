@@ -1,12 +1,11 @@
 // <kvs-search> is the search field in the bar of the playground and of the book. It downloads the engine and the index
 // when the reader first uses it. Queries never leave the browser.
+import { createElement } from "../dom.js";
 
-/** The build puts all scripts into the top folder of the site. */
+/** The site's root folder, which is where the build puts all scripts. */
 const SITE = new URL(".", import.meta.url);
 
-const create = (name, properties) => Object.assign(document.createElement(name), properties);
-
-const field = create("input", {
+const field = createElement("input", {
   type: "search",
   ariaLabel: "Search the book and the stores",
   ariaKeyShortcuts: "/",
@@ -14,7 +13,7 @@ const field = create("input", {
   autocomplete: "off",
   maxLength: 200,
 });
-const results = create("div", { className: "results", ariaLive: "polite", tabIndex: -1 });
+const results = createElement("div", { className: "results", ariaLive: "polite", tabIndex: -1 });
 const links = () => [...results.querySelectorAll("a")];
 
 /** Resolves with a function that answers queries. It is unset after a failure, so that the next query tries again. */
@@ -26,11 +25,12 @@ async function load() {
   return (query) => engine.search(index, query);
 }
 
-const showMessage = (textContent) => results.replaceChildren(create("p", { textContent }));
-const close = () => results.replaceChildren();
+const showMessage = (textContent) => results.replaceChildren(createElement("p", { textContent }));
+const closeResults = () => results.replaceChildren();
 
 async function showResults() {
   if (field.value.trim() && !results.hasChildNodes()) showMessage("Searching…");
+
   let search;
   try {
     loading ??= load();
@@ -39,36 +39,37 @@ async function showResults() {
     loading = undefined;
     return showMessage("The search couldn't be loaded. Check your connection, and try again.");
   }
-  // The reader may have left during the download.
-  if (!field.value.trim() || document.activeElement !== field) return close();
+
+  // The reader may have cleared or left the field during the download.
+  if (!field.value.trim() || document.activeElement !== field) return closeResults();
   const found = search(field.value);
   if (found.length === 0) return showMessage("Nothing found. Try other words.");
   results.replaceChildren(...found.map(linkTo));
 }
 
 function linkTo({ title, place, summary, address }) {
-  const link = create("a", { href: new URL(address, SITE) });
+  const link = createElement("a", { href: new URL(address, SITE) });
   link.append(
-    create("b", { textContent: title }),
+    createElement("b", { textContent: title }),
     " ",
-    create("small", { textContent: place === title ? "" : place }),
-    create("span", { textContent: summary }),
+    createElement("small", { textContent: place === title ? "" : place }),
+    createElement("span", { textContent: summary }),
   );
   return link;
 }
 
-async function onKey(event) {
+async function onKeyDown(event) {
   // Otherwise, the book would turn its pages, and the playground would run its shortcuts.
   event.stopPropagation();
   if (event.key === "ArrowDown" || event.key === "ArrowUp") {
     event.preventDefault();
-    const stops = [field, ...links()];
+    const focusOrder = [field, ...links()];
     const step = event.key === "ArrowDown" ? 1 : -1;
-    stops[stops.indexOf(event.target) + step]?.focus();
+    focusOrder[focusOrder.indexOf(event.target) + step]?.focus();
   } else if (event.key === "Escape") {
     field.value = "";
     field.focus();
-    close();
+    closeResults();
   } else if (event.key === "Enter" && event.target === field) {
     await showResults();
     links()[0]?.click();
@@ -77,13 +78,13 @@ async function onKey(event) {
 
 field.addEventListener("focus", showResults);
 field.addEventListener("input", showResults);
-field.addEventListener("keydown", onKey);
-results.addEventListener("keydown", onKey);
+field.addEventListener("keydown", onKeyDown);
+results.addEventListener("keydown", onKeyDown);
 results.addEventListener("click", ({ target }) => {
   if (!target.closest("a")) return;
   field.value = "";
   field.blur();
-  close();
+  closeResults();
 });
 
 /** Whether the reader's last click or focus was in the search. */
@@ -91,10 +92,11 @@ let isInUse = false;
 for (const type of ["pointerdown", "focusin"]) {
   addEventListener(type, ({ target }) => {
     isInUse = target === field || results.contains(target);
-    if (!isInUse) close();
+    if (!isInUse) closeResults();
   });
 }
 
+// The key "/" focuses the search field from anywhere on the page.
 addEventListener("keydown", (event) => {
   const [target] = event.composedPath();
   const isTyping = target.isContentEditable || target.matches?.("input, textarea, select");
@@ -104,7 +106,10 @@ addEventListener("keydown", (event) => {
 });
 
 class SiteSearch extends HTMLElement {
-  /** The playground renders its bar again once its program is loaded. The field moves along, with the query in it. */
+  /**
+   * The playground replaces this element once its program has loaded. All instances share one field, so a query that
+   * the reader has begun to type survives.
+   */
   connectedCallback() {
     this.role = "search";
     this.append(field, results);

@@ -9,11 +9,11 @@ const RESULTS_MAX = 8;
 const FIELD_WEIGHTS = { title: 3, topics: 2, place: 1, text: 1 };
 /** How much more an entry counts if the query is its whole title. */
 const EXACT_TITLE_WEIGHT = 2;
-/** A shorter word is too close to other words to be treated as a typo. */
+/** Typos are corrected only in words of at least this length. Shorter words resemble too many other words. */
 const TYPO_LENGTH_MIN = 5;
 /** The share of a word's letters that may be wrong. */
 const TYPO_SHARE = 0.2;
-/** A shorter stem may begin an unrelated word, as "cat" begins "catalog". */
+/** An unknown word is never cut shorter than this, or a search for "catalog" could find "cat". */
 const STEM_LENGTH_MIN = 6;
 
 /** Words that make a query a question, and say nothing about its topic. */
@@ -38,7 +38,7 @@ const SYNONYMS = new Map(
   }).map(([other, ours]) => [stemmer(other), stemmer(ours)]),
 );
 
-/** Returns the form in which the index has a word, or null if it leaves the word out. */
+/** Returns the form in which a word is indexed, or null for a stop word. */
 function normalize(word) {
   const lowercase = word.toLowerCase();
   if (STOP_WORDS.has(lowercase)) return null;
@@ -68,28 +68,39 @@ export const loadIndex = (json) => MiniSearch.loadJSONAsync(json, OPTIONS);
 
 /** Returns the best entries for a query, each with its `title`, `place`, `summary` and `address`. */
 export function search(index, query) {
-  const isUnknown = (term) => index.search(term, { processTerm: (same) => same }).length === 0;
-  // The stemmer fails at a half-typed or misspelled ending, so look for the stem: "linearizab" begins with "lineariz".
-  const toKnownStem = (term) => {
-    for (let length = term?.length; length >= STEM_LENGTH_MIN; length--) {
-      if (!isUnknown(term.slice(0, length))) return term.slice(0, length);
-    }
-    return term;
-  };
-  const wanted = normalizeAll(query);
+  const normalizedQuery = normalizeAll(query);
   const results = index.search(query, {
-    processTerm: (word) => toKnownStem(normalize(word)),
+    processTerm: (word) => longestKnownPrefix(index, normalize(word)),
     boost: FIELD_WEIGHTS,
     boostDocument: (_id, _term, { title, weight }) =>
-      normalizeAll(title) === wanted ? weight * EXACT_TITLE_WEIGHT : weight,
+      normalizeAll(title) === normalizedQuery ? weight * EXACT_TITLE_WEIGHT : weight,
     // Only a word that the book doesn't have is taken for a typo, or for the beginning of a longer one.
-    prefix: isUnknown,
-    fuzzy: (term) => (term.length >= TYPO_LENGTH_MIN && isUnknown(term) ? TYPO_SHARE : false),
+    prefix: (term) => !isIndexed(index, term),
+    fuzzy: (term) => (term.length >= TYPO_LENGTH_MIN && !isIndexed(index, term) ? TYPO_SHARE : false),
   });
-  // A term leads to the section that teaches it, so only the better of the two is listed.
+
+  // A glossary term has the same address as the section that teaches it. List only the higher-ranked of the two.
   const byAddress = new Map();
   for (const result of results) {
     if (!byAddress.has(result.address)) byAddress.set(result.address, result);
   }
   return [...byAddress.values()].slice(0, RESULTS_MAX);
+}
+
+/** Returns whether any entry contains this term, which is already normalized. */
+function isIndexed(index, term) {
+  return index.search(term, { processTerm: (unchanged) => unchanged }).length > 0;
+}
+
+/**
+ * Cuts a term down to its longest indexed prefix, if it has one. This removes the half-typed and misspelled endings
+ * that the stemmer doesn't recognize: "linearizab" becomes "lineariz".
+ */
+function longestKnownPrefix(index, term) {
+  if (term === null) return null;
+  for (let length = term.length; length >= STEM_LENGTH_MIN; length--) {
+    const prefix = term.slice(0, length);
+    if (isIndexed(index, prefix)) return prefix;
+  }
+  return term;
 }

@@ -1,35 +1,41 @@
-// Completes the pages that mdBook has written. Their Markdown stays plain, and readers need no script for any of this.
+// Post-processes the HTML that mdBook has written: adds metadata and chapter headers, and colors the names of people.
+// Doing this in the build keeps the Markdown plain, and works for readers without JavaScript.
 import { readFileSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { chapters } from "./chapters.mjs";
+import { CHECKSUM } from "./files.mjs";
 import { withPreview } from "./previews.mjs";
 import { withReportAddress } from "./reports.mjs";
 
-/** Which client each person is in the scenes. That decides the name's color. */
+/** The client number that each person has in the scenes, which determines the color of the person's name. */
 export const PEOPLE = { Alice: 1, Ann: 1, Bob: 2, Carol: 3 };
 /** The parts of a page in which names stay as they are: some elements, and all tags. */
 const SKIPPED = String.raw`<(a|button|code|h\d|script|svg)\b.*?</\1>|<(?:"[^"]*"|[^">])*>`;
+/** Captures a name. It matches the skipped parts first, so that names inside them are never captured. */
 const NAME = new RegExp(String.raw`${SKIPPED}|\b(${Object.keys(PEOPLE).join("|")})\b(?:’s)?`, "gs");
 /** A description ends with the sentence that reaches this many characters. */
 const DESCRIPTION_LENGTH = 110;
+/** Matches the name of a script or style sheet that a page loads from the folder above the book. */
+const ASSET_NAME = /(?<=<(?:link|script) [^>]*\.\.\/)[\w.]+(?=")/g;
 
-/** Completes the book in the folder of the built page. */
+/** Post-processes all pages in `dist`/book. `site` is the URL at which the site is published, if known. */
 export function completeBook(dist, site) {
-  const named = new Map(readdirSync(dist).map((name) => [name.replace(/-[0-9a-f]{16}/, ""), name]));
-  const withNewNames = (html) =>
-    html.replace(/(?<=<(?:link|script) [^>]*\.\.\/)[\w.]+(?=")/g, (name) => named.get(name) ?? name);
+  const namesWithChecksum = new Map(readdirSync(dist).map((name) => [name.replace(CHECKSUM, ""), name]));
   for (const page of readdirSync(join(dist, "book"), { recursive: true })) {
     if (!page.endsWith(".html") || page === "toc.html") continue;
+
     const path = `book/${page}`;
-    writeFileSync(join(dist, path), withNewNames(completePage(readFileSync(join(dist, path), "utf8"), path, site)));
+    const completed = completePage(readFileSync(join(dist, path), "utf8"), path, site);
+    const html = completed.replace(ASSET_NAME, (name) => namesWithChecksum.get(name) ?? name);
+    writeFileSync(join(dist, path), html);
   }
 }
 
-/** Adds the description, the link preview, the openings and the colors of names to the page at this path. */
+/** Adds the description, the link preview, the chapter headers and the colors of names to the page at this path. */
 export function completePage(html, path, site) {
   const [main] = /<main>.*<\/main>/s.exec(html);
   const completed = html
-    .replace(main, () => withOpenings(withPeople(main)))
+    .replace(main, () => withChapterHeaders(withColoredNames(main)))
     .replace("</title>", (end) => `${end}\n<meta name="description" content="${description(main)}">`);
   return withReportAddress(withPreview(completed, path, site));
 }
@@ -42,14 +48,20 @@ function description(main) {
   return sentences.replaceAll('"', "&quot;");
 }
 
-const withPeople = (main) =>
-  main.replace(NAME, (all, _tag, name) => (name ? `<span class="person client-${PEOPLE[name]}">${all}</span>` : all));
+function withColoredNames(main) {
+  return main.replace(NAME, (match, _skippedTag, name) => {
+    if (!name) return match;
+    return `<span class="person client-${PEOPLE[name]}">${match}</span>`;
+  });
+}
 
-/** Finds chapters by their titles, because the page for printing has all of them. */
-const withOpenings = (main) =>
-  main.replace(/<h1.*?<\/h1>/g, (heading) => {
+/** Wraps each chapter's title in a header with its number, subtitle and emblem. */
+function withChapterHeaders(main) {
+  return main.replace(/<h1.*?<\/h1>/g, (heading) => {
+    // Look the chapter up by title instead of by path, because print.html contains all chapters.
     const chapter = chapters.find(({ title }) => heading.includes(`>${title}<`));
     if (!chapter) return heading;
     return `<header class="opening emblems"><p class="number">Chapter ${chapter.number}</p>${heading}
       <p class="subtitle">${chapter.subtitle}</p>${chapter.emblem}</header>`;
   });
+}

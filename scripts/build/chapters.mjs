@@ -2,10 +2,10 @@
 import { read } from "./tools.mjs";
 
 const LINK = /<li><a href="(?<path>[^"]+)"[^>]*>(?<emblem><svg.*?<\/svg>)/;
-const WORDS = /<b>(?<number>\d+)\. (?<title>.*?)<\/b> <span>(?<subtitle>.*?)</;
-const CARD = new RegExp(LINK.source + WORDS.source, "gs");
+const CAPTION = /<b>(?<number>\d+)\. (?<title>.*?)<\/b> <span>(?<subtitle>.*?)</;
+const CARD = new RegExp(LINK.source + CAPTION.source, "gs");
 
-/** The cards with the apostrophes that mdBook prints. */
+/** The HTML of the cards. Apostrophes are made curly, so that titles match the headings that mdBook writes. */
 const cards = read("kvs-web/src/model/front/chapters.html").replaceAll("'", "’");
 
 /** Each chapter's `path` in the site and its `number`, and its `emblem`, `title` and `subtitle` as HTML. */

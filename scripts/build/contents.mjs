@@ -1,21 +1,27 @@
-// The pages of the chapters, and what a reader can solve on each. book/theme/memory imports them as "book-pages".
+// Lists the book's pages with the scenes that a reader can solve on each. The scripts in book/theme/memory import this
+// list as "book-pages", to show the reader's progress.
 import { read } from "./tools.mjs";
 
-/** A line of SUMMARY.md. The reference is in a folder, so its lines don't match. */
+/** Matches an entry of SUMMARY.md. Paths with a folder don't match, which leaves out the reference pages. */
 const ENTRY = /^(?<indent> *)- \[(?<title>.*)\]\((?<name>[\w-]+)\.md\)/gm;
-/** A scene with one of these lines sends `kvs-zoo:solved`. */
+/** Matches the statements that give the reader something to solve. Such a scene sends the event `kvs-zoo:solved`. */
 const SOLVABLE = /^(task|puzzle|ask|order|hole|carry) /m;
 
 /** Returns each page's `file`, `title` and `scenes`, and the file with which its `chapter` begins. */
-export function bookPages(source = (path) => read(`book/src/${path}`)) {
+export function bookPages(readSource = (path) => read(`book/src/${path}`)) {
   const pages = [];
-  for (const { groups } of source("SUMMARY.md").matchAll(ENTRY)) {
+  for (const { groups } of readSource("SUMMARY.md").matchAll(ENTRY)) {
     const file = `${groups.name}.html`;
-    const scenes = scenesIn(source(`${groups.name}.md`)).filter((path) => SOLVABLE.test(source(path)));
-    pages.push({ file, title: groups.title, scenes, chapter: groups.indent ? pages.at(-1).chapter : file });
+    const scenes = scenesIn(readSource(`${groups.name}.md`)).filter((path) => SOLVABLE.test(readSource(path)));
+    // An indented entry continues the chapter above it.
+    const chapter = groups.indent ? pages.at(-1).chapter : file;
+    pages.push({ file, title: groups.title, scenes, chapter });
   }
   return pages;
 }
 
-/** Leaves out the scenes that are folded away: a page is finished without them. */
-const scenesIn = (text) => text.replace(/<details.*?<\/details>/gs, "").match(/(?<=<kvs-zoo [^>]*src=")[^"]+/g) ?? [];
+/** Returns the paths of a page's scenes. Scenes inside <details> are optional, so they don't count as progress. */
+function scenesIn(markdown) {
+  const required = markdown.replace(/<details.*?<\/details>/gs, "");
+  return required.match(/(?<=<kvs-zoo [^>]*src=")[^"]+/g) ?? [];
+}

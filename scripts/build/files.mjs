@@ -1,4 +1,5 @@
-// Collects the files of the page, and names them for a release.
+// Produces the files of the playground. `collect` bundles the scripts and gathers the styles and fonts, `withChecksum`
+// renames them for caching, and `serviceWorker` makes them available offline.
 import { createHash } from "node:crypto";
 import { readFileSync, readdirSync } from "node:fs";
 import { basename, join } from "node:path";
@@ -6,7 +7,7 @@ import { bookPages } from "./contents.mjs";
 import { styles } from "./styles.mjs";
 import { esbuild, packages, read, root, run } from "./tools.mjs";
 
-/** The sources of the scripts. The program finds those named `playground_PART.js` by its own name. */
+/** The entry point of each bundle. The program derives the URLs of the `playground_` bundles from its own URL. */
 const SCRIPTS = {
   page: "kvs-web/embed/page.js",
   memory: "book/theme/memory/main.js",
@@ -17,6 +18,7 @@ const SCRIPTS = {
   playground_editor: "kvs-web/code/editor.js",
   playground_code: "kvs-web/code/code.js",
 };
+/** The files of kvs-web/embed that are published without bundling. */
 const COPIED = ["embed.html", "kvs-zoo-frame.js", "kvs-zoo.d.ts", "add-stills.mjs"];
 const FONTS = {
   "font_text.woff2": "@fontsource/source-serif-4/files/source-serif-4-latin-400-normal.woff2",
@@ -30,7 +32,7 @@ export const fonts = () =>
 
 const SCRIPT_OPTIONS = { format: "esm", target: "es2022", minify: true, charset: "utf8", legalComments: "none" };
 
-/** Bundles scripts with all that they import, except for the other files of the page. */
+/** Bundles scripts with all that they import, except for imports of files that are published separately. */
 export async function bundle(entryPoints, options) {
   const { outputFiles } = await esbuild.build({
     ...SCRIPT_OPTIONS,
@@ -47,8 +49,8 @@ export async function bundle(entryPoints, options) {
   return new Map(outputFiles.map(({ path, text }) => [basename(path), text]));
 }
 
-/** Returns a plugin for esbuild that provides a module which is no file. */
-const provide = (path, contents) => ({
+/** Returns an esbuild plugin that resolves imports of `path` to a module with these contents. */
+const virtualModule = (path, contents) => ({
   name: path,
   setup({ onResolve, onLoad }) {
     onResolve({ filter: new RegExp(`^${path}$`) }, () => ({ path, namespace: path }));
@@ -56,27 +58,27 @@ const provide = (path, contents) => ({
   },
 });
 
-/** Returns the scenes that switch something off, and so may be attacks, with form feeds between them. */
+/** Returns the scenes that turn an option off, separated by form feeds. They serve as attacks on a reader's code. */
 function attacks() {
   const paths = readdirSync(join(root, "book/src/scenes"), { recursive: true }).filter((path) => path.endsWith(".kvs"));
   const scenes = paths.sort().map((path) => read(`book/src/scenes/${path}`));
   return scenes.filter((scene) => /^zoo .*=off/m.test(scene)).join("\f");
 }
 
-/** Returns the text of a module with the functions that the page can show: ours, and those of a crate with stores. */
+/** Returns a JavaScript module with the Rust functions that the playground can show, from our crates and `crate`. */
 export function excerpts(crate) {
   const folders = new Set(["kvs-process", "kvs-core", "book/code", crate].map((folder) => join(folder, "src")));
   return run("cargo", "run", "--quiet", "--package=kvs-excerpts", ...folders);
 }
 
 /**
- * Returns the files that all builds have, by the names that the sources use. `rust` has the program's files from Trunk,
- * and `excerpts.js`.
+ * Returns the files that both development and release builds have, still without checksums in their names. `rust` holds
+ * the files that are generated from Rust: Trunk's output and `excerpts.js`.
  */
 export async function collect(rust) {
   const plugins = [
-    provide("excerpts", rust.get("excerpts.js")),
-    provide("book-pages", `export default ${JSON.stringify(bookPages())}`),
+    virtualModule("excerpts", rust.get("excerpts.js")),
+    virtualModule("book-pages", `export default ${JSON.stringify(bookPages())}`),
   ];
   return new Map([
     ...(await bundle(SCRIPTS, { plugins, define: { HAS_PAGE: "true" } })),
@@ -86,38 +88,53 @@ export async function collect(rust) {
     ["playground_attacks.txt", attacks()],
     ["playground.js", (await esbuild.transform(rust.get("playground.js"), SCRIPT_OPTIONS)).code],
     ["playground_bg.wasm", rust.get("playground_bg.wasm")],
-    // The types use `Symbol.dispose`, which TypeScript knows only by this library.
+    // The types use `Symbol.dispose`, which TypeScript declares only in this library.
     ["playground.d.ts", `/// <reference lib="esnext.disposable" />\n${rust.get("playground.d.ts")}`],
   ]);
 }
 
-/** The files that keep their names in all releases, because authors and readers know them. */
-const KNOWN = ["index.html", ...COPIED, "playground.d.ts", "licenses.txt"];
+/** The files that keep their names in all releases, because authors and readers link to them. */
+const STABLE_NAMES = ["index.html", ...COPIED, "playground.d.ts", "licenses.txt"];
+const CHECKSUM_DIGITS = 16;
+/** Matches the part of a file name that `withChecksum` has inserted. */
+export const CHECKSUM = new RegExp(`-[0-9a-f]{${CHECKSUM_DIGITS}}`);
+/** Matches a file name in quotes or in a CSS `url()`. */
+const FILE_REFERENCE = /(?<=["'](?:\.\/)?|url\()[\w-]+\.\w+(?=["')])/g;
 
 /**
- * Puts a checksum of all files into their names: `playground_bg.wasm` becomes `playground-CHECKSUM_bg.wasm`. Browsers
- * can keep such files forever. The files with known names refer only to these, so a page never mixes two releases.
+ * Puts a checksum of all files into their names, so that browsers can cache them forever: `playground_bg.wasm` becomes
+ * `playground-CHECKSUM_bg.wasm`. References between the files are updated, so a page never mixes two releases.
  */
 export function withChecksum(files) {
+  const checksum = checksumOf(files);
+  const rename = (name) => {
+    if (!files.has(name) || STABLE_NAMES.includes(name)) return name;
+    return name.replace(/[._]/, `-${checksum}$&`);
+  };
+
+  const renamed = new Map();
+  for (const [name, contents] of files) {
+    const hasReferences = /\.(js|html|css)$/.test(name);
+    renamed.set(rename(name), hasReferences ? String(contents).replace(FILE_REFERENCE, rename) : contents);
+  }
+
+  // Authors load these two scripts by their plain names. kvs-zoo.js is a full copy, which saves each page a request.
+  const program = `"./${rename("playground.js")}"`;
+  renamed.set("playground.js", `export * from ${program}; export { default } from ${program};\n`);
+  renamed.set("kvs-zoo.js", renamed.get(rename("kvs-zoo.js")));
+  return renamed;
+}
+
+function checksumOf(files) {
   const hash = createHash("sha256");
   for (const name of [...files.keys()].sort()) hash.update(`\0${name}\0`).update(files.get(name));
-  const checksum = hash.digest("hex").slice(0, 16);
-  const rename = (name) => (files.has(name) && !KNOWN.includes(name) ? name.replace(/[._]/, `-${checksum}$&`) : name);
-  const withNewNames = (text) => text.replace(/(?<=["'](?:\.\/)?|url\()[\w-]+\.\w+(?=["')])/g, rename);
-
-  const named = new Map();
-  for (const [name, contents] of files)
-    named.set(rename(name), /\.(js|html|css)$/.test(name) ? withNewNames(String(contents)) : contents);
-  // Authors know these two as well. The element is a copy, which saves a chapter one request.
-  const program = `"./${rename("playground.js")}"`;
-  named.set("playground.js", `export * from ${program}; export { default } from ${program};\n`);
-  return named.set("kvs-zoo.js", named.get(rename("kvs-zoo.js")));
+  return hash.digest("hex").slice(0, CHECKSUM_DIGITS);
 }
 
 /** The files that the playground never fetches. */
 const FOR_AUTHORS = /\.d\.ts$|\.mjs$|^licenses/;
 
-/** Returns a service worker that keeps these files. */
+/** Returns a service worker that caches these files. */
 export async function serviceWorker(names) {
   const FILES = JSON.stringify(names.filter((name) => !FOR_AUTHORS.test(name)).sort());
   return (await esbuild.transform(read("kvs-web/embed/sw.js"), { minify: true, define: { FILES } })).code;

@@ -1,4 +1,5 @@
-// Completes the page, and builds its book. Trunk calls this after it has built the program and written index.html.
+// The entry point of the site's build. Trunk runs it after compiling the WebAssembly program and writing index.html. It
+// adds the playground's scripts and styles, builds the book, and creates the search index and the pictures.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { appendFileSync, copyFileSync, readFileSync, readdirSync, rmSync, writeFileSync } from "node:fs";
@@ -10,64 +11,78 @@ import { licenses } from "./licenses.mjs";
 import { previews, withPreview } from "./previews.mjs";
 import { withReportAddress } from "./reports.mjs";
 import { searchIndex } from "./search.mjs";
-import { gallery, start, stills } from "./stills.mjs";
+import { gallery, startProgram, stills } from "./stills.mjs";
 import { readFiles, root, run, writeFiles } from "./tools.mjs";
 
 const dist = process.env.TRUNK_STAGING_DIR;
 const isRelease = process.env.TRUNK_PROFILE === "release";
-/** The address at which the page is published, if that is known. */
+/** The address at which the site is published, if that is known. */
 const site = process.env.KVS_ZOO_SITE;
 const built = readFiles(dist);
 const index = String(built.get("index.html"));
 
-// An author's own index.html names another crate: see book/src/reference/api.md.
+// Find the crate that Trunk has built. Authors can name their own in index.html: see book/src/reference/api.md.
 const [link] = /<link\b[^>]*\brel="rust"[^>]*>/.exec(readFileSync(process.env.TRUNK_HTML_FILE, "utf8"));
 const attribute = (name) => new RegExp(`\\s${name}="(.*?)"`).exec(link)?.[1] ?? "";
-const crate = relative(root, resolve(process.env.TRUNK_SOURCE_DIR, attribute("href").replace(/Cargo\.toml$/, "")));
+const crateHref = attribute("href").replace(/Cargo\.toml$/, "");
+const crate = relative(root, resolve(process.env.TRUNK_SOURCE_DIR, crateHref));
 const isOurCrate = crate === "kvs-web";
 
 try {
-  const [program] = await Promise.all([buildPage(), buildBook()]);
-  // The index is made from the plain pages, whose headings are not yet inside openings.
-  writeFileSync(join(dist, "book/search.json"), await searchIndex(dist, program.stores()));
-  completeBook(dist, site);
-  if (isRelease) writeFiles(dist, await previews());
-  if (isOurCrate) writeFiles(join(dist, "book/reference/gallery"), gallery(program));
-  // Some hosts look for this page at the top, and others in the nearest folder.
-  for (const folder of ["", "book"]) copyFileSync(join(root, "kvs-web/embed/404.html"), join(dist, folder, "404.html"));
-  // An author's list may lack the stores of the book's scenes.
-  if (isRelease && isOurCrate) await run(process.execPath, join(dist, "add-stills.mjs"), join(dist, "book"));
+  await buildSite();
 } catch (error) {
-  const isMissing = error.code === "ENOENT" && error.syscall.startsWith("spawn");
-  console.error(isMissing ? `${error.path} is missing: scripts/setup installs it.` : error.message);
+  const isToolMissing = error.code === "ENOENT" && error.syscall.startsWith("spawn");
+  console.error(isToolMissing ? `${error.path} is missing: scripts/setup installs it.` : error.message);
   process.exitCode = 1;
 }
 
-/** Returns the program. A development build lacks the stores' pictures and the licenses, which take some seconds. */
-async function buildPage() {
-  const files = await collect(built.set("excerpts.js", await excerpts(isOurCrate ? "book/code" : crate)));
+async function buildSite() {
+  const [program] = await Promise.all([buildPlayground(), buildBook()]);
+
+  // Index the pages first: `completeBook` wraps their titles in headers, where the indexer wouldn't find them.
+  writeFileSync(join(dist, "book/search.json"), await searchIndex(dist, program.stores()));
+  completeBook(dist, site);
+
+  if (isRelease) writeFiles(dist, await previews());
+  if (isOurCrate) writeFiles(join(dist, "book/reference/gallery"), gallery(program));
+  // Some hosts look for the error page in the root folder, and others in the nearest folder.
+  for (const folder of ["", "book"]) copyFileSync(join(root, "kvs-web/embed/404.html"), join(dist, folder, "404.html"));
+  // An author's crate may lack the stores that the book's scenes need.
+  if (isRelease && isOurCrate) await run(process.execPath, join(dist, "add-stills.mjs"), join(dist, "book"));
+}
+
+/**
+ * Writes the playground's files, and returns the module of the running program. A development build skips the stores'
+ * pictures and the licenses, which take several seconds.
+ */
+async function buildPlayground() {
+  built.set("excerpts.js", await excerpts(isOurCrate ? "book/code" : crate));
+  const files = await collect(built);
   files.set("index.html", withReportAddress(withPreview(index, "index.html", site)));
-  const program = await start(built.get("playground.js"), built.get("playground_bg.wasm"));
+
+  const program = await startProgram(built.get("playground.js"), built.get("playground_bg.wasm"));
   files.set("stills.json", JSON.stringify(isRelease ? stills(program) : {}));
   if (isRelease) files.set("licenses.txt", await licenses(crate, attribute("data-cargo-features")));
-  const named = withChecksum(files);
-  // During development, the browser would keep the files of every build.
-  named.set("sw.js", await serviceWorker(isRelease ? ["./", ...named.keys()] : []));
-  writeFiles(dist, named);
+
+  const renamed = withChecksum(files);
+  // Cache nothing during development, or the browser would store the files of every build.
+  renamed.set("sw.js", await serviceWorker(isRelease ? ["./", ...renamed.keys()] : []));
+  writeFiles(dist, renamed);
   rmSync(join(dist, "playground_bg.wasm"));
   return program;
 }
 
-/** Fails at warnings, too: mdBook only logs a listing that it can't include, and goes on. */
+/** Runs mdBook. Warnings count as errors, because mdBook only logs a listing that it can't include, and continues. */
 async function buildBook() {
   const options = { cwd: root, env: { ...process.env, MDBOOK_LOG: "warn" }, stdio: ["ignore", "inherit", "pipe"] };
   const mdbook = spawn("mdbook", ["build", "book", "--dest-dir", join(dist, "book")], options);
   const [problems, [status]] = await Promise.all([text(mdbook.stderr), once(mdbook, "close")]);
   if (problems || status !== 0) throw new Error(`mdbook has failed.\n${problems}`);
 
-  // `trunk serve` adds a script to index.html that reloads it after each build. The chapters get that, too.
-  const [reload] = /<script>.*?<\/script>/s.exec(index) ?? [];
-  if (!reload) return;
-  for (const page of readdirSync(join(dist, "book"), { recursive: true }))
-    if (page.endsWith(".html")) appendFileSync(join(dist, "book", page), reload);
+  // `trunk serve` adds a script to index.html that reloads it after each build. Copy it into the book.
+  const [reloadScript] = /<script>.*?<\/script>/s.exec(index) ?? [];
+  if (!reloadScript) return;
+  for (const page of readdirSync(join(dist, "book"), { recursive: true })) {
+    if (page.endsWith(".html")) appendFileSync(join(dist, "book", page), reloadScript);
+  }
 }

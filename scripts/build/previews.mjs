@@ -1,12 +1,12 @@
-// What a chat or a social network shows for a link to a page. They run no scripts, and take no SVG.
+// Link previews: the title, description and picture that chat apps and social networks show for a link to the site.
+// Those services don't run scripts or accept SVG, so the build writes the tags into each page, and renders PNG files.
 import { readFileSync } from "node:fs";
-import { createRequire } from "node:module";
 import { join, posix } from "node:path";
 import { chapters } from "./chapters.mjs";
 import { fonts } from "./files.mjs";
-import { packages, read } from "./tools.mjs";
+import { packages, read, requirePackage } from "./tools.mjs";
 
-/** The preview of all pages that are no chapters. */
+/** The preview of every page that is not a chapter. */
 const COVER = {
   path: "book/index.html",
   title: "Distributed key-value stores",
@@ -16,13 +16,15 @@ const COVER = {
 /** One line of a title: as many words as fit beside the emblem. */
 const LINE = /\S.{0,15}(?= |$)/g;
 const LINE_HEIGHT = 96;
+/** The y coordinate around which the lines of a title are centered. */
+const TITLE_CENTER = 250;
 
-const pictureOf = ({ path }) => `book/previews/${posix.basename(path, ".html")}.png`;
+const picturePath = ({ path }) => `book/previews/${posix.basename(path, ".html")}.png`;
 
 /** Adds the tags of Open Graph to the page at this path. The picture's address is absolute if the site's is known. */
 export function withPreview(html, path, site) {
   const card = chapters.find((chapter) => chapter.path === path) ?? COVER;
-  const picture = pictureOf(card);
+  const picture = picturePath(card);
   const properties = {
     type: "website",
     site_name: "KVS Zoo",
@@ -31,6 +33,7 @@ export function withPreview(html, path, site) {
     image: site ? site.replace(/\/?$/, `/${picture}`) : posix.relative(posix.dirname(path), picture),
     "image:alt": card.title,
   };
+
   const tags = Object.entries(properties).map(([name, text = ""]) => `<meta property="og:${name}" content="${text}">`);
   tags.push('<meta name="twitter:card" content="summary_large_image">');
   return html.replace("</head>", (end) => [...tags, end].join("\n"));
@@ -38,18 +41,23 @@ export function withPreview(html, path, site) {
 
 /** Returns the pictures, by their paths in the site. */
 export async function previews() {
-  const { Resvg, initWasm } = createRequire(packages)("@resvg/resvg-wasm");
+  const { Resvg, initWasm } = requirePackage("@resvg/resvg-wasm");
   await initWasm(readFileSync(join(packages, "@resvg/resvg-wasm/index_bg.wasm")));
   const options = { font: { fontBuffers: [...fonts().values()] } };
-  return new Map(
-    [COVER, ...chapters].map((card) => [pictureOf(card), new Resvg(draw(card), options).render().asPng()]),
-  );
+
+  const pictures = new Map();
+  for (const card of [COVER, ...chapters]) {
+    const image = new Resvg(draw(card), options).render();
+    pictures.set(picturePath(card), image.asPng());
+  }
+  return pictures;
 }
 
+/** Returns the preview picture of a chapter or of the cover, as SVG. */
 function draw({ number, title, subtitle, emblem }) {
   const lightStyles = read("kvs-web/styles/emblems.css").replace(/light-dark\((.*?),.*?\)/g, "$1");
   const lines = title.match(LINE).map((line) => `<tspan x="80" dy="${LINE_HEIGHT}">${line}</tspan>`);
-  const top = 250 - (lines.length * LINE_HEIGHT) / 2;
+  const top = TITLE_CENTER - (lines.length * LINE_HEIGHT) / 2;
   return `<svg xmlns="http://www.w3.org/2000/svg" width="1200" height="630"
     class="emblems" font-family="Source Serif 4">
     <style>${lightStyles}</style>

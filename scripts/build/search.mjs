@@ -1,20 +1,22 @@
 // Creates the index of the site's search from the pages that mdBook has written, and from the program's stores.
 import { readFileSync } from "node:fs";
-import { createRequire } from "node:module";
 import { join, posix } from "node:path";
 import { bundle } from "./files.mjs";
-import { importText, packages, read } from "./tools.mjs";
+import { importText, read, requirePackage } from "./tools.mjs";
 
-const { parse } = createRequire(packages)("node-html-parser");
+const { parse } = requirePackage("node-html-parser");
 
 const GLOSSARY = "book/reference/glossary.html";
 /** A comment in a section can list other words under which readers look for it. */
 const KEYWORDS = /<!-- search:(.*?)-->/gs;
-/** The most characters of a result's summary. */
+/** The maximum length of a result's summary, in characters. */
 const SUMMARY_LENGTH = 150;
-/** The first pattern that matches an entry's address scales its score. A section that teaches a topic comes first. */
+/**
+ * Lowers the scores of some entries, so that the section that teaches a topic ranks first. The first pattern that
+ * matches an entry's address applies.
+ */
 const WEIGHTS = [
-  // These mention many topics in passing.
+  // These pages and sections mention many topics in passing.
   {
     pattern: /options\.html|origins\.html|#(exercises|more-to-try|find-an-answer|the-whole-|your-(raft|paxos))/,
     weight: 0.4,
@@ -27,8 +29,8 @@ const WEIGHTS = [
 const weightOf = (address) => WEIGHTS.find(({ pattern }) => pattern.test(address))?.weight ?? 1;
 const textOf = (element) => element.textContent.replace(/\s+/g, " ").trim();
 
-/** Returns the module kvs-web/search/engine.js. Node finds its packages only if it is bundled. */
-export async function searchEngine() {
+/** Imports the search engine. It has to be bundled first, because its npm packages are outside the repository. */
+async function importEngine() {
   const files = await bundle(["kvs-web/search/engine.js"]);
   return importText(files.get("engine.js"));
 }
@@ -36,7 +38,7 @@ export async function searchEngine() {
 /** Returns the index for the site in the folder `dist`, as JSON. Each store has a `name`, `title` and `summary`. */
 export async function searchIndex(dist, stores) {
   const mainOf = (page) => {
-    // The parser drops comments.
+    // The parser drops comments, so turn the keyword comments into elements.
     const html = readFileSync(join(dist, page), "utf8").replace(KEYWORDS, "<keywords>$1</keywords>");
     return parse(html).querySelector("main");
   };
@@ -45,18 +47,23 @@ export async function searchIndex(dist, stores) {
 
   const terms = termsOf(mainOf(GLOSSARY));
   const sections = pages.flatMap((page) => sectionsOf(page, mainOf(page)));
+  // A section is also found by the glossary terms that link to it.
   for (const { title, text, address } of terms) {
     const section = sections.find((section) => section.address === address);
     if (section) section.topics += ` ${title} ${text}`;
   }
+
   const entries = [...sections, ...terms, ...stores.map(storeEntry)];
-  const { createIndex } = await searchEngine();
+  const { createIndex } = await importEngine();
   return createIndex(entries.map((entry) => ({ ...entry, weight: weightOf(entry.address) })));
 }
 
+/** Splits a page at its headings, and returns an index entry for each section. Code listings are left out. */
 function sectionsOf(page, main) {
   for (const listing of main.querySelectorAll("pre")) listing.remove();
+  // Keep the words of adjacent cells from running together.
   for (const cell of main.querySelectorAll("th, td")) cell.append(" ");
+
   const place = textOf(main.querySelector("h1"));
   const sections = [];
   for (const block of main.children) {
@@ -65,6 +72,7 @@ function sectionsOf(page, main) {
       sections.push({ title: textOf(block), place, address, summary: "", topics: "", text: "" });
       continue;
     }
+
     const section = sections.at(-1);
     const field = block.tagName === "KEYWORDS" ? "topics" : "text";
     section[field] += ` ${textOf(block)}`;

@@ -1,4 +1,5 @@
-// The still pictures of the stores, and those of the gallery.
+// Draws SVG pictures during the build, by running the WebAssembly program in Node.js: the stills that <kvs-zoo> shows
+// while it loads, and the pictures of the book's gallery.
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { importText, read, root } from "./tools.mjs";
@@ -7,13 +8,17 @@ export const GALLERY = "book/src/reference/gallery";
 
 /** The widths of still pictures: phones, and the columns of common books. An element shows the closest one. */
 const WIDTHS = [350, 480, 620, 690, 750];
-/** Width and height inside the border, as kvs-web/styles/embed.css has them. */
-const sizeOf = (width) => [width - 2, Math.min(Math.max(260, 0.62 * width), 420) - 2];
+/** The stage's height is `clamp(260px, 62cqi, 420px)` in kvs-web/styles/embed.css. */
+const STAGE_HEIGHT = { min: 260, perWidth: 0.62, max: 420 };
+/** The pixels that the borders on two opposite sides take up together. */
+const BORDERS = 2;
+/** The widths in pixels at which `kvs-zoo draw` draws a schedule. */
+const GALLERY_WIDTHS = { wide: 720, narrow: 375 };
 
-/** Starts the page's program. Returns its module. */
-export async function start(script, program) {
+/** Starts the program from the contents of its two files, and returns its module. */
+export async function startProgram(script, wasm) {
   const module = await importText(script);
-  await module.default({ module_or_path: program });
+  await module.default({ module_or_path: wasm });
   return module;
 }
 
@@ -22,30 +27,36 @@ export function gallery({ Run }) {
   const files = new Map();
   for (const name of readdirSync(join(root, GALLERY)).filter((name) => name.endsWith(".kvs"))) {
     const run = new Run({ schedule: read(`${GALLERY}/${name}`) });
-    files.set(name.replace(".kvs", ".svg"), run.storySvg(720));
-    files.set(name.replace(".kvs", "-narrow.svg"), run.storySvg(375));
+    files.set(name.replace(".kvs", ".svg"), run.storySvg(GALLERY_WIDTHS.wide));
+    files.set(name.replace(".kvs", "-narrow.svg"), run.storySvg(GALLERY_WIDTHS.narrow));
   }
   return files;
 }
 
-/**
- * Returns the still pictures that <kvs-zoo> shows until the program is loaded: for each store its first moment in
- * several widths. The program draws them itself.
- */
+/** Returns a picture of each store's initial state in several widths, as `{ [store]: { [width]: svg } }`. */
 export function stills({ Run, stores }) {
-  const draw = (run) => Object.fromEntries(WIDTHS.map((width) => [width, shortened(run.svg(...sizeOf(width)))]));
-  const all = {};
-  for (const { name } of stores()) all[name] = draw(new Run({ store: name }));
-  return all;
+  const byStore = {};
+  for (const { name } of stores()) {
+    const run = new Run({ store: name });
+    byStore[name] = Object.fromEntries(WIDTHS.map((width) => [width, drawStill(run, width)]));
+  }
+  return byStore;
 }
 
-/** What only clicks and screen readers need, and the styles, which the element has. */
-const UNSEEN =
-  /<style>.*?<\/style>|<(path|line|circle) class="reach"[^>]*><\/\1>| (role|tabindex|xmlns|aria-[a-z]+|data-[a-z]+)="[^"]*"/gs;
+function drawStill(run, width) {
+  const height = Math.min(Math.max(STAGE_HEIGHT.min, STAGE_HEIGHT.perWidth * width), STAGE_HEIGHT.max);
+  const svg = minify(run.svg(width - BORDERS, height - BORDERS));
+  // Let the picture stretch, because an element is rarely exactly this wide.
+  return svg.replace("<svg", '<svg preserveAspectRatio="none"');
+}
 
-const shortened = (svg) =>
-  svg
-    .replace(UNSEEN, "")
-    // Whole pixels are exact enough for some seconds, and compress better.
-    .replace(/(?<=[" (])-?\d+\.\d(?=[" )])/g, (number) => Math.round(number))
-    .replace("<svg", '<svg preserveAspectRatio="none"');
+/** Removes what a still doesn't need: it isn't interactive, and the element already has the styles. */
+function minify(svg) {
+  const styles = /<style>.*?<\/style>/gs;
+  const clickTargets = /<(path|circle) class="reach"[^>]*><\/\1>/g;
+  const invisibleAttributes = / (role|tabindex|xmlns|aria-[a-z]+|data-[a-z]+)="[^"]*"/g;
+  const stripped = svg.replace(styles, "").replace(clickTargets, "").replace(invisibleAttributes, "");
+
+  // Whole pixels compress better, and are precise enough for a picture that shows for a few seconds.
+  return stripped.replace(/(?<=[" (])-?\d+\.\d(?=[" )])/g, (number) => Math.round(number));
+}

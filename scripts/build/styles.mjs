@@ -1,11 +1,14 @@
-// The style sheets of the page, of the element, and of exported pictures.
+// Builds the style sheets of the playground, of the element <kvs-zoo>, and of exported pictures, with Lightning CSS.
 import { join } from "node:path";
 import { lightningcss, read, root } from "./tools.mjs";
 
 const bundle = (path, visitor) => lightningcss.bundle({ filename: join(root, path), minify: true, visitor }).code;
 
-/** The page around an element can make a rem any length. */
-const REM_TO_PIXELS = { Length: ({ unit, value }) => (unit === "rem" ? { unit: "px", value: 16 * value } : undefined) };
+const PIXELS_PER_REM = 16;
+/** Converts `rem` to pixels, so that an element's size doesn't depend on the font size of the page that embeds it. */
+const REM_TO_PIXELS = {
+  Length: ({ unit, value }) => (unit === "rem" ? { unit: "px", value: PIXELS_PER_REM * value } : undefined),
+};
 
 export const styles = () =>
   new Map([
@@ -15,34 +18,49 @@ export const styles = () =>
   ]);
 
 /**
- * Returns a style sheet of kvs-draw for programs that are no browsers. They know neither variables nor `light-dark()`,
- * and paint unknown colors black. So the colors become those of a light page.
+ * Returns a style sheet of kvs-draw with the literal colors of the light theme. SVG viewers other than browsers support
+ * neither variables nor `light-dark()`, and paint unknown colors black.
  */
 export function withPlainColors(name) {
-  const transform = (code, visitor) =>
-    lightningcss.transform({ filename: name, code: Buffer.from(code), visitor }).code;
-  const variables = new Map();
-  const isRoot = ({ selectors }) => selectors[0][0].kind === "root";
-  transform(read("kvs-draw/styles/stage.css"), {
-    StyleSheet({ rules }) {
-      const { value } = rules.find(({ type, value }) => type === "style" && isRoot(value));
-      for (const { property, value: variable } of value.declarations.declarations)
-        if (property === "custom") variables.set(variable.name, variable.value);
-    },
-  });
-
-  // Rules for the pointer, the keyboard and the screen don't matter to a picture.
-  const isForPicture = ({ type, value }) =>
-    type === "style" && !value.selectors.flat().some((part) => part.type.startsWith("pseudo"));
-  const withoutVariables = transform(read(`kvs-draw/styles/${name}`), {
-    Rule: (rule) => (isForPicture(rule) ? undefined : []),
+  const variables = rootVariables();
+  const withoutVariables = transform(name, read(`kvs-draw/styles/${name}`), {
+    // Returning undefined keeps a rule, and an empty list removes it.
+    Rule: (rule) => (appliesToPicture(rule) ? undefined : []),
     Variable({ name: { ident } }) {
       if (!variables.has(ident)) throw new Error(`${name}: exported pictures don't know the variable ${ident}`);
       return variables.get(ident);
     },
   });
-  const light = transform(withoutVariables, { Color: (color) => (color.type === "light-dark" ? color.light : color) });
-  // SVG has no transparent color.
-  const none = ({ property, value }) => (value.value?.alpha === 0 ? { property, raw: "none" } : undefined);
-  return String(transform(light, { Declaration: { fill: none, stroke: none } }));
+  const light = transform(name, withoutVariables, {
+    Color: (color) => (color.type === "light-dark" ? color.light : color),
+  });
+  return String(transform(name, light, { Declaration: { fill: transparentToNone, stroke: transparentToNone } }));
+}
+
+/** Returns the CSS variables that stage.css defines on `:root`, by name. */
+function rootVariables() {
+  const variables = new Map();
+  transform("stage.css", read("kvs-draw/styles/stage.css"), {
+    StyleSheet({ rules }) {
+      const rootRule = rules.find(({ type, value }) => type === "style" && value.selectors[0][0].kind === "root");
+      for (const { property, value: variable } of rootRule.value.declarations.declarations) {
+        if (property === "custom") variables.set(variable.name, variable.value);
+      }
+    },
+  });
+  return variables;
+}
+
+/** Returns false for rules such as `@media` and `:hover`, which don't matter to a static picture. */
+function appliesToPicture({ type, value }) {
+  return type === "style" && !value.selectors.flat().some((part) => part.type.startsWith("pseudo"));
+}
+
+/** Replaces a fully transparent paint with `none`, because SVG 1.1 has no transparent color. */
+function transparentToNone({ property, value }) {
+  return value.value?.alpha === 0 ? { property, raw: "none" } : undefined;
+}
+
+function transform(filename, css, visitor) {
+  return lightningcss.transform({ filename, code: Buffer.from(css), visitor }).code;
 }

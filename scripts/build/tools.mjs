@@ -1,4 +1,4 @@
-// What the steps of the build share. A step returns its files as a Map from their names to their contents.
+// Helpers that the steps of the build share. Steps pass files around as a Map from file names to contents.
 import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdirSync, readFileSync, readdirSync, writeFileSync } from "node:fs";
@@ -8,9 +8,11 @@ import { text } from "node:stream/consumers";
 import { fileURLToPath } from "node:url";
 
 export const root = fileURLToPath(new URL("../..", import.meta.url));
-/** The folder with the packages from npm. */
+/** The `node_modules` folder, which is outside the repository. The script installs the packages if they are missing. */
 export const packages = execFileSync(join(root, "scripts/lib/packages.sh"), { encoding: "utf8" }).trim();
-export const [esbuild, lightningcss] = ["esbuild", "lightningcss"].map((name) => createRequire(packages)(name));
+export const requirePackage = createRequire(packages);
+export const esbuild = requirePackage("esbuild");
+export const lightningcss = requirePackage("lightningcss");
 
 /** Returns the text of a file of the repository. */
 export const read = (path) => readFileSync(join(root, path), "utf8");
@@ -18,6 +20,7 @@ export const read = (path) => readFileSync(join(root, path), "utf8");
 /** Runs the text of a script, and returns it as a module. */
 export const importText = (script) => import(`data:text/javascript;base64,${Buffer.from(script).toString("base64")}`);
 
+/** Reads the files of a folder, but not of its subfolders. */
 export function readFiles(folder) {
   const files = readdirSync(folder, { withFileTypes: true }).filter((entry) => entry.isFile());
   return new Map(files.map(({ name }) => [name, readFileSync(join(folder, name))]));
@@ -30,9 +33,9 @@ export function writeFiles(folder, files) {
   }
 }
 
-/** Runs a command in the repository, and returns its standard output. The user sees its messages. */
-export async function run(command, ...words) {
-  const child = spawn(command, words, { cwd: root, stdio: ["ignore", "pipe", "inherit"] });
+/** Runs a command in the repository, and returns its standard output. Its standard error is passed through. */
+export async function run(command, ...args) {
+  const child = spawn(command, args, { cwd: root, stdio: ["ignore", "pipe", "inherit"] });
   const [output, [status]] = await Promise.all([text(child.stdout), once(child, "close")]);
   if (status !== 0) throw new Error(`${command} has failed: the lines above say why.`);
   return output;

@@ -4,7 +4,8 @@ import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { test } from "node:test";
-import { around, tokens } from "../../kvs-web/code/rust.js";
+import { functionAround } from "../../kvs-web/code/listing.js";
+import { tokens } from "../../kvs-web/code/rust.js";
 import { excerpts } from "../../scripts/build/files.mjs";
 
 const root = resolve(import.meta.dirname, "../..");
@@ -29,7 +30,7 @@ test("each line that sends or marks is in an excerpt, which is a whole function 
   assert.ok(calls.length > 200);
   for (const call of calls) {
     const [path, number] = call.split(":");
-    const { first, text } = around(files[path] ?? [], Number(number)) ?? assert.fail(call);
+    const { first, text } = functionAround(files[path] ?? [], Number(number)) ?? assert.fail(call);
     const lines = text.split("\n");
     assert.deepEqual(lines, linesOf(path).slice(first - 1, first - 1 + lines.length));
     // rustfmt puts the end of a function below its beginning.
@@ -44,7 +45,7 @@ test("each safety option has a line", () => {
   assert.equal(rules.length, declared.length + grep(String.raw`option\(SAFETY`).length);
   for (const { name, places } of rules) {
     const [path, number] = places[0]?.split(":") ?? assert.fail(`no line reads ${name}`);
-    assert.ok(around(files[path], Number(number)), name);
+    assert.ok(functionAround(files[path], Number(number)), name);
   }
   const texts = (name) =>
     rules

@@ -1,7 +1,8 @@
-// Shows the reader's progress in the sidebar and on "Start here".
+// Shows the reader's progress in the sidebar and in the overview on the page "Start here".
 import pages from "book-pages";
+import { createElement } from "../../../kvs-web/dom.js";
 import { controls } from "./controls.js";
-import { addressOf, element, linkToPlace, pageAt, showCount } from "./progress.js";
+import { addressOf, linkToPlace, pageAt, showCount } from "./progress.js";
 import { isSolved, watch } from "./storage.js";
 
 export function showContents() {
@@ -12,25 +13,29 @@ export function showContents() {
 
 function showInSidebar(list) {
   const links = [...list.querySelectorAll("a")].filter((link) => !link.hash && pageAt(link));
-  list.before(offer());
+  list.before(continueLinkBox());
   watch(() => links.forEach((link) => showCount(link, pageAt(link).scenes)));
 }
 
 function showOverview(overview) {
-  const list = element("ul");
-  document.querySelector("main h1").after(offer());
+  const list = createElement("ul");
+  document.querySelector("main h1").after(continueLinkBox());
   overview.append(list, ...controls());
-  watch(() => list.replaceChildren(...pages.filter((page) => page.scenes.some(isSolved)).map(row)));
+  watch(() => {
+    const startedPages = pages.filter((page) => page.scenes.some(isSolved));
+    list.replaceChildren(...startedPages.map(overviewRow));
+  });
 }
 
-function offer() {
-  const box = element("div");
+/** Returns a container that keeps the link "Continue where you left off" up to date. */
+function continueLinkBox() {
+  const box = createElement("div");
   watch(() => box.replaceChildren(linkToPlace()));
   return box;
 }
 
-function row(page) {
-  const item = element("li", {}, element("a", { href: addressOf(page) }, page.title));
+function overviewRow(page) {
+  const item = createElement("li", {}, createElement("a", { href: addressOf(page) }, page.title));
   showCount(item, page.scenes);
   return item;
 }

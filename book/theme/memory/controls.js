@@ -1,33 +1,35 @@
-// The buttons that export, import and delete all that the book remembers. Each action returns a sentence.
-import { element } from "./progress.js";
-import { addAll, announce, clear, entries, isEntry } from "./storage.js";
+// The buttons that export, import and delete the reader's saved progress. Each action returns a status message.
+import { createElement } from "../../../kvs-web/dom.js";
+import { addAll, clear, entries, isEntry, notifyWatchers } from "./storage.js";
 
 const FORMAT = "kvs-zoo progress 1";
 const FILE_NAME = "kvs-zoo-progress.json";
-/** In bytes. No browser's storage holds as much. */
-const FILE_MAX = 30_000_000;
-const REFUSALS = {
+/** A larger file is rejected unread, because it wouldn't fit into any browser's local storage. */
+const FILE_BYTES_MAX = 30_000_000;
+const STORAGE_ERRORS = {
   SecurityError: "Storage is blocked in this browser, so the book can't remember anything.",
   QuotaExceededError: "This browser's storage has no room for that file. Nothing has changed.",
 };
 
 /** Returns the buttons, and the line that says what they have done. */
 export function controls() {
-  const status = element("p", { role: "status" });
-  const reported = (action) => async () => {
+  const status = createElement("p", { role: "status" });
+  const withStatus = (action) => async () => {
     try {
       status.textContent = await action();
     } catch (error) {
-      status.textContent = REFUSALS[error.name] ?? `That didn't work: ${error.message}`;
+      status.textContent = STORAGE_ERRORS[error.name] ?? `That didn't work: ${error.message}`;
     }
-    announce();
+    notifyWatchers();
   };
-  const picker = element("input", { type: "file", accept: ".json", hidden: true });
-  picker.onchange = reported(() => importFile(picker.files[0]).finally(() => (picker.value = "")));
+
+  const picker = createElement("input", { type: "file", accept: ".json", hidden: true });
+  // Clear the picker afterward, so that choosing the same file again fires another event.
+  picker.onchange = withStatus(() => importFile(picker.files[0]).finally(() => (picker.value = "")));
   return [
-    element("button", { name: "export", onclick: reported(exportFile) }, "Export to a file"),
-    element("button", { name: "import", onclick: () => picker.click() }, "Import a file"),
-    element("button", { name: "start-over", onclick: reported(startOver) }, "Start over"),
+    createElement("button", { name: "export", onclick: withStatus(exportFile) }, "Export to a file"),
+    createElement("button", { name: "import", onclick: () => picker.click() }, "Import a file"),
+    createElement("button", { name: "start-over", onclick: withStatus(startOver) }, "Start over"),
     picker,
     status,
   ];
@@ -37,14 +39,14 @@ function exportFile() {
   if (entries().length === 0) return "This browser has saved nothing so far.";
   const text = JSON.stringify({ format: FORMAT, entries: entries() }, null, 1);
   const href = URL.createObjectURL(new Blob([text], { type: "application/json" }));
-  element("a", { href, download: FILE_NAME }).click();
+  createElement("a", { href, download: FILE_NAME }).click();
   return `${FILE_NAME} contains your progress, your code, and your Workshop files.`;
 }
 
 async function importFile(file) {
-  const added = file.size <= FILE_MAX && parse(await file.text());
-  if (!added) return "That file is damaged, or wasn't exported by this book. Nothing has changed.";
-  addAll(added);
+  const imported = file.size <= FILE_BYTES_MAX ? parse(await file.text()) : null;
+  if (!imported) return "That file is damaged, or wasn't exported by this book. Nothing has changed.";
+  addAll(imported);
   return "File imported. Everything you had already solved or typed in this browser is still there.";
 }
 

@@ -1,9 +1,10 @@
-// <kvs-progress> on the playground's front page offers to go on, and adds a count to the card of each chapter.
+// The element <kvs-progress> on the playground's front page. It links to where the reader stopped reading, and adds the
+// number of solved scenes to each chapter's card.
 import pages from "book-pages";
 import { linkToPlace, pageAt, showCount } from "./progress.js";
 import { watch } from "./storage.js";
 
-function show() {
+function showProgress() {
   document.querySelector("kvs-progress")?.replaceChildren(linkToPlace());
   for (const card of document.querySelectorAll(".tracks a")) {
     const scenes = pages.filter(({ chapter }) => chapter === pageAt(card)?.file).flatMap((page) => page.scenes);
@@ -12,11 +13,11 @@ function show() {
 }
 
 class Progress extends HTMLElement {
-  /** The program is rendering the front page anew, with its cards. */
+  /** Runs while the playground renders its front page, so it waits until the cards are in place, too. */
   connectedCallback() {
-    queueMicrotask(show);
+    queueMicrotask(showProgress);
   }
 }
 
 customElements.define("kvs-progress", Progress);
-watch(show);
+watch(showProgress);

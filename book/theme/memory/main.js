@@ -1,5 +1,5 @@
-// Lets the book remember what its reader has solved, and where she was. The build bundles this folder as memory.js,
-// together with the search field.
+// Lets the book remember which scenes the reader has solved, and where they stopped reading. The build bundles this
+// folder and the search field as memory.js.
 import "../../../kvs-web/search/element.js";
 import { showContents } from "./contents.js";
 import { keepPlace } from "./place.js";
@@ -7,5 +7,5 @@ import { followScenes } from "./scenes.js";
 
 followScenes();
 showContents();
-// The other two change the height of the text.
+// Restore the scroll position last, because the calls above change the height of the text.
 keepPlace();

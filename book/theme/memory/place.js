@@ -1,25 +1,31 @@
-// Restores the reader's place after a reload, after Back, and when she goes on in a later visit. The browser remembers
-// only a number of pixels, and the scenes get their heights later than that. So a place is a block of text, counted
-// from its heading, and its distance from the top.
-import { GO_ON, pageAt } from "./progress.js";
-import { announce, load, save } from "./storage.js";
+// Restores the reader's place after a reload, after the Back button, and when they continue in a later visit.
+//
+// The browser restores only a pixel offset, and does so before the scenes have their final heights. So this module
+// anchors a place to a block of text instead. A place has the `id` and the title (`section`) of a heading, the block's
+// `offset` from that heading in blocks, and the block's distance from the `top` of the window in pixels.
+import { CONTINUE_FRAGMENT, pageAt } from "./progress.js";
+import { load, notifyWatchers, save } from "./storage.js";
 
 /** The place is saved when the page hasn't scrolled for this long. */
 const REST_MS = 300;
 /** The layout counts as settled when it hasn't changed for this long. */
 const SETTLE_MS = 1000;
+/** A block that has moved by at most this many pixels counts as still in place. */
+const TOLERANCE_PX = 2;
 
 const main = document.querySelector("main");
 const blocks = () => [...main.querySelectorAll(":scope > :not(kvs-zoo), details.answer > :not(summary)")];
-const foldAround = (block) => block.parentElement.closest("details:not([open])");
+const closedDetailsAround = (block) => block.parentElement.closest("details:not([open])");
 const topOf = (block) => block.getBoundingClientRect().top;
 
 export function keepPlace() {
-  const [page, nameInTab] = [pageAt(location), `place${location.pathname}`];
-  addEventListener("pagehide", () => save(nameInTab, presentPlace(), "sessionStorage"));
+  // Each tab keeps a place per page, for reloads and Back. All tabs share one more place, for the next visit.
+  const page = pageAt(location);
+  const nameInTab = `place${location.pathname}`;
+  addEventListener("pagehide", () => save(nameInTab, currentPlace(), "sessionStorage"));
   if (page) saveAfterScrolling(page);
 
-  if (location.hash === GO_ON) {
+  if (location.hash === CONTINUE_FRAGMENT) {
     history.replaceState(null, "", location.pathname);
     const place = load("place");
     if (place?.file === page?.file) goTo(place);
@@ -32,58 +38,79 @@ function saveAfterScrolling({ file }) {
   let timer;
   const remember = () => {
     timer = undefined;
-    save("place", { file, ...presentPlace() });
-    announce();
+    save("place", { file, ...currentPlace() });
+    notifyWatchers();
   };
-  // Closing a tab in which she hasn't read must not move her place.
-  addEventListener("pagehide", () => timer && remember());
+  // Save only if a save is pending: closing a tab that the reader hasn't scrolled must not overwrite the place.
+  addEventListener("pagehide", () => {
+    if (timer) remember();
+  });
   document.addEventListener("scroll", () => {
     clearTimeout(timer);
     timer = setTimeout(remember, REST_MS);
   });
 }
 
-/** Returns null at the top of the page. */
-function presentPlace() {
+/** Returns the place that the window shows, or null at the top of the page. */
+function currentPlace() {
   const all = blocks();
-  const shown = all.filter((block) => !foldAround(block) && block.offsetHeight > 0);
-  const heading = shown.findLast((block) => block.matches("h2, h3") && topOf(block) < innerHeight / 2);
-  // The lines above a heading may wrap differently next time, if the font came too late for this page.
-  const block = [heading, ...shown].find((block) => block && topOf(block) >= 0) ?? shown.at(-1);
+  const visible = all.filter((block) => !closedDetailsAround(block) && block.offsetHeight > 0);
+  const heading = visible.findLast((block) => block.matches("h2, h3") && topOf(block) < innerHeight / 2);
+
+  // Prefer the heading as the anchor. The lines above it may wrap differently next time, if the web font arrived too
+  // late for this visit.
+  const block = [heading, ...visible].find((block) => block && topOf(block) >= 0) ?? visible.at(-1);
   if (!block || scrollY === 0) return null;
+
   const offset = all.indexOf(block) - all.indexOf(heading);
   return { id: heading?.id, section: heading?.textContent, offset, top: topOf(block) };
 }
 
 function goTo(place) {
   if (!Number.isInteger(place?.offset) || !Number.isFinite(place.top)) return;
-  const heading = blocks().findIndex((block) => block.id === place.id);
-  const block = blocks()[heading + place.offset];
-  // A new release may lack the section.
-  if (block && (heading >= 0 || !place.id)) hold(foldAround(block) ?? block, place.top);
+
+  // Above the first heading, a place has no `id`. Its offset then counts from index -1, as in `currentPlace`.
+  const headingIndex = blocks().findIndex((block) => block.id === place.id);
+  // The section may have been removed from the book since the place was saved.
+  if (place.id && headingIndex < 0) return;
+
+  const block = blocks()[headingIndex + place.offset];
+  if (block) pin(closedDetailsAround(block) ?? block, place.top);
 }
 
 /**
- * Keeps a block in place until the reader acts, also when the browser restores its pixels. A drag of the scroll bar may
- * have no event, so scrolling is undone only for a moment after the last change of the layout.
+ * Keeps a block `top` pixels below the top of the window until the reader acts, even if the layout changes or the
+ * browser restores its own scroll position.
  */
-function hold(block, top) {
-  const holding = new AbortController();
-  let changedAt = performance.now();
+function pin(block, top) {
+  const controller = new AbortController();
+  const release = () => controller.abort();
   const scrollBack = () => scrollBy({ top: topOf(block) - top, behavior: "instant" });
-  const onChange = () => ((changedAt = performance.now()), scrollBack());
-  const onScroll = () => {
-    const isSettled = document.readyState === "complete" && performance.now() > changedAt + SETTLE_MS;
-    if (isSettled && main.offsetHeight === height && Math.abs(topOf(block) - top) > 2) holding.abort();
-    else scrollBack();
-  };
+  let changedAt = performance.now();
   let height;
-  const observer = new ResizeObserver(() => ((height = main.offsetHeight), onChange()));
+
+  function onLayoutChange() {
+    changedAt = performance.now();
+    scrollBack();
+  }
+
+  // Dragging the scroll bar may fire no input event, so once the layout has settled, any scrolling is the reader's.
+  function onScroll() {
+    const isQuiet = document.readyState === "complete" && performance.now() > changedAt + SETTLE_MS;
+    const isSettled = isQuiet && main.offsetHeight === height;
+    if (isSettled && Math.abs(topOf(block) - top) > TOLERANCE_PX) release();
+    else scrollBack();
+  }
+
+  const observer = new ResizeObserver(() => {
+    height = main.offsetHeight;
+    onLayoutChange();
+  });
   observer.observe(main);
-  holding.signal.onabort = () => observer.disconnect();
-  const options = { capture: true, passive: true, signal: holding.signal };
-  addEventListener("load", onChange, options);
+  controller.signal.onabort = () => observer.disconnect();
+
+  const options = { capture: true, passive: true, signal: controller.signal };
+  addEventListener("load", onLayoutChange, options);
   document.addEventListener("scroll", onScroll, options);
-  for (const type of ["wheel", "pointerdown", "keydown", "hashchange"])
-    addEventListener(type, () => holding.abort(), options);
+  for (const type of ["wheel", "pointerdown", "keydown", "hashchange"]) addEventListener(type, release, options);
 }

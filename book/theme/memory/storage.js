@@ -1,15 +1,18 @@
-// The reader's entries in the browser's storage, which all tabs share. It may be blocked, full, or hold anything.
+// Keeps the reader's progress in the browser's storage, which may be blocked, full, or hold invalid data.
 //
-// Each fact has a key of its own, so no tab overwrites the wins of another:
+// All tabs share the storage. Each fact has a key of its own, so that no tab overwrites the progress of another:
 //
-//   solved/SCENE     she has solved the scene with this `src`
-//   seen/SCENE       she has asked for its answer
-//   place            where she has last read
-//   hole/…, file/…   her code in the book and in the Workshop, which the program saves
+//   solved/SCENE     the reader has solved the scene with this `src`
+//   seen/SCENE       the reader has asked for the scene's answer
+//   place            where the reader stopped reading
+//   hole/…, file/…   the reader's code in the book and in the Workshop, which the WebAssembly program saves
 
 const PREFIX = "kvs-zoo/";
-/** The keys of texts that she has typed. The program finds them whatever number they end with. */
-const TYPED = /^kvs-zoo\/(file|hole\/.*\/code)\//;
+/**
+ * Matches the keys of the reader's code. Such a key ends with a number, and the program finds the code under any
+ * number, so an import can renumber a key instead of overwriting existing code.
+ */
+const CODE_KEY = /^kvs-zoo\/(file|hole\/.*\/code)\//;
 
 /** Returns a value, or null if it is missing or can't be read. */
 export function load(name, storage = "localStorage") {
@@ -20,7 +23,7 @@ export function load(name, storage = "localStorage") {
   }
 }
 
-/** Returns false if the browser refuses. */
+/** Saves a value as JSON. Returns false if the storage is blocked or full. */
 export function save(name, value, storage = "localStorage") {
   try {
     globalThis[storage].setItem(PREFIX + name, JSON.stringify(value));
@@ -33,13 +36,13 @@ export function save(name, value, storage = "localStorage") {
 export const isSolved = (scene) => load(`solved/${scene}`) === true;
 
 /** Calls a function now, and whenever this tab or another may have changed the entries. */
-export function watch(show) {
-  for (const type of ["storage", "pageshow"]) addEventListener(type, show);
-  show();
+export function watch(listener) {
+  for (const type of ["storage", "pageshow"]) addEventListener(type, listener);
+  listener();
 }
 
-/** Tells this tab of its own change. The browser tells only the others. */
-export const announce = () => dispatchEvent(new StorageEvent("storage"));
+/** Notifies this tab's watchers of a change. The browser sends `storage` events only to the other tabs. */
+export const notifyWatchers = () => dispatchEvent(new StorageEvent("storage"));
 
 // ---- all entries at once. These functions throw if the browser refuses.
 
@@ -48,7 +51,9 @@ export const entries = () => Object.entries(localStorage).filter(isEntry);
 
 /** Removes all but the files of the Workshop. */
 export function clear() {
-  for (const [key] of entries()) if (!key.startsWith(`${PREFIX}file/`)) localStorage.removeItem(key);
+  for (const [key] of entries()) {
+    if (!key.startsWith(`${PREFIX}file/`)) localStorage.removeItem(key);
+  }
 }
 
 /** Adds all of these entries, or none. */
@@ -56,12 +61,13 @@ export function addAll(added) {
   const replaced = [];
   try {
     for (const [wanted, value] of added) {
-      const key = TYPED.test(wanted) ? freeKey(wanted, value) : wanted;
+      const key = CODE_KEY.test(wanted) ? freeKey(wanted, value) : wanted;
       const old = localStorage.getItem(key);
       localStorage.setItem(key, value);
       replaced.push([key, old]);
     }
   } catch (error) {
+    // Roll back the entries that were already written.
     for (const [key, old] of replaced.reverse()) {
       if (old === null) localStorage.removeItem(key);
       else localStorage.setItem(key, old);
@@ -70,8 +76,10 @@ export function addAll(added) {
   }
 }
 
-/** Counts up from a key until it has no other text. */
+/** Increments the number at the end of a key until the key is unused, or already holds this text. */
 function freeKey(key, text) {
-  while (![null, text].includes(localStorage.getItem(key))) key = key.replace(/\d*$/, (end) => BigInt(end) + 1n);
+  while (![null, text].includes(localStorage.getItem(key))) {
+    key = key.replace(/\d*$/, (number) => BigInt(number) + 1n);
+  }
   return key;
 }

@@ -1,0 +1,355 @@
+// The custom element <kvs-zoo>, which embeds a simulated cluster in a page.
+//
+// An element starts as a placeholder. When it comes near the window, it loads the WebAssembly program, creates a `Run`
+// from its attributes, and mounts that run in its shadow DOM. From then on the program does the rendering, and the
+// element only passes on changes of its attributes, size and visibility. The `data-` attributes that the element sets
+// on itself tell the style sheets which state it is in.
+import { createElement, stopKeyPropagation } from "../dom.js";
+import { ATTRIBUTES, defineReflectedProperty, isScene, reflect, warnOfMistakes } from "./attributes.js";
+import { crashNotice, onCrash } from "./crash.js";
+import { SCRIPT_FOLDER, fetchNamedFiles, resolveAttributes } from "./files.js";
+import {
+  closestStill,
+  fetchFirstPicture,
+  fetchStills,
+  sceneClasses,
+  scenePlaceholder,
+  storeName,
+} from "./placeholder.js";
+import { markCrashed, playground } from "./program.js";
+import { hasStatement, hasWorkbench, sceneName } from "./schedule.js";
+
+/** The URL of the full playground. The build defines HAS_PAGE, which is false for the npm package. */
+const PLAYGROUND_URL = HAS_PAGE ? new URL("index.html", SCRIPT_FOLDER).href : "";
+/** Elements load when they are this close to the window. */
+const LOAD_DISTANCE = "400px";
+/**
+ * An element that reaches only into this bottom fraction of the window still counts as out of sight. That keeps a scene
+ * from starting before the reader can see its stage.
+ */
+const BOTTOM_FRACTION = 0.25;
+
+const loadObserver = new IntersectionObserver(
+  (entries) => {
+    for (const { isIntersecting, target } of entries) {
+      // The element displays its own errors.
+      if (isIntersecting) target.load().catch(() => {});
+    }
+  },
+  { rootMargin: LOAD_DISTANCE },
+);
+const sightObserver = new IntersectionObserver(
+  (entries) => {
+    for (const { isIntersecting, target } of entries) target.run?.inSight(isIntersecting);
+  },
+  { rootMargin: `0px 0px -${BOTTOM_FRACTION * 100}%` },
+);
+const sizeObserver = new ResizeObserver((entries) => {
+  for (const { target } of entries) target.resized();
+});
+
+/** Returns whether any part of an element is in sight, by the same rule as `sightObserver`. */
+function isInSight(element) {
+  const box = element.getBoundingClientRect();
+  return box.bottom > 0 && box.top < innerHeight * (1 - BOTTOM_FRACTION);
+}
+
+export class KvsZoo extends HTMLElement {
+  static #connected = new Set();
+
+  static {
+    onCrash((crash) => {
+      if (!crash.isInWorker) markCrashed();
+      for (const element of KvsZoo.#connected) element.#showCrash(crash);
+    });
+    addEventListener("hashchange", () => KvsZoo.#connected.forEach((element) => element.#scrollToLinkedAnswer()));
+  }
+
+  #run;
+  /** The promise that `load` returns. Undefined before the first attempt, and after a failed attempt. */
+  #loaded;
+  /** Resolves when the style sheet has loaded, or has failed to load. */
+  #stylesLoaded;
+  #hasFailed = false;
+  /** Counts attribute changes, so that a change can tell whether a newer one has superseded it. */
+  #changes = 0;
+
+  /** The container into which the program renders. */
+  #root = createElement("div", { className: "root isolated" });
+  #placeholder = createElement("div", { className: "stage isolated", inert: true, hidden: true });
+  #firstPicture = createElement("div", { className: "first-picture" });
+  #errorMessage = createElement("p", { className: "trouble isolated" });
+
+  /** Whether the attributes come from a URL. Anyone can write a URL, so such attributes may not supply code. */
+  isFromLink = false;
+
+  static observedAttributes = ATTRIBUTES;
+
+  constructor() {
+    super();
+    // A property that was set before the element was upgraded shadows the class's setter, so set it again.
+    for (const name of ATTRIBUTES.filter((name) => Object.hasOwn(this, name))) {
+      const value = this[name];
+      delete this[name];
+      this[name] = value;
+    }
+  }
+
+  /** The `Run` (see playground.d.ts), or undefined until the element is loaded. */
+  get run() {
+    return this.#run;
+  }
+
+  /** Sets the attribute `run`, which holds a link to a run. */
+  set run(link) {
+    reflect(this, "run", link);
+  }
+
+  connectedCallback() {
+    if (!this.shadowRoot) {
+      this.#createShadowDom();
+      warnOfMistakes(this.getAttributeNames());
+      this.#showPlaceholder();
+    }
+
+    loadObserver.observe(this);
+    sightObserver.observe(this);
+    sizeObserver.observe(this);
+    KvsZoo.#connected.add(this);
+    if (this.#run) this.#mount();
+  }
+
+  disconnectedCallback() {
+    loadObserver.unobserve(this);
+    sightObserver.unobserve(this);
+    sizeObserver.unobserve(this);
+    KvsZoo.#connected.delete(this);
+    this.#run?.unmount();
+  }
+
+  /** Starts another run. Attributes that change together, or while the element loads, count as one change. */
+  async attributeChangedCallback(name) {
+    // CSS applies the theme, so no new run is needed, unless an invalid theme may have made the last run fail.
+    if (name === "theme" && !this.#hasFailed) return;
+
+    const change = ++this.#changes;
+    this.toggleAttribute("data-scene", isScene(this));
+    if (!this.#loaded && !this.#hasFailed) return this.#showPlaceholder();
+
+    await this.#loaded?.catch(() => {});
+    if (change !== this.#changes) return;
+    if (!this.#run) {
+      // The last attempt to load has failed, but the new attributes may work.
+      this.load().catch(() => {});
+      return;
+    }
+
+    try {
+      const options = await this.#runOptions();
+      if (change !== this.#changes) return;
+      this.#run.load(options);
+      this.#setError(null);
+    } catch (error) {
+      this.#setError(error);
+    }
+  }
+
+  /** Loads the element now, even if it is far from the window. Resolves with its run. */
+  load() {
+    this.#loaded ??= this.#createRun().catch((error) => {
+      this.#loaded = undefined;
+      this.#setError(error);
+      throw error;
+    });
+    return this.#loaded;
+  }
+
+  /** Repeats the run with other store options, such as "replicas=5". Without options, restarts the original run. */
+  async tryOptions(options) {
+    const run = await this.load();
+    run.load(await this.#runOptions());
+    if (options) run.setOptions(options);
+  }
+
+  /** Fits the picture to the element's width. */
+  resized() {
+    this.#run?.resized();
+  }
+
+  #createShadowDom() {
+    const style = createElement("link", { rel: "stylesheet", href: new URL("./kvs-zoo.css", import.meta.url).href });
+    this.#stylesLoaded = new Promise((resolve) => {
+      style.onload = resolve;
+      style.onerror = resolve;
+    });
+
+    this.#errorMessage.setAttribute("role", "status");
+    this.#errorMessage.dataset.testid = "trouble";
+    this.#errorMessage.hidden = !this.#hasFailed;
+
+    const content = createElement("div", { className: "still compact" }, this.#placeholder, createElement("slot"));
+    this.attachShadow({ mode: "open" }).append(style, this.#errorMessage, content, this.#root);
+
+    // In a book, the arrow keys would otherwise turn the page.
+    stopKeyPropagation(this);
+    this.#root.addEventListener("kvs-zoo:solved", ({ type, detail }) => emit(this, type, detail));
+  }
+
+  /** Returns whether the page has put a picture between the element's tags. */
+  #hasOwnPicture() {
+    return this.querySelector("img, picture, svg") !== null;
+  }
+
+  #showPlaceholder() {
+    if (!this.shadowRoot) return;
+    if (isScene(this)) this.#showScenePlaceholder();
+    else if (!this.#hasOwnPicture()) this.#showStorePlaceholder();
+  }
+
+  async #showStorePlaceholder() {
+    // Start this download first, so that it overlaps with the others.
+    const stills = fetchStills();
+    const store = await resolveAttributes(this).then(storeName, () => undefined);
+    await this.#stylesLoaded;
+    const svgByWidth = (await stills)[store] ?? {};
+
+    const svg = closestStill(svgByWidth, this.clientWidth);
+    // The element may have received its children during the downloads.
+    this.#placeholder.hidden = svg === undefined || this.#hasOwnPicture();
+    this.#placeholder.innerHTML = svg ?? "";
+  }
+
+  async #showScenePlaceholder() {
+    const { schedule = "", figure } = await resolveAttributes(this).catch(() => ({}));
+    const classes = sceneClasses({ schedule, figure, code: this.code });
+    for (const [name, applies] of Object.entries(classes)) this.#placeholder.classList.toggle(name, applies);
+    this.#placeholder.replaceChildren(...scenePlaceholder(schedule, this.#firstPicture));
+    this.#placeholder.hidden = false;
+    this.toggleAttribute("data-listing", hasStatement(schedule, "listing"));
+    this.toggleAttribute("data-workbench", hasWorkbench(schedule));
+
+    // After a reload or the Back button, readers expect their last scroll position instead.
+    const isNewVisit = performance.getEntriesByType("navigation")[0]?.type === "navigate";
+    if (isNewVisit) this.#scrollToLinkedAnswer();
+  }
+
+  /** Scrolls here if the page's URL holds an answer to this scene. kvs-lesson/src/workbench/link.rs has the format. */
+  async #scrollToLinkedAnswer() {
+    if (!this.hasAttribute("data-workbench")) return;
+    const { schedule = "" } = await resolveAttributes(this);
+    if (!location.hash.startsWith(`#answer=${sceneName(schedule)}.`)) return;
+
+    // Load before scrolling, which gives the scenes above time to reach their heights.
+    await this.load().catch(() => {});
+    // Align the top edge: on a busy machine the scene hasn't rendered yet, so its height is unknown.
+    this.#root.scrollIntoView({ behavior: "instant", block: "start" });
+  }
+
+  async #createRun() {
+    this.setAttribute("aria-busy", "true");
+    // The scene works without this picture, so a failure to fetch it isn't reported.
+    Promise.all([fetchFirstPicture(this), this.#stylesLoaded]).then(
+      ([svg]) => (this.#firstPicture.innerHTML = svg),
+      () => {},
+    );
+    try {
+      const options = await this.#runOptions();
+      const [module] = await Promise.all([playground(), this.#stylesLoaded]);
+      const run = new module.Run(options);
+      run.subscribe(changeListener(this));
+      this.#run = run;
+      if (this.isConnected) this.#mount();
+      emit(this, "kvs-zoo:load");
+      return run;
+    } finally {
+      this.removeAttribute("aria-busy");
+    }
+  }
+
+  /** Checks the attributes and fetches the files that they refer to. Returns the argument for `new Run`. */
+  async #runOptions() {
+    const { theme, controls } = this;
+    if (![null, "light", "dark"].includes(theme)) {
+      throw new Error(`\`theme\` must be \`light\` or \`dark\`, not \`${theme}\`.`);
+    }
+    if (![null, "none"].includes(controls)) {
+      throw new Error(`\`controls\` must be \`none\` or absent, not \`${controls}\`.`);
+    }
+    const { address, ...options } = await resolveAttributes(this);
+
+    // The program also imports these scripts, and reports any failure. Importing them here lets bundlers find them.
+    if (this.code) await import("./playground_code.js").catch(() => {});
+    if (hasWorkbench(options.schedule ?? "")) import("./playground_editor.js").catch(() => {});
+
+    if (matchMedia("(prefers-reduced-motion: reduce)").matches) delete options.autoplay;
+    const files = await fetchNamedFiles(this, { ...options, address });
+    return { ...options, files };
+  }
+
+  /** Replaces the placeholder with the live run. */
+  #mount() {
+    this.#setError(null);
+    this.#run.mount(this.#root, PLAYGROUND_URL);
+    this.toggleAttribute("data-alone", !PLAYGROUND_URL);
+    this.#placeholder.remove();
+    this.toggleAttribute("data-live", true);
+    // When the page is printed, the picture between the tags replaces the live run.
+    this.toggleAttribute("data-still", this.#hasOwnPicture());
+
+    // The element is empty until its first render, so its visibility can't be measured yet. Observing it again makes
+    // the observer send a fresh report.
+    this.#run.inSight(false);
+    sightObserver.unobserve(this);
+    sightObserver.observe(this);
+  }
+
+  /** Tells the reader that the program or one of its workers has crashed. */
+  #showCrash(crash) {
+    if (!this.#run) return;
+    // We can't tell which element a worker belonged to, so every element in sight shows the notice.
+    if (crash.isInWorker && !isInSight(this)) return;
+
+    const runUrl = this.#root.querySelector("[data-testid=open-page]")?.href ?? PLAYGROUND_URL;
+    const notice = crashNotice(crash, runUrl);
+    notice.querySelector("a").target = "_blank";
+    this.#root.before(notice);
+    if (crash.isInWorker) return;
+
+    this.#root.inert = true;
+    this.#run = undefined;
+    // After a crash this promise is rejected, so later calls of `load` fail.
+    this.#loaded = playground();
+    emit(this, "kvs-zoo:error", crash.text);
+  }
+
+  /** Shows an error above the content. Null clears the last error. */
+  #setError(error) {
+    const text = error ? error.message || String(error) : "";
+    this.#hasFailed = text !== "";
+    this.toggleAttribute("data-failed", this.#hasFailed);
+    this.#errorMessage.hidden = !this.#hasFailed;
+    this.#errorMessage.textContent = text;
+    if (this.#hasFailed) emit(this, "kvs-zoo:error", text);
+  }
+}
+
+function emit(element, type, detail) {
+  element.dispatchEvent(new CustomEvent(type, { detail, bubbles: true }));
+}
+
+/**
+ * Returns a listener that dispatches a run's changes as events of its element. The element owns the run, and the run
+ * owns the listener, so a strong reference to the element would keep all three alive forever.
+ */
+function changeListener(element) {
+  const reference = new WeakRef(element);
+  return (change) => {
+    const target = reference.deref();
+    if (target) emit(target, "kvs-zoo:change", change);
+  };
+}
+
+// React, Vue and other frameworks set properties instead of attributes. The class defines `run` itself.
+for (const name of ATTRIBUTES) {
+  if (name !== "run") defineReflectedProperty(KvsZoo.prototype, name);
+}
