@@ -112,11 +112,7 @@ impl Board {
     /// Shows the next page of a node's inbox.
     pub fn turn_inbox(&mut self, node: NodeId) {
         let Some(controls) = self.moves.as_mut().and_then(|moves| moves.controls.as_mut()) else { return };
-        let pages_turned = match controls.turned {
-            Some((turned_node, pages)) if turned_node == node => pages,
-            _ => 0,
-        };
-        controls.turned = Some((node, pages_turned + 1));
+        controls.turn_page(node);
     }
 
     /// Draws the board in an area of this size, in pixels. The drawing is taller if its contents need more room.

@@ -56,12 +56,6 @@ impl Point {
     }
 }
 
-impl From<(f64, f64)> for Point {
-    fn from((x, y): (f64, f64)) -> Self {
-        point(x, y)
-    }
-}
-
 impl Add for Point {
     type Output = Self;
 

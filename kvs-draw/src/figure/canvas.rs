@@ -1,7 +1,11 @@
-//! The shapes and texts of which figures consist. Texts stay inside the figure, and labels keep clear of each other
-//! and, if they can, of lines.
+//! The surface on which figures are drawn. All lengths are in pixels.
 //!
-//! A *look* is a list of CSS classes without their prefix `f-`: see `styles/figures.css`.
+//! A [`Canvas`] collects shapes, texts, controls and a description for screen readers, and turns them into an `svg`
+//! element. A *text* goes where the caller says, as long as it stays inside the figure. A *label* takes the best of
+//! several spots, and is left out if none of them is free.
+//!
+//! A *look* styles a shape or a text. It lists CSS classes from `styles/figures.css` without their prefix `f-`, as in
+//! `"stroke thick bad"`.
 
 use super::Figure;
 use super::labels::{Clearance, Placer, Spot, TEXT_HEIGHT};
@@ -10,74 +14,58 @@ use crate::geometry::{Area, Point, Segment, point};
 use crate::markup::{Element, element, number};
 use crate::text::{ems, shortened};
 
-/// The coordinates of a [`Point`], or a width and a height.
-pub(super) type Pair = (f64, f64);
-
 /// The distance between lines of text.
 pub(super) const LINE: f64 = 15.0;
-/// The height of a note of one line.
-pub(super) const NOTE: f64 = LINE + 2.0 + MARGIN;
+/// The height of a [note](Canvas::note) that fits on one line.
+pub(super) const NOTE_HEIGHT: f64 = NOTE_LINE + MARGIN;
 /// The distance between texts and the figure's edges.
 pub(super) const MARGIN: f64 = 4.0;
-/// The length of an arrow's head, and half its width.
-const HEAD: Point = point(6.0, 2.6);
-/// A line that passes the far end of a label this closely could be taken for the label's own.
-const STRANGER: f64 = 28.0;
+
+/// Figures narrower than this use their layout for phones.
+const NARROW_WIDTH: f64 = 460.0;
+/// The distance between the lines of a note.
+const NOTE_LINE: f64 = LINE + 2.0;
+/// The distance from the bottom of a note's line up to the middle of its text.
+const NOTE_TEXT_RISE: f64 = 7.0;
+/// The room above and below the text of an empty figure.
+const PLACEHOLDER_PADDING: f64 = 40.0;
+/// The distance from the vertical middle of a text down to its baseline.
+const BASELINE_OFFSET: f64 = 4.3;
+/// How much narrower than its box a text must be.
+pub(super) const BOX_PADDING: f64 = 2.0;
+/// A label prefers this distance between its far end and any line. Otherwise it might seem to describe that line.
+const OTHER_LINE_DISTANCE: f64 = 28.0;
+/// The width that labels keep free around a [reserved](Canvas::reserve) point.
+const RESERVED_WIDTH: f64 = 6.0;
+const ARROWHEAD_LENGTH: f64 = 6.0;
+const ARROWHEAD_HALF_WIDTH: f64 = 2.6;
+const CORNER_RADIUS_MAX: f64 = 6.0;
+const CONTROL_CORNER_RADIUS: f64 = 8.0;
 /// How far the frame of a hint extends beyond its button.
 const HINT_OUTSET: f64 = 2.0;
+
+/// The width of an em for each class that changes the font. Bold fonts count as larger than they are, to allow for
+/// their wider letters.
+const EM_BY_CLASS: [(&str, f64); 4] = [("large", 21.0), ("strong", 14.5), ("bold", 12.5), ("small", 11.0)];
+const DEFAULT_EM: f64 = 12.0;
 
 /// A figure that is being drawn. Texts lie above all shapes.
 #[derive(Default)]
 pub(super) struct Canvas {
     pub(super) width: f64,
-    /// Whether all paths of a look become one element, below the other shapes. A browser changes few large shapes much
-    /// faster than many small ones, but they can't be told apart.
+    /// Whether all paths with the same look are merged into one element, below the other shapes. A browser updates
+    /// a few large shapes much faster than many small ones, but merged paths can't be clicked individually.
     pub(super) joins_paths: bool,
+    /// The look and the path data of each merged path.
     joined: Vec<(String, String)>,
     shapes: Vec<Element>,
     /// The shapes that lie above all others.
     foreground: Vec<Element>,
     texts: Vec<Element>,
     /// The invisible areas that take clicks and the focus. They lie above all else.
-    targets: Vec<Element>,
+    controls: Vec<Element>,
     placer: Placer,
     description: String,
-}
-
-/// Estimates the width of a text in pixels.
-pub(super) fn breadth(look: &str, text: &str) -> f64 {
-    ems(text) * em(look)
-}
-
-/// Shortens a text that is wider than `room`.
-pub(super) fn fitted(look: &str, text: &str, room: f64) -> String {
-    shortened(text, room / em(look))
-}
-
-fn em(look: &str) -> f64 {
-    match look {
-        _ if look.contains("large") => 21.0,
-        _ if look.contains("strong") => 14.5,
-        _ if look.contains("bold") => 12.5,
-        _ if look.contains("small") => 11.0,
-        _ => 12.0,
-    }
-}
-
-/// Appends a command and its point to an SVG path.
-pub(super) fn extend(path: &mut String, command: char, to: impl Into<Point>) {
-    let Point { x, y } = to.into();
-    path.push_str(&format!("{command}{} {}", number(x), number(y)));
-}
-
-fn styled(tag: &'static str, look: &str) -> Element {
-    let classes = look.split_whitespace().fold(String::new(), |classes, word| classes + " f-" + word);
-    element(tag).with("class", classes.trim_start())
-}
-
-fn outline(look: &str, area: Area) -> Element {
-    let corner = styled("rect", look).at("x", area.left).at("y", area.top);
-    corner.at("width", area.width().max(1.0)).at("height", area.height().max(1.0))
 }
 
 impl Canvas {
@@ -87,17 +75,23 @@ impl Canvas {
 
     /// Whether the figure is as narrow as a phone.
     pub(super) fn is_narrow(&self) -> bool {
-        self.width < 460.0
+        self.width < NARROW_WIDTH
     }
 
-    pub(super) fn rect(&mut self, look: &str, (x, y): Pair, (width, height): Pair) {
-        let rect = styled("rect", look).at("x", x).at("y", y).at("width", width.max(1.0)).at("height", height.max(1.0));
-        self.shapes.push(rect.at("rx", (height / 4.0).clamp(0.0, 6.0)));
+    /// Draws a rectangle whose corners are rounded in proportion to its height.
+    pub(super) fn rect(&mut self, look: &str, top_left: Point, size: Point) {
+        let rect = styled("rect", look)
+            .at("x", top_left.x)
+            .at("y", top_left.y)
+            .at("width", size.x.max(1.0))
+            .at("height", size.y.max(1.0))
+            .at("rx", (size.y / 4.0).clamp(0.0, CORNER_RADIUS_MAX));
+        self.shapes.push(rect);
     }
 
     /// Draws a rectangle whose corners have this radius.
     pub(super) fn rounded(&mut self, look: &str, area: Area, radius: f64) {
-        self.shapes.push(outline(look, area).at("rx", radius));
+        self.shapes.push(rect_element(look, area).at("rx", radius));
     }
 
     /// Draws a frame around the button that a hint points at. `radius` is the radius of the button's corners.
@@ -105,31 +99,36 @@ impl Canvas {
         self.rounded("hinted", button.shrunk(-HINT_OUTSET), radius + HINT_OUTSET / 2.0);
     }
 
-    /// Makes an area a button with a name for screen readers. `data` says which one it is.
-    pub(super) fn target(&mut self, area: Area, name: String, data: (&'static str, usize)) {
-        let target = outline("target", area).at("rx", 8.0).with("role", "button").with("tabindex", "0");
-        self.targets.push(target.key(&*name).with("aria-label", name).with(data.0, data.1.to_string()));
+    /// Turns an area into a button, with a `name` for screen readers. A data attribute identifies it in clicks.
+    pub(super) fn button(&mut self, area: Area, name: String, (attribute, value): (&'static str, usize)) {
+        let button = rect_element("target", area)
+            .key(&*name)
+            .at("rx", CONTROL_CORNER_RADIUS)
+            .with("role", "button")
+            .with("tabindex", "0")
+            .with("aria-label", name)
+            .with(attribute, value.to_string());
+        self.controls.push(button);
     }
 
-    /// Makes an area the handle of the present, which is after `shown` of `all` steps.
-    pub(super) fn slider(&mut self, area: Area, shown: usize, all: usize) {
-        let mut control = outline("target", area).at("rx", 8.0).key("control").with("tabindex", "0");
-        let attributes = [
-            ("role", "slider".into()),
-            ("aria-label", "Now".into()),
-            ("aria-valuemin", "0".into()),
-            ("aria-valuemax", all.to_string()),
-            ("aria-valuenow", shown.to_string()),
-            ("aria-valuetext", format!("after {shown} of {all} steps")),
-            ("data-now", String::new()),
-        ];
-        control.attributes.extend(attributes.map(|(name, value)| (name.into(), value)));
-        self.targets.insert(0, control);
+    /// Turns an area into the handle of a slider that moves through the run. It comes first in the tab order.
+    pub(super) fn slider(&mut self, area: Area, steps_done: usize, step_count: usize) {
+        let slider = rect_element("target", area)
+            .key("control")
+            .at("rx", CONTROL_CORNER_RADIUS)
+            .with("tabindex", "0")
+            .with("role", "slider")
+            .with("aria-label", "Now")
+            .with("aria-valuemin", "0")
+            .with("aria-valuemax", step_count.to_string())
+            .with("aria-valuenow", steps_done.to_string())
+            .with("aria-valuetext", format!("after {steps_done} of {step_count} steps"))
+            .with("data-now", "");
+        self.controls.insert(0, slider);
     }
 
-    pub(super) fn dot(&mut self, look: &str, middle: impl Into<Point>, radius: f64) {
-        let Point { x, y } = middle.into();
-        self.shapes.push(styled("circle", look).at("cx", x).at("cy", y).at("r", radius));
+    pub(super) fn dot(&mut self, look: &str, middle: Point, radius: f64) {
+        self.shapes.push(styled("circle", look).at("cx", middle.x).at("cy", middle.y).at("r", radius));
     }
 
     pub(super) fn path(&mut self, look: &str, path: String) {
@@ -140,38 +139,38 @@ impl Canvas {
         }
     }
 
-    pub(super) fn line(&mut self, look: &str, points: &[impl Into<Point> + Copy]) {
+    pub(super) fn line(&mut self, look: &str, points: &[Point]) {
         let mut path = String::new();
         for point in points {
             let command = if path.is_empty() { 'M' } else { 'L' };
-            extend(&mut path, command, *point);
+            extend_path(&mut path, command, *point);
         }
         self.path(look, path);
     }
 
     /// Draws an arrow that ends `gap` pixels before `to`.
-    pub(super) fn arrow(&mut self, look: &str, from: impl Into<Point>, to: impl Into<Point>, gap: f64) {
-        let (from, to) = (from.into(), to.into());
+    pub(super) fn arrow(&mut self, look: &str, from: Point, to: Point, gap: f64) {
         let ahead = from.direction_to(to);
         let tip = to - ahead * gap;
-        let (base, aside) = (tip - ahead * HEAD.x, ahead.turned() * HEAD.y);
+        let base = tip - ahead * ARROWHEAD_LENGTH;
+        let aside = ahead.turned() * ARROWHEAD_HALF_WIDTH;
         self.line(&format!("arrow {look}"), &[from, tip, base + aside, base - aside, tip]);
     }
 
-    /// Draws the red cross of a loss.
-    pub(super) fn cross(&mut self, middle: impl Into<Point>) {
-        let Point { x, y } = middle.into();
-        self.path("stroke thick bad", format!("M{} {}l8 8m0-8l-8 8", number(x - 4.0), number(y - 4.0)));
+    /// Draws a red cross, 8 pixels wide, that marks something as lost or wrong.
+    pub(super) fn cross(&mut self, middle: Point) {
+        let corner = middle - point(4.0, 4.0);
+        self.path("stroke thick bad", format!("M{} {}l8 8m0-8l-8 8", number(corner.x), number(corner.y)));
     }
 
     /// Keeps later labels away from a point, such as that of a cross.
-    pub(super) fn reserve(&mut self, middle: impl Into<Point>) {
-        self.placer.take(Area::around(middle.into(), 6.0, TEXT_HEIGHT));
+    pub(super) fn reserve(&mut self, middle: Point) {
+        self.placer.reserve(Area::around(middle, RESERVED_WIDTH, TEXT_HEIGHT));
     }
 
     /// Keeps later labels out of an area.
     pub(super) fn reserve_area(&mut self, area: Area) {
-        self.placer.take(area);
+        self.placer.reserve(area);
     }
 
     /// Whether an area lies in the figure, and touches no text.
@@ -180,41 +179,47 @@ impl Canvas {
     }
 
     /// Makes later labels prefer spots that a line through these points doesn't cross.
-    pub(super) fn avoid(&mut self, points: &[impl Into<Point> + Copy]) {
+    pub(super) fn avoid(&mut self, points: &[Point]) {
         for pair in points.windows(2) {
-            self.placer.avoid(Segment { from: pair[0].into(), to: pair[1].into() });
+            self.placer.avoid(Segment { from: pair[0], to: pair[1] });
         }
     }
 
     /// Adds an attribute to the last shape.
-    pub(super) fn tag(&mut self, name: &'static str, value: u64) {
+    pub(super) fn set_attribute(&mut self, name: &'static str, value: u64) {
         if let Some(shape) = self.shapes.last_mut() {
             shape.attributes.push((name.into(), value.to_string()));
         }
     }
 
-    /// Puts the shapes that `draw` adds above all others, also later ones.
+    /// Puts the shapes that `draw` adds above all others, including those that are drawn later.
     pub(super) fn in_foreground(&mut self, draw: impl FnOnce(&mut Self)) {
-        let (first, joins_paths) = (self.shapes.len(), std::mem::take(&mut self.joins_paths));
+        let first = self.shapes.len();
+        let joins_paths = std::mem::replace(&mut self.joins_paths, false);
         draw(self);
         self.joins_paths = joins_paths;
         self.foreground.extend(self.shapes.drain(first..));
     }
 
-    /// Lets the shapes and texts that `draw` adds slide to their place from this far away, above all others.
-    pub(super) fn arriving(&mut self, from: Point, draw: impl FnOnce(&mut Self)) {
-        let (shapes, texts) = (self.shapes.len(), self.texts.len());
+    /// Animates what `draw` adds: it starts out displaced by `offset`, and slides into place above all shapes.
+    pub(super) fn slide_in(&mut self, offset: Point, draw: impl FnOnce(&mut Self)) {
+        let first_shape = self.shapes.len();
+        let first_text = self.texts.len();
         draw(self);
-        // The two shifts cancel out, and the animation begins without the inner one. A strict content security policy
-        // would forbid a style attribute.
-        let shift = |by: Point| format!("translate({} {})", number(by.x), number(by.y));
-        let group = styled("g", "arriving").with("transform", shift(from * -1.0));
-        let group = group.children(self.shapes.drain(shapes..)).children(self.texts.drain(texts..));
-        self.texts.push(element("g").with("transform", shift(from)).child(group));
+
+        // A strict content security policy forbids passing the offset in a `style` attribute. Instead, two nested
+        // translations cancel out, and the CSS animation begins without the inner one.
+        let translate = |by: Point| format!("translate({} {})", number(by.x), number(by.y));
+        let inner = styled("g", "arriving")
+            .with("transform", translate(-offset))
+            .children(self.shapes.drain(first_shape..))
+            .children(self.texts.drain(first_text..));
+        self.texts.push(element("g").with("transform", translate(offset)).child(inner));
     }
 
-    /// Makes the last shape a new element of the page if this key is new, so that its animation begins.
-    pub(super) fn renew(&mut self, key: String) {
+    /// Moves the last shape to the foreground, and gives it a key. Whenever the key changes, the shape gets a new DOM
+    /// node, which restarts its CSS animation.
+    pub(super) fn restart_animation(&mut self, key: String) {
         if let Some(shape) = self.shapes.pop() {
             self.foreground.push(shape.key(key));
         }
@@ -227,98 +232,110 @@ impl Canvas {
         }
     }
 
-    /// Returns the area of a text of this width, moved into the figure.
+    /// Returns the area that a text of this width covers at a spot, shifted sideways if it would leave the figure.
     fn area_at(&self, Spot { at, anchor }: Spot, width: f64) -> Area {
         let left = (at.x - width * anchor).min(self.width - MARGIN - width).max(MARGIN);
         Area::from_corner(point(left, at.y - TEXT_HEIGHT / 2.0), width, TEXT_HEIGHT)
     }
 
-    /// Writes a text whose vertical middle is at `y`.
-    pub(super) fn text(&mut self, look: &str, at: impl Into<Point>, anchor: f64, text: &str) {
-        let Point { x, y } = at.into();
+    /// Writes a text that is vertically centered on `at`. `anchor` is [`START`], [`MIDDLE`] or [`END`].
+    pub(super) fn text(&mut self, look: &str, at: Point, anchor: f64, text: &str) {
         if text.is_empty() {
             return;
         }
         let text = fitted(look, text, self.width - 2.0 * MARGIN);
-        let breadth = breadth(look, &text);
-        let area @ Area { left, .. } = self.area_at(Spot { at: point(x, y), anchor }, breadth);
-        self.placer.take(area);
-        let name = ["start", "middle", "end"][super::count(anchor * 2.0)];
-        let placed = styled("text", look).at("x", left + breadth * anchor).at("y", y + 4.3).with("text-anchor", name);
-        self.texts.push(placed.text(text));
+        let width = text_width(look, &text);
+        let area = self.area_at(Spot { at, anchor }, width);
+        self.placer.reserve(area);
+
+        let text_anchor = match anchor {
+            ..MIDDLE => "start",
+            MIDDLE..END => "middle",
+            _ => "end",
+        };
+        let element = styled("text", look)
+            .at("x", area.left + width * anchor)
+            .at("y", at.y + BASELINE_OFFSET)
+            .with("text-anchor", text_anchor)
+            .text(text);
+        self.texts.push(element);
     }
 
-    /// Writes a text in the middle of a box of this width, shortened if necessary.
-    pub(super) fn text_in(&mut self, look: &str, middle: impl Into<Point>, width: f64, text: &str) {
-        let look = if breadth(look, text) > width - 4.0 { &look.replace("strong", "") } else { look };
-        self.text(look, middle, MIDDLE, &fitted(look, text, width - 2.0));
+    /// Centers a text in a box of this width. To fit, the text first loses its `strong` look, and is then shortened.
+    pub(super) fn text_in(&mut self, look: &str, middle: Point, width: f64, text: &str) {
+        let is_tight = text_width(look, text) > width - 2.0 * BOX_PADDING;
+        let look = if is_tight { &look.replace("strong", "") } else { look };
+        self.text(look, middle, MIDDLE, &fitted(look, text, width - BOX_PADDING));
     }
 
-    /// Writes a text at one of these spots where it touches no other text: the first one that the fewest lines cross.
-    /// Returns false if there is none.
-    pub(super) fn label(&mut self, look: &str, text: &str, spots: &[impl Into<Spot> + Copy]) -> bool {
-        self.place(look, text, spots, Clearance::Fewest).is_some()
+    /// Writes a label at the spot where the fewest lines cross it, preferring earlier spots. Returns false, and writes
+    /// nothing, if the label would touch another text at every spot.
+    pub(super) fn label(&mut self, look: &str, text: &str, spots: &[Spot]) -> bool {
+        self.place(look, text, spots, Clearance::FewestCrossings).is_some()
     }
 
-    /// Like [`label`](Self::label), on a plate with the look `plate`, which hides the lines below the text.
+    /// Like [`label`](Self::label), but adds a background with the look `plate`, which hides the lines under the text.
     pub(super) fn label_on(&mut self, plate: &str, look: &str, text: &str, spots: &[Spot]) -> bool {
-        // The width of a text is an estimate, so it stands in the middle of its plate.
-        let width = breadth(look, text);
+        // The text's width is only an estimate. Centering the text on its plate spreads the error over both sides.
+        let width = text_width(look, text);
         let centered = |spot: &Spot| Spot { at: self.area_at(*spot, width).middle(), anchor: MIDDLE };
         let spots: Vec<Spot> = spots.iter().map(centered).collect();
-        let Some(area) = self.place(look, text, &spots, Clearance::Fewest) else { return false };
+        let Some(area) = self.place(look, text, &spots, Clearance::FewestCrossings) else { return false };
+
         let area = if look.contains("inverse") { area.shrunk(-MARGIN) } else { area };
-        self.foreground.push(outline(plate, area).at("rx", area.height() / 2.0));
-        self.placer.take(area);
+        self.foreground.push(rect_element(plate, area).at("rx", area.height() / 2.0));
+        self.placer.reserve(area);
         true
     }
 
     /// Like [`label`](Self::label), but only at a spot that no line crosses.
-    pub(super) fn clear_label(&mut self, look: &str, text: &str, spots: &[impl Into<Spot> + Copy]) -> bool {
-        [STRANGER, 0.0].into_iter().any(|extra| self.place(look, text, spots, Clearance::Clear(extra)).is_some())
+    pub(super) fn clear_label(&mut self, look: &str, text: &str, spots: &[Spot]) -> bool {
+        self.place(look, text, spots, Clearance::NoCrossing { extra_width: OTHER_LINE_DISTANCE })
+            .or_else(|| self.place(look, text, spots, Clearance::NoCrossing { extra_width: 0.0 }))
+            .is_some()
     }
 
-    fn place(
-        &mut self,
-        look: &str,
-        text: &str,
-        spots: &[impl Into<Spot> + Copy],
-        clearance: Clearance,
-    ) -> Option<Area> {
-        let width = breadth(look, text).min(self.width - 2.0 * MARGIN);
-        let mut areas = spots.iter().map(|&spot| (spot.into(), self.area_at(spot.into(), width)));
-        let best = self.placer.choose(&mut areas, clearance)?;
+    /// Writes a label at the best spot, if there is one, and returns its area.
+    fn place(&mut self, look: &str, text: &str, spots: &[Spot], clearance: Clearance) -> Option<Area> {
+        let width = text_width(look, text).min(self.width - 2.0 * MARGIN);
+        let mut candidates = spots.iter().map(|&spot| (spot, self.area_at(spot, width)));
+        let best = self.placer.choose(&mut candidates, clearance)?;
         self.text(look, best.at, best.anchor, text);
         Some(self.area_at(best, width))
     }
 
-    pub(super) fn has(&self, text: &str) -> bool {
+    pub(super) fn has_text(&self, text: &str) -> bool {
         self.texts.iter().any(|known| known.text == text)
     }
 
-    /// Writes a sentence across the figure below `top`, in as many lines as it needs. Returns where it ends.
-    pub(super) fn note(&mut self, look: &str, mut top: f64, sentence: &str) -> f64 {
-        self.say(sentence);
+    /// Writes a centered, wrapped sentence below `top`, and adds it to the description. Returns its bottom edge.
+    pub(super) fn note(&mut self, look: &str, top: f64, sentence: &str) -> f64 {
+        self.describe(sentence);
+
+        let room = self.width - 4.0 * MARGIN;
+        let mut bottom = top;
         let mut line = String::new();
         let mut words = sentence.split(' ').peekable();
         while let Some(word) = words.next() {
-            line = format!("{line} {word}");
-            let is_full = |next: &&str| breadth(look, &line) + breadth(look, next) > self.width - 4.0 * MARGIN;
-            if words.peek().is_none_or(is_full) {
-                top += LINE + 2.0;
-                self.text(look, (self.width / 2.0, top - 7.0), MIDDLE, core::mem::take(&mut line).trim_start());
+            line.push(' ');
+            line.push_str(word);
+            let is_complete = words.peek().is_none_or(|next| text_width(look, &line) + text_width(look, next) > room);
+            if is_complete {
+                bottom += NOTE_LINE;
+                self.text(look, point(self.width / 2.0, bottom - NOTE_TEXT_RISE), MIDDLE, line.trim_start());
+                line.clear();
             }
         }
-        top + MARGIN
+        bottom + MARGIN
     }
 
-    /// Says why the figure is empty. Returns its height.
-    pub(super) fn empty(&mut self, sentence: &str) -> f64 {
-        self.note("muted", 40.0, sentence) + 40.0
+    /// Writes a sentence that explains why the figure is empty. Returns the height of the figure.
+    pub(super) fn placeholder(&mut self, sentence: &str) -> f64 {
+        self.note("muted", PLACEHOLDER_PADDING, sentence) + PLACEHOLDER_PADDING
     }
 
     /// Adds a sentence to the description for screen readers.
-    pub(super) fn say(&mut self, sentence: &str) {
+    pub(super) fn describe(&mut self, sentence: &str) {
         self.description.push(' ');
         self.description.push_str(sentence.trim_end_matches('.'));
         self.description.push('.');
@@ -329,22 +346,60 @@ impl Canvas {
         self.finish_as(figure.name(), figure.title(), height)
     }
 
-    /// Like [`finish`](Self::finish), for a figure that is not drawn from a run.
+    /// Like [`finish`](Self::finish), for a drawing that is not one of the [`Figure`]s.
     pub(super) fn finish_as(self, name: &str, title: &str, height: f64) -> (Element, String) {
         let description = format!("{title}.{}", self.description);
         let joined = self.joined.into_iter().map(|(look, path)| styled("path", &look).with("d", path));
-        let root = element("svg")
+        let mut root = element("svg")
             .with("class", "figure")
             .with("data-figure", name)
             .with("viewBox", format!("0 0 {} {}", number(self.width), number(height)))
             .at("width", self.width)
             .at("height", height)
-            .with("role", if self.targets.is_empty() { "img" } else { "group" })
+            .with("role", if self.controls.is_empty() { "img" } else { "group" })
             .with("aria-label", &*description)
             .child(element("g").key("joined").children(joined))
             .child(element("g").key("shapes").children(self.shapes).children(self.foreground))
             .child(element("g").key("texts").children(self.texts));
-        let targets = (!self.targets.is_empty()).then(|| element("g").key("targets").children(self.targets));
-        (root.children(targets), description)
+        if !self.controls.is_empty() {
+            root = root.child(element("g").key("targets").children(self.controls));
+        }
+        (root, description)
     }
+}
+
+/// Estimates the width of a text in pixels.
+pub(super) fn text_width(look: &str, text: &str) -> f64 {
+    ems(text) * em(look)
+}
+
+/// Shortens a text that is wider than `room`.
+pub(super) fn fitted(look: &str, text: &str, room: f64) -> String {
+    shortened(text, room / em(look))
+}
+
+fn em(look: &str) -> f64 {
+    EM_BY_CLASS.iter().find(|(class, _)| look.contains(class)).map_or(DEFAULT_EM, |(_, em)| *em)
+}
+
+/// Appends a command, such as `M` or `L`, and its point to SVG path data.
+pub(super) fn extend_path(path: &mut String, command: char, to: Point) {
+    path.push_str(&format!("{command}{} {}", number(to.x), number(to.y)));
+}
+
+fn styled(tag: &'static str, look: &str) -> Element {
+    let mut classes = String::new();
+    for class in look.split_whitespace() {
+        classes.push_str(" f-");
+        classes.push_str(class);
+    }
+    element(tag).with("class", classes.trim_start())
+}
+
+fn rect_element(look: &str, area: Area) -> Element {
+    styled("rect", look)
+        .at("x", area.left)
+        .at("y", area.top)
+        .at("width", area.width().max(1.0))
+        .at("height", area.height().max(1.0))
 }

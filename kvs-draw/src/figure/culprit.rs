@@ -1,96 +1,124 @@
-//! The operations that prove an anomaly.
+//! Explains a run's latest anomaly, such as a stale read, in terms of the operations involved.
+//!
+//! An anomaly has a *subject*, which is the operation that got a wrong answer or whose write went missing, and a list
+//! of operations that prove it. Operations are identified by their number in the history.
 
-use kvs_process::model::{Outcome, Write};
+use kvs_process::model::{Outcome, Value, Write};
 use kvs_sim::Operation;
-use kvs_sim::check::AnomalyKind;
+use kvs_sim::check::{Anomaly, AnomalyKind};
 
-use super::{Figure, Run, outcome_words};
+use super::{Figure, RunView, SEARCH_LIMIT};
 
-/// An anomaly is noted below a figure until clients have called this many more operations.
-const NOTED_FOR: usize = 8;
+/// The note about an anomaly disappears once clients have called this many more operations.
+const NOTE_LIFETIME_OPERATIONS: usize = 8;
 
-/// Whether a figure has the [`sentence`] below it.
-pub(super) fn is_noted(run: Run<'_>, figure: Figure) -> bool {
+/// Whether a figure should have a note below it that [describes the anomaly](describe_anomaly).
+pub(super) fn needs_note(run: RunView<'_>, figure: Figure) -> bool {
     let Some(anomaly) = run.player.anomaly() else { return false };
-    let later = run.player.history().operation(anomaly.subject + NOTED_FOR);
-    let is_recent = later.is_none_or(|later| later.called > run.world.now());
+    let expires_with = run.player.history().operation(anomaly.subject + NOTE_LIFETIME_OPERATIONS);
+    if expires_with.is_some_and(|operation| operation.called <= run.world.now()) {
+        return false;
+    }
+
     match figure {
-        // These mark the operations themselves.
+        // These figures mark the operations themselves.
         Figure::Time | Figure::Lanes => false,
-        // No single copy returns siblings, but to keep them is the idea of these figures.
-        Figure::Versions | Figure::Lineage => {
-            is_recent && (anomaly.kind != AnomalyKind::WrongAnswer || missed_write(run).is_some())
-        }
-        _ => is_recent,
+        // A read that returns several concurrent values counts as a wrong answer, but these figures exist to show just
+        // that. So they only complain about a read that misses a write.
+        Figure::Versions | Figure::Lineage => anomaly.kind != AnomalyKind::WrongAnswer || missed_write(run).is_some(),
+        _ => true,
     }
 }
 
-/// Whether an operation got a wrong answer. The write that it contradicts is innocent, and so is one that was lost.
-pub(super) fn is_wrong(run: Run<'_>, number: usize) -> bool {
-    run.player.anomaly().is_some_and(|anomaly| anomaly.kind == AnomalyKind::WrongAnswer && anomaly.subject == number)
+/// Describes the anomaly's subject, and what is wrong with it.
+pub(super) fn describe_anomaly(run: RunView<'_>) -> Option<String> {
+    let subject = run.player.history().operation(run.player.anomaly()?.subject)?;
+    Some(format!("{} ({})", run.describe_operation(subject), verdict(run)?))
 }
 
-/// Whether an operation is part of the proof.
-pub(super) fn is_evidence(run: Run<'_>, number: usize) -> bool {
+/// Says in a few words what is wrong with the anomaly's subject.
+pub(super) fn verdict(run: RunView<'_>) -> Option<String> {
+    let anomaly = run.player.anomaly()?;
+    let subject = run.player.history().operation(anomaly.subject)?;
+    Some(match anomaly.kind {
+        AnomalyKind::LostWrite => "confirmed, then lost".into(),
+        AnomalyKind::Divergence => "missing on a replica".into(),
+        AnomalyKind::WrongAnswer => explain_wrong_answer(run, anomaly, subject),
+    })
+}
+
+fn explain_wrong_answer(run: RunView<'_>, anomaly: &Anomaly, subject: &Operation) -> String {
+    if let Some((_, write)) = missed_write(run) {
+        if write.client() == subject.client() {
+            format!("misses own {}", write.op())
+        } else {
+            format!("misses {}'s {}", run.name(write.client()), write.op())
+        }
+    } else if let Some((_, read)) = earlier_read(run) {
+        format!("but {} has already read {}", run.name(read.client()), run.outcome_label(read).text)
+    } else {
+        format!("guarantee broken: {}", anomaly.guarantee.title().to_ascii_lowercase())
+    }
+}
+
+/// Whether an operation got a wrong answer. This is false for a write that was lost, or that a wrong read missed.
+pub(super) fn is_wrong(run: RunView<'_>, number: usize) -> bool {
+    wrong_answer(run).is_some_and(|anomaly| anomaly.subject == number)
+}
+
+/// Whether an operation is part of the anomaly's proof.
+pub(super) fn is_evidence(run: RunView<'_>, number: usize) -> bool {
     run.player.anomaly().is_some_and(|anomaly| anomaly.operations.contains(&number))
 }
 
-/// Returns the last write that was confirmed before the wrong read began, if the read doesn't show it.
-pub(super) fn missed_write<'a>(run: Run<'a>) -> Option<(usize, &'a Operation)> {
-    let anomaly = run.player.anomaly().filter(|anomaly| anomaly.kind == AnomalyKind::WrongAnswer)?;
-    let read = run.player.history().operation(anomaly.subject)?;
+/// Returns the write that a wrong read should have seen but didn't, with its number. This is the last write to the same
+/// key that was confirmed before the read began.
+pub(super) fn missed_write(run: RunView<'_>) -> Option<(usize, &Operation)> {
+    let anomaly = wrong_answer(run)?;
+    let history = run.player.history();
+    let read = history.operation(anomaly.subject)?;
     let Outcome::Ok(response) = run.outcome(read)? else { return None };
-    let (key, found) = (read.op().key()?, response.values()?);
-    let is_confirmed = |write: &Operation| {
+    let key = read.op().key()?;
+    let found = response.values()?;
+
+    let was_confirmed = |write: &Operation| {
         write.ended.as_ref().is_some_and(|ended| ended.at <= read.called && ended.outcome.is_success())
     };
-    let earlier = run.player.history().numbered().rev().skip_while(|(number, _)| *number >= anomaly.subject);
-    let last = earlier.take(super::RECENT).find(|(_, write)| write.op().writes(key) && is_confirmed(write))?;
-    (!Write::of(last.1.op(), key)?.is_in(found)).then_some(last)
+    let (number, write) = history
+        .numbered()
+        .rev()
+        .skip_while(|(number, _)| *number >= anomaly.subject)
+        .take(SEARCH_LIMIT)
+        .find(|(_, operation)| operation.op().writes(key) && was_confirmed(operation))?;
+
+    let is_missed = !Write::of(write.op(), key)?.is_in(found);
+    is_missed.then_some((number, write))
 }
 
-/// Returns the read in the proof that had ended with another result before the wrong read began.
-pub(super) fn earlier_read<'a>(run: Run<'a>) -> Option<(usize, &'a Operation)> {
-    let anomaly = run.player.anomaly().filter(|anomaly| anomaly.kind == AnomalyKind::WrongAnswer)?;
+/// Returns a read from the proof that had returned a different result before the wrong read began, with its number.
+pub(super) fn earlier_read(run: RunView<'_>) -> Option<(usize, &Operation)> {
+    let anomaly = wrong_answer(run)?;
     let wrong = run.player.history().operation(anomaly.subject)?;
-    let values = |read: &'a Operation| match run.outcome(read)? {
-        Outcome::Ok(response) if !read.op().is_write() => response.values(),
-        _ => None,
-    };
-    let found = values(wrong)?;
-    for number in &anomaly.operations {
-        if let Some(read) = run.player.history().operation(*number)
+    let found = values_read(run, wrong)?;
+    for &number in &anomaly.operations {
+        if let Some(read) = run.player.history().operation(number)
             && read.op() == wrong.op()
             && read.ended.as_ref().is_some_and(|ended| ended.at <= wrong.called)
-            && values(read).is_some_and(|earlier| earlier != found)
+            && values_read(run, read).is_some_and(|earlier| earlier != found)
         {
-            return Some((*number, read));
+            return Some((number, read));
         }
     }
     None
 }
 
-/// Says in a few words what is wrong with the anomaly's operation.
-pub(super) fn verdict(run: Run<'_>) -> Option<String> {
-    let anomaly = run.player.anomaly()?;
-    let client = run.player.history().operation(anomaly.subject)?.client();
-    Some(match (anomaly.kind, missed_write(run)) {
-        (AnomalyKind::LostWrite, _) => "confirmed, then lost".into(),
-        (AnomalyKind::Divergence, _) => "missing on a replica".into(),
-        (_, Some((_, write))) if write.client() == client => format!("misses own {}", write.op()),
-        (_, Some((_, write))) => format!("misses {}'s {}", run.name(write.client()), write.op()),
-        (AnomalyKind::WrongAnswer, None) => match earlier_read(run) {
-            Some((_, read)) => {
-                format!("but {} has already read {}", run.name(read.client()), outcome_words(read, run.outcome(read)).1)
-            }
-            None => format!("guarantee broken: {}", anomaly.guarantee.title().to_ascii_lowercase()),
-        },
-    })
+fn wrong_answer(run: RunView<'_>) -> Option<&Anomaly> {
+    run.player.anomaly().filter(|anomaly| anomaly.kind == AnomalyKind::WrongAnswer)
 }
 
-/// Describes the anomaly in a sentence.
-pub(super) fn sentence(run: Run<'_>) -> Option<String> {
-    let operation = run.player.history().operation(run.player.anomaly()?.subject)?;
-    let (_, outcome) = outcome_words(operation, run.outcome(operation));
-    Some(format!("{}: {} → {outcome} ({})", run.name(operation.client()), operation.op(), verdict(run)?))
+fn values_read<'a>(run: RunView<'a>, operation: &'a Operation) -> Option<&'a [Value]> {
+    match run.outcome(operation)? {
+        Outcome::Ok(response) if !operation.op().is_write() => response.values(),
+        _ => None,
+    }
 }

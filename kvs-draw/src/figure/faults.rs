@@ -1,78 +1,97 @@
-//! The faults of a run, each from the input that began it to the one that ended it.
+//! Finds the faults of a run, so that figures can show where they struck and how long they lasted.
+//!
+//! A recording only has single inputs. This module pairs each input that begins a fault, such as a crash, with the
+//! input that ends it, such as a restart.
 
 use kvs_process::process::NodeId;
 use kvs_process::time::Span;
 use kvs_sim::{Input, Links};
 
-use super::{Run, duration};
+use super::{RunView, duration};
 use crate::player::Stamp;
 
 /// How many of the latest inputs are searched for faults.
 const INPUTS_MAX: usize = 2_000;
 /// The most faults that a figure shows.
 const FAULTS_MAX: usize = 24;
-/// The last word about a clock that was set back.
-const BEHIND: &str = "behind";
+/// The sides of a partition are listed by name only if they have at most this many nodes.
+const NAMES_MAX: usize = 3;
 
-/// A fault that has begun by now.
-pub(super) struct Fault<'a> {
+/// A fault that began at or before the current moment.
+pub(super) struct FaultSpan<'a> {
+    /// The input that began the fault.
+    cause: &'a Input,
     pub(super) from: Stamp,
-    /// When it ended, or the present.
+    /// When the fault ended, or the current moment if it still lasts.
     pub(super) until: Stamp,
-    pub(super) place: Place<'a>,
-    pub(super) words: String,
+    pub(super) target: FaultTarget<'a>,
+    /// A short label, such as `crashed, disk wiped`.
+    pub(super) description: String,
 }
 
-impl Fault<'_> {
-    /// Returns its first word, for a small figure.
-    pub(super) fn gist(&self) -> &str {
-        self.words.split([' ', ',', ':']).next().unwrap_or_default()
+impl FaultSpan<'_> {
+    /// Returns the first word of the description, for places where the whole doesn't fit.
+    pub(super) fn first_word(&self) -> &str {
+        self.description.split([' ', ',', ':']).next().unwrap_or_default()
+    }
+
+    pub(super) fn is_crash(&self) -> bool {
+        matches!(self.cause, Input::Crash(_) | Input::Wipe(_))
     }
 
     pub(super) fn is_clock_behind(&self) -> bool {
-        self.words.ends_with(BEHIND)
+        matches!(self.cause, Input::Clock { offset_us, .. } if *offset_us < 0)
     }
 }
 
 /// What a fault hits.
 #[derive(Clone, Copy)]
-pub(super) enum Place<'a> {
+pub(super) enum FaultTarget<'a> {
     Node(NodeId),
     Links(&'a Links),
 }
 
-/// Returns the latest faults, the newest first.
-pub(super) fn faults(run: Run<'_>) -> Vec<Fault<'_>> {
-    let inputs = &run.player.recording().inputs()[..run.player.inputs_done()];
-    let fault = |index: usize| {
-        let (at, input) = &inputs[index];
-        let (place, words) = match input {
-            Input::Cut(links) => (Place::Links(links), cut_words(run, links)),
-            Input::Crash(node) => (Place::Node(*node), "crashed".into()),
-            Input::Wipe(node) => (Place::Node(*node), "crashed, disk wiped".into()),
-            Input::Pause(node) => (Place::Node(*node), "paused".into()),
-            Input::Slow { node, by } if *by > Span::ZERO => {
-                (Place::Node(*node), format!("slow: +{} a message", duration(by.as_us())))
-            }
-            Input::Clock { node, offset_us } if *offset_us != 0 => (Place::Node(*node), clock_words(*offset_us)),
-            _ => return None,
-        };
-        let end = (index + 1..inputs.len()).find(|later| ends(&inputs[*later].1, input));
-        let until = end.map_or(run.now(), |end| Stamp { time: inputs[end].0.time, inputs: end + 1 });
-        Some(Fault { from: Stamp { time: at.time, inputs: index + 1 }, until, place, words })
+/// Returns the latest faults, newest first.
+pub(super) fn recent_faults(run: RunView<'_>) -> Vec<FaultSpan<'_>> {
+    (0..run.player.inputs_done())
+        .rev()
+        .take(INPUTS_MAX)
+        .filter_map(|index| fault_begun_by(run, index))
+        .take(FAULTS_MAX)
+        .collect()
+}
+
+/// Returns the fault that the input with this index begins, if any.
+fn fault_begun_by(run: RunView<'_>, index: usize) -> Option<FaultSpan<'_>> {
+    let inputs = run.player.past_inputs();
+    let (at, cause) = &inputs[index];
+    let (target, description) = match cause {
+        Input::Cut(links) => (FaultTarget::Links(links), describe_cut(run, links)),
+        Input::Crash(node) => (FaultTarget::Node(*node), "crashed".into()),
+        Input::Wipe(node) => (FaultTarget::Node(*node), "crashed, disk wiped".into()),
+        Input::Pause(node) => (FaultTarget::Node(*node), "paused".into()),
+        // A delay or an offset of zero only ends an earlier fault.
+        Input::Slow { node, by } if *by > Span::ZERO => {
+            (FaultTarget::Node(*node), format!("slow: +{} a message", duration(by.as_us())))
+        }
+        Input::Clock { node, offset_us } if *offset_us != 0 => (FaultTarget::Node(*node), describe_clock(*offset_us)),
+        _ => return None,
     };
-    (0..inputs.len()).rev().take(INPUTS_MAX).filter_map(fault).take(FAULTS_MAX).collect()
+
+    let from = Stamp { time: at.time, inputs: index + 1 };
+    let mut later_inputs = inputs.iter().enumerate().skip(index + 1);
+    let until = match later_inputs.find(|(_, (_, later))| is_ended_by(cause, later)) {
+        Some((end_index, (ended_at, _))) => Stamp { time: ended_at.time, inputs: end_index + 1 },
+        None => run.now(),
+    };
+    Some(FaultSpan { cause, from, until, target, description })
 }
 
-/// Says how wrong a clock is that is set to this offset.
-pub(super) fn clock_words(offset_us: i64) -> String {
-    format!("clock {} {}", duration(offset_us.unsigned_abs()), if offset_us < 0 { BEHIND } else { "ahead" })
-}
-
-fn ends(later: &Input, fault: &Input) -> bool {
+fn is_ended_by(fault: &Input, later: &Input) -> bool {
     match (fault, later) {
         (Input::Cut(_), Input::HealAll) => true,
         (Input::Cut(cut), Input::Heal(healed)) => {
+            // Healing any of its links ends the whole partition, as far as figures are concerned.
             let healed = healed.directions();
             cut.directions().iter().any(|link| healed.contains(link))
         }
@@ -84,14 +103,22 @@ fn ends(later: &Input, fault: &Input) -> bool {
     }
 }
 
-fn cut_words(run: Run<'_>, links: &Links) -> String {
-    let names = |nodes: &[NodeId]| match nodes.len() {
-        ..=3 => nodes.iter().map(|node| run.name(*node)).collect::<Vec<_>>().join(", "),
-        _ => "the others".into(),
+/// Describes the offset of a clock, as in `clock 35 ms behind`.
+pub(super) fn describe_clock(offset_us: i64) -> String {
+    let direction = if offset_us < 0 { "behind" } else { "ahead" };
+    format!("clock {} {direction}", duration(offset_us.unsigned_abs()))
+}
+
+fn describe_cut(run: RunView<'_>, links: &Links) -> String {
+    let names = |nodes: &[NodeId]| {
+        if nodes.len() > NAMES_MAX {
+            return "the others".into();
+        }
+        nodes.iter().map(|node| run.name(*node)).collect::<Vec<_>>().join(", ")
     };
     match links {
         Links::Between(groups) => match &groups[..] {
-            [one, other] if one.len() <= 3 => format!("{} cut off from {}", names(one), names(other)),
+            [one, other] if one.len() <= NAMES_MAX => format!("{} cut off from {}", names(one), names(other)),
             _ => "partition".into(),
         },
         Links::OneWay { from, to } => format!("cut: {} → {}", names(from), names(to)),

@@ -1,36 +1,39 @@
-//! The moves that the picture of a puzzle offers.
+//! The moves that a puzzle's figure offers to the reader.
+//!
+//! In a puzzle, the reader drives the run one move at a time, by delivering a [`WaitingMessage`] or by pressing the
+//! button of an [`Offer`].
 
 use kvs_process::process::NodeId;
 use kvs_process::status::Term;
 use kvs_process::store::invariant::Sequence;
 use kvs_sim::moves::{MessageName, MoveInput};
 
-/// A button: a timer or a reboot of a server, or a request of a person.
+/// A button that makes a move, such as firing a server's timer, rebooting a server, or sending a client's request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Offer {
-    /// The server or the person; None if it is about neither.
+    /// The server or client that the move concerns, if any.
     pub node: Option<NodeId>,
-    /// The label.
+    /// The text on the button.
     pub label: String,
-    /// The move.
+    /// The move that pressing the button makes.
     pub action: MoveInput,
 }
 
 /// A message that the reader can deliver.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct WaitingMessage {
-    /// Its ID in this run.
+    /// The ID of the message in this run.
     pub id: Sequence,
-    /// Its name in a move.
+    /// The name by which a move refers to the message.
     pub name: MessageName,
-    /// The text of its label.
+    /// The text that the figure shows for the message.
     pub words: String,
-    /// Its ballot, or the term in which it was sent.
+    /// The ballot of the message, or the term in which it was sent.
     pub term: Option<Term>,
-    /// Whether its receiver would neither change nor send anything.
+    /// Whether the receiver would neither change its state nor send anything.
     pub is_ignored: bool,
-    /// Whether its receiver would send an answer that the reader can deliver.
+    /// Whether the receiver would send an answer that the reader can deliver.
     pub is_answered: bool,
-    /// Whether a newer message of its kind waits on its link.
+    /// Whether a newer message of the same kind is waiting on the same link.
     pub is_superseded: bool,
 }

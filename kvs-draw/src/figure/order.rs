@@ -1,152 +1,234 @@
-//! The board of the [game of orders](crate::order): a lane for each client, and below them the values of each key, as
-//! one single copy would hold them if each operation took effect at its point.
+//! Draws the [ordering game](crate::order). All lengths are in pixels.
+//!
+//! Each client has a lane. On it, each operation is a bar from its call to its reply, with a point at which the reader
+//! says it takes effect. Below the lanes, a row for each key shows the values that the key would then hold over time.
 
-use super::canvas::{Canvas, LINE, MARGIN, MIDDLE, START, breadth};
+use super::canvas::{Canvas, LINE, MARGIN, MIDDLE, START, text_width};
 use super::{Drawing, Figure, WIDTH_MIN};
+use crate::geometry::{Extent, Point, point};
 use crate::markup::{Element, element};
-use crate::order::{Bar, OrderGame};
+use crate::order::{OrderBar, OrderGame, OrderPuzzle};
 
-/// The width of the names, and the heights of a lane and of a key's row, in pixels.
-const NAMES: f64 = 46.0;
-const LANE: f64 = 58.0;
-const ROW: f64 = 30.0;
-/// The radius in which a finger finds a point.
-const REACH: f64 = 22.0;
+/// The width of the column with the names of clients and keys.
+const NAMES_WIDTH: f64 = 46.0;
+const LANE_HEIGHT: f64 = 58.0;
+const BAR_HEIGHT: f64 = 14.0;
+const KEY_ROW_HEIGHT: f64 = 30.0;
+const VALUE_HEIGHT: f64 = 24.0;
+const POINT_RADIUS: f64 = 9.0;
+/// How far from the center of a point an arrow ends.
+const ARROW_GAP: f64 = POINT_RADIUS + 2.0;
+/// How far above and below a point its labels are.
+const LABEL_OFFSET: f64 = LINE + 3.0;
+/// The radius around a point in which it can be grabbed, large enough for a finger.
+const GRIP_RADIUS: f64 = 22.0;
 
-/// Returns the fraction of the axis that lies to the left of `x`, on a board of this width.
+/// Returns the fraction of the axis that lies to the left of `x`, in a figure of this width.
 pub fn fraction_at(x: f64, width: f64) -> f64 {
-    (x - NAMES) / (width - NAMES - 2.0 * MARGIN)
+    (x - NAMES_WIDTH) / axis_length(width)
 }
 
-/// Draws a game in a width, in pixels.
+/// Draws a game as a static picture.
 pub fn draw(game: &OrderGame, width: f64) -> Drawing {
-    let (height, canvas) = paint(game, width);
-    let (mut root, _) = canvas.finish(Figure::Time, height);
+    let figure = OrderFigure::new(game, width);
+    let mut canvas = Canvas::new(figure.width);
+    figure.draw(&mut canvas);
+
     let mut description = String::from("The order:");
-    for bar in game.order() {
-        description.push_str(&format!(" {}.", words(game, *bar)));
+    for &bar in game.order() {
+        description.push_str(&format!(" {}.", figure.describe_bar(bar)));
     }
+
+    // The game is not a `Figure`, so finish it as an arbitrary one, and remove that figure's name and description.
+    let height = figure.key_row_top(game.puzzle.keys.len());
+    let (mut root, _) = canvas.finish(Figure::Time, height);
     root.attributes.retain(|(name, _)| !matches!(&**name, "data-figure" | "aria-label"));
     Drawing { root: root.with("aria-label", &*description), height, description, axis: None }
 }
 
-/// Draws a game with a slider on each point, which has the index of its bar as `data-point`.
+/// Draws a game with a slider on each point. A slider's attribute `data-point` is the index of its bar.
 pub fn draw_with_sliders(game: &OrderGame, width: f64) -> Element {
-    let (puzzle, board, mut root) = (&game.puzzle, game.board(), draw(game, width).root);
+    // Screen readers should announce the sliders, and skip the picture behind them.
+    let mut root = draw(game, width).root;
     root.attributes.retain(|(name, _)| *name != "role");
-    for picture in &mut root.children {
-        picture.attributes.push(("aria-hidden".into(), "true".into()));
+    for layer in &mut root.children {
+        layer.attributes.push(("aria-hidden".into(), "true".into()));
     }
-    for (index, bar) in puzzle.bars.iter().enumerate() {
-        let position = board.position(index);
-        let mut place = match position.checked_sub(1) {
-            Some(before) => format!("after {}", words(game, board.order[before])),
+
+    let figure = OrderFigure::new(game, width);
+    let sliders = (0..game.puzzle.bars.len()).map(|index| figure.slider(index));
+    root.children(sliders).with("role", "group")
+}
+
+struct OrderFigure<'a> {
+    game: &'a OrderGame,
+    puzzle: &'a OrderPuzzle,
+    width: f64,
+}
+
+impl<'a> OrderFigure<'a> {
+    fn new(game: &'a OrderGame, width: f64) -> Self {
+        Self { game, puzzle: &game.puzzle, width: width.max(WIDTH_MIN) }
+    }
+
+    fn draw(&self, canvas: &mut Canvas) {
+        for (index, lane) in self.puzzle.lanes.iter().enumerate() {
+            let y = lane_y(index);
+            canvas.text(&format!("strong {}", lane.hue), point(0.0, y), START, &lane.name);
+            canvas.line("stroke rule", &[point(NAMES_WIDTH, y), point(self.x_of(self.puzzle.width), y)]);
+        }
+        for key in 0..self.puzzle.keys.len() {
+            self.draw_key_row(canvas, key);
+        }
+        // A point may leave its own bar and lie on another, so all bars go first.
+        for index in 0..self.puzzle.bars.len() {
+            self.draw_bar(canvas, index);
+        }
+        for index in 0..self.puzzle.bars.len() {
+            self.draw_point(canvas, index);
+        }
+    }
+
+    /// Draws the values that a key holds, each from one write's point to the next.
+    fn draw_key_row(&self, canvas: &mut Canvas, key: usize) {
+        let top = self.key_row_top(key);
+        canvas.text("strong", point(0.0, top + VALUE_HEIGHT / 2.0), START, &self.puzzle.keys[key]);
+
+        let mut end = self.x_of(self.puzzle.width);
+        for &index in self.game.order().iter().rev() {
+            let bar = &self.puzzle.bars[index];
+            if bar.is_write && bar.key == key {
+                let start = self.point_of(index).x;
+                draw_value(canvas, Extent { start, end }, top, self.puzzle.lanes[bar.lane].hue, bar.value());
+                end = start;
+            }
+        }
+        draw_value(canvas, Extent { start: NAMES_WIDTH, end }, top, "muted", "nothing");
+    }
+
+    fn draw_bar(&self, canvas: &mut Canvas, index: usize) {
+        let bar = &self.puzzle.bars[index];
+        let is_in_proof = self.game.is_over() && self.puzzle.proof.contains(&index);
+        let tone = if is_in_proof { "bad thick" } else { self.puzzle.lanes[bar.lane].hue };
+        // A bar that doesn't confine its point is faded.
+        let fill = if self.puzzle.is_in_real_time() || is_in_proof { "tint" } else { "tint ahead" };
+        let edge = if bar.is_answered { "" } else { "dashed" };
+
+        let top_left = point(self.x_of(bar.from), lane_y(bar.lane) - BAR_HEIGHT / 2.0);
+        let size = point(self.x_of(bar.to) - top_left.x, BAR_HEIGHT);
+        canvas.rect(&format!("{fill} {tone} {edge}"), top_left, size);
+    }
+
+    /// Draws a bar's point, with a line down to the value that it writes or should read.
+    fn draw_point(&self, canvas: &mut Canvas, index: usize) {
+        let bar = &self.puzzle.bars[index];
+        let center = self.point_of(index);
+        let arrangement = self.game.arrangement();
+        let is_checked = arrangement.must_explain(bar);
+        let is_wrong = arrangement.is_wrong_read(arrangement.position(index), self.puzzle);
+        let tone = if bar.is_write {
+            self.puzzle.lanes[bar.lane].hue
+        } else if is_wrong {
+            "bad"
+        } else if is_checked {
+            "good"
+        } else {
+            "muted"
+        };
+
+        if bar.is_write || is_checked {
+            let stroke = if bar.is_write { "stroke faint" } else { "stroke dashed" };
+            canvas.line(&format!("{stroke} {tone}"), &[center, point(center.x, self.key_row_top(bar.key))]);
+        }
+        if self.puzzle.is_causal() && !bar.is_write {
+            self.draw_dependencies(canvas, bar, center);
+        }
+
+        let fill = if bar.is_write { "solid" } else { "outline thick" };
+        canvas.dot(&format!("{fill} {tone}"), center, POINT_RADIUS);
+        if is_wrong {
+            canvas.cross(center);
+        }
+        self.label_point(canvas, bar, center, tone);
+    }
+
+    /// Draws an arrow to a read from the write whose value it returned, if another client made that write.
+    fn draw_dependencies(&self, canvas: &mut Canvas, read: &OrderBar, center: Point) {
+        for (index, other) in self.puzzle.bars.iter().enumerate() {
+            let is_source = other.is_write && other.key == read.key && other.value() == read.value();
+            if is_source && other.lane != read.lane {
+                canvas.arrow("muted", self.point_of(index), center, ARROW_GAP);
+            }
+        }
+    }
+
+    fn label_point(&self, canvas: &mut Canvas, bar: &OrderBar, center: Point, tone: &str) {
+        // If the point can leave its bar, the labels move with the point.
+        let x = if self.puzzle.is_in_real_time() { self.x_of(bar.middle()) } else { center.x };
+        let verb = if bar.is_write { "put" } else { "get" };
+        let key = if self.puzzle.keys.len() > 1 { &self.puzzle.keys[bar.key] } else { "" };
+        let reply = if bar.is_answered { "" } else { "(no reply)" };
+        canvas.text("muted", point(x, center.y - LABEL_OFFSET), MIDDLE, format!("{verb} {key}{reply}").trim_end());
+        canvas.text(&format!("strong {tone}"), point(x, center.y + LABEL_OFFSET), MIDDLE, bar.value());
+    }
+
+    fn slider(&self, index: usize) -> Element {
+        let arrangement = self.game.arrangement();
+        let position = arrangement.position(index);
+        let mut position_text = match position.checked_sub(1) {
+            Some(previous) => format!("after {}", self.describe_bar(arrangement.order[previous])),
             None => "first".into(),
         };
-        if board.is_wrong(position, puzzle) {
-            place.push_str(": wrong here");
+        if arrangement.is_wrong_read(position, self.puzzle) {
+            position_text.push_str(": wrong here");
         }
-        let slider = element("circle")
+
+        let center = self.point_of(index);
+        element("circle")
             .with("class", "f-point")
-            .at("cx", x_of(game, board.places[index], width))
-            .at("cy", y_of(bar))
-            .at("r", REACH)
+            .at("cx", center.x)
+            .at("cy", center.y)
+            .at("r", GRIP_RADIUS)
             .with("data-point", index.to_string())
             .with("tabindex", "0")
             .with("role", "slider")
-            .with("aria-label", words(game, index))
-            .with("aria-valuemax", (puzzle.bars.len() - 1).to_string())
+            .with("aria-label", self.describe_bar(index))
+            .with("aria-valuemax", (self.puzzle.bars.len() - 1).to_string())
             .with("aria-valuenow", position.to_string())
-            .with("aria-valuetext", place);
-        root.children.push(slider);
+            .with("aria-valuetext", position_text)
     }
-    root.with("role", "group")
+
+    fn describe_bar(&self, index: usize) -> String {
+        let bar = &self.puzzle.bars[index];
+        let verb = if bar.is_write { "writes" } else { "reads" };
+        format!("{} {verb} {} = {}", self.puzzle.lanes[bar.lane].name, self.puzzle.keys[bar.key], bar.value())
+    }
+
+    /// Converts a coordinate on the puzzle's axis to pixels.
+    fn x_of(&self, place: i32) -> f64 {
+        NAMES_WIDTH + axis_length(self.width) * f64::from(place) / f64::from(self.puzzle.width)
+    }
+
+    fn point_of(&self, bar: usize) -> Point {
+        point(self.x_of(self.game.arrangement().places[bar]), lane_y(self.puzzle.bars[bar].lane))
+    }
+
+    fn key_row_top(&self, key: usize) -> f64 {
+        self.puzzle.lanes.len() as f64 * LANE_HEIGHT + key as f64 * KEY_ROW_HEIGHT + 3.0 * MARGIN
+    }
 }
 
-fn x_of(game: &OrderGame, place: i32, width: f64) -> f64 {
-    NAMES + (width.max(WIDTH_MIN) - NAMES - 2.0 * MARGIN) * f64::from(place) / f64::from(game.puzzle.width)
+fn draw_value(canvas: &mut Canvas, extent: Extent, top: f64, hue: &str, value: &str) {
+    canvas.rect(&format!("tint {hue}"), point(extent.start, top), point(extent.length(), VALUE_HEIGHT));
+    if text_width("", value) < extent.length() {
+        canvas.text(hue, point(extent.start.midpoint(extent.end), top + VALUE_HEIGHT / 2.0), MIDDLE, value);
+    }
 }
 
-fn y_of(bar: &Bar) -> f64 {
-    (bar.lane as f64 + 0.5) * LANE + MARGIN
+fn axis_length(figure_width: f64) -> f64 {
+    figure_width - NAMES_WIDTH - 2.0 * MARGIN
 }
 
-fn words(game: &OrderGame, bar: usize) -> String {
-    let (puzzle, bar) = (&game.puzzle, &game.puzzle.bars[bar]);
-    let verb = if bar.is_write { "writes" } else { "reads" };
-    format!("{} {verb} {} = {}", puzzle.lanes[bar.lane].0, puzzle.keys[bar.key], bar.value())
-}
-
-/// Returns the height and the shapes.
-fn paint(game: &OrderGame, width: f64) -> (f64, Canvas) {
-    let (puzzle, board, mut canvas) = (&game.puzzle, game.board(), Canvas::new(width.max(WIDTH_MIN)));
-    let x = |place| x_of(game, place, width);
-    let row = |key: usize| puzzle.lanes.len() as f64 * LANE + key as f64 * ROW + 3.0 * MARGIN;
-    for (lane, (name, hue)) in puzzle.lanes.iter().enumerate() {
-        let y = (lane as f64 + 0.5) * LANE + MARGIN;
-        canvas.text(&format!("strong {hue}"), (0.0, y), START, name);
-        canvas.line("stroke rule", &[(NAMES, y), (x(puzzle.width), y)]);
-    }
-    for key in 0..puzzle.keys.len() {
-        values(game, key, row(key), &mut canvas);
-    }
-    for (index, bar) in puzzle.bars.iter().enumerate() {
-        let is_proof = game.is_over() && puzzle.proof.contains(&index);
-        let tone = if is_proof { "bad thick" } else { puzzle.lanes[bar.lane].1 };
-        let form = if puzzle.is_in_real_time() || is_proof { "tint" } else { "tint ahead" };
-        let edge = if bar.is_answered { "" } else { "dashed" };
-        canvas.rect(&format!("{form} {tone} {edge}"), (x(bar.from), y_of(bar) - 7.0), (x(bar.to) - x(bar.from), 14.0));
-    }
-    let point = |bar: usize| (x(board.places[bar]), y_of(&puzzle.bars[bar]));
-    for (index, bar) in puzzle.bars.iter().enumerate() {
-        let (here, hue) = (point(index), puzzle.lanes[bar.lane].1);
-        let is_wrong = board.is_wrong(board.position(index), puzzle);
-        let tone = match (bar.is_write, board.checks(bar)) {
-            (true, _) => hue,
-            (false, false) => "muted",
-            (false, true) if is_wrong => "bad",
-            (false, true) => "good",
-        };
-        if tone != "muted" {
-            let form = if bar.is_write { "stroke faint" } else { "stroke dashed" };
-            canvas.line(&format!("{form} {tone}"), &[here, (here.0, row(bar.key))]);
-        }
-        for (other, write) in puzzle.bars.iter().enumerate().filter(|_| puzzle.is_causal() && !bar.is_write) {
-            if write.is_write && write.lane != bar.lane && (write.key, write.value()) == (bar.key, bar.value()) {
-                canvas.arrow("muted", point(other), here, 11.0);
-            }
-        }
-        canvas.dot(&format!("{} {tone}", if bar.is_write { "solid" } else { "outline thick" }), here, 9.0);
-        if is_wrong {
-            canvas.cross(here);
-        }
-        let label = if puzzle.is_in_real_time() { x(bar.middle()) } else { here.0 };
-        let verb = if bar.is_write { "put" } else { "get" };
-        let key = if puzzle.keys.len() > 1 { &puzzle.keys[bar.key] } else { "" };
-        let reply = if bar.is_answered { "" } else { "(no reply)" };
-        canvas.text("muted", (label, here.1 - LINE - 3.0), MIDDLE, format!("{verb} {key}{reply}").trim_end());
-        canvas.text(&format!("strong {tone}"), (label, here.1 + LINE + 3.0), MIDDLE, bar.value());
-    }
-    (row(puzzle.keys.len()), canvas)
-}
-
-/// Draws the values that a key holds, from one write's point to the next.
-fn values(game: &OrderGame, key: usize, top: f64, canvas: &mut Canvas) {
-    let (puzzle, board, height) = (&game.puzzle, game.board(), ROW - 6.0);
-    canvas.text("strong", (0.0, top + height / 2.0), START, &puzzle.keys[key]);
-    let mut right = x_of(game, puzzle.width, canvas.width);
-    let mut stretch = |left: f64, hue: &str, value: &str, canvas: &mut Canvas| {
-        canvas.rect(&format!("tint {hue}"), (left, top), (right - left, height));
-        if breadth("", value) < right - left {
-            canvas.text(hue, (left.midpoint(right), top + height / 2.0), MIDDLE, value);
-        }
-        right = left;
-    };
-    for &index in board.order.iter().rev() {
-        let bar = &puzzle.bars[index];
-        if bar.is_write && bar.key == key {
-            stretch(x_of(game, board.places[index], canvas.width), puzzle.lanes[bar.lane].1, bar.value(), canvas);
-        }
-    }
-    stretch(NAMES, "muted", "nothing", canvas);
+fn lane_y(lane: usize) -> f64 {
+    (lane as f64 + 0.5) * LANE_HEIGHT + MARGIN
 }

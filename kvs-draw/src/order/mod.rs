@@ -1,33 +1,29 @@
-//! The game of orders. Each operation of a history is a bar from its call to its reply, with a point at which it takes
-//! effect. The reader moves the points until every read is right, or says that no order exists.
+//! A game in which the reader looks for a valid order of a history's operations.
 //!
-//! A [`OrderPuzzle`] has the history and the rules, and a [`OrderGame`] the reader's points.
+//! Each operation is drawn as a *bar* from its call to its reply, and has a *point* at which it takes effect. The
+//! reader moves the points until every read returns the latest write before it, or claims that no such order exists.
+//!
+//! An [`OrderPuzzle`] has the history, and the constraints that a consistency guarantee puts on the order. An
+//! [`OrderGame`] adds the reader's arrangement of the points. [`figure::order`](crate::figure::order) draws the game.
 
+mod arrangement;
 mod puzzle;
 
 use kvs_sim::schedule::OrderTask;
-pub(crate) use puzzle::Bar;
-pub use puzzle::OrderPuzzle;
+
+use self::arrangement::Arrangement;
+pub(crate) use self::puzzle::OrderBar;
+pub use self::puzzle::OrderPuzzle;
 
 /// A puzzle, and the reader's work on it.
 #[derive(Clone, Debug, PartialEq)]
 pub struct OrderGame {
     pub(crate) puzzle: OrderPuzzle,
-    /// One for each reader if each may have an order of its own, and otherwise just one.
-    boards: Vec<Board>,
-    shown: usize,
-    outcome: OrderStatus,
-}
-
-/// One order of all operations. It always keeps the rules of the puzzle, but its reads may be wrong.
-#[derive(Clone, Debug, PartialEq)]
-pub(crate) struct Board {
-    /// The only lane whose reads count, if not all do.
-    reader: Option<usize>,
-    /// The indices of the bars, from left to right.
-    pub(crate) order: Vec<usize>,
-    /// The place of each bar's point.
-    pub(crate) places: Vec<i32>,
+    /// Under causal consistency, each client that reads has its own arrangement. Otherwise, all clients share one.
+    arrangements: Vec<Arrangement>,
+    /// The index of the arrangement that the reader sees and edits.
+    selected: usize,
+    status: OrderStatus,
 }
 
 /// How far the reader has come.
@@ -35,233 +31,146 @@ pub(crate) struct Board {
 pub enum OrderStatus {
     /// The reader is looking for an order.
     Open,
-    /// The reader has said that there is no order, but the checker has found one.
+    /// The reader has claimed that there is no order, but the checker has found one.
     Refuted,
-    /// The reader has found an order, or has rightly said that there is none.
+    /// The reader has found an order, or has correctly claimed that there is none.
     Solved,
     /// The reader has asked for the solution.
     Shown,
 }
 
-/// An action of the reader.
+/// An action of the reader. Bars are identified by the index of their operation in the history.
+///
+/// A moving point pushes along any points that the guarantee doesn't allow it to pass.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum OrderMove {
-    /// Drags the point of a bar to a fraction of the whole width. It pushes the points that it may not pass.
+    /// Drags a bar's point to a fraction of the axis, from 0 (left) to 1 (right).
     Drag(usize, f64),
-    /// Moves the point of a bar past one other point to its left, if the rules allow that. It pushes, too.
+    /// Moves a bar's point to the left, past the nearest point that it may pass.
     Earlier(usize),
-    /// Does the same to the right.
+    /// Moves a bar's point to the right, past the nearest point that it may pass.
     Later(usize),
-    /// Shows the order of another reader, by its index among [`OrderGame::readers`].
+    /// Switches to the [`ClientOrder`] with this index.
     Turn(usize),
-    /// Says that no order exists.
+    /// Claims that no order exists.
     Deny,
     /// Asks for the solution.
     Show,
 }
 
+/// The state of one client's order, under a guarantee that lets each client see a different order.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct ClientOrder<'a> {
+    /// The name of the client.
+    pub name: &'a str,
+    /// Whether the order explains all of the client's reads.
+    pub is_valid: bool,
+}
+
 impl OrderGame {
-    /// Starts a game with each point near the middle of its bar, and shows the first order that needs work.
+    /// Starts a game with each point near the middle of its bar, and selects the first order that needs work.
     pub fn new(puzzle: OrderPuzzle) -> Self {
-        let mut boards = Vec::new();
-        for reader in puzzle.readers() {
-            let mut order = Vec::new();
-            let is_complete = puzzle.complete(&mut order, &|_| false);
-            debug_assert!(is_complete, "no operation comes before itself");
-            let mut board = Board { reader, order, places: puzzle.bars.iter().map(Bar::middle).collect() };
-            board.spread(&puzzle);
-            boards.push(board);
-        }
-        let shown = boards.iter().position(|board| board.first_wrong(&puzzle).is_some()).unwrap_or(0);
-        Self { puzzle, boards, shown, outcome: OrderStatus::Open }
+        let lanes = puzzle.lanes_with_own_order();
+        let arrangements: Vec<Arrangement> = if lanes.is_empty() {
+            vec![Arrangement::new(&puzzle, None)]
+        } else {
+            lanes.into_iter().map(|lane| Arrangement::new(&puzzle, Some(lane))).collect()
+        };
+        let selected = arrangements.iter().position(|arrangement| !arrangement.is_valid(&puzzle)).unwrap_or(0);
+        Self { puzzle, arrangements, selected, status: OrderStatus::Open }
     }
 
-    /// Returns the guarantee and the texts.
+    /// Returns the task as its author wrote it: the guarantee to check, and the texts for the reader.
     pub fn task(&self) -> &OrderTask {
         &self.puzzle.task
     }
 
     /// Returns how far the reader has come.
     pub fn outcome(&self) -> OrderStatus {
-        self.outcome
+        self.status
     }
 
     /// Whether the reader has solved the puzzle, or has seen its solution.
     pub fn is_over(&self) -> bool {
-        matches!(self.outcome, OrderStatus::Solved | OrderStatus::Shown)
+        matches!(self.status, OrderStatus::Solved | OrderStatus::Shown)
     }
 
-    /// Whether the checker has found that the guarantee holds.
+    /// Whether a valid order exists, according to the consistency checker.
     pub fn has_order(&self) -> bool {
         self.puzzle.proof.is_empty()
     }
 
-    /// Whether the points show that the guarantee holds.
+    /// Whether the points, as they are now, explain every read.
     pub fn is_legal(&self) -> bool {
-        self.boards.iter().all(|board| board.first_wrong(&self.puzzle).is_none())
+        self.arrangements.iter().all(|arrangement| arrangement.is_valid(&self.puzzle))
     }
 
-    /// Returns the name of each client that has an order of its own, and whether its reads are right.
-    pub fn readers(&self) -> Vec<(&str, bool)> {
-        let mut readers = Vec::new();
-        for board in &self.boards {
-            if let Some(lane) = board.reader {
-                readers.push((self.puzzle.lanes[lane].0.as_str(), board.first_wrong(&self.puzzle).is_none()));
+    /// Lists the clients that have an order of their own. The list is empty if all clients share one order.
+    pub fn readers(&self) -> Vec<ClientOrder<'_>> {
+        let mut orders = Vec::new();
+        for arrangement in &self.arrangements {
+            if let Some(lane) = arrangement.owner {
+                let name = &self.puzzle.lanes[lane].name;
+                orders.push(ClientOrder { name, is_valid: arrangement.is_valid(&self.puzzle) });
             }
         }
-        readers
+        orders
     }
 
-    /// Returns the index of the reader whose order is shown.
+    /// Returns the index of the selected [`ClientOrder`].
     pub fn shown(&self) -> usize {
-        self.shown
+        self.selected
     }
 
-    /// Returns the operations from left to right, by their indices in the history.
+    /// Returns the selected order: the indices of the operations, from left to right.
     pub fn order(&self) -> &[usize] {
-        &self.board().order
+        &self.arrangement().order
     }
 
-    /// Describes the first read that is wrong in the order that is shown.
+    /// Describes the first read that the selected order doesn't explain.
     pub fn complaint(&self) -> Option<String> {
-        let (puzzle, board) = (&self.puzzle, self.board());
-        let position = board.first_wrong(puzzle)?;
-        let read = &puzzle.bars[board.order[position]];
-        let (name, key) = (&puzzle.lanes[read.lane].0, &puzzle.keys[read.key]);
-        let held = puzzle.value_after(&board.order[..position], read.key).unwrap_or("nothing");
-        Some(format!("{name} got {}, but at that point {key} holds {held}.", read.value()))
+        let position = self.arrangement().first_wrong_read(&self.puzzle)?;
+        let read = &self.puzzle.bars[self.order()[position]];
+        let name = &self.puzzle.lanes[read.lane].name;
+        let key = &self.puzzle.keys[read.key];
+        let expected = self.puzzle.value_after(&self.order()[..position], read.key).unwrap_or("nothing");
+        Some(format!("{name} got {}, but at that point {key} holds {expected}.", read.value()))
     }
 
-    pub(crate) fn board(&self) -> &Board {
-        &self.boards[self.shown]
+    pub(crate) fn arrangement(&self) -> &Arrangement {
+        &self.arrangements[self.selected]
     }
 
-    /// Carries out an action.
+    /// Carries out an action. The puzzle is solved as soon as the points explain every read.
     pub fn play(&mut self, action: OrderMove) {
-        let (is_over, has_order) = (self.is_over(), self.has_order());
-        let (puzzle, board) = (&self.puzzle, &mut self.boards[self.shown]);
+        let arrangement = &mut self.arrangements[self.selected];
         match action {
-            OrderMove::Drag(bar, fraction) => board.drag(bar, fraction, puzzle),
-            OrderMove::Earlier(bar) => board.earlier(bar, puzzle),
-            OrderMove::Later(bar) => board.later(bar, puzzle),
-            OrderMove::Turn(index) => self.shown = index.min(self.boards.len() - 1),
-            OrderMove::Deny if is_over => {}
-            OrderMove::Deny => self.outcome = if has_order { OrderStatus::Refuted } else { OrderStatus::Solved },
-            OrderMove::Show => {
-                for (index, board) in self.boards.iter_mut().enumerate() {
-                    if !board.solve(puzzle) {
-                        self.shown = index;
-                    }
-                }
-                self.outcome = OrderStatus::Shown;
-            }
+            OrderMove::Drag(bar, fraction) => arrangement.drag(bar, fraction, &self.puzzle),
+            OrderMove::Earlier(bar) => arrangement.move_earlier(bar, &self.puzzle),
+            OrderMove::Later(bar) => arrangement.move_later(bar, &self.puzzle),
+            OrderMove::Turn(index) => self.selected = index.min(self.arrangements.len() - 1),
+            OrderMove::Deny => self.claim_no_order(),
+            OrderMove::Show => self.show_solution(),
         }
         if !self.is_over() && action != OrderMove::Deny && self.is_legal() {
-            self.outcome = OrderStatus::Solved;
-        }
-    }
-}
-
-impl Board {
-    pub(crate) fn position(&self, bar: usize) -> usize {
-        self.order.iter().take_while(|other| **other != bar).count()
-    }
-
-    /// Whether this is a read whose value counts in this order.
-    pub(crate) fn checks(&self, bar: &Bar) -> bool {
-        !bar.is_write && self.reader.is_none_or(|lane| lane == bar.lane)
-    }
-
-    /// Whether the operation at a position is a read that counts, and returned something else than it should.
-    pub(crate) fn is_wrong(&self, position: usize, puzzle: &OrderPuzzle) -> bool {
-        let bar = &puzzle.bars[self.order[position]];
-        self.checks(bar) && !puzzle.fits(&self.order[..position], bar)
-    }
-
-    fn first_wrong(&self, puzzle: &OrderPuzzle) -> Option<usize> {
-        (0..self.order.len()).find(|position| self.is_wrong(*position, puzzle))
-    }
-
-    /// Takes an order in which all reads are right. Returns false if there is none.
-    fn solve(&mut self, puzzle: &OrderPuzzle) -> bool {
-        let mut order = Vec::new();
-        let is_found = puzzle.complete(&mut order, &|bar| self.checks(bar));
-        if is_found {
-            self.order = order;
-            self.spread(puzzle);
-        }
-        is_found
-    }
-
-    /// Moves a bar's point before the nearest one that it may pass, with those between them.
-    fn earlier(&mut self, bar: usize, puzzle: &OrderPuzzle) {
-        let end = self.position(bar);
-        if let Some(start) = self.order[..end].iter().rposition(|other| !puzzle.must_precede(*other, bar)) {
-            for position in start..end {
-                self.swap(position);
-            }
-            self.spread(puzzle);
+            self.status = OrderStatus::Solved;
         }
     }
 
-    /// Moves a bar's point past the nearest one that it may pass, with those between them.
-    fn later(&mut self, bar: usize, puzzle: &OrderPuzzle) {
-        let start = self.position(bar);
-        if let Some(between) = self.order[start + 1..].iter().position(|other| !puzzle.must_precede(bar, *other)) {
-            for position in (start..=start + between).rev() {
-                self.swap(position);
-            }
-            self.spread(puzzle);
+    fn claim_no_order(&mut self) {
+        if !self.is_over() {
+            self.status = if self.has_order() { OrderStatus::Refuted } else { OrderStatus::Solved };
         }
     }
 
-    /// Swaps the point at a position with the next one.
-    fn swap(&mut self, position: usize) {
-        self.places.swap(self.order[position], self.order[position + 1]);
-        self.order.swap(position, position + 1);
-    }
-
-    /// Moves the points so that they show the order, each within its range and clear of its neighbors.
-    fn spread(&mut self, puzzle: &OrderPuzzle) {
-        let mut least = 0;
-        for &bar in &self.order {
-            self.places[bar] = self.places[bar].max(least).max(puzzle.range(bar).0);
-            least = self.places[bar] + puzzle.gap();
-        }
-        let mut most = puzzle.width;
-        for &bar in self.order.iter().rev() {
-            self.places[bar] = self.places[bar].min(most).min(puzzle.range(bar).1);
-            most = self.places[bar] - puzzle.gap();
-        }
-    }
-
-    fn drag(&mut self, bar: usize, fraction: f64, puzzle: &OrderPuzzle) {
-        let (least, most) = puzzle.range(bar);
-        #[expect(clippy::cast_possible_truncation, reason = "it saturates")]
-        let place = (fraction * f64::from(puzzle.width)) as i32;
-        self.places[bar] = place.max(least).min(most);
-        // From the dragged point outward, so that each pushed point pushes the next one.
-        let (before, after) = self.order.split_at(self.position(bar));
-        for (index, &first) in after.iter().enumerate() {
-            for &second in after[index..].iter().filter(|second| puzzle.must_precede(first, **second)) {
-                self.places[second] = self.places[second].max(self.places[first] + puzzle.gap());
+    /// Solves each arrangement. If one has no solution, selects it, so that the reader can see why.
+    fn show_solution(&mut self) {
+        for (index, arrangement) in self.arrangements.iter_mut().enumerate() {
+            let is_solved = arrangement.solve(&self.puzzle);
+            if !is_solved {
+                self.selected = index;
             }
         }
-        for &second in before.iter().chain([&bar]).rev() {
-            for &first in before.iter().filter(|first| puzzle.must_precede(**first, second)) {
-                self.places[first] = self.places[first].min(self.places[second] - puzzle.gap());
-            }
-        }
-        sort(&mut self.order, &self.places);
-    }
-}
-
-/// Sorts indices by their places, stably. The standard sort would add kilobytes to the page for these few.
-fn sort(order: &mut [usize], places: &[i32]) {
-    for end in 1..order.len() {
-        let start = order[..end].partition_point(|bar| places[*bar] <= places[order[end]]);
-        for position in (start..end).rev() {
-            order.swap(position, position + 1);
-        }
+        self.status = OrderStatus::Shown;
     }
 }

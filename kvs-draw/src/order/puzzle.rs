@@ -1,4 +1,8 @@
-//! A history as bars, and the rules for an order of them.
+//! A history of reads and writes, and the constraints that a consistency guarantee puts on their order.
+//!
+//! Each client has a *lane*, on which each of its operations is a *bar* from call to reply. The reader orders the
+//! operations by moving a *point* for each along the axis. Coordinates on that axis are called *places*. They preserve
+//! the order of calls and replies, but are not proportional to time.
 
 use kvs_check::{Budget, Verdict};
 use kvs_process::model::{KVSOperation, Outcome};
@@ -7,48 +11,56 @@ use kvs_sim::check::Judge;
 use kvs_sim::schedule::OrderTask;
 use kvs_sim::{HistoryEvent, Operation};
 
-use super::{OrderGame, OrderMove, sort};
+use super::{OrderGame, OrderMove};
 use crate::colors::hue_of_client;
 use crate::player::Player;
 
-/// The most operations. More don't fit on a phone.
+/// The maximum number of operations. More wouldn't fit on a phone, or into [`OrderBar::predecessors`].
 const BARS_MAX: usize = 8;
-/// The distance between points on bars, in the unit of places. The axis shows the order of calls and replies, and is
-/// not to scale.
+/// The room that one point needs on a bar, in places.
 const GAP: i32 = 100;
 
-/// A history, the guarantee that it should show, and the checker's verdict.
+/// A history, the guarantee to check it against, and the checker's verdict.
 #[derive(Clone, Debug, PartialEq)]
 pub struct OrderPuzzle {
     pub(super) task: OrderTask,
-    /// The name and the color of each client.
-    pub(crate) lanes: Vec<(String, &'static str)>,
+    pub(crate) lanes: Vec<ClientLane>,
     pub(crate) keys: Vec<String>,
     /// The operations, in the order of their calls.
-    pub(crate) bars: Vec<Bar>,
+    pub(crate) bars: Vec<OrderBar>,
     /// The place of the right edge.
     pub(crate) width: i32,
     /// The operations that the checker names as proof that no order exists. Empty if one exists.
     pub(crate) proof: Vec<usize>,
 }
 
-/// A read or a write.
+/// The name and color of a client that takes part in the history.
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) struct Bar {
-    pub(crate) lane: usize,
-    pub(crate) key: usize,
-    pub(crate) is_write: bool,
-    /// The value that it wrote or returned.
-    value: Option<String>,
-    /// The places of its call and its reply. Without a reply, it reaches to the right edge.
-    pub(crate) from: i32,
-    pub(crate) to: i32,
-    pub(crate) is_answered: bool,
-    /// One bit for each bar that must come before it.
-    after: u8,
+pub(crate) struct ClientLane {
+    pub(crate) name: String,
+    pub(crate) hue: &'static str,
 }
 
-impl Bar {
+/// A read or a write.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct OrderBar {
+    /// An index into [`OrderPuzzle::lanes`].
+    pub(crate) lane: usize,
+    /// An index into [`OrderPuzzle::keys`].
+    pub(crate) key: usize,
+    pub(crate) is_write: bool,
+    /// The value that was written or read. None if a read found no value.
+    value: Option<String>,
+    /// The place of the call.
+    pub(crate) from: i32,
+    /// The place of the reply, or the right edge if there was no reply.
+    pub(crate) to: i32,
+    pub(crate) is_answered: bool,
+    /// A bit set of the bars that must come before this one.
+    predecessors: u8,
+}
+
+impl OrderBar {
     pub(crate) fn value(&self) -> &str {
         self.value.as_deref().unwrap_or("nothing")
     }
@@ -59,9 +71,11 @@ impl Bar {
 }
 
 impl OrderPuzzle {
-    /// Takes the history of a player. Returns None unless it has 2 to 8 operations, all of them puts, or gets that
-    /// returned at most one value, and the game agrees with the checker about it. That can fail if a value is written
-    /// twice, or if a client goes on after a write without a reply.
+    /// Creates a puzzle from a player's history, or returns None if the history isn't suitable.
+    ///
+    /// It must have 2 to 8 operations, each of them a put, or a get that returned at most one value. The game's rules
+    /// must also lead to the same verdict as the consistency checker. They may not if a value is written twice, or if
+    /// a client continues after a write that got no reply.
     pub fn new(task: &OrderTask, player: &Player) -> Option<Self> {
         let run = player.run()?;
         let operations = run.history.operations();
@@ -73,95 +87,121 @@ impl OrderPuzzle {
             Verdict::Broken(proof) => proof.operations,
             Verdict::Undecided(_) => return None,
         };
+
         let mut puzzle =
             Self { task: task.clone(), lanes: Vec::new(), keys: Vec::new(), bars: Vec::new(), width: 0, proof };
         for client in run.config.client_ids() {
             if operations.iter().any(|operation| operation.client() == client) {
-                puzzle.lanes.push((player.names().name(client).into(), hue_of_client(run.config, client)));
+                let name = player.names().name(client).into();
+                puzzle.lanes.push(ClientLane { name, hue: hue_of_client(run.config, client) });
             }
         }
         for operation in operations {
-            puzzle.add(operation, player.names().name(operation.client()))?;
+            puzzle.add_bar(operation, player.names().name(operation.client()))?;
         }
         puzzle.lay_out(run.events_so_far());
-        puzzle.constrain();
+        puzzle.add_constraints();
 
+        // Solve the puzzle once, to see whether the game agrees with the checker.
         let mut game = OrderGame::new(puzzle);
         game.play(OrderMove::Show);
         (game.is_legal() == game.has_order()).then_some(game.puzzle)
     }
 
-    fn add(&mut self, operation: &Operation, client: &str) -> Option<()> {
-        let (key, value) = match (operation.op(), operation.ended.as_ref().map(|ended| &ended.outcome)) {
+    /// Adds a bar that has no place yet. Returns None if the game can't show this kind of operation.
+    fn add_bar(&mut self, operation: &Operation, client: &str) -> Option<()> {
+        let outcome = operation.ended.as_ref().map(|ended| &ended.outcome);
+        let (key, value) = match (operation.op(), outcome) {
             (KVSOperation::Put(key, value), _) => (key, Some(value)),
             (KVSOperation::Get(key), Some(Outcome::Ok(response))) => match response.values()? {
-                values @ ([] | [_]) => (key, values.first()),
+                [] => (key, None),
+                [value] => (key, Some(value)),
                 _ => return None,
             },
             _ => return None,
         };
+
         if !self.keys.iter().any(|known| known == key.as_str()) {
             self.keys.push(key.as_str().into());
         }
-        self.bars.push(Bar {
-            lane: self.lanes.iter().position(|(name, _)| name == client)?,
+        self.bars.push(OrderBar {
+            lane: self.lanes.iter().position(|lane| lane.name == client)?,
             key: self.keys.iter().position(|known| known == key.as_str())?,
             is_write: operation.op().is_write(),
             value: value.map(ToString::to_string),
             from: 0,
             to: 0,
             is_answered: operation.is_answered(),
-            after: 0,
+            predecessors: 0,
         });
         Some(())
     }
 
-    /// Places the calls and replies. Between a call and a reply, there is room for the points of all open operations.
+    /// Places the calls and replies from left to right.
     fn lay_out(&mut self, events: &[HistoryEvent]) {
-        let (mut open, mut follows_call) = (0, false);
+        let mut pending = 0;
+        let mut follows_call = false;
         for event in events {
             match *event {
                 HistoryEvent::Called(index) => {
-                    self.width += if index == 0 { 0 } else { GAP };
+                    if index > 0 {
+                        self.width += GAP;
+                    }
                     self.bars[index].from = self.width;
-                    (open, follows_call) = (open + 1, true);
+                    pending += 1;
+                    follows_call = true;
                 }
                 HistoryEvent::Returned(index) if self.bars[index].is_answered => {
-                    self.width += if follows_call { (open + 2) * GAP } else { GAP };
+                    // All pending operations overlap between a call and the next reply, so leave room for all their
+                    // points there, plus a margin on either side.
+                    self.width += if follows_call { (pending + 2) * GAP } else { GAP };
                     self.bars[index].to = self.width;
-                    (open, follows_call) = (open - 1, false);
+                    pending -= 1;
+                    follows_call = false;
                 }
                 HistoryEvent::Returned(_) => {}
             }
         }
-        if open > 0 {
-            self.width += (open + 1) * GAP;
+
+        // An operation without a reply may take effect after all others.
+        if pending > 0 {
+            self.width += (pending + 1) * GAP;
         }
         for bar in self.bars.iter_mut().filter(|bar| !bar.is_answered) {
             bar.to = self.width;
         }
     }
 
-    /// Finds what must come before each operation. This is all that the three guarantees differ in, besides whose
-    /// reads count.
-    fn constrain(&mut self) {
+    /// Computes the predecessors of each bar.
+    fn add_constraints(&mut self) {
         let count = self.bars.len();
-        for (first, second) in (0..count * count).map(|pair| (pair / count, pair % count)) {
-            let (one, other) = (&self.bars[first], &self.bars[second]);
-            let in_time = one.to < other.from;
-            let in_session = in_time && one.lane == other.lane;
-            let is_seen = one.is_write && !other.is_write && one.key == other.key && one.value == other.value;
-            let precedes = match self.task.guarantee {
-                Guarantee::Linearizability => in_time,
-                Guarantee::CausalMemory => in_session || is_seen,
-                _ => in_session,
-            };
-            self.bars[second].after |= u8::from(precedes) << first;
-        }
-        for (middle, last) in (0..count * count).map(|pair| (pair / count, pair % count)) {
-            if self.must_precede(middle, last) {
-                self.bars[last].after |= self.bars[middle].after;
+        for first in 0..count {
+            for second in 0..count {
+                if self.directly_precedes(&self.bars[first], &self.bars[second]) {
+                    self.bars[second].predecessors |= 1 << first;
+                }
             }
+        }
+
+        // Take the transitive closure, by Warshall's algorithm.
+        for middle in 0..count {
+            for last in 0..count {
+                if self.must_precede(middle, last) {
+                    self.bars[last].predecessors |= self.bars[middle].predecessors;
+                }
+            }
+        }
+    }
+
+    /// Whether the guarantee requires `first` to come before `second`, regardless of any other operations.
+    fn directly_precedes(&self, first: &OrderBar, second: &OrderBar) -> bool {
+        let in_real_time = first.to < second.from;
+        let in_program_order = in_real_time && first.lane == second.lane;
+        let reads_from = first.is_write && !second.is_write && first.key == second.key && first.value == second.value;
+        match self.task.guarantee {
+            Guarantee::Linearizability => in_real_time,
+            Guarantee::CausalMemory => in_program_order || reads_from,
+            _ => in_program_order,
         }
     }
 
@@ -170,67 +210,100 @@ impl OrderPuzzle {
         self.task.guarantee == Guarantee::Linearizability
     }
 
-    /// Whether a read must come after the write that it saw, even if it doesn't count.
+    /// Whether each client has its own order, in which everyone's reads must follow the writes that they saw.
     pub(crate) fn is_causal(&self) -> bool {
         self.task.guarantee == Guarantee::CausalMemory
     }
 
-    /// Returns the lanes that each need an order of their own, or just None if one order must serve all.
-    pub(super) fn readers(&self) -> Vec<Option<usize>> {
-        let reads = |lane: &usize| self.bars.iter().any(|bar| bar.lane == *lane && !bar.is_write);
-        let readers: Vec<Option<usize>> = (0..self.lanes.len()).filter(reads).map(Some).collect();
-        if self.is_causal() && !readers.is_empty() { readers } else { vec![None] }
+    /// Returns the lanes that each need an order of their own. The list is empty if one order must serve all.
+    pub(super) fn lanes_with_own_order(&self) -> Vec<usize> {
+        if !self.is_causal() {
+            return Vec::new();
+        }
+        let has_read = |lane: &usize| self.bars.iter().any(|bar| bar.lane == *lane && !bar.is_write);
+        (0..self.lanes.len()).filter(has_read).collect()
     }
 
-    pub(crate) fn must_precede(&self, first: usize, second: usize) -> bool {
-        self.bars[second].after & (1 << first) != 0
+    pub(super) fn must_precede(&self, first: usize, second: usize) -> bool {
+        self.bars[second].predecessors & (1 << first) != 0
     }
 
-    /// Returns the distance that points keep. Off their bars, they carry their labels, and need more room.
+    /// Returns the distance that neighboring points keep from each other.
     pub(super) fn gap(&self) -> i32 {
-        if self.is_in_real_time() { GAP } else { self.width / (self.bars.iter().map(|_| 1).sum::<i32>() + 1) }
+        if self.is_in_real_time() {
+            return GAP;
+        }
+        // Points that can leave their bars take their labels with them, so they need more room.
+        #[expect(clippy::cast_possible_truncation, reason = "there are at most `BARS_MAX` bars")]
+        let count = self.bars.len() as i32;
+        self.width / (count + 1)
     }
 
-    /// Returns the first and the last place for the point of a bar.
-    pub(super) fn range(&self, bar: usize) -> (i32, i32) {
+    /// Returns the leftmost place for a bar's point. If the point can leave its bar, this allows for its predecessors.
+    pub(super) fn earliest_place(&self, bar: usize) -> i32 {
         let gap = self.gap();
         if self.is_in_real_time() {
-            return (self.bars[bar].from + gap / 2, self.bars[bar].to - gap / 2);
+            return self.bars[bar].from + gap / 2;
         }
-        let (mut least, mut most) = (gap / 2, self.width - gap / 2);
-        for other in 0..self.bars.len() {
-            least += gap * i32::from(self.must_precede(other, bar));
-            most -= gap * i32::from(self.must_precede(bar, other));
-        }
-        (least, most)
+        let predecessors = (0..self.bars.len()).filter(|other| self.must_precede(*other, bar));
+        let reserved: i32 = predecessors.map(|_| gap).sum();
+        gap / 2 + reserved
     }
 
-    /// Returns the value of a key after these operations.
+    /// Returns the rightmost place for a bar's point. If the point can leave its bar, this allows for its successors.
+    pub(super) fn latest_place(&self, bar: usize) -> i32 {
+        let gap = self.gap();
+        if self.is_in_real_time() {
+            return self.bars[bar].to - gap / 2;
+        }
+        let successors = (0..self.bars.len()).filter(|other| self.must_precede(bar, *other));
+        let reserved: i32 = successors.map(|_| gap).sum();
+        self.width - gap / 2 - reserved
+    }
+
+    /// Returns the value of a key after the operations in `order`.
     pub(super) fn value_after(&self, order: &[usize], key: usize) -> Option<&str> {
-        let mut bars = order.iter().map(|bar| &self.bars[*bar]);
-        bars.rfind(|bar| bar.is_write && bar.key == key)?.value.as_deref()
+        let last_write = order.iter().map(|bar| &self.bars[*bar]).rfind(|bar| bar.is_write && bar.key == key)?;
+        last_write.value.as_deref()
     }
 
-    /// Whether a read returned the value that its key has after these operations.
-    pub(super) fn fits(&self, order: &[usize], read: &Bar) -> bool {
+    /// Whether a read returned the value that its key has after the operations in `order`.
+    pub(super) fn explains(&self, order: &[usize], read: &OrderBar) -> bool {
         self.value_after(order, read.key) == read.value.as_deref()
     }
 
-    /// Extends an order to all operations, so that the reads that count are right. Returns false if that is impossible.
-    /// It prefers the order of the middles of the bars.
-    pub(super) fn complete(&self, order: &mut Vec<usize>, counts: &dyn Fn(&Bar) -> bool) -> bool {
-        let mut rest: Vec<usize> = (0..self.bars.len()).filter(|bar| !order.contains(bar)).collect();
-        sort(&mut rest, &self.bars.iter().map(Bar::middle).collect::<Vec<i32>>());
-        for &next in &rest {
-            let is_ready = !rest.iter().any(|other| self.must_precede(*other, next));
-            if is_ready && (!counts(&self.bars[next]) || self.fits(order, &self.bars[next])) {
-                order.push(next);
-                if self.complete(order, counts) {
-                    return true;
-                }
-                order.pop();
+    /// Extends `order` to all operations by backtracking, so that it explains the reads that `must_explain` selects.
+    /// Returns false if that is impossible.
+    pub(super) fn complete_order(&self, order: &mut Vec<usize>, must_explain: &dyn Fn(&OrderBar) -> bool) -> bool {
+        // Try the bars from left to right, so that the result stays close to the order in real time.
+        let middles: Vec<i32> = self.bars.iter().map(OrderBar::middle).collect();
+        let mut remaining: Vec<usize> = (0..self.bars.len()).filter(|bar| !order.contains(bar)).collect();
+        sort_by_place(&mut remaining, &middles);
+
+        for &next in &remaining {
+            if remaining.iter().any(|other| self.must_precede(*other, next)) {
+                continue;
             }
+            if must_explain(&self.bars[next]) && !self.explains(order, &self.bars[next]) {
+                continue;
+            }
+            order.push(next);
+            if self.complete_order(order, must_explain) {
+                return true;
+            }
+            order.pop();
         }
-        rest.is_empty()
+        remaining.is_empty()
+    }
+}
+
+/// Sorts the indices of bars by their places. This is a stable insertion sort, because the standard library's sort
+/// would add kilobytes to the WebAssembly download for just a few items.
+pub(super) fn sort_by_place(order: &mut [usize], places: &[i32]) {
+    for end in 1..order.len() {
+        let start = order[..end].partition_point(|bar| places[*bar] <= places[order[end]]);
+        for position in (start..end).rev() {
+            order.swap(position, position + 1);
+        }
     }
 }

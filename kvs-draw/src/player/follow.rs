@@ -1,27 +1,34 @@
-//! Follows one request: keeps its path up to date, and plays it step by step.
+//! Follows one request through the cluster, and plays it step by step.
 //!
-//! The path is computed ahead, for a run without further inputs. So each change of the recording computes it anew. The
-//! step that is shown follows from the present time alone, which keeps it right after any seek.
+//! A request's *path* is the chain of messages that leads from its call to its reply. Each *step* of the path is one
+//! message with a caption, and a conclusion follows the last step. The path is found by simulating ahead, so it must be
+//! recomputed whenever the recording changes. Which step is shown depends only on the current time, so it stays correct
+//! after any seek.
 
 use kvs_process::time::{Span, Time};
 use kvs_sim::Input;
 use kvs_sim::path::{PathEnd, PathStep, RequestPath};
 
-use super::timeline::Goal;
+use super::timeline::SeekTarget;
 use super::{Changes, LOSS_SHOWN, Player};
 use crate::command::Speed;
 
-/// How long the parts of a step play at the usual speed, in real milliseconds, whatever their simulated time is.
-const WAIT_MS: f64 = 900.0;
-const DISK_MS: f64 = 400.0;
-const FLIGHT_MS: f64 = 1_000.0;
-/// How long a step stays after its message has arrived, so that its sentence can be read.
-const READING_MS: f64 = 1_500.0;
-/// The shortest time that can pass. It takes the run from the end of a step into the next one.
-const INSTANT: Span = Span::from_us(1);
+// Each part of a step takes a fixed real time at the default speed, however much simulated time it covers.
 
-pub(super) struct Following {
-    /// The index of the call among the inputs.
+/// The real time until the sender creates the message.
+const WAIT_MS: f64 = 900.0;
+/// The real time for which the message waits for the sender's disk.
+const DISK_MS: f64 = 400.0;
+/// The real time for which the message is in flight.
+const FLIGHT_MS: f64 = 1_000.0;
+/// The real time for which a step stays after its message has arrived, so that its caption can be read.
+const READING_MS: f64 = 1_500.0;
+/// The smallest unit of simulated time. It separates the end of one step from the beginning of the next.
+const TICK: Span = Span::from_us(1);
+
+/// The request that the player follows, and the state of its playback.
+pub(super) struct FollowState {
+    /// The index of the request's call among the recording's inputs.
     input: usize,
     path: RequestPath,
     /// The step that the reader has asked for. The run pauses at its end.
@@ -30,12 +37,12 @@ pub(super) struct Following {
     reading_ms: f64,
 }
 
-/// A request that is followed, at the present of its run.
+/// The request that the player follows, as of the current moment.
 #[derive(Clone, Copy)]
 pub struct Followed<'a> {
-    /// Its whole path, also the steps that are still to come.
+    /// The whole path, including the steps that are still to come.
     pub path: &'a RequestPath,
-    /// The index of the step that is shown. After the last step, it is the number of steps.
+    /// The index of the step that is shown, or the number of steps if the conclusion is shown.
     pub position: usize,
 }
 
@@ -45,7 +52,7 @@ impl<'a> Followed<'a> {
         self.path.steps.get(self.position)
     }
 
-    /// Returns the sentence of the step with its number, or else the conclusion.
+    /// Returns the caption of the current step as Markdown, or the conclusion after the last step.
     pub fn caption(self) -> String {
         match self.step() {
             Some(step) => format!("**Step {} of {}.** {}", self.position + 1, self.path.steps.len(), step.sentence),
@@ -59,92 +66,107 @@ impl<'a> Followed<'a> {
     }
 }
 
-/// Returns the last instant at which a step is shown. A message that is lost or held as it leaves its sender takes no
-/// time, so its step borrows some from the wait that follows.
+/// Returns the last instant at which a step is shown.
 fn end_of(path: &RequestPath, index: usize) -> Time {
     let step = &path.steps[index];
     if step.end > step.sent {
         return step.end;
     }
-    let borrowed = step.end + LOSS_SHOWN;
-    path.steps.get(index + 1).map_or(borrowed, |next| borrowed.min(next.ready))
+
+    // A message that is lost or held as it leaves its sender has no flight time. To be visible, its step borrows some
+    // time from the wait at the beginning of the next step.
+    let extended = step.end + LOSS_SHOWN;
+    path.steps.get(index + 1).map_or(extended, |next| extended.min(next.ready))
 }
 
-/// Returns the first instant at which a step, or else the conclusion, is shown.
+/// Returns the first instant at which a step is shown. The position after the last step stands for the conclusion.
 fn beginning_of(path: &RequestPath, position: usize) -> Time {
-    position.checked_sub(1).map_or(path.called, |previous| end_of(path, previous) + INSTANT)
+    position.checked_sub(1).map_or(path.called, |previous| end_of(path, previous) + TICK)
 }
 
 impl Player {
-    /// Sets whether the player follows the request of each call that it gets as an input. At first, it doesn't.
+    /// Sets whether the player follows each new request that it gets as an input. By default, it doesn't.
     pub fn set_follows(&mut self, follows: bool) {
-        self.follows = follows;
+        self.settings.follows_requests = follows;
         if !follows {
             self.following = None;
         }
     }
 
-    /// Whether the player [follows](Self::set_follows) each new request.
+    /// Whether the player follows each new request.
     pub fn follows(&self) -> bool {
-        self.follows
+        self.settings.follows_requests
     }
 
-    /// Returns the request that is followed. None before its call, and after its client has given up.
+    /// Returns the request that the player follows. Returns None before its call, and after its client has given up.
     pub fn followed(&self) -> Option<Followed<'_>> {
-        let Following { input, path, .. } = self.following.as_ref()?;
+        let FollowState { input, path, .. } = self.following.as_ref()?;
         let now = self.now();
-        if self.inputs_done() <= *input || matches!(path.ending, PathEnd::Timeout(at) if at <= now) {
+        let is_called = self.inputs_done() > *input;
+        let has_timed_out = matches!(path.ending, PathEnd::Timeout(at) if at <= now);
+        if !is_called || has_timed_out {
             return None;
         }
         let position = (0..path.steps.len()).take_while(|index| end_of(path, *index) < now).count();
         Some(Followed { path, position })
     }
 
-    /// Follows the last call up to an instant, if the player [follows](Self::set_follows) requests. Returns its path.
+    /// Follows the last request that was called by `until`, and returns its path. Returns None if following is off.
     pub fn follow_last_call(&mut self, until: Time) -> Option<&RequestPath> {
-        let mut inputs = self.recording().inputs().iter();
-        let last = inputs.rposition(|(at, input)| at.time <= until && matches!(input, Input::Call { .. }));
+        let last_call = self
+            .recording()
+            .inputs()
+            .iter()
+            .rposition(|(at, input)| at.time <= until && matches!(input, Input::Call { .. }));
         self.following = None;
-        if self.follows {
-            self.follow(last?);
+        if self.settings.follows_requests {
+            self.follow(last_call?);
         }
         self.following.as_ref().map(|following| &following.path)
     }
 
-    /// Stops following the present request.
+    /// Stops following the current request.
     pub fn stop_following(&mut self) {
         self.following = None;
     }
 
+    /// Starts following the request whose call is the input with this index.
     pub(super) fn follow(&mut self, input: usize) {
         let replay = self.timeline.replay_before_input(input);
         let path = replay.and_then(|replay| RequestPath::find(replay, self.recording()));
-        self.following = path.map(|path| Following { input, path, chosen: None, reading_ms: 0.0 });
+        self.following = path.map(|path| FollowState { input, path, chosen: None, reading_ms: 0.0 });
     }
 
-    /// Updates the path after the inputs from an index on have changed. Stops following a request that has got its
-    /// reply and has no steps left, because the reader has turned to something else.
-    pub(super) fn follow_anew(&mut self, first_changed: usize) {
-        let Some(Following { input, .. }) = self.following.take() else { return };
+    /// Recomputes the path after the inputs from the index `first_changed` on have changed.
+    pub(super) fn update_followed_path(&mut self, first_changed: usize) {
+        let Some(FollowState { input, .. }) = self.following.take() else { return };
         if input >= first_changed {
+            // The call itself was replaced.
             return;
         }
         self.follow(input);
+
+        // If the request is already answered and fully played, the reader has moved on to something else.
         let now = self.destination().unwrap_or(self.now());
-        self.following
-            .take_if(|Following { path, .. }| path.latency().is_some() && beginning_of(path, path.steps.len()) <= now);
+        if let Some(FollowState { path, .. }) = &self.following
+            && path.latency().is_some()
+            && beginning_of(path, path.steps.len()) <= now
+        {
+            self.following = None;
+        }
     }
 
-    /// Plays one step from its beginning, and pauses at its end. After the last step comes the conclusion.
+    /// Plays one step from its beginning, and pauses at its end. A position past the last step shows the conclusion.
     pub(super) fn show_step(&mut self, position: usize) -> Changes {
         let Some(following) = &mut self.following else { return Changes::default() };
         let position = position.min(following.path.steps.len());
         following.chosen = (position < following.path.steps.len()).then_some(position);
         following.reading_ms = 0.0;
-        self.playing = following.chosen.is_some();
+        self.is_playing = following.chosen.is_some();
+
         let beginning = beginning_of(&following.path, position);
-        self.go(Goal::Time(beginning));
-        Changes { playback: true, ..Changes::TIME }
+        self.seek(SeekTarget::Time(beginning));
+        Changes::TIME_AND_PLAYBACK
     }
 
     /// Lets the run play on after the step that the reader has asked for.
@@ -154,47 +176,59 @@ impl Player {
         }
     }
 
-    /// Returns the instant up to which the path would play. None if the present is not on it.
-    pub(super) fn end_of_playback(&self) -> Option<Time> {
+    /// Returns when the chosen step ends or, if none is chosen, the whole path. Returns None if no step is being shown.
+    pub(super) fn end_of_path_playback(&self) -> Option<Time> {
         self.followed()?.step()?;
-        let Following { path, chosen, .. } = self.following.as_ref()?;
-        Some(chosen.map_or_else(|| beginning_of(path, path.steps.len()), |index| end_of(path, index)))
-    }
-
-    /// Whether the run pauses at the [end of its playback](Self::end_of_playback). A request that is stuck waits for
-    /// the reader's help.
-    pub(super) fn pauses_on_path(&self) -> bool {
-        self.following.as_ref().is_some_and(|Following { path, chosen, .. }| {
-            chosen.is_some() || (path.latency().is_none() && self.speed < Speed::REAL)
+        let FollowState { path, chosen, .. } = self.following.as_ref()?;
+        Some(match *chosen {
+            Some(index) => end_of(path, index),
+            None => beginning_of(path, path.steps.len()),
         })
     }
 
-    /// Returns the simulated time that passes in `elapsed_ms` of real time. None if the present is not on the path, or
-    /// if the reader has chosen real time or more.
-    pub(super) fn passes_on_path(&mut self, elapsed_ms: f64) -> Option<Span> {
+    /// Whether the run should pause at [`end_of_path_playback`](Self::end_of_path_playback).
+    pub(super) fn pauses_on_path(&self) -> bool {
+        let Some(following) = &self.following else { return false };
+        // Pausing where a request gets stuck gives the reader a chance to help it along.
+        let gets_stuck = following.path.latency().is_none();
+        following.chosen.is_some() || (gets_stuck && self.speed() < Speed::REAL)
+    }
+
+    /// Returns the simulated time that should pass in `elapsed_ms` of real time, if the path sets the pace. That is the
+    /// case while one of its steps is shown, and the run plays slower than real time.
+    pub(super) fn simulated_time_on_path(&mut self, elapsed_ms: f64) -> Option<Span> {
         let followed = self.followed()?;
         let step = followed.step()?;
-        if self.speed >= Speed::REAL || !self.playing {
+        if self.speed() >= Speed::REAL || !self.is_playing {
             return None;
         }
+
+        // The durations of a step's parts are meant for the default speed, so convert the elapsed time to that speed.
+        let simulated_ms = self.speed().passes(elapsed_ms).as_us() as f64 / 1_000.0;
+        let scaled_ms = simulated_ms / Speed::default().factor();
+
         let now = self.now();
-        let usual_ms = self.speed.passes(elapsed_ms).as_us() as f64 / 1_000.0 / Speed::default().factor();
         let parts = [
-            (step.start, step.ready, WAIT_MS),
-            (step.ready, step.sent, DISK_MS),
-            (step.sent, followed.end_of(followed.position), FLIGHT_MS),
+            (step.start..step.ready, WAIT_MS),
+            (step.ready..step.sent, DISK_MS),
+            (step.sent..followed.end_of(followed.position), FLIGHT_MS),
         ];
-        if let Some((from, to, lasts_ms)) = parts.into_iter().find(|(_, to, _)| now < *to) {
-            #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "a few minutes at most")]
-            let span = Span::from_us((to.since(from).as_us() as f64 * usual_ms / lasts_ms).ceil() as u64);
-            return Some(span.min(to.since(now)));
+        for (part, duration_ms) in parts {
+            if now < part.end {
+                let advance_us = part.end.since(part.start).as_us() as f64 * scaled_ms / duration_ms;
+                #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "a few minutes at most")]
+                let advance = Span::from_us(advance_us.ceil() as u64);
+                return Some(advance.min(part.end.since(now)));
+            }
         }
+
+        // The message has arrived. Stand still while the caption is read, and then enter the next step.
         let following = self.following.as_mut()?;
-        following.reading_ms += usual_ms;
+        following.reading_ms += scaled_ms;
         if following.reading_ms < READING_MS {
             return Some(Span::ZERO);
         }
         following.reading_ms = 0.0;
-        Some(INSTANT)
+        Some(TICK)
     }
 }

@@ -1,199 +1,105 @@
-//! The state of a run at one moment, and the copies of it (keyframes) from which the player seeks.
+//! Keyframes: saved states of a run, from which the player replays when it seeks.
+//!
+//! Their number is bounded, so a long run has to thin them out. They stay close together near the current moment, which
+//! keeps stepping back fast, and grow further apart elsewhere. All distances are in steps, that is, events and inputs.
 
-use kvs_process::message::Message;
-use kvs_process::process::SourceLine;
-use kvs_process::store::invariant::WorldEvent;
-use kvs_process::time::Time;
-use kvs_sim::check::LiveCheck;
-use kvs_sim::world::{Moment, Observer};
-use kvs_sim::{Input, Recording, Refusal, Replay};
+use super::replay_state::ReplayState;
 
-use super::past::RequestCounts;
-use super::story::Story;
+/// The minimum distance between two keyframes. Replaying that many steps takes well under 5 ms.
+const SPACING_MIN: u64 = 512;
+/// In a long run, the spacing grows by [`SPACING_MIN`] per this many steps, because each keyframe costs a copy of the
+/// state that changes after it.
+const STEPS_PER_SPACING_INCREASE: u64 = 5_000_000;
+const INITIAL_CAPACITY: usize = 160;
+/// The number of keyframes that are kept even when memory is short.
+const CAPACITY_MIN: usize = 10;
 
-/// The least number of events and inputs between two keyframes. Replaying that many takes well under 5 ms.
-const EVERY: u64 = 512;
-const KEPT_MAX: usize = 160;
-/// The fewest keyframes kept when memory is short.
-const KEPT_MIN: usize = 10;
-/// How many keys are checked for a lost write after an input. After an event it is one key.
-const KEYS_AFTER_INPUT: usize = 64;
-/// In long runs, the least number of steps between two keyframes grows by [`EVERY`] per this many steps, because each
-/// keyframe costs a copy of the state that changes after it.
-const LONG: u64 = 5_000_000;
+/// Added to each keyframe's distance from the current step, so that the nearest keyframes count about equally.
+const DISTANCE_OFFSET: u64 = 4 * SPACING_MIN;
+/// Distances are capped at about the length of the run divided by this number.
+const DISTANCE_CAP_DIVISOR: u64 = 48;
+/// The cost of evicting a keyframe is a fixed-point number with this many fractional bits.
+const COST_FRACTION_BITS: u32 = 20;
 
-/// The replay at one moment, with its counters. Cheap to clone: copies share unchanged state.
-#[derive(Clone)]
-pub(super) struct Present {
-    pub(super) replay: Replay,
-    pub(super) seen: Totals,
-}
-
-/// Counters and checks over the run up to one moment.
-#[derive(Clone)]
-pub(super) struct Totals {
-    pub(super) check: LiveCheck,
-    pub(super) entries: usize,
-    /// The number of client operations called.
-    pub(super) operations: usize,
-    pub(super) requests: RequestCounts,
-    /// When the user last changed the world.
-    last_input: Time,
-}
-
-struct KeyframeObserver<'a> {
-    seen: &'a mut Totals,
-    story: Option<&'a mut Story>,
-}
-
-impl Observer for KeyframeObserver<'_> {
-    fn saw(&mut self, now: Time, event: WorldEvent<'_>) {
-        self.seen.entries += 1;
-        if let WorldEvent::Told { message: Message::Called(_), .. } = event {
-            self.seen.operations += 1;
-        }
-        self.seen.requests.saw(now, event);
-        self.seen.check.saw(now, event);
-        if let Some(story) = &mut self.story {
-            story.saw(now, event);
-        }
-    }
-
-    fn saw_line(&mut self, line: SourceLine) {
-        if let Some(story) = &mut self.story {
-            story.saw_line(line);
-        }
-    }
-}
-
-impl Present {
-    /// Starts a run and records it in a new story.
-    pub(super) fn new(recording: &Recording, story: &mut Story) -> Self {
-        let mut seen = Totals {
-            check: LiveCheck::new(&recording.config),
-            entries: 0,
-            operations: 0,
-            requests: RequestCounts::default(),
-            last_input: Time::ZERO,
-        };
-        let replay = Replay::new(recording, &mut KeyframeObserver { seen: &mut seen, story: Some(story) });
-        story.note_step();
-        Self { replay, seen }
-    }
-
-    pub(super) fn progress(&self) -> u64 {
-        self.replay.progress()
-    }
-
-    pub(super) fn moment(&self) -> Moment {
-        self.replay.moment()
-    }
-
-    /// Executes the next event or input, and records it in the story. Returns false if there is none.
-    pub(super) fn step(&mut self, recording: &Recording, mut story: Option<&mut Story>) -> bool {
-        let input = self.replay.next_input(recording);
-        let keys = if input.is_some() { KEYS_AFTER_INPUT } else { 1 };
-        if let Some((at, input)) = input {
-            self.seen.entries += 1;
-            self.seen.last_input = at.time;
-            if let Some(story) = &mut story {
-                story.record_input(at.time, input.clone());
-            }
-        }
-        let watch = &mut KeyframeObserver { seen: &mut self.seen, story: story.as_deref_mut() };
-        let has_happened = self.replay.step(recording, watch);
-        if has_happened {
-            self.note_step(keys, recording, story);
-        }
-        has_happened
-    }
-
-    /// Applies an input now and records it. Discards the inputs recorded after this moment. The caller must have tried
-    /// the input on a copy: on an error, it is in the story already.
-    pub(super) fn act(&mut self, recording: &mut Recording, input: Input, story: &mut Story) -> Result<(), Refusal> {
-        self.seen.entries += 1;
-        self.seen.last_input = self.moment().time;
-        story.record_input(self.moment().time, input.clone());
-        self.replay.act(recording, input, &mut KeyframeObserver { seen: &mut self.seen, story: Some(story) })?;
-        self.note_step(KEYS_AFTER_INPUT, recording, Some(story));
-        Ok(())
-    }
-
-    fn note_step(&mut self, keys: usize, recording: &Recording, story: Option<&mut Story>) {
-        let (world, last_input) = (self.replay.sim().world(), self.seen.last_input);
-        let inputs = recording.inputs().get(..self.replay.inputs_done()).unwrap_or_default();
-        self.seen.check.look_for_missing_values(world, inputs);
-        self.seen.check.look_for_lost_writes(keys, &recording.config, world, last_input);
-        if let Some(story) = story {
-            story.note_step();
-        }
-    }
-}
-
-/// Copies of the state at past moments: close together near the present, further apart elsewhere.
 pub(super) struct Keyframes {
-    kept: Vec<Present>,
-    most: usize,
+    /// Sorted by step. The first one is the beginning of the run, and is never removed.
+    frames: Vec<ReplayState>,
+    capacity: usize,
 }
 
 impl Keyframes {
-    pub(super) fn new(first: Present) -> Self {
-        Self { kept: vec![first], most: KEPT_MAX }
+    pub(super) fn new(first: ReplayState) -> Self {
+        Self { frames: vec![first], capacity: INITIAL_CAPACITY }
     }
 
-    pub(super) fn before(&self, step: u64) -> &Present {
-        self.last_of(|keyframe| keyframe.progress() <= step)
+    /// Returns the last keyframe that is not after `step`.
+    pub(super) fn at_or_before(&self, step: u64) -> &ReplayState {
+        self.last_where(|keyframe| keyframe.progress() <= step)
     }
 
-    /// Returns the last keyframe for which `is_before` is true. It must be true for a prefix of the keyframes.
-    pub(super) fn last_of(&self, is_before: impl Fn(&Present) -> bool) -> &Present {
-        &self.kept[self.kept.partition_point(is_before).saturating_sub(1)]
+    /// Returns the last keyframe that satisfies `is_before`, or the first keyframe if none does. This is a binary
+    /// search, so the keyframes that satisfy the predicate must precede all others.
+    pub(super) fn last_where(&self, is_before: impl Fn(&ReplayState) -> bool) -> &ReplayState {
+        &self.frames[self.frames.partition_point(is_before).saturating_sub(1)]
     }
 
-    /// Keeps the present as a keyframe if it is far enough from the others.
-    pub(super) fn note(&mut self, present: &Present) {
-        let step = present.progress();
-        let index = self.kept.partition_point(|keyframe| keyframe.progress() <= step);
-        let before = self.kept[index.saturating_sub(1)].progress();
-        // A keyframe copies all pending events. That must not cost more than replaying the steps between two keyframes.
-        let apart = EVERY.max(step / LONG * EVERY).max(present.replay.sim().world().waiting() as u64);
-        let is_near = |other: &Present| other.progress().saturating_sub(step) < apart;
-        if step < before + apart || self.kept.get(index).is_some_and(is_near) {
+    /// Saves the current state as a keyframe, unless there already is one nearby.
+    pub(super) fn save_if_due(&mut self, current: &ReplayState) {
+        let step = current.progress();
+        let spacing = spacing_at(current);
+        let index = self.frames.partition_point(|keyframe| keyframe.progress() <= step);
+
+        let previous = &self.frames[index.saturating_sub(1)];
+        if step < previous.progress() + spacing {
             return;
         }
-        self.kept.insert(index, present.clone());
-        if self.kept.len() > self.most {
-            self.drop_one(step);
+        if self.frames.get(index).is_some_and(|next| next.progress().saturating_sub(step) < spacing) {
+            return;
+        }
+
+        self.frames.insert(index, current.clone());
+        if self.frames.len() > self.capacity {
+            self.evict_one(step);
         }
     }
 
-    /// Drops the keyframe whose loss slows down seeking least.
-    fn drop_one(&mut self, present: u64) {
-        let last = self.kept.last().map_or(0, Present::progress);
-        // The gap it would leave, relative to its distance from the present. The bound keeps every gap short enough to
-        // replay.
-        let loss = |at: &usize| {
-            let step = self.kept[*at].progress();
-            let gap = self.kept[at + 1].progress() - self.kept[at - 1].progress();
-            (gap << 20) / (present.abs_diff(step) + 4 * EVERY).min(last / 48 + EVERY)
-        };
-        if let Some(index) = (1..self.kept.len().saturating_sub(1)).min_by_key(loss) {
-            self.kept.remove(index);
-        }
+    pub(super) fn discard_after(&mut self, step: u64) {
+        self.frames.retain(|keyframe| keyframe.progress() <= step);
     }
 
-    /// Halves the maximum number of keyframes, and drops those beyond it. Returns false if it was already at its
-    /// minimum.
-    pub(super) fn halve(&mut self, present: u64) -> bool {
-        let is_enough = self.most > KEPT_MIN;
-        self.most = (self.most / 2).max(KEPT_MIN);
-        while self.kept.len() > self.most {
-            self.drop_one(present);
+    /// Halves the capacity, and evicts keyframes to fit. Returns false if the capacity was already at its minimum.
+    pub(super) fn halve_capacity(&mut self, current_step: u64) -> bool {
+        let can_shrink = self.capacity > CAPACITY_MIN;
+        self.capacity = (self.capacity / 2).max(CAPACITY_MIN);
+        while self.frames.len() > self.capacity {
+            self.evict_one(current_step);
         }
-        is_enough
+        can_shrink
     }
 
-    pub(super) fn forget_after(&mut self, step: u64) {
-        self.kept.retain(|keyframe| keyframe.progress() <= step);
+    /// Removes the keyframe that leaves the smallest gap, relative to its distance from the current step. The first and
+    /// the last keyframe always stay.
+    fn evict_one(&mut self, current_step: u64) {
+        // Without a cap, the gaps far from the current step would grow too long to replay.
+        let last_step = self.frames.last().map_or(0, ReplayState::progress);
+        let distance_cap = last_step / DISTANCE_CAP_DIVISOR + SPACING_MIN;
+
+        let inner = 1..self.frames.len().saturating_sub(1);
+        let cheapest = inner.min_by_key(|&index| {
+            let gap = self.frames[index + 1].progress() - self.frames[index - 1].progress();
+            let distance = current_step.abs_diff(self.frames[index].progress()) + DISTANCE_OFFSET;
+            (gap << COST_FRACTION_BITS) / distance.min(distance_cap)
+        });
+        if let Some(index) = cheapest {
+            self.frames.remove(index);
+        }
     }
+}
+
+/// Returns the distance that a keyframe of this state must keep from its neighbors.
+fn spacing_at(state: &ReplayState) -> u64 {
+    let for_long_run = state.progress() / STEPS_PER_SPACING_INCREASE * SPACING_MIN;
+    // A keyframe copies all pending events, which must not cost more than replaying the steps between two keyframes.
+    let pending_events = state.replay.sim().world().waiting() as u64;
+    SPACING_MIN.max(for_long_run).max(pending_events)
 }

@@ -1,79 +1,128 @@
-//! Applies schedule statements to a run at its present. Captions and page scripts use this.
+//! Applies statements of the schedule language, such as `crash R1; run 1s`, to a run at its current moment.
+//!
+//! The parser and the interpreter only work on whole schedules. So the statements are parsed behind a generated
+//! preamble, and executed behind the run's past inputs. Line numbers in errors are then shifted back, so that they
+//! refer to the caller's text.
 
 use kvs_process::client::ClientNode;
 use kvs_process::process::NodeId;
 use kvs_process::time::Time;
 use kvs_sim::check::play_within;
-use kvs_sim::schedule::{Line, RunLimits, Schedule, Statement};
+use kvs_sim::schedule::{Line, LineError, ParseError, Problem, RunLimits, Schedule, Statement};
 use kvs_sim::{Pattern, Recording};
 
 use super::Player;
 use crate::command::Command;
 
-/// The line put before the text's statements. It ends the schedule's head, so the text can't contain `zoo`, `seed` or
-/// `title`.
-const PRESENT: &str = "at 0s\n";
+/// A statement that ends the schedule's header, so that the caller's text can't contain `zoo`, `seed` or `title`.
+const END_OF_HEADER: &str = "at 0s\n";
+/// The line number of all statements that don't come from the caller's text.
+const GENERATED_LINE: u32 = 0;
 
-/// Converts schedule statements, separated by line breaks or `;`, into one command on the run's present.
-pub fn command(player: &Player, text: &str) -> Result<Command, String> {
-    let (recording, end) = continued(player, &lines(text))?;
-    let is_news = recording.inputs().len() > player.inputs_done();
-    Ok(if is_news { Command::Continue(Box::new(recording), end) } else { Command::Seek(end) })
+/// Why a text can't be applied to a run.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum StatementError {
+    /// The text has a syntax error.
+    #[error(transparent)]
+    Parse(ParseError),
+    /// One of the text's statements failed.
+    #[error(transparent)]
+    Line(LineError),
+    /// Replaying the run failed before it reached the text's statements.
+    #[error("this run cannot go on: {0}")]
+    Replay(Problem),
+    /// The text doesn't name anything that can be highlighted.
+    #[error("`{0}` is no node, link or message of this store")]
+    UnknownName(String),
 }
 
-/// Returns the run up to its present, continued by the text's statements, and the time at which they end.
-fn continued(player: &Player, text: &str) -> Result<(Recording, Time), String> {
-    let moment = player.world().moment();
-    let mut past = player.recording().clone();
-    past.swap_tail(player.inputs_done(), Vec::new());
-    let mut schedule = Schedule::from_recording(&past);
-    let (first, new) = parsed(player, text)?;
-    schedule.lines.iter_mut().for_each(|line| line.number = 0);
-    let present = Statement::At { time: moment.time, events: Some(moment.events) };
-    schedule.lines.push(Line { number: 0, statement: present });
-    schedule.lines.extend(new);
-    // The limits apply to the new part only, not to the past.
+/// Converts statements, separated by line breaks or `;`, into a command that continues the run with them.
+pub fn command(player: &Player, text: &str) -> Result<Command, StatementError> {
+    let (recording, end) = continue_run(player, &semicolons_to_newlines(text))?;
+    let has_new_inputs = recording.inputs().len() > player.inputs_done();
+    Ok(if has_new_inputs { Command::Continue(Box::new(recording), end) } else { Command::Seek(end) })
+}
+
+/// Executes the text's statements after the run so far. Returns the extended recording, and the time at which it ends.
+fn continue_run(player: &Player, text: &str) -> Result<(Recording, Time), StatementError> {
+    let mut schedule = schedule_so_far(player);
+    let ParsedStatements { first_line, lines } = parse(player, text)?;
+    schedule.lines.extend(lines);
+
+    // The limits should apply only to the new statements, so raise them by what the run has already used.
     let RunLimits { time, events } = RunLimits::PAGE;
     let limits = RunLimits {
-        time: moment.time + time.since(Time::ZERO),
+        time: player.world().moment().time + time.since(Time::ZERO),
         events: player.world().events().saturating_add(events),
     };
+
     let outcome = play_within(limits, &schedule, &mut ());
     match outcome.failure {
         None => Ok((outcome.recording, outcome.end)),
-        Some(failure) if failure.line < first => Err(format!("this run cannot go on: {}", failure.problem)),
-        Some(failure) => Err(format!("line {}: {}", failure.line - first + 1, failure.problem)),
+        Some(failure) if failure.line < first_line => Err(StatementError::Replay(failure.problem)),
+        Some(failure) => Err(StatementError::Line(LineError { line: failure.line - first_line + 1, ..failure })),
     }
 }
 
-/// Parses the text. Returns its statements and the number of its first line.
-fn parsed(player: &Player, text: &str) -> Result<(u32, Vec<Line>), String> {
-    let recording = player.recording();
-    let head = Schedule::from_recording(&Recording::new(recording.config.clone(), recording.seed));
-    // The parser refuses `txn` inside a transaction, so it has to know those that are open.
-    let has_begun = |client: &NodeId| player.world().node(*client).as_client().is_some_and(ClientNode::has_begun);
-    let open = recording.config.client_ids().filter(has_begun);
-    let begins: Vec<String> = open.map(|client| format!("{}: begin\n", player.names().name(client))).collect();
-    let head = head.to_string() + PRESENT + &begins.concat();
-    let first = u32::try_from(head.lines().count()).unwrap_or(u32::MAX).saturating_add(1);
-    let schedule = Schedule::parse_for(&(head + text), &recording.config).map_err(|error| {
-        format!("line {}, column {}: {}", error.line.saturating_sub(first) + 1, error.column, error.problem)
-    })?;
-    Ok((first, schedule.lines.into_iter().skip(1 + begins.len()).collect()))
+/// Returns a schedule that reproduces the run exactly up to the current moment.
+fn schedule_so_far(player: &Player) -> Schedule {
+    let mut past = player.recording().clone();
+    past.swap_tail(player.inputs_done(), Vec::new());
+    let mut schedule = Schedule::from_recording(&past);
+    for line in &mut schedule.lines {
+        line.number = GENERATED_LINE;
+    }
+
+    let moment = player.world().moment();
+    let statement = Statement::At { time: moment.time, events: Some(moment.events) };
+    schedule.lines.push(Line { number: GENERATED_LINE, statement });
+    schedule
 }
 
-/// Replaces each `;` outside quotes by a line break.
-fn lines(text: &str) -> String {
-    let (mut is_quoted, mut is_escaped) = (false, false);
-    let line = |character| {
-        let ends = character == ';' && !is_quoted;
-        is_quoted ^= character == '"' && !is_escaped;
+struct ParsedStatements {
+    /// The number that the parser gave to the text's first line, which follows the preamble.
+    first_line: u32,
+    lines: Vec<Line>,
+}
+
+fn parse(player: &Player, text: &str) -> Result<ParsedStatements, StatementError> {
+    let config = player.config();
+    let header = Schedule::from_recording(&Recording::new(config.clone(), player.recording().seed));
+    let mut preamble = header.to_string() + END_OF_HEADER;
+    let mut preamble_statements = 1;
+
+    // The parser refuses `txn` inside a transaction, so it has to know which clients are in one.
+    for client in config.client_ids() {
+        if player.world().node(client).as_client().is_some_and(ClientNode::has_begun) {
+            preamble.push_str(&format!("{}: begin\n", player.names().name(client)));
+            preamble_statements += 1;
+        }
+    }
+
+    let first_line = u32::try_from(preamble.lines().count()).unwrap_or(u32::MAX).saturating_add(1);
+    let schedule = Schedule::parse_for(&(preamble + text), config).map_err(|error| {
+        let line = error.line.saturating_sub(first_line) + 1;
+        StatementError::Parse(ParseError { line, ..error })
+    })?;
+    Ok(ParsedStatements { first_line, lines: schedule.lines.into_iter().skip(preamble_statements).collect() })
+}
+
+/// Replaces each `;` outside of quotes by a line break.
+fn semicolons_to_newlines(text: &str) -> String {
+    let mut lines = String::new();
+    let mut is_quoted = false;
+    let mut is_escaped = false;
+    for character in text.chars() {
+        lines.push(if character == ';' && !is_quoted { '\n' } else { character });
+        match character {
+            '"' if !is_escaped => is_quoted = !is_quoted,
+            // An unterminated string ends with its line. The parser will report it.
+            '\n' => is_quoted = false,
+            _ => {}
+        }
         is_escaped = character == '\\' && !is_escaped;
-        // A quoted string ends with its line, even if the parser then reports an error.
-        is_quoted &= character != '\n';
-        if ends { '\n' } else { character }
-    };
-    text.chars().map(line).collect()
+    }
+    lines
 }
 
 /// The part of the picture that a text highlights.
@@ -84,31 +133,37 @@ pub enum Highlight {
     Nothing,
     /// A node: `R1`.
     Node(NodeId),
-    /// A link, the lower number first: `R1-R2`.
+    /// The link between two nodes, with the lower ID first: `R1-R2`.
     Link(NodeId, NodeId),
-    /// The messages of a pattern: `Rumor`, `Rumor R1->R2`.
+    /// The messages that match a pattern: `Rumor`, `Rumor R1->R2`.
     Messages(Pattern),
 }
 
 /// Finds the node, link or messages that a text names.
-pub fn lit(player: &Player, text: &str) -> Result<Highlight, String> {
-    let (names, text) = (player.names(), text.trim());
+pub fn lit(player: &Player, text: &str) -> Result<Highlight, StatementError> {
+    let names = player.names();
+    let text = text.trim();
     if text.is_empty() {
         return Ok(Highlight::Nothing);
     }
     if let Some(node) = names.node(text) {
         return Ok(Highlight::Node(node));
     }
-    let ends = text.split_once('-').and_then(|(a, b)| Some((names.node(a.trim())?, names.node(b.trim())?)));
-    if let Some((a, b)) = ends {
-        return Ok(Highlight::Link(a.min(b), a.max(b)));
+    if let Some((one, other)) = text.split_once('-')
+        && let Some(one) = names.node(one.trim())
+        && let Some(other) = names.node(other.trim())
+    {
+        return Ok(Highlight::Link(one.min(other), one.max(other)));
     }
-    // `hold` takes a message pattern, so the parser can read the text as one.
-    let first = parsed(player, &format!("hold {text}")).ok().and_then(|(_, lines)| lines.into_iter().next());
-    match first.map(|line| line.statement) {
-        Some(Statement::Message { pattern, index: None, .. }) => Ok(Highlight::Messages(pattern)),
-        _ => Err(format!("`{text}` is no node, link or message of this store")),
+
+    // To parse the text as a message pattern, make it the argument of a statement that takes one.
+    if let Ok(parsed) = parse(player, &format!("hold {text}"))
+        && let Some(line) = parsed.lines.into_iter().next()
+        && let Statement::Message { pattern, index: None, .. } = line.statement
+    {
+        return Ok(Highlight::Messages(pattern));
     }
+    Err(StatementError::UnknownName(text.into()))
 }
 
 #[cfg(test)]
@@ -127,14 +182,18 @@ mod tests {
     }
 
     #[test]
-    fn statements_continue_from_the_present_and_can_be_undone() {
+    fn statements_continue_from_the_current_moment_and_can_be_undone() {
         let mut player = player();
         run(&mut player, "put k=x -> R1; run 40ms");
-        let (now, before) = (player.now(), player.recording().clone());
-        assert_eq!((before.inputs().len(), now), (1, Time::from_us(40_000)));
+        let now = player.now();
+        let before = player.recording().clone();
+        assert_eq!(before.inputs().len(), 1);
+        assert_eq!(now, Time::from_us(40_000));
+
         run(&mut player, "cut R1 | R2 R3\nrun 1s\nget k -> R3 expect none");
         assert_eq!(player.recording().inputs().len(), 3);
         assert!(player.now() >= now + kvs_process::time::Span::from_secs(1));
+
         let _changes = player.apply(Command::Undo).expect("an undo");
         assert_eq!(player.recording(), &before);
     }
@@ -146,9 +205,13 @@ mod tests {
         for _ in 0..3 {
             let _changes = player.apply(Command::StepBack).expect("a step");
         }
-        let (moment, progress) = (player.world().moment(), player.progress());
+        let moment = player.world().moment();
+        let progress = player.progress();
+
         run(&mut player, "crash R3");
-        assert_eq!((player.recording().inputs().last().expect("a crash").0, player.progress()), (moment, progress + 1));
+        let (crashed_at, _) = player.recording().inputs().last().expect("a crash");
+        assert_eq!(*crashed_at, moment);
+        assert_eq!(player.progress(), progress + 1);
     }
 
     #[test]
@@ -170,7 +233,7 @@ mod tests {
             ("get k -> R1 expect z", "line 1: expected z, found none"),
         ];
         for (text, words) in cases {
-            let sentence = command(&player, text).expect_err(text);
+            let sentence = command(&player, text).expect_err(text).to_string();
             assert!(sentence.contains(words), "{text}: {sentence}");
         }
     }
@@ -181,10 +244,11 @@ mod tests {
         assert_eq!(lit(&player, " r2 "), Ok(Highlight::Node(NodeId(1))));
         assert_eq!(lit(&player, "R3-R1"), Ok(Highlight::Link(NodeId(0), NodeId(2))));
         let Ok(Highlight::Messages(pattern)) = lit(&player, "Rumor R1->R2") else { panic!("a pattern") };
-        assert_eq!((pattern.from, pattern.to), (Some(NodeId(0)), Some(NodeId(1))));
+        assert_eq!(pattern.from, Some(NodeId(0)));
+        assert_eq!(pattern.to, Some(NodeId(1)));
         assert_eq!(lit(&player, ""), Ok(Highlight::Nothing));
         for wrong in ["R9", "elephant", "R1-R9", "Rumor; crash R1", "Rumor #1"] {
-            assert!(lit(&player, wrong).expect_err(wrong).contains(wrong));
+            assert!(lit(&player, wrong).expect_err(wrong).to_string().contains(wrong));
         }
     }
 }

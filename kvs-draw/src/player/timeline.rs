@@ -1,63 +1,69 @@
-//! A recording, the present in it, and seeking.
+//! A recording, the current position in it, and seeking.
 //!
-//! Only a part of the [`Story`] and some [`Keyframes`] are kept, however long a run is. A seek replays the run from the
-//! nearest keyframe. That can take long, so it is done in pieces: [`go`](Timeline::go) sets the goal, and
-//! [`travel`](Timeline::travel) executes one step.
+//! Positions are counted in steps, each of which is an event of the simulation or a recorded input. However long a run
+//! is, only a [`TraceWindow`] and some [`Keyframes`] are kept, and a seek replays the run from the nearest keyframe.
+//! That can take long, so it is done in pieces: [`Timeline::start_seek`] sets the target, and each call of
+//! [`Timeline::seek_step`] executes one step.
 
-use std::cell::Ref;
+use std::cell::{Ref, RefCell};
 
 use kvs_process::time::{Span, Time};
 use kvs_sim::check::Anomaly;
 use kvs_sim::world::{Moment, World};
 use kvs_sim::{Input, RecentHistory, Recording, Refusal, Replay, Sim, TraceEntry};
 
-use super::keyframes::{Keyframes, Present};
-use super::past::{Past, ServerState};
-use super::story::Story;
+use super::keyframes::Keyframes;
+use super::replay_state::ReplayState;
+use super::server_states::{RecordedState, StateRecorder};
+use super::stats::RunStats;
+use super::window::TraceWindow;
 
-/// When the story must be rebuilt for a step, it begins at least this many steps earlier, or at the beginning of the
-/// run.
-const LEAD: u64 = 3_000;
-/// The most events of one instant that a link counts.
-const STEPS_AT_ONCE_MAX: u32 = 1_000;
-/// The most steps that are replayed to look at another moment.
-const LOOK_MAX: u64 = 20_000;
+/// When a seek leaves the trace window, the new window starts at least this many steps before the target, so that
+/// figures have some history to show.
+const WINDOW_LEAD_STEPS: u64 = 3_000;
+/// [`Timeline::steps_to_end_of_instant`] stops counting at this number.
+const STEPS_PER_INSTANT_MAX: u32 = 1_000;
+/// The most steps that are replayed to look at another moment without seeking to it.
+const PEEK_STEPS_MAX: u64 = 20_000;
 
 pub(super) struct Timeline {
     recording: Recording,
-    present: Present,
+    current: ReplayState,
     keyframes: Keyframes,
-    story: Story,
-    past: Past,
+    window: TraceWindow,
+    stats: RunStats,
+    state_recorder: RefCell<StateRecorder>,
+    /// The latest time that has been simulated.
     horizon: Time,
-    goal: Option<Goal>,
-    /// How many steps to go back when the current seek arrives.
+    seek_target: Option<SeekTarget>,
+    /// How many steps to go back once the current seek has reached its target.
     steps_back: u32,
-    /// The violation caused by the last event or input.
-    broken: Option<Anomaly>,
+    last_step_anomaly: Option<Anomaly>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Goal {
+pub(super) enum SeekTarget {
+    /// The moment after all steps that are due by this time.
     Time(Time),
-    /// The moment after this many events and inputs.
+    /// The moment after this many steps.
     Step(u64),
 }
 
 impl Timeline {
     pub(super) fn new(recording: Recording) -> Self {
-        let mut story = Story::after(0, 0, 0);
-        let present = Present::new(&recording, &mut story);
+        let mut window = TraceWindow::starting_after(0, 0, 0);
+        let current = ReplayState::new(&recording, &mut window);
         Self {
             recording,
-            keyframes: Keyframes::new(present.clone()),
-            present,
-            story,
-            past: Past::default(),
+            keyframes: Keyframes::new(current.clone()),
+            current,
+            window,
+            stats: RunStats::default(),
+            state_recorder: RefCell::default(),
             horizon: Time::ZERO,
-            goal: None,
+            seek_target: None,
             steps_back: 0,
-            broken: None,
+            last_step_anomaly: None,
         }
     }
 
@@ -66,15 +72,24 @@ impl Timeline {
     }
 
     pub(super) fn sim(&self) -> &Sim {
-        self.present.replay.sim()
+        self.current.replay.sim()
     }
 
-    pub(super) fn past(&self) -> &Past {
-        &self.past
+    fn now(&self) -> Time {
+        self.current.moment().time
     }
 
-    pub(super) fn server_states(&self, is_playing: bool) -> Ref<'_, [ServerState]> {
-        self.past.server_states(&self.recording, &self.keyframes, &self.present, self.story.last_step(), is_playing)
+    pub(super) fn stats(&self) -> &RunStats {
+        &self.stats
+    }
+
+    pub(super) fn server_states(&self, is_playing: bool) -> Ref<'_, [RecordedState]> {
+        // If the result of an earlier call is still borrowed, the timeline can't have moved since, so it is up to date.
+        if let Ok(mut recorder) = self.state_recorder.try_borrow_mut() {
+            let last_step = self.window.last_step();
+            recorder.catch_up(&self.recording, &self.keyframes, &self.current.replay, last_step, is_playing);
+        }
+        Ref::map(self.state_recorder.borrow(), StateRecorder::states)
     }
 
     pub(super) fn horizon(&self) -> Time {
@@ -82,54 +97,68 @@ impl Timeline {
     }
 
     pub(super) fn history(&self) -> &RecentHistory {
-        self.story.history()
+        self.window.history()
     }
 
     pub(super) fn inputs_done(&self) -> usize {
-        self.present.replay.inputs_done()
+        self.current.replay.inputs_done()
     }
 
     pub(super) fn progress(&self) -> u64 {
-        self.present.progress()
+        self.current.progress()
     }
 
     // ---- trace and history
 
-    /// The trace up to the present. In a long run, its oldest entries are dropped.
+    /// The trace up to the current moment. In a long run, its oldest entries are dropped.
     pub(super) fn trace(&self) -> &[TraceEntry] {
-        let entries = self.present.seen.entries.saturating_sub(self.story.first_entry());
-        self.story.trace().get(..entries).unwrap_or_default()
+        let entries = self.current.totals.entries.saturating_sub(self.window.first_entry());
+        self.window.trace().get(..entries).unwrap_or_default()
     }
 
-    /// All trace entries that are kept, including those after the present.
+    /// All trace entries that are kept, including those after the current moment.
     pub(super) fn whole_trace(&self) -> &[TraceEntry] {
-        self.story.trace()
+        self.window.trace()
     }
 
     pub(super) fn first_entry(&self) -> usize {
-        self.story.first_entry()
+        self.window.first_entry()
     }
 
+    /// The number of calls and returns in the history up to the current moment.
     pub(super) fn history_events(&self) -> usize {
-        self.story.extent_at(self.progress()).map_or(0, |extent| extent.events)
+        self.window.lengths_at(self.progress()).map_or(0, |lengths| lengths.events)
     }
 
+    /// The trace entries that the last step added.
     pub(super) fn last_step(&self) -> &[TraceEntry] {
-        let before = self.progress().checked_sub(1).and_then(|before| self.story.extent_at(before));
-        let before = before.map_or(0, |before| before.entries - self.story.first_entry());
-        self.trace().get(before..).unwrap_or_default()
+        let lengths_before = self.progress().checked_sub(1).and_then(|previous| self.window.lengths_at(previous));
+        let start = lengths_before.map_or(0, |lengths| lengths.entries - self.window.first_entry());
+        self.trace().get(start..).unwrap_or_default()
+    }
+
+    pub(super) fn last_step_anomaly(&self) -> Option<&Anomaly> {
+        self.last_step_anomaly.as_ref()
     }
 
     // ---- looking at other moments
 
-    /// Returns the world before the last event or input.
+    /// Returns the world before the last step, unless that takes more than [`PEEK_STEPS_MAX`] steps of replay.
     pub(super) fn before_last_step(&self) -> Option<World> {
-        let present = self.at(self.progress().checked_sub(1)?)?;
-        Some(present.replay.sim().world().clone())
+        let step = self.progress().checked_sub(1)?;
+        let mut state = self.keyframes.at_or_before(step).clone();
+        if step - state.progress() > PEEK_STEPS_MAX {
+            return None;
+        }
+        while state.progress() < step {
+            if !state.step(&self.recording, None) {
+                break;
+            }
+        }
+        Some(state.replay.sim().world().clone())
     }
 
-    /// Returns the world right before a past input. None if it is more than [`LOOK_MAX`] steps after the nearest
-    /// keyframe.
+    /// Returns the world right before an input, unless that takes more than [`PEEK_STEPS_MAX`] steps of replay.
     pub(super) fn before_input(&self, index: usize) -> Option<World> {
         let (at, _) = self.recording.inputs().get(index)?;
         let mut sim = self.replay_before_input(index)?.sim().clone();
@@ -137,190 +166,198 @@ impl Timeline {
         Some(sim.world().clone())
     }
 
-    /// Returns a replay whose next step is this input. None if that is more than [`LOOK_MAX`] steps after the nearest
-    /// keyframe.
+    /// Returns a replay whose next step is this input, unless getting there takes more than [`PEEK_STEPS_MAX`] steps.
     pub(super) fn replay_before_input(&self, index: usize) -> Option<Replay> {
         let (at, _) = self.recording.inputs().get(index)?;
-        let is_before = |keyframe: &Present| keyframe.replay.inputs_done() <= index && keyframe.moment() <= *at;
-        let mut replay = self.keyframes.last_of(is_before).replay.clone();
-        let most = replay.progress() + LOOK_MAX;
+        let keyframe =
+            self.keyframes.last_where(|keyframe| keyframe.replay.inputs_done() <= index && keyframe.moment() <= *at);
+
+        let mut replay = keyframe.replay.clone();
+        let step_limit = replay.progress() + PEEK_STEPS_MAX;
         while replay.inputs_done() < index || replay.next_input(&self.recording).is_none() {
-            if replay.progress() >= most || !replay.step(&self.recording, &mut ()) {
+            if replay.progress() >= step_limit || !replay.step(&self.recording, &mut ()) {
                 return None;
             }
         }
         Some(replay)
     }
 
-    /// Returns the run after this many steps. None if that is more than [`LOOK_MAX`] steps after the nearest keyframe.
-    fn at(&self, step: u64) -> Option<Present> {
-        let mut present = self.keyframes.before(step).clone();
-        if step - present.progress() > LOOK_MAX {
-            return None;
-        }
-        while present.progress() < step && present.step(&self.recording, None) {}
-        Some(present)
-    }
-
+    /// Returns the time of the next step, if there is one.
     pub(super) fn next_instant(&mut self) -> Option<Time> {
-        Some(self.present.replay.next_moment(&self.recording)?.time)
+        Some(self.current.replay.next_moment(&self.recording)?.time)
     }
 
-    /// Returns how many more events and inputs there are at the present instant.
+    /// Returns how many more steps are due at the current simulated time.
     pub(super) fn steps_to_end_of_instant(&self) -> u32 {
-        let now = self.present.moment().time;
-        let mut replay = self.present.replay.clone();
-        let is_now = |replay: &mut Replay| replay.next_moment(&self.recording).is_some_and(|next| next.time <= now);
-        let steps = (0..STEPS_AT_ONCE_MAX).take_while(|_| is_now(&mut replay) && replay.step(&self.recording, &mut ()));
-        steps.count().try_into().unwrap_or(STEPS_AT_ONCE_MAX)
+        let mut replay = self.current.replay.clone();
+        for steps in 0..STEPS_PER_INSTANT_MAX {
+            let is_due = replay.next_moment(&self.recording).is_some_and(|next| next.time <= self.now());
+            if !is_due || !replay.step(&self.recording, &mut ()) {
+                return steps;
+            }
+        }
+        STEPS_PER_INSTANT_MAX
     }
 
     // ---- seeking
 
     /// Executes the next event or input. Returns false if there is none.
     pub(super) fn step(&mut self) -> bool {
-        let is_new = self.progress() >= self.story.last_step();
-        let has_happened = self.present.step(&self.recording, is_new.then_some(&mut self.story));
-        if has_happened {
-            self.note_step();
+        // After a rewind, the window already has the next steps, and must not record them twice.
+        let is_new = self.progress() >= self.window.last_step();
+        let has_stepped = self.current.step(&self.recording, is_new.then_some(&mut self.window));
+        if has_stepped {
+            self.finish_step();
         }
-        has_happened
+        has_stepped
     }
 
-    fn note_step(&mut self) {
-        self.broken = self.present.seen.check.take();
-        self.horizon = self.horizon.max(self.present.moment().time);
-        self.past.note(&self.present, self.broken.as_ref());
-        self.keyframes.note(&self.present);
+    fn finish_step(&mut self) {
+        let step = self.progress();
+        self.last_step_anomaly = self.current.totals.check.take();
+        self.horizon = self.horizon.max(self.now());
+
+        if let Some(anomaly) = &self.last_step_anomaly {
+            self.stats.record_anomaly(step, anomaly);
+        }
+        self.stats.sample_if_due(step, self.current.replay.sim().world(), &self.current.totals.requests);
+        self.keyframes.save_if_due(&self.current);
     }
 
-    pub(super) fn broken(&self) -> Option<&Anomaly> {
-        self.broken.as_ref()
+    pub(super) fn seek_target(&self) -> Option<SeekTarget> {
+        self.seek_target
     }
 
-    pub(super) fn goal(&self) -> Option<Goal> {
-        self.goal
-    }
-
-    /// Starts a seek. It begins at the nearest keyframe, or at the present if that is nearer.
-    pub(super) fn go(&mut self, goal: Goal) {
-        let (is_past, nearest) = match goal {
-            // The keyframe is earlier than the goal, so events at exactly this time run after it.
-            Goal::Time(time) => {
-                (time < self.present.moment().time, self.keyframes.last_of(|keyframe| keyframe.moment().time < time))
-            }
-            Goal::Step(step) => (step < self.progress(), self.keyframes.before(step)),
+    /// Starts a seek from the last keyframe before the target, or from the current moment if that is nearer.
+    pub(super) fn start_seek(&mut self, target: SeekTarget) {
+        let keyframe = match target {
+            SeekTarget::Time(time) => self.keyframes.last_where(|keyframe| keyframe.moment().time < time),
+            SeekTarget::Step(step) => self.keyframes.at_or_before(step),
         };
-        if is_past || nearest.progress() > self.progress() {
-            self.begin_at(nearest.clone());
+        let is_backward = match target {
+            SeekTarget::Time(time) => time < self.now(),
+            SeekTarget::Step(step) => step < self.progress(),
+        };
+        if is_backward || keyframe.progress() > self.progress() {
+            self.restore(keyframe.clone());
         }
-        self.goal = Some(goal);
+        self.seek_target = Some(target);
         self.steps_back = 0;
     }
 
-    /// Goes back by this many steps: now, or when the current seek arrives.
-    pub(super) fn go_back(&mut self, steps: u32) {
-        if self.goal.is_some() {
+    /// Starts a seek forward by `span` that executes every step on the way, instead of jumping to a keyframe.
+    pub(super) fn start_advancing(&mut self, span: Span) {
+        self.seek_target = Some(SeekTarget::Time(self.now() + span));
+    }
+
+    /// Starts a seek back by this many steps. If another seek is in progress, that one finishes first.
+    pub(super) fn seek_back(&mut self, steps: u32) {
+        if self.seek_target.is_some() {
             self.steps_back = steps;
         } else {
-            self.go(Goal::Step(self.progress().saturating_sub(steps.into())));
+            self.start_seek(SeekTarget::Step(self.progress().saturating_sub(steps.into())));
         }
     }
 
-    /// Makes a keyframe the present. If the story doesn't cover it, rebuilds the story from an earlier keyframe.
-    fn begin_at(&mut self, keyframe: Present) {
+    /// Jumps to a keyframe. If it lies outside the trace window, jumps further back and starts a new window there.
+    fn restore(&mut self, keyframe: ReplayState) {
         let step = keyframe.progress();
-        self.present = keyframe;
-        if !(self.story.first_step()..=self.story.last_step()).contains(&step) {
-            self.present = self.keyframes.before(step.saturating_sub(LEAD)).clone();
-            self.story = Story::after(self.progress(), self.present.seen.entries, self.present.seen.operations);
-            self.story.note_step();
+        if (self.window.first_step()..=self.window.last_step()).contains(&step) {
+            self.current = keyframe;
+        } else {
+            self.current = self.keyframes.at_or_before(step.saturating_sub(WINDOW_LEAD_STEPS)).clone();
+            let totals = &self.current.totals;
+            self.window = TraceWindow::starting_after(self.progress(), totals.entries, totals.operations);
+            self.window.finish_step();
         }
-        self.broken = None;
+        self.last_step_anomaly = None;
     }
 
     /// Executes one step of the current seek. Returns false when the seek has ended.
-    pub(super) fn travel(&mut self) -> bool {
-        let is_there = match self.goal {
+    pub(super) fn seek_step(&mut self) -> bool {
+        let has_arrived = match self.seek_target {
             None => return false,
-            Some(Goal::Step(step)) => self.progress() >= step,
-            Some(Goal::Time(time)) => {
-                let until = Moment { time, events: u32::MAX };
-                let is_there = self.present.replay.next_moment(&self.recording).is_none_or(|next| next > until);
-                if is_there {
-                    self.present.replay.advance_to_moment(until, &self.recording, &mut ());
-                    self.horizon = self.horizon.max(time);
-                }
-                is_there
-            }
+            Some(SeekTarget::Step(step)) => self.progress() >= step,
+            Some(SeekTarget::Time(time)) => self.try_idle_until(time),
         };
-        if is_there || !self.step() {
-            self.goal = None;
+        let has_stepped = !has_arrived && self.step();
+        if !has_stepped {
+            self.seek_target = None;
             if self.steps_back > 0 {
-                self.go_back(self.steps_back);
+                self.seek_back(self.steps_back);
             }
         }
-        self.goal.is_some()
+        self.seek_target.is_some()
     }
 
-    pub(super) fn pass(&mut self, span: Span) {
-        self.goal = Some(Goal::Time(self.present.moment().time + span));
+    /// Moves the clock forward to `time` if no step is due by then. Returns whether it did.
+    fn try_idle_until(&mut self, time: Time) -> bool {
+        let end_of_instant = Moment { time, events: u32::MAX };
+        if self.current.replay.next_moment(&self.recording).is_some_and(|next| next <= end_of_instant) {
+            return false;
+        }
+        self.current.replay.advance_to_moment(end_of_instant, &self.recording, &mut ());
+        self.horizon = self.horizon.max(time);
+        true
     }
 
     pub(super) fn stop_seek(&mut self) {
-        self.goal = None;
+        self.seek_target = None;
     }
 
     // ---- changing the run
 
-    /// Applies an input now, and discards everything after the present.
-    pub(super) fn act(&mut self, input: Input) -> Result<(), Refusal> {
-        // Tried on a copy first, which is cheap: a rejected input must not discard anything.
+    /// Applies an input now, and discards everything after the current moment.
+    pub(super) fn apply_input(&mut self, input: Input) -> Result<(), Refusal> {
+        // A refused input must not discard anything, so try it on a copy first. Copies are cheap.
         self.sim().clone().apply(&input, &mut ())?;
-        self.forget_beyond_present();
-        self.present.act(&mut self.recording, input, &mut self.story)?;
-        self.goal = None;
-        self.note_step();
+
+        self.discard_future();
+        self.current.apply_input(&mut self.recording, input, &mut self.window)?;
+        self.seek_target = None;
+        self.finish_step();
         Ok(())
     }
 
-    /// Replaces the recording, keeps the common beginning, and starts a seek to the present time in the new recording.
-    pub(super) fn rewrite(&mut self, recording: Recording) {
-        let now = self.present.moment().time;
+    /// Switches to a recording with different inputs. Rewinds to before the first difference, and starts a seek back to
+    /// the current time.
+    pub(super) fn replace_recording(&mut self, recording: Recording) {
+        let now = self.now();
         let horizon = self.horizon;
-        let inputs = self.recording.inputs().iter().zip(recording.inputs());
-        let common = inputs.take_while(|(mine, other)| mine == other).count();
-        let next = |inputs: &[(Moment, Input)]| inputs.get(common).map(|(at, _)| *at);
-        let split = next(self.recording.inputs()).into_iter().chain(next(recording.inputs())).min();
-        if let Some(split) = split {
-            self.begin_at(self.keyframes.last_of(|keyframe| keyframe.moment() < split).clone());
-            self.forget_beyond_present();
+
+        let common = common_inputs(&self.recording, &recording);
+        let first_difference = [&self.recording, &recording]
+            .into_iter()
+            .filter_map(|recording| recording.inputs().get(common))
+            .map(|(at, _)| *at)
+            .min();
+        if let Some(moment) = first_difference {
+            self.restore(self.keyframes.last_where(|keyframe| keyframe.moment() < moment).clone());
+            self.discard_future();
         }
+
         self.recording = recording;
         self.horizon = horizon;
-        self.goal = Some(Goal::Time(now));
+        self.seek_target = Some(SeekTarget::Time(now));
     }
 
-    fn forget_beyond_present(&mut self) {
-        self.story.rewind(self.progress());
-        self.past.rewind(self.progress());
-        self.keyframes.forget_after(self.progress());
-        self.horizon = self.present.moment().time;
+    fn discard_future(&mut self) {
+        let step = self.progress();
+        self.window.discard_after(step);
+        self.stats.discard_after(step);
+        self.state_recorder.get_mut().invalidate_after(step);
+        self.keyframes.discard_after(step);
+        self.horizon = self.now();
     }
 
-    /// Frees memory: halves the maximum numbers of trace entries and keyframes, and drops those beyond. Returns false
-    /// if the number of keyframes was already at its minimum.
+    /// Halves the limits on trace entries and keyframes. Returns false if the latter was already at its minimum.
     pub(super) fn free_memory(&mut self) -> bool {
-        self.story.shrink();
-        self.keyframes.halve(self.present.progress())
+        self.window.halve_capacity();
+        self.keyframes.halve_capacity(self.current.progress())
     }
 }
 
-/// Returns the violations at which a run pauses up to an instant, in order.
-pub fn violations(recording: &Recording, until: Time) -> Vec<Anomaly> {
-    let (mut timeline, mut found) = (Timeline::new(recording.clone()), Vec::new());
-    while timeline.sim().world().now() <= until && timeline.step() {
-        found.extend(timeline.broken().filter(|anomaly| anomaly.at <= until).cloned());
-    }
-    found
+/// Returns how many inputs two recordings share before they first differ.
+pub(super) fn common_inputs(one: &Recording, other: &Recording) -> usize {
+    one.inputs().iter().zip(other.inputs()).take_while(|(one, other)| one == other).count()
 }

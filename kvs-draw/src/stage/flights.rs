@@ -17,7 +17,7 @@ use kvs_sim::world::MessageStatus;
 use super::Stage;
 use crate::Selection;
 use crate::geometry::{Curve, Point};
-use crate::player::{Followed, LOSS_SHOWN, Sent};
+use crate::player::{Followed, LOSS_SHOWN, RoutedMessage};
 
 /// With more messages in flight than this, only a sample of about this size is drawn.
 pub const MESSAGES_MAX: usize = 400;
@@ -83,7 +83,9 @@ impl<'a> Stage<'a> {
         let mut held_per_link: SortedMap<(NodeId, NodeId), u32> = SortedMap::new();
         let mut flights = Vec::with_capacity(in_flight.len());
         for (id, status, envelope) in in_flight {
-            let Some(flight) = self.start_flight(Sent::of(id, envelope), are_specks) else { continue };
+            let Some(flight) = self.start_flight(RoutedMessage::from_envelope(id, envelope), are_specks) else {
+                continue;
+            };
             let MessageFlight { from, to, curve, .. } = flight;
             let progress = match status {
                 MessageStatus::Travelling(due) => fraction(now.since(envelope.sent), due.since(envelope.sent)),
@@ -103,7 +105,7 @@ impl<'a> Stage<'a> {
         let recent = self.player.trace().iter().rev().take_while(|entry| now.since(entry.time) < LOSS_SHOWN);
         let lost = recent.filter_map(|entry| {
             let TraceEvent::Lost { id, from, to, ref message, why } = entry.what else { return None };
-            let flight = self.start_flight(Sent { id, from, to, message, at: entry.time }, are_specks)?;
+            let flight = self.start_flight(RoutedMessage { id, from, to, message, at: entry.time }, are_specks)?;
             Some(self.place_lost(flight, why, entry.time))
         });
         flights.extend(lost.take(LOSSES_MAX));
@@ -112,8 +114,8 @@ impl<'a> Stage<'a> {
 
     /// Places a message at the start of its curve. Returns None if the message, its sender or its receiver is hidden,
     /// and for a server's message to itself, which would cover the server.
-    fn start_flight(&self, sent: Sent<'a>, is_speck: bool) -> Option<MessageFlight<'a>> {
-        let Sent { id, from, to, message, .. } = sent;
+    fn start_flight(&self, routed: RoutedMessage<'a>, is_speck: bool) -> Option<MessageFlight<'a>> {
+        let RoutedMessage { id, from, to, message, .. } = routed;
         let names_message = |name: &String| *name == message.kind() || *name == alias(message);
         if from == to || self.options.hidden.iter().any(names_message) {
             return None;
@@ -130,7 +132,7 @@ impl<'a> Stage<'a> {
             emphasis = if step.id == id { MessageEmphasis::CurrentStep } else { MessageEmphasis::Related };
         } else if self.followed.is_some_and(|followed| followed.path.has_caused(id)) {
             emphasis = MessageEmphasis::Related;
-        } else if is_speck || self.recent_writes.is_routine(sent) {
+        } else if is_speck || self.recent_writes.is_routine(routed) {
             // Specks all look alike, so they skip the costly test for routine messages.
             emphasis = MessageEmphasis::Routine;
         } else {

@@ -57,7 +57,7 @@ use crate::geometry::{Area, Curve};
 pub use crate::geometry::{Point, Segment};
 use crate::markup::{Element, element, number};
 use crate::player::statements::Highlight;
-use crate::player::{Followed, News, Player};
+use crate::player::{Followed, Player, RecentWrites};
 
 /// The style sheets for exported pictures, without CSS variables. `tests/scripts/styles.test.mjs` generates them.
 pub const STYLES: [&str; 2] =
@@ -92,7 +92,7 @@ pub struct Stage<'a> {
     world: &'a World,
     config: &'a ClusterConfig,
     options: &'a StageOptions,
-    recent_writes: News<'a>,
+    recent_writes: RecentWrites<'a>,
     layout: StageLayout,
     /// The servers that are shown.
     servers: Vec<NodeId>,
@@ -129,7 +129,7 @@ impl<'a> Stage<'a> {
         let wall = Wall::new(world, &layout, &servers);
         let followed = player.followed();
         let arrows = followed.map(|followed| path::lay_out(followed.path, &layout, &servers)).unwrap_or_default();
-        let recent_writes = News::new(player);
+        let recent_writes = RecentWrites::new(player);
         Self { player, world, config, options, recent_writes, layout, servers, wall, followed, arrows }
     }
 

@@ -12,7 +12,7 @@ use super::Stage;
 use super::layout::Seat;
 use super::node::NOTE_SIZE;
 use super::shapes::text_width;
-use crate::player::is_of_crowd;
+use crate::player::is_open_traffic;
 
 /// How many of the latest operations are searched for a person's requests.
 const OPERATIONS_MAX: usize = 5_000;
@@ -49,7 +49,7 @@ impl Stage<'_> {
     pub(super) fn speech(&self, seat: &Seat) -> Option<Speech> {
         let now = self.player.now();
         let mut operations = self.player.history().numbered().rev().take(OPERATIONS_MAX).filter(|(_, operation)| {
-            operation.client() == seat.client && operation.called <= now && !is_of_crowd(operation.id)
+            operation.client() == seat.client && operation.called <= now && !is_open_traffic(operation.id)
         });
         let (number, operation) = operations.next()?;
         let request = match operation.op() {

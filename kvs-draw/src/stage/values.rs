@@ -11,7 +11,7 @@ use kvs_process::status::{EntryState, StatusSnapshot};
 use super::Stage;
 use super::tokens::StageToken;
 use crate::colors::MUTED_HUE;
-use crate::player::is_of_crowd;
+use crate::player::is_open_traffic;
 
 /// A server with more keys than this shows only how many it has.
 const KEYS_MAX: usize = 4;
@@ -117,7 +117,7 @@ impl Stage<'_> {
             .filter(|entry| entry.state < EntryState::Chosen || !has_values)
             .filter_map(|entry| entry.command.as_ref())
             .flat_map(LogCommand::requests)
-            .rfind(|request| request.op.is_write() && !is_of_crowd(request.id))?;
+            .rfind(|request| request.op.is_write() && !is_open_traffic(request.id))?;
         Some(StageToken::hollow(self.request_words(&request.op), self.hue_of(request.id.client.node)))
     }
 }

@@ -10,11 +10,11 @@ use kvs_sim::story::field_words;
 
 use super::{Diagram, LABEL_OFFSET};
 use crate::colors::hue_of_term;
-use crate::figure::Run;
-use crate::figure::canvas::{Canvas, END, LINE, MARGIN, MIDDLE, START, breadth};
+use crate::figure::RunView;
+use crate::figure::canvas::{Canvas, END, LINE, MARGIN, MIDDLE, START, text_width};
 use crate::figure::labels::{Spot, spot};
 use crate::geometry::Extent;
-use crate::player::ServerState;
+use crate::player::RecordedState;
 
 /// The gap after each band, in pixels, which keeps two bands of the same color apart.
 const BAND_GAP: f64 = 1.5;
@@ -26,11 +26,11 @@ const VERTICAL_LABEL_WIDTH_MAX: f64 = 20.0;
 const NEUTRAL_HUE: &str = "muted";
 
 /// Whether a server has a term or a field in any of these states.
-pub(super) fn has_bands(states: &[ServerState], node: NodeId) -> bool {
+pub(super) fn has_bands(states: &[RecordedState], node: NodeId) -> bool {
     states.iter().any(|state| state.node == node && has_term_or_field(state))
 }
 
-pub(super) fn has_term_or_field(state: &ServerState) -> bool {
+pub(super) fn has_term_or_field(state: &RecordedState) -> bool {
     state.term().is_some() || !state.fields.is_empty()
 }
 
@@ -47,7 +47,7 @@ pub(super) struct Band {
 
 impl Band {
     /// Returns the band for a server's state. There is none in term 0, or if the field is unset or holds a log entry.
-    pub(super) fn from_state(run: Run<'_>, state: &ServerState) -> Option<Self> {
+    pub(super) fn from_state(run: RunView<'_>, state: &RecordedState) -> Option<Self> {
         let is_leader = state.is_leader();
         if let Some(term) = state.term() {
             let short_label = term.number();
@@ -58,10 +58,10 @@ impl Band {
             return Some(Self { long_label, short_label, hue: hue_of_term(term), is_leader });
         }
 
-        let field = if run.view.card.is_empty() {
+        let field = if run.options.card.is_empty() {
             state.fields.first()?
         } else {
-            run.view.card.iter().find_map(|name| state.fields.iter().find(|field| field.is_named(name)))?
+            run.options.card.iter().find_map(|name| state.fields.iter().find(|field| field.is_named(name)))?
         };
         let value = field.value.as_ref()?;
         let hue = match value {
@@ -90,7 +90,7 @@ struct LabelChoice<'a> {
 
 impl Diagram<'_> {
     /// Draws a server's bands up to the current moment, and returns them for [`Self::label_bands`].
-    pub(super) fn draw_bands(&self, canvas: &mut Canvas, node: NodeId, states: &[ServerState]) -> Vec<PlacedBand> {
+    pub(super) fn draw_bands(&self, canvas: &mut Canvas, node: NodeId, states: &[RecordedState]) -> Vec<PlacedBand> {
         let bands = self.place_bands(node, states);
         for PlacedBand { band, along, across } in &bands {
             canvas.rounded("paper", self.strip(*across, along.start, along.end), 0.0);
@@ -102,7 +102,7 @@ impl Diagram<'_> {
         bands
     }
 
-    fn place_bands(&self, node: NodeId, states: &[ServerState]) -> Vec<PlacedBand> {
+    fn place_bands(&self, node: NodeId, states: &[RecordedState]) -> Vec<PlacedBand> {
         let Some(across) = self.across(node) else { return Vec::new() };
         let mut periods: Vec<(Option<Band>, Extent)> = Vec::new();
         for state in states.iter().filter(|state| state.node == node && state.step <= self.run.player.progress()) {
@@ -137,12 +137,12 @@ impl Diagram<'_> {
         let shows_term = band.hue != NEUTRAL_HUE;
 
         let mut choices = Vec::new();
-        if self.axis.runs_down && self.run.view.is_file && shows_term && !band.is_leader {
+        if self.axis.runs_down && self.run.options.is_file && shows_term && !band.is_leader {
             let spots = self.spots_beside_band(*across, along.start + LINE / 2.0);
             choices.push(LabelChoice { look: &outside_look, text: &band.long_label, spots });
         }
         for text in [&band.long_label, &band.short_label] {
-            let spots = self.spots_in_band(placed, breadth(&inside_look, text));
+            let spots = self.spots_in_band(placed, text_width(&inside_look, text));
             choices.push(LabelChoice { look: &inside_look, text, spots });
         }
         // A term can be recognized by its color, but other fields need a label even if it doesn't fit inside.

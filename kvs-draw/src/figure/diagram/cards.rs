@@ -10,8 +10,8 @@ use kvs_process::status::ServerRole;
 use super::Tone;
 use super::fields::{CELL_GAP, CardCell, CardField, FieldContent, card_fields};
 use crate::colors::hue_of_term;
-use crate::figure::Run;
-use crate::figure::canvas::{Canvas, END, MARGIN, MIDDLE, START, breadth, fitted};
+use crate::figure::RunView;
+use crate::figure::canvas::{Canvas, END, MARGIN, MIDDLE, START, fitted, text_width};
 use crate::geometry::{Area, Point, point};
 
 /// The width of a card at the end of a horizontal line.
@@ -37,7 +37,7 @@ const LEGEND: &str = "A dashed entry isn't known to be committed.";
 const LEGEND_HEIGHT: f64 = 13.0;
 
 /// Returns the height that the tallest of these servers' cards needs.
-pub(super) fn height(run: Run<'_>, servers: &[NodeId], width: f64) -> f64 {
+pub(super) fn height(run: RunView<'_>, servers: &[NodeId], width: f64) -> f64 {
     // Always leave room for a row of cells, so that the layout doesn't jump when the first log entry appears.
     let height_min = TITLE_HEIGHT + HEADING_HEIGHT + CELL_HEIGHT + MARGIN;
     servers.iter().map(|server| CardLayout::new(run, *server, width).height).fold(height_min, f64::max)
@@ -46,16 +46,16 @@ pub(super) fn height(run: Run<'_>, servers: &[NodeId], width: f64) -> f64 {
 /// Returns the height to reserve for [`draw_row`].
 ///
 /// In the debugger, this doesn't depend on the selected step, so the diagram stays in place while the cursor moves.
-pub(super) fn row_height(run: Run<'_>, servers: &[NodeId], width: f64) -> f64 {
+pub(super) fn row_height(run: RunView<'_>, servers: &[NodeId], width: f64) -> f64 {
     if run.for_cards().is_none() {
         return 0.0;
     }
-    let legend_height = if run.view.cursor.is_some() { LEGEND_HEIGHT } else { 0.0 };
+    let legend_height = if run.options.cursor.is_some() { LEGEND_HEIGHT } else { 0.0 };
     height(run, servers, row_pitch(run, servers, width) - MARGIN) + MARGIN + legend_height
 }
 
 /// Draws the servers' cards side by side, and returns the height that they take up.
-pub(super) fn draw_row(run: Run<'_>, canvas: &mut Canvas, servers: &[NodeId], top: f64) -> f64 {
+pub(super) fn draw_row(run: RunView<'_>, canvas: &mut Canvas, servers: &[NodeId], top: f64) -> f64 {
     let Some(run) = run.for_cards() else { return 0.0 };
     let pitch = row_pitch(run, servers, canvas.width);
     let height = height(run, servers, pitch - MARGIN);
@@ -65,7 +65,7 @@ pub(super) fn draw_row(run: Run<'_>, canvas: &mut Canvas, servers: &[NodeId], to
     }
 
     // Only the debugger needs this legend. Puzzles come with their own.
-    if run.view.cursor.is_some() && servers.iter().any(|server| has_uncommitted_cell(run, *server)) {
+    if run.options.cursor.is_some() && servers.iter().any(|server| has_uncommitted_cell(run, *server)) {
         let center = point(canvas.width / 2.0, top + height + (LEGEND_HEIGHT + MARGIN) / 2.0);
         canvas.text("small muted", center, MIDDLE, LEGEND);
         return height + MARGIN + LEGEND_HEIGHT;
@@ -74,27 +74,27 @@ pub(super) fn draw_row(run: Run<'_>, canvas: &mut Canvas, servers: &[NodeId], to
 }
 
 /// Returns the distance between the left edges of neighboring cards in a row.
-fn row_pitch(run: Run<'_>, servers: &[NodeId], width: f64) -> f64 {
+fn row_pitch(run: RunView<'_>, servers: &[NodeId], width: f64) -> f64 {
     let share = width / servers.len().max(1) as f64;
-    if run.view.cursor.is_some() { share } else { share.min(WIDTH) }
+    if run.options.cursor.is_some() { share } else { share.min(WIDTH) }
 }
 
-fn has_uncommitted_cell(run: Run<'_>, server: NodeId) -> bool {
+fn has_uncommitted_cell(run: RunView<'_>, server: NodeId) -> bool {
     card_fields(run, server).iter().any(|field| match &field.content {
         FieldContent::Cells { cells, .. } => cells.iter().any(|cell| !cell.is_committed),
         FieldContent::Text { .. } => false,
     })
 }
 
-pub(super) fn draw(run: Run<'_>, canvas: &mut Canvas, node: NodeId, area: Area) {
+pub(super) fn draw(run: RunView<'_>, canvas: &mut Canvas, node: NodeId, area: Area) {
     draw_frame(run, canvas, node, area);
     draw_contents(run, canvas, node, area);
 }
 
 /// Draws a card's outline. It turns red once the server has taken the step where the run goes wrong.
-pub(super) fn draw_frame(run: Run<'_>, canvas: &mut Canvas, node: NodeId, area: Area) {
+pub(super) fn draw_frame(run: RunView<'_>, canvas: &mut Canvas, node: NodeId, area: Area) {
     let is_culprit = run
-        .view
+        .options
         .circle
         .is_some_and(|circle| circle.node == node && circle.tone == Tone::Bad && circle.at <= run.world.now());
     let look = if is_culprit { "outline thick bad" } else { "outline muted" };
@@ -102,17 +102,17 @@ pub(super) fn draw_frame(run: Run<'_>, canvas: &mut Canvas, node: NodeId, area: 
 }
 
 /// Draws a card's title and fields, and describes them for screen readers.
-pub(super) fn draw_contents(run: Run<'_>, canvas: &mut Canvas, node: NodeId, area: Area) {
+pub(super) fn draw_contents(run: RunView<'_>, canvas: &mut Canvas, node: NodeId, area: Area) {
     let name = run.name(node);
     let title_y = area.top + TITLE_HEIGHT / 2.0 + 1.0;
     canvas.text("strong", point(area.left + PADDING, title_y), START, &fitted("strong", name, area.width() - PADDING));
 
     let (role, look) = role_and_look(run, node);
-    if breadth("strong", name) + breadth(&look, role) < area.width() - PADDING - MARGIN {
+    if text_width("strong", name) + text_width(&look, role) < area.width() - PADDING - MARGIN {
         canvas.text(&look, point(area.right - MARGIN - 1.0, title_y), END, role);
     }
     if !run.world.is_up(node) {
-        canvas.say(&format!("{name} is down"));
+        canvas.describe(&format!("{name} is down"));
         return;
     }
 
@@ -124,13 +124,13 @@ pub(super) fn draw_contents(run: Run<'_>, canvas: &mut Canvas, node: NodeId, are
         placed.draw(canvas, area);
         descriptions.push(placed.description());
     }
-    canvas.say(&format!("{name}: {}", descriptions.join("; ")));
+    canvas.describe(&format!("{name}: {}", descriptions.join("; ")));
 }
 
 /// Returns the role to show beside a server's name, and its style. A fault such as `crashed` replaces the role.
-fn role_and_look(run: Run<'_>, node: NodeId) -> (&'static str, String) {
-    if let Some(trouble) = run.trouble(node, &[]) {
-        return (trouble, "bold bad".into());
+fn role_and_look(run: RunView<'_>, node: NodeId) -> (&'static str, String) {
+    if let Some(fault) = run.current_fault(node, &[]) {
+        return (fault, "bold bad".into());
     }
     let status = run.world.node(node).status();
     match status.role {
@@ -147,7 +147,7 @@ struct CardLayout {
 }
 
 impl CardLayout {
-    fn new(run: Run<'_>, node: NodeId, width: f64) -> Self {
+    fn new(run: RunView<'_>, node: NodeId, width: f64) -> Self {
         let right = width - MARGIN;
         let mut fields = Vec::new();
         let mut offset = point(PADDING, TITLE_HEIGHT);
@@ -156,10 +156,10 @@ impl CardLayout {
             // A field with cells stays in the current row if two of its cells fit. In the debugger, all must fit.
             let has_cells = matches!(field.content, FieldContent::Cells { .. });
             let mut width_needed = field.content.width();
-            if has_cells && run.view.cursor.is_none() {
+            if has_cells && run.options.cursor.is_none() {
                 width_needed = width_needed.min(TWO_CELLS_WIDTH);
             }
-            width_needed = width_needed.max(breadth("small", field.name));
+            width_needed = width_needed.max(text_width("small", field.name));
             if offset.x > PADDING && offset.x + width_needed > right {
                 offset = point(PADDING, bottom);
             }
@@ -167,7 +167,7 @@ impl CardLayout {
             let room = right - offset.x;
             field.content.shrink_to(room);
             let heading = field.heading(room);
-            let field_right = offset.x + field.content.width().max(breadth("small", &heading));
+            let field_right = offset.x + field.content.width().max(text_width("small", &heading));
             fields.push(PlacedField { field, heading, offset });
 
             let content_height = if has_cells { CELL_HEIGHT } else { TEXT_HEIGHT };
@@ -195,7 +195,7 @@ impl PlacedField {
         match &self.field.content {
             FieldContent::Text { text, look } => {
                 canvas.text(look, point(x, top + TEXT_HEIGHT / 2.0 + 1.0), START, &fitted(look, text, room));
-                if breadth(look, text) > room {
+                if text_width(look, text) > room {
                     canvas.tooltip(text.clone());
                 }
             }

@@ -9,7 +9,7 @@ use kvs_sim::story::Culprit;
 
 use super::events::MarkEvent;
 use super::{Diagram, label_nearby};
-use crate::figure::canvas::{Canvas, MARGIN, breadth};
+use crate::figure::canvas::{Canvas, MARGIN, text_width};
 use crate::geometry::{Area, Point, point};
 use crate::player::Stamp;
 
@@ -68,7 +68,7 @@ impl Tone {
 impl Diagram<'_> {
     /// Draws the circle and returns its center. Returns None if there is no circle, or if its step isn't shown.
     pub(super) fn draw_circle(&self, canvas: &mut Canvas, marks: &[MarkEvent]) -> Option<Point> {
-        let circle = self.run.view.circle?;
+        let circle = self.run.options.circle?;
         let stamp = self.circled_stamp(circle, marks);
         if circle.at > self.now.time || stamp <= self.axis.start() {
             return None;
@@ -103,7 +103,7 @@ impl Diagram<'_> {
 
     /// Returns the exact moment of the circled step.
     fn circled_stamp(&self, circle: &Circle, marks: &[MarkEvent]) -> Stamp {
-        if let Some(stop) = self.run.view.cursor.and_then(|cursor| cursor.circled) {
+        if let Some(stop) = self.run.options.cursor.and_then(|cursor| cursor.circled) {
             return stop.stamp();
         }
 
@@ -117,15 +117,15 @@ impl Diagram<'_> {
 
     /// Writes the circle's label above or below it.
     pub(super) fn label_circle(&self, canvas: &mut Canvas, center: Point) {
-        let Some(Circle { node, words: Some(text), .. }) = self.run.view.circle else { return };
-        canvas.say(&format!("{} {text}", self.run.name(*node)));
+        let Some(Circle { node, words: Some(text), .. }) = self.run.options.circle else { return };
+        canvas.describe(&format!("{} {text}", self.run.name(*node)));
 
         // On a narrow screen, the label would cover arrows.
-        if self.axis.runs_down && !self.run.view.is_file {
+        if self.axis.runs_down && !self.run.options.is_file {
             return;
         }
         let look = if canvas.is_narrow() { "bold inverse" } else { "strong inverse" };
-        let mut spots = self.spots_around(center, CIRCLE_RADIUS + MARGIN, breadth(look, text) + MARGIN);
+        let mut spots = self.spots_around(center, CIRCLE_RADIUS + MARGIN, text_width(look, text) + MARGIN);
         spots.retain(|spot| spot.at.y != center.y);
         label_nearby(canvas, "solid bad", look, text, &spots);
     }

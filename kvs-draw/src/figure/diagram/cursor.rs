@@ -13,7 +13,7 @@ use super::circle::CIRCLE_RADIUS;
 use super::signs::SIGN_RADIUS;
 use super::{Axis, Diagram, HEADER_HEIGHT, cards, servers_among};
 use crate::figure::canvas::{Canvas, MARGIN, MIDDLE};
-use crate::figure::{Drawing, FigureOptions, Run, WIDTH_MIN};
+use crate::figure::{Drawing, FigureOptions, RunView, WIDTH_MIN};
 use crate::geometry::{Area, point};
 use crate::player::{Player, Stamp};
 
@@ -60,9 +60,9 @@ impl Axis {
 
 /// Draws the parts of the debugger that stay in view while the diagram with this axis scrolls: the nodes' names if
 /// time runs down, and the servers' cards if the cursor has a world.
-pub fn draw_margins(player: &Player, view: &FigureOptions<'_>, axis: &Axis) -> Vec<Drawing> {
-    let run = Run { player, view, config: player.config(), world: player.world() };
-    let width = view.width.max(WIDTH_MIN);
+pub fn draw_margins(player: &Player, options: &FigureOptions<'_>, axis: &Axis) -> Vec<Drawing> {
+    let run = RunView::new(player, options);
+    let width = options.width.max(WIDTH_MIN);
 
     let mut margins = Vec::new();
     if axis.runs_down {
@@ -74,7 +74,7 @@ pub fn draw_margins(player: &Player, view: &FigureOptions<'_>, axis: &Axis) -> V
     margins
 }
 
-fn draw_names(run: Run<'_>, nodes: &[NodeId], width: f64) -> Drawing {
+fn draw_names(run: RunView<'_>, nodes: &[NodeId], width: f64) -> Drawing {
     let mut canvas = Canvas::new(width);
     let pitch = width / nodes.len() as f64;
     for (index, &node) in nodes.iter().enumerate() {
@@ -86,7 +86,7 @@ fn draw_names(run: Run<'_>, nodes: &[NodeId], width: f64) -> Drawing {
     Drawing { root, height: HEADER_HEIGHT, description, axis: None }
 }
 
-fn draw_cards(run: Run<'_>, nodes: &[NodeId], width: f64) -> Drawing {
+fn draw_cards(run: RunView<'_>, nodes: &[NodeId], width: f64) -> Drawing {
     let mut canvas = Canvas::new(width);
     let height = cards::draw_row(run, &mut canvas, &servers_among(run, nodes), MARGIN / 2.0);
 

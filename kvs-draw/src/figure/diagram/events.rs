@@ -14,7 +14,7 @@ use kvs_process::store::invariant::{Loss, Sequence};
 use kvs_process::time::Time;
 use kvs_sim::{Fate, Input, Operation, TraceEntry, TraceEvent};
 
-use crate::figure::Run;
+use crate::figure::RunView;
 use crate::player::Stamp;
 
 /// How many of the latest messages are searched for an ID that the binary search has missed.
@@ -34,7 +34,7 @@ pub(super) struct Events<'a> {
 
 impl<'a> Events<'a> {
     /// Reads a range of the player's whole trace. The range must not start after the current moment.
-    pub(super) fn collect(run: Run<'a>, range: Range<usize>) -> Self {
+    pub(super) fn collect(run: RunView<'a>, range: Range<usize>) -> Self {
         let trace = run.player.whole_trace();
 
         // Trace entries don't say how many inputs came before them, so count back from the current moment.
@@ -102,14 +102,14 @@ pub(super) struct TracedFlight<'a> {
 }
 
 impl TracedFlight<'_> {
-    pub(super) fn is_hidden(&self, run: Run<'_>) -> bool {
-        let has_hidden_kind = run.view.hidden.iter().any(|kind| *kind == self.message.kind());
-        let is_local = self.from == self.to && run.view.moves.is_none();
+    pub(super) fn is_hidden(&self, run: RunView<'_>) -> bool {
+        let has_hidden_kind = run.options.hidden.iter().any(|kind| *kind == self.message.kind());
+        let is_local = self.from == self.to && run.options.moves.is_none();
         is_local || !self.message.is_between_nodes() || run.hides(self.from) || run.hides(self.to) || has_hidden_kind
     }
 
     /// Whether this is a message between servers that has no visible effect, and is neither lost nor a duplicate.
-    pub(super) fn is_minor(&self, run: Run<'_>) -> bool {
+    pub(super) fn is_minor(&self, run: RunView<'_>) -> bool {
         let is_between_servers = run.config.is_server(self.from) && run.config.is_server(self.to);
         is_between_servers && !self.has_effect && !self.is_duplicate && self.loss.is_none()
     }
@@ -138,7 +138,7 @@ pub(super) struct TimerEvent {
 
 /// Builds [`Events`] from one trace entry after another.
 struct EventCollector<'a> {
-    run: Run<'a>,
+    run: RunView<'a>,
     events: Events<'a>,
     /// The moment of the entry that is being read.
     now: Stamp,
@@ -168,7 +168,7 @@ impl<'a> EventCollector<'a> {
             }
             TraceEvent::Fired { node, timer } => {
                 self.trigger = StepTrigger::Other;
-                if self.run.view.moves.is_some() {
+                if self.run.options.moves.is_some() {
                     let is_heartbeat = timer.label().is_idle;
                     self.events.timers.push(TimerEvent { at: self.now, node: *node, is_heartbeat });
                 }
@@ -211,7 +211,7 @@ impl<'a> EventCollector<'a> {
             self.trigger == StepTrigger::PeriodicMessage && message.label().look().routine == Routine::AsReply;
 
         // In a diagram of moves, the arrow of a duplicate begins where the original was sent.
-        let original = if is_duplicate && self.run.view.moves.is_some() {
+        let original = if is_duplicate && self.run.options.moves.is_some() {
             self.events.flights.iter().rfind(|other| other.from == from && other.to == to && other.message == message)
         } else {
             None
@@ -252,7 +252,7 @@ impl<'a> EventCollector<'a> {
         }
 
         // A diagram in real time only shows the first time that a node leaves a mark.
-        let keeps_repeats = self.run.view.moves.is_some();
+        let keeps_repeats = self.run.options.moves.is_some();
         if keeps_repeats || !self.events.marks.iter().any(|earlier| earlier.node == node && earlier.mark == mark) {
             self.events.marks.push(MarkEvent { at: self.now, node, mark });
         }

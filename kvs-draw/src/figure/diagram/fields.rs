@@ -11,9 +11,9 @@ use kvs_sim::story::field_words;
 
 use super::words::{entry_words, value_words};
 use crate::colors::hue_of_term;
-use crate::figure::Run;
-use crate::figure::canvas::breadth;
-use crate::player::Held;
+use crate::figure::RunView;
+use crate::figure::canvas::text_width;
+use crate::player::StoredValue;
 
 /// The distance between neighboring cells, in pixels.
 pub(super) const CELL_GAP: f64 = 3.0;
@@ -21,12 +21,12 @@ const CELL_TEXT_PADDING: f64 = 6.0;
 const CELL_TERM_PADDING: f64 = 3.0;
 
 /// Returns the fields that the scene has chosen, or the default fields if it has chosen none.
-pub(super) fn card_fields(run: Run<'_>, node: NodeId) -> Vec<CardField> {
+pub(super) fn card_fields(run: RunView<'_>, node: NodeId) -> Vec<CardField> {
     let reported = run.world.node(node).status().into_fields();
-    if run.view.card.is_empty() {
+    if run.options.card.is_empty() {
         return default_fields(run, node, &reported);
     }
-    let chosen = run.view.card.iter().filter_map(|name| field_by_name(run, node, name, &reported));
+    let chosen = run.options.card.iter().filter_map(|name| field_by_name(run, node, name, &reported));
 
     // A scene can't choose a field that the server reports only some of the time, so such fields are always shown.
     let states = run.player.server_states();
@@ -37,7 +37,7 @@ pub(super) fn card_fields(run: Run<'_>, node: NodeId) -> Vec<CardField> {
     chosen.chain(temporary).collect()
 }
 
-fn default_fields(run: Run<'_>, node: NodeId, reported: &[Field]) -> Vec<CardField> {
+fn default_fields(run: RunView<'_>, node: NodeId, reported: &[Field]) -> Vec<CardField> {
     let server = run.world.node(node);
     let mut fields = Vec::new();
     if server.status().term.is_some() {
@@ -52,7 +52,7 @@ fn default_fields(run: Run<'_>, node: NodeId, reported: &[Field]) -> Vec<CardFie
     fields
 }
 
-fn field_by_name(run: Run<'_>, node: NodeId, name: &str, reported: &[Field]) -> Option<CardField> {
+fn field_by_name(run: RunView<'_>, node: NodeId, name: &str, reported: &[Field]) -> Option<CardField> {
     let server = run.world.node(node);
     match name {
         "term" => Some(CardField::term(server)),
@@ -74,7 +74,7 @@ impl CardField {
         Self { name: "term", content }
     }
 
-    fn log(run: Run<'_>, server: &Node) -> Self {
+    fn log(run: RunView<'_>, server: &Node) -> Self {
         let log: Vec<_> = server.status().log.into_iter().flatten().collect();
         let omitted = log.len().saturating_sub(StatusSnapshot::LOG_MAX);
         let cells = log[omitted..].iter().map(|entry| CardCell::from_entry(run, entry)).collect();
@@ -82,15 +82,15 @@ impl CardField {
     }
 
     /// Returns None if the server doesn't expose its values.
-    fn values(run: Run<'_>, server: &Node) -> Option<Self> {
+    fn values(run: RunView<'_>, server: &Node) -> Option<Self> {
         if server.as_server().is_some_and(Server::hides_values) {
             return None;
         }
-        let cells = Held::one_by_one(server).iter().map(|held| CardCell::from_value(run, held)).collect();
+        let cells = StoredValue::per_sibling(server).iter().map(|stored| CardCell::from_value(run, stored)).collect();
         Some(Self { name: "values", content: FieldContent::cells(cells, 0) })
     }
 
-    fn disk(run: Run<'_>, node: NodeId) -> Self {
+    fn disk(run: RunView<'_>, node: NodeId) -> Self {
         let disk = run.world.disk(node);
         let content = if disk.last_write() > disk.durable() {
             FieldContent::Text { text: "behind".into(), look: "bold bad".into() }
@@ -100,7 +100,7 @@ impl CardField {
         Self { name: "disk", content }
     }
 
-    fn reported(run: Run<'_>, field: &Field) -> Self {
+    fn reported(run: RunView<'_>, field: &Field) -> Self {
         let content = match &field.value {
             None => FieldContent::muted("none"),
             Some(FieldValue::Term(term)) => FieldContent::term(*term),
@@ -116,7 +116,7 @@ impl CardField {
         let FieldContent::Cells { cells, omitted: omitted @ 1.. } = &self.content else { return self.name.into() };
         let counts = format!("last {} of {}", cells.len(), cells.len() + omitted);
         let with_name = format!("{}: {counts}", self.name);
-        if breadth("small", &with_name) <= width { with_name } else { counts }
+        if text_width("small", &with_name) <= width { with_name } else { counts }
     }
 }
 
@@ -147,7 +147,7 @@ impl FieldContent {
 
     pub(super) fn width(&self) -> f64 {
         match self {
-            Self::Text { text, look } => breadth(look, text),
+            Self::Text { text, look } => text_width(look, text),
             Self::Cells { cells, .. } => cells.iter().map(|cell| cell.width() + CELL_GAP).sum::<f64>() - CELL_GAP,
         }
     }
@@ -175,7 +175,7 @@ pub(super) struct CardCell {
 }
 
 impl CardCell {
-    fn from_entry(run: Run<'_>, entry: &LogEntry) -> Self {
+    fn from_entry(run: RunView<'_>, entry: &LogEntry) -> Self {
         Self {
             text: entry_words(run, entry),
             term: entry.term.map(|term| term.to_string()).unwrap_or_default(),
@@ -184,19 +184,19 @@ impl CardCell {
         }
     }
 
-    fn from_value(run: Run<'_>, held: &Held) -> Self {
+    fn from_value(run: RunView<'_>, stored: &StoredValue) -> Self {
         Self {
-            text: value_words(run, held),
+            text: value_words(run, stored),
             term: String::new(),
-            hue: run.hue_of_value(&held.key, &held.value),
+            hue: run.hue_of_value(&stored.key, &stored.value),
             is_committed: true,
         }
     }
 
     pub(super) fn width(&self) -> f64 {
-        let text_width = breadth("bold", &self.text) + CELL_TEXT_PADDING;
-        let term_width = breadth("small", &self.term) + CELL_TERM_PADDING;
-        text_width.max(term_width)
+        let content_width = text_width("bold", &self.text) + CELL_TEXT_PADDING;
+        let term_width = text_width("small", &self.term) + CELL_TERM_PADDING;
+        content_width.max(term_width)
     }
 
     /// Describes the cell for screen readers.

@@ -32,10 +32,10 @@ pub use self::circle::{Circle, Tone};
 pub use self::cursor::{StepCursor, Stop, draw_margins};
 use self::events::TracedFlight;
 pub use self::events::is_plain;
-pub use self::moves::{Controls, MoveOptions};
-use super::Run;
-use super::canvas::{Canvas, END, LINE, MARGIN, MIDDLE, START, breadth};
-use super::faults::Fault;
+pub use self::moves::{Controls, MoveOptions, TurnedPages};
+use super::RunView;
+use super::canvas::{Canvas, END, LINE, MARGIN, MIDDLE, START, text_width};
+use super::faults::FaultSpan;
 use super::labels::{Spot, spot};
 use crate::geometry::{Area, Extent, Point, point};
 use crate::player::Stamp;
@@ -51,9 +51,9 @@ const NAME_WIDTH_MIN: f64 = 16.0;
 const SPOTS_PER_RING: usize = 6;
 
 /// Draws the diagram, and returns its time axis.
-pub(super) fn draw(run: Run<'_>, canvas: &mut Canvas) -> Axis {
+pub(super) fn draw(run: RunView<'_>, canvas: &mut Canvas) -> Axis {
     let states = run.player.server_states();
-    match run.view.moves {
+    match run.options.moves {
         Some(moves) => moves::draw(run, canvas, &states, moves),
         None => real_time::draw(run, canvas, &states),
     }
@@ -61,7 +61,7 @@ pub(super) fn draw(run: Run<'_>, canvas: &mut Canvas) -> Axis {
 
 /// A diagram that has been laid out. The submodules add the methods that draw its parts.
 struct Diagram<'a> {
-    run: Run<'a>,
+    run: RunView<'a>,
     axis: Axis,
     now: Stamp,
     /// The position of the current moment along the axis.
@@ -73,7 +73,7 @@ struct Diagram<'a> {
     /// The distance between neighboring lines.
     pitch: f64,
     /// The faults to draw as bands. Empty in a diagram of moves, which draws faults as signs.
-    faults: Vec<Fault<'a>>,
+    faults: Vec<FaultSpan<'a>>,
     /// Whether there are so many messages that minor ones are drawn faintly, and each kind is labeled only once.
     is_crowded: bool,
 }
@@ -133,7 +133,7 @@ impl Diagram<'_> {
 
     /// Writes a remark near a point on a node's line, if there is room.
     fn draw_remark(&self, canvas: &mut Canvas, look: &str, text: &str, at: Point) {
-        let spots = self.spots_around(at, HALF_STRIP + MARGIN, breadth(look, text));
+        let spots = self.spots_around(at, HALF_STRIP + MARGIN, text_width(look, text));
         label_nearby(canvas, "plate", look, text, &spots);
     }
 
@@ -178,11 +178,11 @@ fn label_nearby(canvas: &mut Canvas, plate: &str, look: &str, text: &str, spots:
 }
 
 /// Returns the room that the nodes' names need to the left of horizontal lines.
-fn names_width(run: Run<'_>, nodes: &[NodeId]) -> f64 {
-    let widest = nodes.iter().map(|node| breadth("strong", run.name(*node))).fold(NAME_WIDTH_MIN, f64::max);
+fn names_width(run: RunView<'_>, nodes: &[NodeId]) -> f64 {
+    let widest = nodes.iter().map(|node| text_width("strong", run.name(*node))).fold(NAME_WIDTH_MIN, f64::max);
     widest + 3.0 * MARGIN
 }
 
-fn servers_among(run: Run<'_>, nodes: &[NodeId]) -> Vec<NodeId> {
+fn servers_among(run: RunView<'_>, nodes: &[NodeId]) -> Vec<NodeId> {
     nodes.iter().copied().filter(|node| run.config.is_server(*node)).collect()
 }

@@ -5,9 +5,9 @@
 
 use super::events::OperationBar;
 use super::{Diagram, HALF_STRIP, LABEL_OFFSET, Tone};
-use crate::figure::canvas::{Canvas, END, LINE, MARGIN, MIDDLE, START, breadth};
+use crate::figure::canvas::{Canvas, END, LINE, MARGIN, MIDDLE, START, text_width};
 use crate::figure::labels::spot;
-use crate::figure::{culprit, outcome_words};
+use crate::figure::{OutcomeLabel, culprit};
 use crate::geometry::{Area, Point, point};
 
 const BAR_LENGTH_MIN: f64 = 4.0;
@@ -21,8 +21,8 @@ impl Diagram<'_> {
     /// Describes the requests so far for screen readers.
     pub(super) fn describe_requests(&self, canvas: &mut Canvas, bars: &[OperationBar<'_>]) {
         for bar in bars.iter().filter(|bar| bar.called <= self.now) {
-            let (_, outcome) = self.outcome(bar);
-            canvas.say(&format!("{}: {} → {outcome}", self.run.name(bar.operation.client()), bar.operation.op()));
+            let outcome = self.outcome(bar).text;
+            canvas.describe(&format!("{}: {} → {outcome}", self.run.name(bar.operation.client()), bar.operation.op()));
         }
     }
 
@@ -41,15 +41,19 @@ impl Diagram<'_> {
     }
 
     /// Returns the color and the text for a request's outcome, as far as its client knows it by now.
-    pub(super) fn outcome(&self, bar: &OperationBar<'_>) -> (&'static str, String) {
+    pub(super) fn outcome(&self, bar: &OperationBar<'_>) -> OutcomeLabel {
         let has_ended = bar.ended.is_some_and(|ended| ended <= self.now);
         let outcome = if has_ended { self.run.outcome(bar.operation) } else { None };
-        let (tone, text) = outcome_words(bar.operation, outcome);
+        let label = OutcomeLabel::new(bar.operation, outcome);
 
         // Some stores allow stale reads, so a diagram of moves shows a reply as wrong only if it circles a failure.
-        let view = self.run.view;
-        let may_be_wrong = view.moves.is_none() || view.circle.is_some_and(|circle| circle.tone == Tone::Bad);
-        if may_be_wrong && culprit::is_wrong(self.run, bar.number) { ("bad", text) } else { (tone, text) }
+        let options = self.run.options;
+        let may_be_wrong = options.moves.is_none() || options.circle.is_some_and(|circle| circle.tone == Tone::Bad);
+        if may_be_wrong && culprit::is_wrong(self.run, bar.number) {
+            OutcomeLabel { tone: "bad", ..label }
+        } else {
+            label
+        }
     }
 
     /// Returns the area of a bar, or None if its client has no line. A pending request ends at the current moment.
@@ -71,11 +75,11 @@ impl Diagram<'_> {
     fn draw_bar(&self, canvas: &mut Canvas, bar: &OperationBar<'_>) {
         let Some(area) = self.bar_area(bar) else { return };
         let is_future = bar.called > self.now;
-        if is_future && self.run.view.moves.is_some() {
+        if is_future && self.run.options.moves.is_some() {
             return;
         }
 
-        let (tone, outcome) = self.outcome(bar);
+        let OutcomeLabel { tone, text: outcome } = self.outcome(bar);
         let fill = if tone.is_empty() { self.run.hue_of(bar.operation.client()) } else { tone };
         let look = if is_future {
             "muted ahead".into()
@@ -87,8 +91,8 @@ impl Diagram<'_> {
         canvas.rounded("paper", area, CORNER_RADIUS);
         canvas.rounded(&format!("request tint {look}"), area, CORNER_RADIUS);
         // A click on the bar jumps to this time.
-        canvas.tag("data-go", bar.ended.unwrap_or(bar.called).time.as_us());
-        canvas.tag("data-operation", bar.number as u64);
+        canvas.set_attribute("data-go", bar.ended.unwrap_or(bar.called).time.as_us());
+        canvas.set_attribute("data-operation", bar.number as u64);
         if is_future {
             return;
         }
@@ -113,14 +117,14 @@ impl Diagram<'_> {
             ]
         };
 
-        let (tone, outcome) = self.outcome(bar);
+        let OutcomeLabel { tone, text: outcome } = self.outcome(bar);
         canvas.label(&format!("bold {tone}"), &outcome, &spots_around(area.bottom, LINE / 2.0));
         let hue = self.run.hue_of(bar.operation.client());
         canvas.label(hue, &bar.operation.op().brief(), &spots_around(area.top, -LINE / 2.0));
     }
 
     fn label_horizontal_bar(&self, canvas: &mut Canvas, bar: &OperationBar<'_>, area: Area) {
-        let (tone, outcome) = self.outcome(bar);
+        let OutcomeLabel { tone, text: outcome } = self.outcome(bar);
         let request = bar.operation.op().to_string();
         let both = format!("{request} → {outcome}");
         let strong = format!("strong {tone}");
@@ -129,7 +133,7 @@ impl Diagram<'_> {
         let offset = self.outward(y) * LABEL_OFFSET;
         let inside = spot(x, y, MIDDLE);
         let outside = spot(x, y + offset, MIDDLE);
-        let fits = |look: &str, text: &str| breadth(look, text) < area.width() - LABEL_PADDING;
+        let fits = |look: &str, text: &str| text_width(look, text) < area.width() - LABEL_PADDING;
 
         // Ideally, the request and its outcome both go inside the bar.
         for look in [&strong, tone] {
@@ -164,7 +168,7 @@ impl Diagram<'_> {
 
         // Try the side away from the servers, then the line before the bar, and then the side with the arrows.
         let mut spots = vec![outward_by(LABEL_OFFSET), outward_by(LABEL_OFFSET + LINE)];
-        let left = area.left - 4.0 * LABEL_GAP - breadth("strong", &verdict);
+        let left = area.left - 4.0 * LABEL_GAP - text_width("strong", &verdict);
         let before_bar = Area { left, right: area.left, ..area };
         if !bars.iter().filter_map(|bar| self.bar_area(bar)).any(|other| other.overlaps(before_bar)) {
             spots.push(spot(area.left - 2.0 * LABEL_GAP, y, END));

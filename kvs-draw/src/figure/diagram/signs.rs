@@ -14,11 +14,11 @@ use super::Diagram;
 use super::bands::Band;
 use super::circle::CIRCLE_RADIUS;
 use super::words::{TOKEN_TEXT_WIDTH_MAX, entry_operations, entry_words, value_words};
-use crate::figure::Run;
-use crate::figure::canvas::{Canvas, MARGIN, MIDDLE, breadth, fitted};
+use crate::figure::RunView;
+use crate::figure::canvas::{Canvas, MARGIN, MIDDLE, fitted, text_width};
 use crate::geometry::{Area, Point, point};
 use crate::markup::number;
-use crate::player::{ServerState, Stamp};
+use crate::player::{RecordedState, Stamp};
 
 /// The radius of an icon, and half the height of a token.
 pub(super) const SIGN_RADIUS: f64 = 10.0;
@@ -72,7 +72,7 @@ impl SignKind {
 }
 
 fn token_width(text: &str) -> f64 {
-    (breadth("bold", text) + TOKEN_PADDING).clamp(2.0 * SIGN_RADIUS, TOKEN_TEXT_WIDTH_MAX + TOKEN_PADDING)
+    (text_width("bold", text) + TOKEN_PADDING).clamp(2.0 * SIGN_RADIUS, TOKEN_TEXT_WIDTH_MAX + TOKEN_PADDING)
 }
 
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
@@ -86,10 +86,11 @@ impl TokenLabel {
     /// Summarizes log entries by their last write and the number of other writes, as in `tea +2`.
     ///
     /// Without a write, the last entry is used. A diagram in real time ignores entries that hold no request.
-    fn from_entries(run: Run<'_>, entries: &[&LogEntry]) -> Option<Self> {
+    fn from_entries(run: RunView<'_>, entries: &[&LogEntry]) -> Option<Self> {
         let writes: Vec<&LogEntry> =
             entries.iter().copied().filter(|entry| entry_operations(entry).any(KVSOperation::is_write)).collect();
-        let last = entries.iter().rfind(|entry| run.view.moves.is_some() || entry_operations(entry).next().is_some());
+        let last =
+            entries.iter().rfind(|entry| run.options.moves.is_some() || entry_operations(entry).next().is_some());
         let entry = writes.last().or(last)?;
 
         let mut text = entry_words(run, entry);
@@ -101,13 +102,13 @@ impl TokenLabel {
 }
 
 /// Returns the signs for a server's elections, and for the changes to its log, or to its values if it has no log.
-pub(super) fn state_change_signs(run: Run<'_>, node: NodeId, states: &[ServerState]) -> Vec<Sign> {
+pub(super) fn state_change_signs(run: RunView<'_>, node: NodeId, states: &[RecordedState]) -> Vec<Sign> {
     let own_states = || states.iter().filter(|state| state.node == node);
     // A server that is down reports no log, so check its earlier states, too.
     let had_log = own_states().filter_map(|state| state.status.as_ref()).any(|status| !status.log.is_empty());
     let has_log = had_log || run.world.node(node).status().log.is_some();
 
-    let while_up: Vec<&ServerState> = own_states().filter(|state| state.is_up).collect();
+    let while_up: Vec<&RecordedState> = own_states().filter(|state| state.is_up).collect();
     let mut signs = Vec::new();
     for (before, after) in while_up.iter().zip(while_up.iter().skip(1)) {
         let mut kinds = match (&before.status, &after.status) {
@@ -125,7 +126,7 @@ pub(super) fn state_change_signs(run: Run<'_>, node: NodeId, states: &[ServerSta
     signs
 }
 
-fn log_signs(run: Run<'_>, before: &StatusSnapshot, after: &StatusSnapshot) -> Vec<SignKind> {
+fn log_signs(run: RunView<'_>, before: &StatusSnapshot, after: &StatusSnapshot) -> Vec<SignKind> {
     let changes = after.log_changes(before);
     let mut kinds = Vec::new();
     if changes.added.iter().all(|entry| changes.committed.contains(entry))
@@ -153,17 +154,17 @@ fn log_signs(run: Run<'_>, before: &StatusSnapshot, after: &StatusSnapshot) -> V
     kinds
 }
 
-fn value_signs(run: Run<'_>, before: &ServerState, after: &ServerState) -> Vec<SignKind> {
+fn value_signs(run: RunView<'_>, before: &RecordedState, after: &RecordedState) -> Vec<SignKind> {
     let mut kinds = Vec::new();
-    if let Some(new) = after.held.iter().find(|held| !held.is_among(&before.held)) {
+    if let Some(new) = after.values.iter().find(|stored| !stored.is_among(&before.values)) {
         let hue = run.hue_of_value(&new.key, &new.value);
         kinds.push(SignKind::Stored(TokenLabel { text: value_words(run, new), hue }));
     }
 
     // Overwriting a value is normal, so it is only pointed out in the step where the run goes wrong.
-    let is_culprit = run.view.circle.is_some_and(|circle| circle.blames(after.time, after.node));
-    for gone in before.held.iter().filter(|held| !held.is_among(&after.held)) {
-        let is_overwritten = after.held.iter().any(|held| held.key == gone.key);
+    let is_culprit = run.options.circle.is_some_and(|circle| circle.blames(after.time, after.node));
+    for gone in before.values.iter().filter(|stored| !stored.is_among(&after.values)) {
+        let is_overwritten = after.values.iter().any(|stored| stored.key == gone.key);
         if is_culprit || !is_overwritten {
             kinds.push(SignKind::Dropped(value_words(run, gone)));
         }

@@ -1,16 +1,16 @@
 //! Queries over the recorded states of servers.
 //!
-//! The player records a [`ServerState`] after every step that changes a server. The slices in this module hold the
+//! The player records a [`RecordedState`] after every step that changes a server. The slices in this module hold the
 //! states of all servers together, oldest first.
 
 use kvs_process::process::NodeId;
 use kvs_process::status::Term;
 
-use crate::player::{ServerState, Stamp};
+use crate::player::{RecordedState, Stamp};
 
 /// Returns each server's first state, and the later states in which its values or its role have changed.
-pub(super) fn visible_changes(states: &[ServerState]) -> Vec<&ServerState> {
-    let mut changes: Vec<&ServerState> = Vec::new();
+pub(super) fn visible_changes(states: &[RecordedState]) -> Vec<&RecordedState> {
+    let mut changes: Vec<&RecordedState> = Vec::new();
     for state in states {
         let previous = changes.iter().rfind(|previous| previous.node == state.node);
         if previous.is_none_or(|previous| !previous.has_same_values(state) || !previous.has_same_role(state)) {
@@ -21,11 +21,11 @@ pub(super) fn visible_changes(states: &[ServerState]) -> Vec<&ServerState> {
 }
 
 /// Returns a server's latest state at or before a moment.
-pub(super) fn state_at<'a>(states: &[&'a ServerState], node: NodeId, at: Stamp) -> Option<&'a ServerState> {
+pub(super) fn state_at<'a>(states: &[&'a RecordedState], node: NodeId, at: Stamp) -> Option<&'a RecordedState> {
     states.iter().copied().rfind(|state| state.node == node && state.stamp() <= at)
 }
 
-impl ServerState {
+impl RecordedState {
     /// Returns the server's term, or None if it is down or its protocol has no terms.
     pub(super) fn term(&self) -> Option<Term> {
         self.status.as_ref()?.term
@@ -45,6 +45,7 @@ impl ServerState {
     }
 
     fn has_same_values(&self, other: &Self) -> bool {
-        self.held.len() == other.held.len() && self.held.iter().zip(&other.held).all(|(a, b)| a.value == b.value)
+        self.values.len() == other.values.len()
+            && self.values.iter().zip(&other.values).all(|(a, b)| a.value == b.value)
     }
 }

@@ -8,9 +8,9 @@ use kvs_process::replication::LogCommand;
 use kvs_process::status::LogEntry;
 use kvs_sim::story::token_words;
 
-use crate::figure::Run;
-use crate::figure::canvas::breadth;
-use crate::player::Held;
+use crate::figure::RunView;
+use crate::figure::canvas::text_width;
+use crate::player::StoredValue;
 
 /// The widest text that fits on an arrow, in pixels.
 const ARROW_TEXT_WIDTH_MAX: f64 = 170.0;
@@ -25,7 +25,7 @@ pub(super) fn message_words(message: &Message) -> String {
     let brief = label.brief();
     [brief.as_str(), up_to_first_detail(&brief)]
         .into_iter()
-        .find(|text| breadth("", text) < ARROW_TEXT_WIDTH_MAX)
+        .find(|text| text_width("", text) < ARROW_TEXT_WIDTH_MAX)
         .unwrap_or(&label.kind)
         .into()
 }
@@ -39,7 +39,7 @@ pub(super) fn up_to_first_detail(text: &str) -> &str {
 }
 
 /// Returns the text for a log entry. If the entry puts a word, such as `tea`, the key is left out.
-pub(super) fn entry_words(run: Run<'_>, entry: &LogEntry) -> String {
+pub(super) fn entry_words(run: RunView<'_>, entry: &LogEntry) -> String {
     let operations: Vec<_> = entry_operations(entry).collect();
     match operations[..] {
         [KVSOperation::Put(_, value)] if is_word(value.as_str()) => value.to_string(),
@@ -57,8 +57,8 @@ pub(super) fn entry_operations(entry: &LogEntry) -> impl Iterator<Item = &KVSOpe
 }
 
 /// Returns a text such as `x=1`. The key is left out if the value is a node's name, or if both don't fit on a token.
-pub(super) fn value_words(run: Run<'_>, Held { key, value, .. }: &Held) -> String {
+pub(super) fn value_words(run: RunView<'_>, StoredValue { key, value, .. }: &StoredValue) -> String {
     let with_key = format!("{key}={value}");
     let is_name = run.player.names().node(value).is_some();
-    if is_name || breadth("bold", &with_key) > TOKEN_TEXT_WIDTH_MAX { value.clone() } else { with_key }
+    if is_name || text_width("bold", &with_key) > TOKEN_TEXT_WIDTH_MAX { value.clone() } else { with_key }
 }

@@ -3,7 +3,7 @@
 //! The box's shape shows the record's condition: for example, it is dashed until the record is synced, and has a jagged
 //! edge if a crash has torn it. All lengths are in pixels.
 
-use crate::figure::canvas::{Canvas, MIDDLE, breadth, fitted};
+use crate::figure::canvas::{Canvas, MIDDLE, fitted, text_width};
 use crate::geometry::{Area, Point, point};
 use crate::markup::number;
 
@@ -69,8 +69,8 @@ impl RecordCell {
     pub(super) fn width(&self, canvas: &Canvas) -> f64 {
         let padding = if canvas.is_narrow() { NARROW_FIGURE_PADDING } else { PADDING };
         let zigzag = if self.style == CellStyle::Torn { 2.0 * ZIGZAG_DEPTH } else { 0.0 };
-        let text_width = breadth(font(canvas), &self.text).max(breadth("small", &self.note()));
-        text_width + padding + zigzag
+        let content_width = text_width(font(canvas), &self.text).max(text_width("small", &self.note()));
+        content_width + padding + zigzag
     }
 
     pub(super) fn draw(&self, canvas: &mut Canvas, area: Area) {

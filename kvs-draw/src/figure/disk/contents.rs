@@ -14,8 +14,8 @@ use kvs_sim::world::World;
 
 use super::cell::{CellStyle, RecordCell};
 use crate::disk_view::size;
-use crate::figure::{Run, restarted};
-use crate::player::Held;
+use crate::figure::{RunView, restarted};
+use crate::player::StoredValue;
 
 /// The most files that get a row of their own.
 const FILES_MAX: usize = 9;
@@ -62,7 +62,7 @@ impl RecordRow {
         Self { name: name.into(), cells, ..Self::default() }
     }
 
-    fn from_records(run: Run<'_>, name: &str, records: &[Record]) -> Self {
+    fn from_records(run: RunView<'_>, name: &str, records: &[Record]) -> Self {
         Self::new(name, records.iter().map(|record| record_cell(run, record)).collect())
     }
 }
@@ -73,7 +73,7 @@ pub(super) fn described_memory(world: &World, node: NodeId) -> Option<Memory> {
 }
 
 /// Returns a row for each table that a server describes. Falls back on the server's log, and then on its values.
-pub(super) fn memory_rows(run: Run<'_>, world: &World, node: NodeId) -> Vec<RecordRow> {
+pub(super) fn memory_rows(run: RunView<'_>, world: &World, node: NodeId) -> Vec<RecordRow> {
     if !world.is_up(node) {
         return Vec::new();
     }
@@ -93,17 +93,18 @@ pub(super) fn memory_rows(run: Run<'_>, world: &World, node: NodeId) -> Vec<Reco
         return vec![RecordRow::new("log", entries.map(|text| RecordCell::new(text, "muted")).collect())];
     }
 
-    let values = Held::all(world.node(node));
-    let cells = values.iter().map(|held| RecordCell::new(held.line(), run.hue_of_value(&held.key, &held.value)));
+    let values = StoredValue::per_key(world.node(node));
+    let cells =
+        values.iter().map(|stored| RecordCell::new(stored.line(), run.hue_of_value(&stored.key, &stored.value)));
     vec![RecordRow::new("data", cells.collect())]
 }
 
-fn memory_cells(run: Run<'_>, world: &World, node: NodeId) -> Vec<RecordCell> {
+fn memory_cells(run: RunView<'_>, world: &World, node: NodeId) -> Vec<RecordCell> {
     memory_rows(run, world, node).into_iter().flat_map(|row| row.cells).collect()
 }
 
 /// Returns what a server had in its memory just before a crash, and could not recover from its disk.
-pub(super) fn lost_row(run: Run<'_>, before: &World, node: NodeId) -> Option<RecordRow> {
+pub(super) fn lost_row(run: RunView<'_>, before: &World, node: NodeId) -> Option<RecordRow> {
     let recovered = memory_cells(run, &restarted(before, node), node);
     let mut cells = memory_cells(run, before, node);
     cells.retain(|cell| !recovered.contains(cell));
@@ -116,7 +117,7 @@ pub(super) fn lost_row(run: Run<'_>, before: &World, node: NodeId) -> Option<Rec
 /// Returns a row with the records of each file.
 ///
 /// If the store can't decode its files, there is one row with their sizes, and one with what a restart would recover.
-pub(super) fn disk_rows(run: Run<'_>, node: NodeId) -> Vec<RecordRow> {
+pub(super) fn disk_rows(run: RunView<'_>, node: NodeId) -> Vec<RecordRow> {
     let disk = run.world.disk(node);
     let mut names: Vec<&str> = disk.files().collect();
     if names.is_empty() {
@@ -156,7 +157,7 @@ fn size_cells(disk: &Disk, names: &[&str]) -> Vec<RecordCell> {
     cells
 }
 
-fn file_row(run: Run<'_>, disk: &Disk, name: &str, decode: DecodeFile, memory: &Memory) -> RecordRow {
+fn file_row(run: RunView<'_>, disk: &Disk, name: &str, decode: DecodeFile, memory: &Memory) -> RecordRow {
     let records = decode(name, disk.read(name).unwrap_or_default());
     let durable = decode(name, disk.read_medium(name).unwrap_or_default());
     let synced_count = records.iter().zip(&durable).take_while(|(record, copy)| record == copy).count();
@@ -201,7 +202,7 @@ fn contains(names: &[String], name: &str) -> bool {
     names.iter().any(|other| other == name)
 }
 
-fn record_cell(run: Run<'_>, record: &Record) -> RecordCell {
+fn record_cell(run: RunView<'_>, record: &Record) -> RecordCell {
     let id_text = |id: &RequestId| format!("{} #{}", run.name(id.client.node), id.sequence);
     match record {
         Record::Value(key, value) => {

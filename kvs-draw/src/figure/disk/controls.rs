@@ -6,8 +6,8 @@
 use kvs_process::process::NodeId;
 use kvs_sim::moves::MoveInput;
 
-use crate::figure::canvas::{Canvas, START, breadth};
-use crate::figure::{Axis, Controls, MoveOptions, Offer, Run};
+use crate::figure::canvas::{Canvas, START, text_width};
+use crate::figure::{Axis, Controls, MoveOptions, Offer, RunView};
 use crate::geometry::{Area, Extent, point};
 
 pub(super) const HEIGHT: f64 = GAP + BUTTON_HEIGHT + SLIDER_HEIGHT;
@@ -28,7 +28,7 @@ const GRIP_WIDTH: f64 = 40.0;
 const MOVE_DOT_RADIUS: f64 = 2.5;
 
 /// Draws the buttons and the slider. Returns the axis of the slider.
-pub(super) fn draw(run: Run<'_>, canvas: &mut Canvas, node: NodeId, moves: &MoveOptions, area: Area) -> Axis {
+pub(super) fn draw(run: RunView<'_>, canvas: &mut Canvas, node: NodeId, moves: &MoveOptions, area: Area) -> Axis {
     if let Some(controls) = &moves.controls {
         let row = Area { top: area.top + GAP, bottom: area.bottom - SLIDER_HEIGHT, ..area };
         draw_buttons(run, canvas, node, controls, row);
@@ -36,7 +36,7 @@ pub(super) fn draw(run: Run<'_>, canvas: &mut Canvas, node: NodeId, moves: &Move
     draw_slider(run, canvas, moves, area)
 }
 
-fn draw_buttons(run: Run<'_>, canvas: &mut Canvas, node: NodeId, controls: &Controls, row: Area) {
+fn draw_buttons(run: RunView<'_>, canvas: &mut Canvas, node: NodeId, controls: &Controls, row: Area) {
     let offers = || controls.offers.iter().enumerate().filter(|(_, offer)| offer.node == Some(node));
     let is_plug = |offer: &Offer| offer.action == MoveInput::Reboot(node);
     let step_count = offers().filter(|(_, offer)| !is_plug(offer)).count();
@@ -59,16 +59,16 @@ fn draw_buttons(run: Run<'_>, canvas: &mut Canvas, node: NodeId, controls: &Cont
         let look = if is_plug(offer) { "strong bad" } else { "strong" };
         let label = if is_plug(offer) { "pull the plug" } else { &offer.label };
         canvas.text_in(look, button.middle(), button.width(), label);
-        canvas.target(button, format!("{}: {label}", run.name(node)), ("data-offer", index));
+        canvas.button(button, format!("{}: {label}", run.name(node)), ("data-offer", index));
     }
 }
 
 /// Draws a slider with a dot for each move along the bottom of an area, and returns its axis.
-fn draw_slider(run: Run<'_>, canvas: &mut Canvas, moves: &MoveOptions, area: Area) -> Axis {
+fn draw_slider(run: RunView<'_>, canvas: &mut Canvas, moves: &MoveOptions, area: Area) -> Axis {
     let y = area.bottom - SLIDER_HEIGHT / 2.0;
     canvas.text("small muted", point(area.left, y), START, SLIDER_HINT);
 
-    let start = area.left + breadth("small", SLIDER_HINT) + 2.0 * HANDLE_RADIUS;
+    let start = area.left + text_width("small", SLIDER_HINT) + 2.0 * HANDLE_RADIUS;
     let end = area.right - GRIP_WIDTH / 2.0;
     let axis = Axis::evenly_spaced(&moves.instants, Extent { start, end }, area.bottom);
     canvas.line("stroke thick rule", &[point(start, y), point(end, y)]);

@@ -16,7 +16,7 @@ use kvs_sim::world::World;
 
 use self::panel::{CORNER_RADIUS, PanelPainter};
 use super::canvas::{Canvas, MARGIN, START};
-use super::{Axis, Run, culprit, outcome_words};
+use super::{Axis, RunView, culprit};
 use crate::disk_view::is_used;
 use crate::geometry::{Area, point};
 
@@ -31,7 +31,7 @@ const REQUEST_HEIGHT: f64 = 22.0;
 const PUZZLE_HEIGHT_MIN: f64 = 418.0;
 
 /// Draws the figure. Returns its height and, in a puzzle, the axis of its slider.
-pub(super) fn draw(run: Run<'_>, canvas: &mut Canvas) -> (f64, Option<Axis>) {
+pub(super) fn draw(run: RunView<'_>, canvas: &mut Canvas) -> (f64, Option<Axis>) {
     let crash = recent_crash(run);
     let node = match &crash {
         Some(crash) => crash.node,
@@ -44,11 +44,11 @@ pub(super) fn draw(run: Run<'_>, canvas: &mut Canvas) -> (f64, Option<Axis>) {
     let mut painter = PanelPainter::new(left, canvas.width - left, lookup, hue);
     let memory_panel = draw_memory(run, canvas, &mut painter, node, crash.as_ref());
 
-    let puzzle = if run.view.is_file { None } else { run.view.moves };
+    let puzzle = if run.options.is_file { None } else { run.options.moves };
     let files = contents::disk_rows(run, node);
     let mut disk_panel = painter.measure(canvas, memory_panel.bottom + PANEL_GAP, &files);
     if puzzle.is_some() {
-        disk_panel.bottom = disk_panel.bottom.max(PUZZLE_HEIGHT_MIN.min(run.view.height) - controls::HEIGHT);
+        disk_panel.bottom = disk_panel.bottom.max(PUZZLE_HEIGHT_MIN.min(run.options.height) - controls::HEIGHT);
     }
     canvas.rounded("tray", disk_panel, CORNER_RADIUS);
     canvas.rounded("stroke thick muted", disk_panel, CORNER_RADIUS);
@@ -67,7 +67,7 @@ struct RecentCrash {
     world_before: World,
 }
 
-fn recent_crash(run: Run<'_>) -> Option<RecentCrash> {
+fn recent_crash(run: RunView<'_>) -> Option<RecentCrash> {
     run.player.trace().iter().rev().take(CRASH_AGE_MAX).find_map(|entry| match entry.what {
         TraceEvent::Crashed { node } => Some(RecentCrash { node, world_before: run.player.before_last_crash(node)? }),
         _ => None,
@@ -75,21 +75,20 @@ fn recent_crash(run: Run<'_>) -> Option<RecentCrash> {
 }
 
 /// Writes the last request and its outcome. Returns the color used: the client's, or red if the reply is wrong.
-fn draw_last_request(run: Run<'_>, canvas: &mut Canvas, left: f64) -> &'static str {
+fn draw_last_request(run: RunView<'_>, canvas: &mut Canvas, left: f64) -> &'static str {
     let last = run.player.history().numbered().rev().find(|(_, operation)| operation.called <= run.world.now());
     let Some((number, operation)) = last else { return "" };
 
     let hue = if culprit::is_wrong(run, number) { "bad" } else { run.hue_of(operation.client()) };
-    let (_, outcome) = outcome_words(operation, run.outcome(operation));
-    let text = format!("{}: {} → {outcome}", run.name(operation.client()), operation.op());
+    let text = run.describe_operation(operation);
     canvas.text(&format!("strong {hue}"), point(left, REQUEST_HEIGHT / 2.0 - 1.0), START, &text);
-    canvas.say(&text);
+    canvas.describe(&text);
     hue
 }
 
 /// Draws the panel for a server's memory, and returns its area.
 fn draw_memory(
-    run: Run<'_>,
+    run: RunView<'_>,
     canvas: &mut Canvas,
     painter: &mut PanelPainter,
     node: NodeId,

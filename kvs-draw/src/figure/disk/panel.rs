@@ -91,7 +91,7 @@ impl PanelPainter {
     /// Draws a panel's title and rows, and describes them for screen readers.
     pub(super) fn draw_contents(&mut self, canvas: &mut Canvas, panel: Area, title: &str, rows: &[RecordRow]) {
         canvas.text("muted", point(self.left + GUTTER_WIDTH, title_y(panel)), START, title);
-        canvas.say(title);
+        canvas.describe(title);
         if rows.iter().any(|row| !row.filter.is_empty()) {
             self.draw_filter_heading(canvas, title_y(panel));
         }
@@ -99,7 +99,7 @@ impl PanelPainter {
         let mut y = panel.top + TITLE_HEIGHT + LINE_HEIGHT / 2.0;
         if rows.is_empty() {
             canvas.text("muted aside", point(panel.middle().x, y), MIDDLE, "empty");
-            canvas.say("Empty");
+            canvas.describe("Empty");
         }
         for row in rows {
             self.draw_remark_and_filter(canvas, row, y);
@@ -144,7 +144,7 @@ impl PanelPainter {
         }
 
         let remark = row.remark.map(|remark| format!("; {}", remark.text())).unwrap_or_default();
-        canvas.say(&format!("{}: {}{remark}", row.name, descriptions.join(", ")));
+        canvas.describe(&format!("{}: {}{remark}", row.name, descriptions.join(", ")));
         y
     }
 

@@ -7,8 +7,8 @@
 use kvs_process::process::NodeId;
 
 use super::steps::LaneStep;
-use crate::figure::Run;
-use crate::figure::canvas::{Canvas, LINE, MARGIN, breadth};
+use crate::figure::RunView;
+use crate::figure::canvas::{Canvas, LINE, MARGIN, text_width};
 use crate::geometry::{Extent, Point, point};
 
 const STEPS_MAX: usize = 60;
@@ -53,10 +53,10 @@ pub(super) struct StepAxis {
 
 impl StepAxis {
     /// Places as many of the latest steps as fit, but never the first `skip` steps. Leaves `lead_in` free before them.
-    pub(super) fn new(run: Run<'_>, canvas: &Canvas, steps: &[LaneStep<'_>], skip: usize, lead_in: f64) -> Self {
+    pub(super) fn new(run: RunView<'_>, canvas: &Canvas, steps: &[LaneStep<'_>], skip: usize, lead_in: f64) -> Self {
         let runs_down = canvas.is_narrow();
         let extent = if runs_down {
-            Extent { start: VERTICAL_START, end: run.view.height.max(VERTICAL_REACH) }
+            Extent { start: VERTICAL_START, end: run.options.height.max(VERTICAL_REACH) }
         } else {
             Extent { start: names_width(run) + NAME_GAP, end: canvas.width - MARGIN }
         };
@@ -125,7 +125,7 @@ impl StepAxis {
         } else if self.runs_down {
             LINE + 1.0
         } else {
-            let width = breadth("", &step.label.action).max(breadth("strong", &step.label.value));
+            let width = text_width("", &step.label.action).max(text_width("strong", &step.label.value));
             width / 2.0 + LABEL_PADDING
         }
     }
@@ -141,7 +141,7 @@ impl StepAxis {
     }
 
     /// Returns the number of clients that have a step on the axis.
-    pub(super) fn count_clients(&self, run: Run<'_>, steps: &[LaneStep<'_>]) -> usize {
+    pub(super) fn count_clients(&self, run: RunView<'_>, steps: &[LaneStep<'_>]) -> usize {
         run.config.client_ids().filter(|client| self.shows_client(steps, *client)).count()
     }
 
@@ -153,12 +153,12 @@ impl StepAxis {
     pub(super) fn draw_strip(&self, canvas: &mut Canvas, look: &str, along: Extent, across: f64, thickness: f64) {
         let corner = self.point_at(along.start, across - thickness / 2.0);
         let size = self.point_at(along.length(), thickness);
-        canvas.rect(look, (corner.x, corner.y), (size.x, size.y));
+        canvas.rect(look, corner, size);
     }
 }
 
 /// Returns the room that the clients' names need to the left of horizontal lanes.
-fn names_width(run: Run<'_>) -> f64 {
-    let widths = run.config.client_ids().map(|client| breadth("strong", run.name(client)));
+fn names_width(run: RunView<'_>) -> f64 {
+    let widths = run.config.client_ids().map(|client| text_width("strong", run.name(client)));
     widths.fold(NAME_WIDTH_MIN, f64::max) + 3.0 * MARGIN
 }

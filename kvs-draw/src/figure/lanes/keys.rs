@@ -9,7 +9,7 @@ use kvs_process::model::transaction::Mutation;
 use super::LanesFigure;
 use super::layout::NAMES_Y;
 use super::steps::{self, LaneStepKind};
-use crate::figure::canvas::{Canvas, LINE, MARGIN, MIDDLE, START, breadth};
+use crate::figure::canvas::{Canvas, LINE, MARGIN, MIDDLE, START, text_width};
 use crate::geometry::{Extent, point};
 
 /// The distance between the strips of neighboring keys.
@@ -102,7 +102,7 @@ impl LanesFigure<'_> {
             return;
         }
         let room = if axis.runs_down { thickness } else { length };
-        let fits = |text: &str| breadth("", text) < room;
+        let fits = |text: &str| text_width("", text) < room;
         let label = if period.is_locked {
             [format!("locked, to become {}", period.value), "locked".into()].into_iter().find(|text| fits(text))
         } else {
@@ -114,7 +114,7 @@ impl LanesFigure<'_> {
         if let Some(label) = label {
             let look = if period.is_locked { period.hue } else { "strong" };
             let center = axis.point_at((period.start + end) / 2.0, across);
-            canvas.text_in(look, center, room.max(breadth("", &label) + LABEL_PADDING), &label);
+            canvas.text_in(look, center, room.max(text_width("", &label) + LABEL_PADDING), &label);
         }
     }
 }

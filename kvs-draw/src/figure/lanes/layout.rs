@@ -11,7 +11,7 @@ use kvs_sim::Input;
 use super::axis::{StepAxis, TWO_SIDED_LANES_MAX};
 use super::steps::{LaneStep, LaneStepKind};
 use crate::figure::canvas::{Canvas, MARGIN};
-use crate::figure::{RECENT, Run};
+use crate::figure::{RunView, SEARCH_LIMIT};
 
 /// The dimensions for lanes that run to the right.
 mod horizontal {
@@ -65,7 +65,7 @@ pub(super) struct LaneLayout<'a> {
 
 impl<'a> LaneLayout<'a> {
     /// Lays out the figure, with `lead_in` of free room before the first step.
-    pub(super) fn new(run: Run<'_>, canvas: &Canvas, steps: &[LaneStep<'a>], lead_in: f64) -> Self {
+    pub(super) fn new(run: RunView<'_>, canvas: &Canvas, steps: &[LaneStep<'a>], lead_in: f64) -> Self {
         let setup_steps = count_setup_steps(run, steps);
         let axis = StepAxis::new(run, canvas, steps, setup_steps, lead_in);
         let clients = clients_with_lanes(run, steps, &axis, setup_steps);
@@ -91,7 +91,7 @@ impl<'a> LaneLayout<'a> {
         let keys_height = horizontal::KEY_PITCH * keys.len() as f64;
         let verdict_height = if shows_anomaly { horizontal::VERDICT_HEIGHT } else { 0.0 };
         let text_height = horizontal::HEADING_ROOM + verdict_height;
-        let room = run.view.height - text_height - keys_height - horizontal::LABEL_ROOM;
+        let room = run.options.height - text_height - keys_height - horizontal::LABEL_ROOM;
 
         let pitch_min =
             if axis.alternates_labels { horizontal::TWO_SIDED_PITCH_MIN } else { horizontal::LANE_PITCH_MIN };
@@ -127,8 +127,8 @@ impl<'a> LaneLayout<'a> {
 }
 
 /// Returns the client and the operation of each call among the run's first inputs, even if it is still in the future.
-pub(super) fn recorded_calls(run: Run<'_>) -> impl Iterator<Item = (NodeId, &KVSOperation)> {
-    run.player.recording().inputs().iter().take(RECENT).filter_map(|(_, input)| match input {
+pub(super) fn recorded_calls(run: RunView<'_>) -> impl Iterator<Item = (NodeId, &KVSOperation)> {
+    run.player.recording().inputs().iter().take(SEARCH_LIMIT).filter_map(|(_, input)| match input {
         Input::Call { client, call } => Some((*client, &call.op)),
         _ => None,
     })
@@ -136,7 +136,7 @@ pub(super) fn recorded_calls(run: Run<'_>) -> impl Iterator<Item = (NodeId, &KVS
 
 /// Returns how many of the first steps only store the initial values, and so aren't worth showing. That is the case if
 /// the first transaction has ended without reading anything, and another transaction follows.
-fn count_setup_steps(run: Run<'_>, steps: &[LaneStep<'_>]) -> usize {
+fn count_setup_steps(run: RunView<'_>, steps: &[LaneStep<'_>]) -> usize {
     let count = steps.iter().take_while(|step| step.transaction == steps[0].transaction).count();
     let (first, later) = steps.split_at(count);
 
@@ -147,7 +147,7 @@ fn count_setup_steps(run: Run<'_>, steps: &[LaneStep<'_>]) -> usize {
     if has_ended && !has_read && another_follows { count } else { 0 }
 }
 
-fn clients_with_lanes(run: Run<'_>, steps: &[LaneStep<'_>], axis: &StepAxis, setup_steps: usize) -> Vec<NodeId> {
+fn clients_with_lanes(run: RunView<'_>, steps: &[LaneStep<'_>], axis: &StepAxis, setup_steps: usize) -> Vec<NodeId> {
     let lanes_max = if axis.runs_down {
         vertical::LANES_MAX
     } else if axis.alternates_labels {

@@ -22,9 +22,9 @@ use self::dependencies::{StepDependency, StepRelation, find_dependencies};
 use self::keys::STRIP_GAP;
 use self::layout::{LaneLayout, NAMES_Y, recorded_calls};
 use self::steps::{LaneStep, LaneStepKind, StepLabel, latest_steps};
-use super::Run;
+use super::RunView;
 use super::canvas::{Canvas, END, LINE, MARGIN, MIDDLE, START};
-use super::faults::{Fault, Place, faults};
+use super::faults::{FaultSpan, FaultTarget, recent_faults};
 use super::labels::spot;
 use crate::geometry::{Extent, Point, point};
 
@@ -58,13 +58,13 @@ const SNAPSHOT_ARROW_GAP: f64 = 7.0;
 const SNAPSHOT_LABEL_OFFSET: f64 = 16.0;
 
 /// Draws the figure, and returns its height.
-pub(super) fn draw(run: Run<'_>, canvas: &mut Canvas) -> f64 {
+pub(super) fn draw(run: RunView<'_>, canvas: &mut Canvas) -> f64 {
     let steps = latest_steps(run);
     if steps.is_empty() && recorded_calls(run).next().is_none() {
-        return canvas.empty("No transaction has begun yet.");
+        return canvas.placeholder("No transaction has begun yet.");
     }
 
-    let faults = faults(run);
+    let faults = recent_faults(run);
     let is_any_clock_behind = run.config.client_ids().any(|client| is_clock_behind(&faults, client));
     let lead_in = if is_any_clock_behind { PAST_ROOM } else { 0.0 };
     let layout = LaneLayout::new(run, canvas, &steps, lead_in);
@@ -85,10 +85,10 @@ pub(super) fn draw(run: Run<'_>, canvas: &mut Canvas) -> f64 {
 }
 
 struct LanesFigure<'a> {
-    run: Run<'a>,
+    run: RunView<'a>,
     steps: Vec<LaneStep<'a>>,
     dependencies: Vec<StepDependency>,
-    faults: Vec<Fault<'a>>,
+    faults: Vec<FaultSpan<'a>>,
     layout: LaneLayout<'a>,
 }
 
@@ -191,7 +191,7 @@ impl LanesFigure<'_> {
             tone
         };
         canvas.text(&format!("strong {value_tone}"), first_line.at + point(0.0, LINE), first_line.anchor, value);
-        canvas.say(format!("{}: {action} {value}", self.run.name(step.client)).trim_end());
+        canvas.describe(format!("{}: {action} {value}", self.run.name(step.client)).trim_end());
     }
 
     /// The first and the last lane are labeled on their outer sides, where no arrow between lanes crosses the labels.
@@ -224,7 +224,7 @@ impl LanesFigure<'_> {
                 spot(MARGIN, lane + LINE + FAULT_LABEL_GAP, START)
             };
             let above_name = spot(MARGIN, below_name.at.y - 2.0 * LINE - 2.0 * FAULT_LABEL_GAP, START);
-            canvas.label("strong bad", &fault.words, &[below_name, above_name]);
+            canvas.label("strong bad", &fault.description, &[below_name, above_name]);
         }
     }
 
@@ -287,17 +287,17 @@ impl LanesFigure<'_> {
     }
 }
 
-fn latest_fault<'a>(newest_first: &'a [Fault<'a>], client: NodeId) -> Option<&'a Fault<'a>> {
-    newest_first.iter().find(|fault| matches!(fault.place, Place::Node(node) if node == client))
+fn latest_fault<'a>(newest_first: &'a [FaultSpan<'a>], client: NodeId) -> Option<&'a FaultSpan<'a>> {
+    newest_first.iter().find(|fault| matches!(fault.target, FaultTarget::Node(node) if node == client))
 }
 
-fn is_clock_behind(faults: &[Fault<'_>], client: NodeId) -> bool {
-    latest_fault(faults, client).is_some_and(Fault::is_clock_behind)
+fn is_clock_behind(faults: &[FaultSpan<'_>], client: NodeId) -> bool {
+    latest_fault(faults, client).is_some_and(FaultSpan::is_clock_behind)
 }
 
 /// Returns the sentence below the figure. It names the anomaly rather than the isolation level that forbids it, because
 /// the store may never have claimed that level.
-fn verdict(run: Run<'_>, anomaly: &Anomaly) -> String {
+fn verdict(run: RunView<'_>, anomaly: &Anomaly) -> String {
     let contradiction = run.player.run().map(|whole| Contradiction::of(&whole, anomaly));
     let Some(Contradiction::NotIsolated { phenomenon, .. }) = contradiction else { return "Not isolated".into() };
     let title = phenomenon.title();

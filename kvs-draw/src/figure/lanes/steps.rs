@@ -12,13 +12,13 @@ use kvs_process::model::{KVSOperation, KVSResponse, Key, Outcome, Request, Respo
 use kvs_process::process::NodeId;
 use kvs_sim::{Input, Links, Operation, TraceEvent};
 
-use crate::figure::{RECENT, Run, culprit, outcome_words};
+use crate::figure::{OutcomeLabel, RunView, SEARCH_LIMIT, culprit};
 
 /// How many of the latest trace entries are read.
 const ENTRIES_MAX: usize = 10_000;
 
 /// Returns the latest steps of the clients that aren't hidden, oldest first.
-pub(super) fn latest_steps(run: Run<'_>) -> Vec<LaneStep<'_>> {
+pub(super) fn latest_steps(run: RunView<'_>) -> Vec<LaneStep<'_>> {
     let trace = run.player.trace();
     let mut collector = StepCollector::default();
     for entry in &trace[trace.len().saturating_sub(ENTRIES_MAX)..] {
@@ -29,7 +29,7 @@ pub(super) fn latest_steps(run: Run<'_>) -> Vec<LaneStep<'_>> {
 }
 
 /// Whether the [`latest_steps`] reach back to the beginning of the run.
-pub(super) fn are_complete(run: Run<'_>) -> bool {
+pub(super) fn are_complete(run: RunView<'_>) -> bool {
     run.player.first_entry() == 0 && run.player.trace().len() <= ENTRIES_MAX
 }
 
@@ -123,7 +123,7 @@ struct HeldLock<'a> {
 }
 
 impl<'a> StepCollector<'a> {
-    fn read(&mut self, run: Run<'a>, event: &'a TraceEvent) {
+    fn read(&mut self, run: RunView<'a>, event: &'a TraceEvent) {
         match event {
             TraceEvent::Sent { message: Message::Request(request), .. } => self.pending.push(request),
             TraceEvent::Sent { message: Message::Response(response), .. } => self.on_response(run, response),
@@ -135,7 +135,7 @@ impl<'a> StepCollector<'a> {
                 }
             }
             TraceEvent::Told { message: Message::Returned(returned), .. } => {
-                let mut recent = run.player.history().numbered().rev().take(RECENT);
+                let mut recent = run.player.history().numbered().rev().take(SEARCH_LIMIT);
                 if let Some((number, operation)) = recent.find(|(_, operation)| operation.id == returned.id) {
                     self.on_return(run, number, operation, &returned.outcome);
                 }
@@ -155,7 +155,7 @@ impl<'a> StepCollector<'a> {
     }
 
     /// Handles the end of the operation that has this number in the run's history.
-    fn on_return(&mut self, run: Run<'_>, number: usize, operation: &'a Operation, outcome: &Outcome) {
+    fn on_return(&mut self, run: RunView<'_>, number: usize, operation: &'a Operation, outcome: &Outcome) {
         let first_new = self.steps.len();
         let is_standalone = !self.in_transaction.contains(&operation.client());
         self.add_operation(operation, outcome, is_standalone);
@@ -178,7 +178,7 @@ impl<'a> StepCollector<'a> {
     fn add_operation(&mut self, operation: &'a Operation, outcome: &Outcome, is_standalone: bool) {
         let client = operation.client();
         let op = operation.op();
-        let (tone, result) = outcome_words(operation, Some(outcome));
+        let OutcomeLabel { tone, text: result } = OutcomeLabel::new(operation, Some(outcome));
         let response = if let Outcome::Ok(response) = outcome { Some(response) } else { None };
         let committed_at = match response {
             Some(KVSResponse::PutAt(version)) => Some(version.number),
@@ -221,7 +221,7 @@ impl<'a> StepCollector<'a> {
         }
     }
 
-    fn on_response(&mut self, run: Run<'_>, response: &Response) {
+    fn on_response(&mut self, run: RunView<'_>, response: &Response) {
         let Some(&request) = self.pending.iter().rfind(|request| request.id == response.id) else { return };
         self.pending.retain(|request| request.id != response.id);
 
@@ -233,7 +233,13 @@ impl<'a> StepCollector<'a> {
     }
 
     /// Adds a step for what a shard's reply reveals about the lock on a key.
-    fn on_shard_reply(&mut self, run: Run<'_>, client: NodeId, command: &'a ShardCommand, reply: &TransactionReply) {
+    fn on_shard_reply(
+        &mut self,
+        run: RunView<'_>,
+        client: NodeId,
+        command: &'a ShardCommand,
+        reply: &TransactionReply,
+    ) {
         let ShardCommand { key, start, action } = command;
         let lock_index = self.locks.iter().position(|lock| lock.key == key && lock.start == *start);
         let is_committed = matches!(reply, TransactionReply::Committed(_));

@@ -18,7 +18,7 @@ use crate::figure::diagram::words::message_words;
 use crate::figure::diagram::{Diagram, LABEL_OFFSET};
 use crate::figure::labels::Spot;
 use crate::geometry::Segment;
-use crate::player::{ServerState, Stamp};
+use crate::player::{RecordedState, Stamp};
 
 /// The places to try for an arrow's label, best first, as fractions of the arrow's length.
 const LABEL_FRACTIONS: [f64; 9] = [0.5, 0.38, 0.62, 0.27, 0.73, 0.18, 0.82, 0.44, 0.56];
@@ -47,13 +47,13 @@ impl Diagram<'_> {
 
             let term = message_term(flight, &contents.states);
             let hue = self.hue_of_person(flight).or(term.map(hue_of_term)).unwrap_or("muted");
-            let is_circled = self.run.view.circle.is_some_and(|circle| circle.is_around(arrival.time, flight.to));
+            let is_circled = self.run.options.circle.is_some_and(|circle| circle.is_around(arrival.time, flight.to));
             let weight = if is_circled { "thick" } else { "firm" };
-            if arrival.time == self.now.time && !self.run.view.is_file {
+            if arrival.time == self.now.time && !self.run.options.is_file {
                 // Animate the arrows of the latest move.
                 canvas.arrow(&format!("{hue} {weight} fresh"), line.from, line.to, 0.0);
-                canvas.tag("pathLength", 1);
-                canvas.renew(format!("message {}", flight.id.0));
+                canvas.set_attribute("pathLength", 1);
+                canvas.restart_animation(format!("message {}", flight.id.0));
             } else {
                 canvas.arrow(&format!("{hue} {weight}"), line.from, line.to, 0.0);
             }
@@ -194,7 +194,7 @@ impl Diagram<'_> {
 }
 
 /// Returns the ballot of a Paxos message, or else the term that the sender was in.
-fn message_term(flight: &TracedFlight<'_>, states: &[&ServerState]) -> Option<Term> {
+fn message_term(flight: &TracedFlight<'_>, states: &[&RecordedState]) -> Option<Term> {
     match flight.message.label().round() {
         Some((RoundId::Prepare(ballot) | RoundId::Accept(ballot, _), _)) => ballot.as_term(),
         _ => state_at(states, flight.from, flight.sent)?.term(),
@@ -202,7 +202,7 @@ fn message_term(flight: &TracedFlight<'_>, states: &[&ServerState]) -> Option<Te
 }
 
 /// Returns a server's term at a moment, or else the ballot in the first field that it reports.
-fn server_term(states: &[&ServerState], node: NodeId, at: Stamp) -> Option<Term> {
+fn server_term(states: &[&RecordedState], node: NodeId, at: Stamp) -> Option<Term> {
     let state = state_at(states, node, at)?;
     state.term().or_else(|| match state.fields.first()?.value {
         Some(FieldValue::Term(ballot)) => Some(ballot),

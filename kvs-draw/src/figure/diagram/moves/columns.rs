@@ -8,7 +8,7 @@ use kvs_process::time::Time;
 use kvs_sim::{Fate, Input};
 
 use super::MoveContents;
-use crate::figure::Run;
+use crate::figure::RunView;
 use crate::figure::diagram::axis::{Axis, AxisOverflow, Knot, LOGICAL_SCALE_MIN};
 use crate::figure::diagram::signs::{SIGN_RADIUS, Sign};
 use crate::geometry::Extent;
@@ -31,12 +31,12 @@ pub(super) struct MoveColumns {
 }
 
 impl MoveColumns {
-    pub(super) fn horizontal(run: Run<'_>, contents: &MoveContents<'_>) -> Self {
+    pub(super) fn horizontal(run: RunView<'_>, contents: &MoveContents<'_>) -> Self {
         let knots = place_columns(run, contents, HORIZONTAL_SPACING, |sign| sign.kind.half_width());
         Self { knots, runs_down: false }
     }
 
-    pub(super) fn vertical(run: Run<'_>, contents: &MoveContents<'_>) -> Self {
+    pub(super) fn vertical(run: RunView<'_>, contents: &MoveContents<'_>) -> Self {
         let knots = place_columns(run, contents, VERTICAL_SPACING, |_| SIGN_RADIUS);
         Self { knots, runs_down: true }
     }
@@ -52,18 +52,23 @@ impl MoveColumns {
     }
 
     /// Scales the columns to fit on lines of this extent, in a figure of this height.
-    pub(super) fn to_axis(&self, run: Run<'_>, lines: Extent, height: f64) -> Axis {
+    pub(super) fn to_axis(&self, run: RunView<'_>, lines: Extent, height: f64) -> Axis {
         let tail = if self.runs_down { VERTICAL_TAIL } else { HORIZONTAL_TAIL };
         let extent = Extent { end: lines.end - tail, ..lines };
 
-        let shows_whole_run = run.view.is_file || run.view.cursor.is_some();
+        let shows_whole_run = run.options.is_file || run.options.cursor.is_some();
         let overflow = if shows_whole_run { AxisOverflow::Squeeze } else { AxisOverflow::Crop };
         Axis { runs_down: self.runs_down, ..Axis::logical(&self.knots, run.now(), extent, overflow, height) }
     }
 }
 
 /// Places the columns at least `spacing` apart. `radius_of` returns half of a sign's size along the axis.
-fn place_columns(run: Run<'_>, contents: &MoveContents<'_>, spacing: f64, radius_of: fn(&Sign) -> f64) -> Vec<Knot> {
+fn place_columns(
+    run: RunView<'_>,
+    contents: &MoveContents<'_>,
+    spacing: f64,
+    radius_of: fn(&Sign) -> f64,
+) -> Vec<Knot> {
     let stamps = column_stamps(run, contents);
     let mut knots = vec![Knot::default()];
     let mut position = 0.0;
@@ -94,7 +99,7 @@ fn place_columns(run: Run<'_>, contents: &MoveContents<'_>, spacing: f64, radius
 }
 
 /// Returns the moments that get a column, in order.
-fn column_stamps(run: Run<'_>, contents: &MoveContents<'_>) -> Vec<Stamp> {
+fn column_stamps(run: RunView<'_>, contents: &MoveContents<'_>) -> Vec<Stamp> {
     let moves = contents.moves.instants.iter().copied();
     let mut stamps: Vec<Stamp> = moves.filter(|time| affects_a_node(run, *time)).map(Stamp::start_of).collect();
 
@@ -111,7 +116,7 @@ fn column_stamps(run: Run<'_>, contents: &MoveContents<'_>) -> Vec<Stamp> {
 }
 
 /// Whether the move at this time does more than drop or duplicate messages in the network.
-fn affects_a_node(run: Run<'_>, time: Time) -> bool {
+fn affects_a_node(run: RunView<'_>, time: Time) -> bool {
     let mut inputs = run.player.recording().inputs().iter().filter(|(at, _)| at.time == time);
     inputs.any(|(_, input)| !matches!(input, Input::Message { fate: Fate::Drop | Fate::Duplicate, .. }))
 }

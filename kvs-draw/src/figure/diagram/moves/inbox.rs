@@ -8,7 +8,7 @@ use kvs_process::process::NodeId;
 use kvs_sim::moves::MoveInput;
 
 use crate::colors::hue_of_term;
-use crate::figure::canvas::{Canvas, END, LINE, MARGIN, MIDDLE, START, breadth, fitted};
+use crate::figure::canvas::{Canvas, END, LINE, MARGIN, MIDDLE, START, fitted, text_width};
 use crate::figure::diagram::events::{Events, TracedFlight};
 use crate::figure::diagram::words::up_to_first_detail;
 use crate::figure::diagram::{Diagram, HALF_STRIP};
@@ -52,10 +52,19 @@ pub struct Controls {
     pub offers: Vec<Offer>,
     /// The move that a hint points at.
     pub hinted: Option<MoveInput>,
-    /// The node whose inbox the reader is paging through, and the number of pages turned.
-    pub turned: Option<(NodeId, usize)>,
+    /// The inbox that the reader is paging through. All other inboxes show their first page.
+    pub turned: Option<TurnedPages>,
     /// Whether the reader can see the messages but not deliver them, as during a puzzle's setup.
     pub is_locked: bool,
+}
+
+/// How far the reader has paged through an inbox.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct TurnedPages {
+    /// The node that owns the inbox.
+    pub node: NodeId,
+    /// The number of pages turned. The first page follows the last.
+    pub count: usize,
 }
 
 /// The part of a node's inbox that is currently shown.
@@ -67,6 +76,15 @@ struct InboxPage<'a> {
 }
 
 impl Controls {
+    /// Shows the next page of a node's inbox.
+    pub(crate) fn turn_page(&mut self, node: NodeId) {
+        self.turned = Some(TurnedPages { node, count: self.pages_turned_at(node) + 1 });
+    }
+
+    fn pages_turned_at(&self, node: NodeId) -> usize {
+        self.turned.filter(|pages| pages.node == node).map_or(0, |pages| pages.count)
+    }
+
     fn is_hinted(&self, message: &WaitingMessage) -> bool {
         matches!(&self.hinted, Some(MoveInput::Message(_, name)) if *name == message.name)
     }
@@ -77,11 +95,7 @@ impl Controls {
             self.inbox.iter().enumerate().rev().filter(|(_, message)| message.name.to == node).collect();
         all.sort_by_key(|(_, message)| (!self.is_hinted(message), message.is_ignored, message.is_superseded));
 
-        let pages_turned = match self.turned {
-            Some((turned_node, pages)) if turned_node == node => pages,
-            _ => 0,
-        };
-        let mut messages = all.chunks(page_size).cycle().nth(pages_turned).unwrap_or_default().to_vec();
+        let mut messages = all.chunks(page_size).cycle().nth(self.pages_turned_at(node)).unwrap_or_default().to_vec();
         messages.sort_by_key(|(index, message)| (message.name.from, *index));
         InboxPage { others: all.len() - messages.len(), messages }
     }
@@ -143,7 +157,7 @@ impl Diagram<'_> {
         if page.others > 0 {
             canvas.text("bold now", point(inbox.right - 2.0 * MARGIN, y), END, &format!("{} more ▸", page.others));
             let title = Area { bottom: inbox.top + TITLE_HEIGHT, ..inbox };
-            canvas.target(title, format!("Show other messages to {name}"), ("data-more", node.index()));
+            canvas.button(title, format!("Show other messages to {name}"), ("data-more", node.index()));
         }
     }
 
@@ -177,11 +191,11 @@ impl Diagram<'_> {
         let term = term_suffix(message);
         let ignored = if message.is_ignored { ", which would ignore it" } else { "" };
         let name = format!("Deliver “{}” from {from}{term} to {to}{ignored}", message.words);
-        canvas.target(body, name.clone(), ("data-deliver", index));
+        canvas.button(body, name.clone(), ("data-deliver", index));
         if has_exchange {
             let exchange = Area { left: body.right, ..area };
             draw_exchange_icon(canvas, exchange, hue);
-            canvas.target(exchange, format!("{name}, and bring the answer back"), ("data-exchange", index));
+            canvas.button(exchange, format!("{name}, and bring the answer back"), ("data-exchange", index));
         }
     }
 
@@ -227,7 +241,7 @@ impl Diagram<'_> {
             }
             canvas.rounded("button", button, TARGET_CORNER_RADIUS);
             draw_wrapped_text(canvas, button.middle(), width - BUTTON_TEXT_PADDING, &offer.label);
-            canvas.target(button, format!("{}: {}", self.run.name(node), offer.label), ("data-offer", index));
+            canvas.button(button, format!("{}: {}", self.run.name(node), offer.label), ("data-offer", index));
         }
     }
 }
@@ -239,7 +253,7 @@ fn term_suffix(message: &WaitingMessage) -> String {
 
 /// Returns the first choice that is at most `room` wide, or else `fallback`, shortened if necessary.
 fn first_that_fits(look: &str, room: f64, choices: &[&str], fallback: &str) -> String {
-    let fitting = choices.iter().copied().chain([fallback]).find(|text| breadth(look, text) <= room);
+    let fitting = choices.iter().copied().chain([fallback]).find(|text| text_width(look, text) <= room);
     fitting.map_or_else(|| fitted(look, fallback, room), String::from)
 }
 
@@ -255,7 +269,7 @@ fn draw_exchange_icon(canvas: &mut Canvas, area: Area, hue: &str) {
 }
 
 fn draw_wrapped_text(canvas: &mut Canvas, center: Point, width: f64, text: &str) {
-    let em = breadth("bold", "—");
+    let em = text_width("bold", "—");
     let lines = wrapped(text, width / em);
     let first_y = center.y - (lines.len() as f64 - 1.0) * BUTTON_LINE_HEIGHT / 2.0;
     for (index, line) in lines.iter().enumerate() {

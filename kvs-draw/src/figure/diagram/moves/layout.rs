@@ -7,8 +7,8 @@
 use super::columns::{MoveColumns, VERTICAL_SPACING};
 use super::inbox::{self, MOUSE_TARGET_HEIGHT, TOUCH_TARGET_HEIGHT};
 use super::{MoveContents, MoveOptions};
-use crate::figure::Run;
-use crate::figure::canvas::{MARGIN, NOTE, breadth};
+use crate::figure::RunView;
+use crate::figure::canvas::{MARGIN, NOTE_HEIGHT, text_width};
 use crate::figure::diagram::{HEADER_HEIGHT, cards, names_width};
 use crate::geometry::{Area, Extent, point};
 
@@ -81,8 +81,8 @@ pub(super) enum ButtonPlacement {
 }
 
 impl MoveLayout {
-    pub(super) fn new(run: Run<'_>, width: f64, contents: &MoveContents<'_>, columns: &MoveColumns) -> Self {
-        if run.view.cursor.is_some() {
+    pub(super) fn new(run: RunView<'_>, width: f64, contents: &MoveContents<'_>, columns: &MoveColumns) -> Self {
+        if run.options.cursor.is_some() {
             Self::for_debugger(run, width, contents, columns)
         } else if columns.runs_down {
             Self::vertical(run, width, contents, columns)
@@ -91,7 +91,7 @@ impl MoveLayout {
         }
     }
 
-    fn horizontal(run: Run<'_>, width: f64, contents: &MoveContents<'_>) -> Self {
+    fn horizontal(run: RunView<'_>, width: f64, contents: &MoveContents<'_>) -> Self {
         let MoveContents { moves, nodes, servers, .. } = contents;
         let button_placement = if !has_buttons(run, moves) {
             ButtonPlacement::Nowhere
@@ -110,7 +110,7 @@ impl MoveLayout {
             ButtonPlacement::BesideFields => card_width += BUTTON_COLUMN_WIDTH,
         }
 
-        let room = run.view.height - HEADER_HEIGHT - FOOTER_HEIGHT;
+        let room = run.options.height - HEADER_HEIGHT - FOOTER_HEIGHT;
         let pitch = (room / nodes.len() as f64).max(HORIZONTAL_PITCH_MIN).max(card_height + MARGIN);
         let first_line = HEADER_HEIGHT + pitch / 2.0;
 
@@ -135,7 +135,7 @@ impl MoveLayout {
         }
     }
 
-    fn vertical(run: Run<'_>, width: f64, contents: &MoveContents<'_>, columns: &MoveColumns) -> Self {
+    fn vertical(run: RunView<'_>, width: f64, contents: &MoveContents<'_>, columns: &MoveColumns) -> Self {
         let MoveContents { moves, nodes, servers, .. } = contents;
         let pitch = width / nodes.len() as f64;
         let has_buttons = has_buttons(run, moves);
@@ -146,17 +146,17 @@ impl MoveLayout {
         let inbox_height = if moves.controls.is_some() {
             inbox::TITLE_HEIGHT + VERTICAL_INBOX_SLOTS * (TOUCH_TARGET_HEIGHT + inbox::GAP) + 1.0
         } else if let Some(legend) = legend(run, moves) {
-            let text_lines = (breadth(LEGEND_LOOK, &legend) / (width - 4.0 * MARGIN)).ceil();
-            NOTE * text_lines - MARGIN
+            let text_lines = (text_width(LEGEND_LOOK, &legend) / (width - 4.0 * MARGIN)).ceil();
+            NOTE_HEIGHT * text_lines - MARGIN
         } else {
             0.0
         };
         let height_below_lines = VERTICAL_END_GAP + inbox_height + MARGIN + card_height + CARD_MARGIN;
 
-        let preferred_end = if run.view.is_file {
+        let preferred_end = if run.options.is_file {
             HEADER_HEIGHT + FILE_STRETCH * columns.length() + VERTICAL_SPACING
         } else {
-            run.view.height - height_below_lines
+            run.options.height - height_below_lines
         };
         let end = preferred_end.max(VERTICAL_END_MIN);
 
@@ -173,8 +173,8 @@ impl MoveLayout {
     }
 
     /// Gives the lines the whole width, and leaves room for a row of cards below the figure.
-    fn for_debugger(run: Run<'_>, width: f64, contents: &MoveContents<'_>, columns: &MoveColumns) -> Self {
-        let room = run.view.height - cards::row_height(run, &contents.servers, width);
+    fn for_debugger(run: RunView<'_>, width: f64, contents: &MoveContents<'_>, columns: &MoveColumns) -> Self {
+        let room = run.options.height - cards::row_height(run, &contents.servers, width);
         let line_count = contents.nodes.len() as f64;
         if columns.runs_down {
             let pitch = width / line_count;
@@ -202,8 +202,8 @@ impl MoveLayout {
 }
 
 /// Whether the lines should be vertical, given the natural length that horizontal lines would have.
-pub(super) fn should_run_down(run: Run<'_>, width: f64, horizontal_length: f64) -> bool {
-    if run.view.cursor.is_some() {
+pub(super) fn should_run_down(run: RunView<'_>, width: f64, horizontal_length: f64) -> bool {
+    if run.options.cursor.is_some() {
         // The debugger shows the whole run. A long run is easier to read if it scrolls down than if it is squeezed.
         width < DEBUGGER_HORIZONTAL_WIDTH_MIN.max(DEBUGGER_SCALE_MIN * horizontal_length)
     } else {
@@ -215,16 +215,16 @@ pub(super) fn should_run_down(run: Run<'_>, width: f64, horizontal_length: f64) 
 ///
 /// Next to the circle, the sentence would cover arrows, so it replaces the inboxes once the puzzle is over. An exported
 /// file needs no legend, because its longer lines leave room next to the circle.
-pub(super) fn legend(run: Run<'_>, moves: &MoveOptions) -> Option<String> {
-    if moves.controls.is_some() || run.view.is_file {
+pub(super) fn legend(run: RunView<'_>, moves: &MoveOptions) -> Option<String> {
+    if moves.controls.is_some() || run.options.is_file {
         return None;
     }
-    let circle = run.view.circle?;
+    let circle = run.options.circle?;
     Some(format!("{} {}", run.name(circle.node), circle.words.as_ref()?))
 }
 
 /// Whether any server's card has a button.
-fn has_buttons(run: Run<'_>, moves: &MoveOptions) -> bool {
+fn has_buttons(run: RunView<'_>, moves: &MoveOptions) -> bool {
     let Some(controls) = &moves.controls else { return false };
     controls.offers.iter().filter_map(|offer| offer.node).any(|node| run.config.is_server(node))
 }

@@ -18,17 +18,17 @@ use kvs_process::time::Time;
 use kvs_sim::Input;
 
 use self::columns::MoveColumns;
-pub use self::inbox::Controls;
+pub use self::inbox::{Controls, TurnedPages};
 use self::layout::{ButtonPlacement, FOOTER_HEIGHT, LEGEND_LOOK, LineEnd, MoveLayout};
 use self::ruler::HANDLE_RADIUS;
 use super::events::{Events, TimerEvent, TracedFlight};
 use super::signs::{SIGN_RADIUS, Sign, SignKind, TokenLabel, state_change_signs};
 use super::{Axis, Diagram, cards, servers_among};
-use crate::figure::Run;
+use crate::figure::RunView;
 use crate::figure::canvas::{Canvas, MARGIN};
-use crate::figure::faults::clock_words;
+use crate::figure::faults::describe_clock;
 use crate::geometry::{Area, Point};
-use crate::player::{ServerState, Stamp};
+use crate::player::{RecordedState, Stamp};
 
 /// How far the line for the current moment is drawn after the latest move, so that it clears that move's icon.
 const NOW_OFFSET: f64 = 1.4 * SIGN_RADIUS;
@@ -47,7 +47,7 @@ pub struct MoveOptions {
 }
 
 /// Draws the diagram, and returns its time axis.
-pub(super) fn draw(run: Run<'_>, canvas: &mut Canvas, states: &[ServerState], moves: &MoveOptions) -> Axis {
+pub(super) fn draw(run: RunView<'_>, canvas: &mut Canvas, states: &[RecordedState], moves: &MoveOptions) -> Axis {
     let contents = MoveContents::new(run, states, moves);
     let mut columns = MoveColumns::horizontal(run, &contents);
     if layout::should_run_down(run, canvas.width, columns.length()) {
@@ -75,7 +75,7 @@ pub(super) fn draw(run: Run<'_>, canvas: &mut Canvas, states: &[ServerState], mo
     diagram.draw_lines(canvas, layout.lines);
     diagram.describe_requests(canvas, &contents.events.bars);
     diagram.draw_ruler(canvas, moves);
-    if run.view.cursor.is_none() {
+    if run.options.cursor.is_none() {
         diagram.draw_line_ends(canvas, &contents, &layout.line_end);
     }
     diagram.draw_moves(canvas, &contents, &layout, states);
@@ -86,7 +86,7 @@ pub(super) fn draw(run: Run<'_>, canvas: &mut Canvas, states: &[ServerState], mo
 struct MoveContents<'a> {
     moves: &'a MoveOptions,
     events: Events<'a>,
-    states: Vec<&'a ServerState>,
+    states: Vec<&'a RecordedState>,
     /// The nodes that have a line, in order.
     nodes: Vec<NodeId>,
     /// The servers among `nodes`.
@@ -95,7 +95,7 @@ struct MoveContents<'a> {
 }
 
 impl<'a> MoveContents<'a> {
-    fn new(run: Run<'a>, states: &'a [ServerState], moves: &'a MoveOptions) -> Self {
+    fn new(run: RunView<'a>, states: &'a [RecordedState], moves: &'a MoveOptions) -> Self {
         let mut events = Events::collect(run, 0..run.player.whole_trace().len());
         events.flights.retain(|flight| flight.loss.is_none() && !flight.is_hidden(run));
         // A timer without a delay can set another timer within the same move. One sign is enough for all of them.
@@ -123,7 +123,7 @@ impl<'a> MoveContents<'a> {
 }
 
 /// Returns the nodes that get a line: the first person, the servers, and then the other people. Never empty.
-fn nodes_with_lines(run: Run<'_>, events: &Events<'_>, moves: &MoveOptions) -> Vec<NodeId> {
+fn nodes_with_lines(run: RunView<'_>, events: &Events<'_>, moves: &MoveOptions) -> Vec<NodeId> {
     let has_request = |person: NodeId| events.bars.iter().any(|bar| bar.operation.client() == person);
     let mut people = run.config.client_ids().filter(|person| moves.shows_people && has_request(*person));
     let first_person = people.next();
@@ -138,7 +138,7 @@ fn timer_sign(timer: &TimerEvent) -> Sign {
     Sign { at: timer.at, node: timer.node, kind }
 }
 
-fn fault_signs(run: Run<'_>) -> Vec<Sign> {
+fn fault_signs(run: RunView<'_>) -> Vec<Sign> {
     let inputs = run.player.recording().inputs();
     let mut signs = Vec::new();
     for (index, (at, input)) in inputs.iter().enumerate() {
@@ -147,7 +147,7 @@ fn fault_signs(run: Run<'_>) -> Vec<Sign> {
             Input::Crash(node) if next_input == Some(&Input::Restart(node)) => (node, "reboot".into()),
             Input::Crash(node) => (node, "crash".into()),
             Input::Wipe(node) => (node, "disk wiped".into()),
-            Input::Clock { node, offset_us } => (node, clock_words(offset_us)),
+            Input::Clock { node, offset_us } => (node, describe_clock(offset_us)),
             _ => continue,
         };
         signs.push(Sign { at: Stamp { time: at.time, inputs: index + 1 }, node, kind: SignKind::Fault(text) });
@@ -156,7 +156,7 @@ fn fault_signs(run: Run<'_>) -> Vec<Sign> {
 }
 
 /// Returns a sign such as `Alice writes` for the arrival of a request, or None for any other message.
-fn request_sign(run: Run<'_>, flight: &TracedFlight<'_>) -> Option<Sign> {
+fn request_sign(run: RunView<'_>, flight: &TracedFlight<'_>) -> Option<Sign> {
     let request = flight.message.as_request()?;
     let at = flight.ended?;
     let verb = match &request.op {
@@ -200,17 +200,17 @@ impl Diagram<'_> {
         canvas: &mut Canvas,
         contents: &MoveContents<'_>,
         layout: &MoveLayout,
-        states: &[ServerState],
+        states: &[RecordedState],
     ) {
         let MoveContents { moves, events, servers, signs, .. } = contents;
         let bands: Vec<_> = servers.iter().map(|server| self.draw_bands(canvas, *server, states)).collect();
         let mut arrows = self.draw_deliveries(canvas, contents);
-        if moves.controls.is_none() && self.run.view.circle.is_some() {
+        if moves.controls.is_none() && self.run.options.circle.is_some() {
             arrows.extend(self.draw_undelivered_updates(canvas, events));
         }
 
         let circle_center = self.draw_circle(canvas, &events.marks);
-        if let Some(cursor) = self.run.view.cursor {
+        if let Some(cursor) = self.run.options.cursor {
             self.draw_signs(canvas, signs, circle_center);
             let far_edge =
                 if self.axis.runs_down { canvas.width - HANDLE_RADIUS } else { layout.height - FOOTER_HEIGHT - MARGIN };
@@ -243,7 +243,7 @@ impl Diagram<'_> {
         if self.axis.runs_down
             && let Some(legend) = layout::legend(self.run, moves)
         {
-            if self.run.view.circle.is_some_and(|circle| circle.at <= self.now.time) {
+            if self.run.options.circle.is_some_and(|circle| circle.at <= self.now.time) {
                 canvas.note(LEGEND_LOOK, layout.line_end.inbox.top - MARGIN / 2.0, &legend);
             }
         } else if let Some(center) = center {

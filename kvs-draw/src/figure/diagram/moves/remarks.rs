@@ -4,6 +4,7 @@
 //! to explain a step. Remarks are left out if they don't fit, so the newest are placed first.
 
 use super::MoveContents;
+use crate::figure::OutcomeLabel;
 use crate::figure::canvas::Canvas;
 use crate::figure::diagram::Diagram;
 use crate::figure::diagram::events::{Events, MarkEvent};
@@ -25,7 +26,7 @@ impl Diagram<'_> {
             let Some(on_line) = self.point_on_line(flight.from, flight.sent) else { continue };
 
             let name = self.run.name(flight.to);
-            let (tone, outcome) = self.outcome(bar);
+            let OutcomeLabel { tone, text: outcome } = self.outcome(bar);
             let is_read = response.result.values().is_some();
             let text = if is_read { format!("{name} reads {outcome}") } else { format!("{name}: {outcome}") };
             let hue = if tone.is_empty() { self.run.hue_of(flight.to) } else { tone };
@@ -50,7 +51,7 @@ impl Diagram<'_> {
             // Between vertical lines, the quote may end up closer to another server, so it needs its server's name.
             let speaker = if self.axis.runs_down { format!("{}: ", self.run.name(node)) } else { String::new() };
             let text = format!("{speaker}“{}”", mark.0);
-            if !canvas.has(&text)
+            if !canvas.has_text(&text)
                 && let Some(on_line) = self.point_on_line(node, at)
             {
                 self.draw_remark(canvas, "aside", &text, on_line);
@@ -61,30 +62,30 @@ impl Diagram<'_> {
     /// The marks of the latest move and of the circled move always get room. Other marks don't on a narrow screen, or
     /// if they belong to the puzzle's setup and the reader has made a move since.
     fn has_room_for_mark(&self, event: MarkEvent, contents: &MoveContents<'_>) -> bool {
-        let view = self.run.view;
+        let options = self.run.options;
         let time = event.at.time;
-        if time == self.now.time || view.circle.is_some_and(|circle| circle.at == time) {
+        if time == self.now.time || options.circle.is_some_and(|circle| circle.at == time) {
             return true;
         }
 
         let first_move = contents.moves.instants.get(contents.moves.set_up);
         let is_in_finished_setup = first_move.is_some_and(|&first| time < first && first <= self.now.time);
-        let is_narrow_screen = self.axis.runs_down && !view.is_file;
+        let is_narrow_screen = self.axis.runs_down && !options.is_file;
         !is_in_finished_setup && !is_narrow_screen
     }
 
     /// Whether another part of the diagram already explains the step that left this mark.
     fn is_mark_redundant(&self, MarkEvent { at, node, mark }: MarkEvent, contents: &MoveContents<'_>) -> bool {
-        let view = self.run.view;
+        let options = self.run.options;
 
         // The circle's label explains the step where the run goes wrong, and what a disabled rule would have done.
-        let is_blamed = view.circle.is_some_and(|circle| circle.blames(at.time, node));
+        let is_blamed = options.circle.is_some_and(|circle| circle.blames(at.time, node));
         if is_blamed || self.run.config.rule_of(mark).is_some() {
             return true;
         }
 
         // In an exported picture of a healthy run, it is enough to see the server's state change.
-        let is_healthy_export = view.is_file && view.circle.is_none();
+        let is_healthy_export = options.is_file && options.circle.is_none();
         is_healthy_export && state_at(&contents.states, node, at).is_some_and(|state| state.stamp() == at)
     }
 }

@@ -21,7 +21,7 @@ const TEXT_LOOK: &str = "small muted";
 impl Diagram<'_> {
     pub(super) fn draw_ruler(&self, canvas: &mut Canvas, moves: &MoveOptions) {
         let moves_made = moves.instants.partition_point(|instant| *instant <= self.now.time);
-        let has_slider = !self.run.view.is_file && self.run.view.cursor.is_none();
+        let has_slider = !self.run.options.is_file && self.run.options.cursor.is_none();
         if has_slider {
             self.draw_slider(canvas, moves_made, moves.instants.len());
         }

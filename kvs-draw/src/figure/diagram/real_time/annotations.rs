@@ -3,12 +3,12 @@
 //! These are the times along the bottom edge, the notes that a scene's author has written, and the *marks*: short notes
 //! that nodes leave in the trace to explain their steps. All lengths are in pixels.
 
-use crate::figure::canvas::{Canvas, END, MARGIN, MIDDLE, START, breadth};
+use crate::figure::canvas::{Canvas, END, MARGIN, MIDDLE, START, text_width};
 use crate::figure::diagram::axis::Knot;
 use crate::figure::diagram::events::MarkEvent;
 use crate::figure::diagram::{Diagram, LABEL_OFFSET};
-use crate::figure::duration;
 use crate::figure::labels::spot;
+use crate::figure::{FigureNote, duration};
 use crate::geometry::{Point, point};
 
 /// The least distance between two labeled ticks on the axis.
@@ -24,17 +24,17 @@ impl Diagram<'_> {
         let label_y = self.axis.height - 2.0 * MARGIN;
         let tick_y = label_y - TICK_LABEL_OFFSET;
 
-        if let Some(cursor) = self.run.view.cursor {
+        if let Some(cursor) = self.run.options.cursor {
             self.draw_cursor(canvas, cursor, tick_y - MARGIN);
             let x = self.axis.position(cursor.chosen.stamp());
             canvas.text("", point(x, label_y), MIDDLE, &duration(cursor.chosen.at.as_us()));
-        } else if !self.run.view.is_file || self.now.time < self.run.player.horizon() {
+        } else if !self.run.options.is_file || self.now.time < self.run.player.horizon() {
             let x = self.now_along;
             canvas.line("stroke now", &[point(x, MARGIN / 2.0), point(x, tick_y)]);
             canvas.dot("solid now", point(x, tick_y), NOW_DOT_RADIUS);
             canvas.text("", point(x, label_y), MIDDLE, &duration(self.now.time.as_us()));
         }
-        if self.run.view.is_file {
+        if self.run.options.is_file {
             canvas.text("muted aside", point(MARGIN, label_y), START, "not to scale");
         }
         self.draw_ticks(canvas, tick_y, label_y);
@@ -48,7 +48,7 @@ impl Diagram<'_> {
             }
             // The axis isn't linear, so even distant knots can have the same time after rounding.
             let time = duration(stamp.time.as_us());
-            if canvas.has(&time) {
+            if canvas.has_text(&time) {
                 continue;
             }
 
@@ -62,13 +62,13 @@ impl Diagram<'_> {
 
     /// Writes each of the author's notes beside the line of the node that it is about.
     pub(super) fn draw_notes(&self, canvas: &mut Canvas) {
-        for &(time, node, text) in self.run.view.notes {
+        for &FigureNote { time, node, text } in self.run.options.notes {
             let Some(y) = self.across(node) else { continue };
             let x = self.axis.position_of_time(time);
             let spots = [MIDDLE, START, END]
                 .map(|anchor| [spot(x, y - LABEL_OFFSET, anchor), spot(x, y + LABEL_OFFSET, anchor)]);
             canvas.label("strong aside", text, spots.as_flattened());
-            canvas.say(&format!("{}: {text}", self.run.name(node)));
+            canvas.describe(&format!("{}: {text}", self.run.name(node)));
         }
     }
 
@@ -77,16 +77,16 @@ impl Diagram<'_> {
         for &MarkEvent { at, node, mark } in marks.iter().filter(|event| event.at <= self.now) {
             // A scene that focuses on chosen fields may disable rules that the book hasn't introduced yet, so don't
             // mention disabled rules there.
-            if !self.run.view.card.is_empty() && self.run.config.rule_of(mark).is_some() {
+            if !self.run.options.card.is_empty() && self.run.config.rule_of(mark).is_some() {
                 continue;
             }
 
             // Long marks have the form `cause: consequence`. If both don't fit, keep the consequence.
             let text = match mark.0.split_once(": ") {
-                Some((_, consequence)) if breadth("", mark.0) > canvas.width - 2.0 * MARGIN => consequence,
+                Some((_, consequence)) if text_width("", mark.0) > canvas.width - 2.0 * MARGIN => consequence,
                 _ => mark.0,
             };
-            if !canvas.has(text)
+            if !canvas.has_text(text)
                 && let Some(on_line) = self.point_on_line(node, at)
             {
                 self.place_mark(canvas, text, on_line);
@@ -105,7 +105,7 @@ impl Diagram<'_> {
         ];
 
         // An exported picture of a healthy run leaves a mark out rather than let an arrow cross it.
-        if self.run.view.is_file && self.run.view.circle.is_none() {
+        if self.run.options.is_file && self.run.options.circle.is_none() {
             canvas.clear_label("muted aside", text, &spots);
         } else {
             canvas.label("muted aside", text, &spots);

@@ -14,10 +14,10 @@ use crate::figure::diagram::events::{Events, TracedFlight};
 use crate::figure::diagram::states::state_at;
 use crate::figure::diagram::words::message_words;
 use crate::figure::diagram::{Diagram, HALF_STRIP};
-use crate::figure::faults::Place;
+use crate::figure::faults::FaultTarget;
 use crate::figure::labels::{Spot, spot};
 use crate::geometry::{Point, Segment, point};
-use crate::player::{ServerState, Stamp};
+use crate::player::{RecordedState, Stamp};
 
 /// The places to try for an arrow's label, best first, as fractions of the arrow's length.
 const LABEL_FRACTIONS: [f64; 9] = [0.5, 0.62, 0.38, 0.72, 0.28, 0.82, 0.18, 0.9, 0.1];
@@ -52,7 +52,7 @@ impl Diagram<'_> {
         &self,
         canvas: &mut Canvas,
         flights: &'a [TracedFlight<'a>],
-        changes: &[&ServerState],
+        changes: &[&RecordedState],
     ) -> Vec<FlightArrow<'a>> {
         let mut arrows = Vec::new();
         for (index, flight) in flights.iter().enumerate() {
@@ -71,7 +71,7 @@ impl Diagram<'_> {
         &self,
         flight: &'a TracedFlight<'a>,
         earlier: &'a [TracedFlight<'a>],
-        changes: &[&ServerState],
+        changes: &[&RecordedState],
     ) -> Option<FlightArrow<'a>> {
         let sender_y = self.across(flight.from)?;
         let receiver_y = self.across(flight.to)?;
@@ -112,10 +112,10 @@ impl Diagram<'_> {
     }
 
     /// Returns how far from a node's line its arrows begin and end, so that they touch the edge of any bar or band.
-    fn arrow_gap(&self, node: NodeId, at: Stamp, changes: &[&ServerState]) -> f64 {
-        let has_fault = self.faults_at(at).any(|fault| matches!(fault.place, Place::Node(hit) if hit == node));
+    fn arrow_gap(&self, node: NodeId, at: Stamp, changes: &[&RecordedState]) -> f64 {
+        let has_fault = self.faults_at(at).any(|fault| matches!(fault.target, FaultTarget::Node(hit) if hit == node));
         let has_band =
-            state_at(changes, node, at).is_some_and(|state| !state.held.is_empty() || has_term_or_field(state));
+            state_at(changes, node, at).is_some_and(|state| !state.values.is_empty() || has_term_or_field(state));
         if has_fault || has_band || !self.run.config.is_server(node) { HALF_STRIP } else { 1.0 }
     }
 
@@ -131,16 +131,16 @@ impl Diagram<'_> {
     }
 
     /// Returns the color of the new value that a message brings to a server, if any.
-    fn hue_of_new_value(&self, flight: &TracedFlight<'_>, changes: &[&ServerState]) -> Option<&'static str> {
+    fn hue_of_new_value(&self, flight: &TracedFlight<'_>, changes: &[&RecordedState]) -> Option<&'static str> {
         if !flight.has_effect {
             return None;
         }
         let arrival = flight.ended?;
         let mut newest_first = changes.iter().rev().filter(|state| state.node == flight.to && state.stamp() <= arrival);
-        let values_after = &newest_first.next()?.held;
-        let values_before = newest_first.next().map(|state| state.held.as_slice()).unwrap_or_default();
+        let values_after = &newest_first.next()?.values;
+        let values_before = newest_first.next().map(|state| state.values.as_slice()).unwrap_or_default();
 
-        let new = values_after.iter().find(|held| !held.is_among(values_before))?;
+        let new = values_after.iter().find(|stored| !stored.is_among(values_before))?;
         Some(self.run.hue_of_value(&new.key, &new.value))
     }
 
@@ -149,9 +149,9 @@ impl Diagram<'_> {
         canvas: &mut Canvas,
         mut arrows: Vec<FlightArrow<'_>>,
         events: &Events<'_>,
-        changes: &[&ServerState],
+        changes: &[&RecordedState],
     ) {
-        if self.run.config.replication().waits_for_all() && !self.run.view.is_file {
+        if self.run.config.replication().waits_for_all() && !self.run.options.is_file {
             for arrow in arrows.iter().rev() {
                 if let Some(text) = self.describe_copies(arrow.flight, events, changes) {
                     canvas.label("good strong", &text, &self.spots_beside_arrow(arrow));
@@ -178,7 +178,7 @@ impl Diagram<'_> {
     }
 
     fn is_roomy_export(&self) -> bool {
-        self.run.view.is_file && !self.is_crowded
+        self.run.options.is_file && !self.is_crowded
     }
 
     /// If `reply` confirms a write, returns a text that names the other servers that already held the value.
@@ -186,7 +186,7 @@ impl Diagram<'_> {
         &self,
         reply: &TracedFlight<'_>,
         events: &Events<'_>,
-        changes: &[&ServerState],
+        changes: &[&RecordedState],
     ) -> Option<String> {
         let response = reply.message.as_response()?;
         if !response.result.is_confirmation() || reply.sent > self.now {
@@ -199,7 +199,7 @@ impl Diagram<'_> {
         for node in self.run.config.server_ids() {
             if node != reply.from
                 && let Some(state) = state_at(changes, node, reply.sent)
-                && state.held.iter().any(|held| held.key == key.to_string() && held.value == value.to_string())
+                && state.values.iter().any(|stored| stored.key == key.to_string() && stored.value == value.to_string())
             {
                 others.push(self.run.name(node));
             }
@@ -244,8 +244,8 @@ impl Diagram<'_> {
     /// Adds an invisible line along an arrow, which has the message's tooltip and selects it on a click.
     fn draw_click_target(&self, canvas: &mut Canvas, FlightArrow { flight, line, .. }: &FlightArrow<'_>) {
         canvas.line("reach", &[line.from, line.to]);
-        canvas.tag("data-go", flight.sent.time.as_us());
-        canvas.tag("data-id", flight.id.0);
+        canvas.set_attribute("data-go", flight.sent.time.as_us());
+        canvas.set_attribute("data-id", flight.id.0);
 
         let title = format!("{} {} → {}", flight.message.kind(), self.run.name(flight.from), self.run.name(flight.to));
         canvas.tooltip(flight.message.label().after(&title));
@@ -262,12 +262,12 @@ impl Diagram<'_> {
             (text.clone(), arrow_look)
         };
         if self.is_roomy_export() {
-            canvas.say(&format!("{} to {}: {full_text}", self.run.name(flight.from), self.run.name(flight.to)));
+            canvas.describe(&format!("{} to {}: {full_text}", self.run.name(flight.from), self.run.name(flight.to)));
         }
 
         // Don't repeat a label, except in an exported file that has plenty of room.
         let spots = self.spots_beside_arrow(arrow);
-        if canvas.has(&full_text) {
+        if canvas.has_text(&full_text) {
             if self.is_roomy_export() && earlier.last().is_none_or(|previous| previous.sent != flight.sent) {
                 canvas.clear_label(look, &full_text, &spots);
             }
@@ -278,8 +278,9 @@ impl Diagram<'_> {
         let mut choices = vec![full_text.as_str(), &text];
         if let Some((name, contents)) = text.split_once(": ") {
             // If another label already names this kind of message, the contents are more informative than the name.
-            let is_named =
-                earlier.iter().any(|other| other.message.kind() == name && canvas.has(&message_words(other.message)));
+            let is_named = earlier
+                .iter()
+                .any(|other| other.message.kind() == name && canvas.has_text(&message_words(other.message)));
             choices.push(if is_named { contents } else { name });
         }
         for choice in choices {

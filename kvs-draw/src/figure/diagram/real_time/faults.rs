@@ -5,9 +5,9 @@
 
 use kvs_process::process::NodeId;
 
-use crate::figure::canvas::{Canvas, END, LINE, MARGIN, MIDDLE, START, breadth};
+use crate::figure::canvas::{Canvas, END, LINE, MARGIN, MIDDLE, START, text_width};
 use crate::figure::diagram::Diagram;
-use crate::figure::faults::{Fault, Place};
+use crate::figure::faults::{FaultSpan, FaultTarget};
 use crate::figure::labels::{Spot, spot};
 use crate::geometry::{Area, Extent};
 use crate::player::Stamp;
@@ -23,13 +23,13 @@ const SHORT_LABEL_WIDTH: f64 = 90.0;
 
 impl Diagram<'_> {
     /// Returns the faults that are in effect at a moment.
-    pub(super) fn faults_at(&self, at: Stamp) -> impl Iterator<Item = &Fault<'_>> {
+    pub(super) fn faults_at(&self, at: Stamp) -> impl Iterator<Item = &FaultSpan<'_>> {
         self.faults.iter().filter(move |fault| (fault.from..=fault.until).contains(&at))
     }
 
     /// Returns the y coordinates of a partition's walls. Other faults have no walls.
-    pub(super) fn walls(&self, fault: &Fault<'_>) -> Vec<f64> {
-        let Place::Links(links) = fault.place else { return Vec::new() };
+    pub(super) fn walls(&self, fault: &FaultSpan<'_>) -> Vec<f64> {
+        let FaultTarget::Links(links) = fault.target else { return Vec::new() };
         let cut = links.directions();
 
         let mut walls = Vec::new();
@@ -49,17 +49,17 @@ impl Diagram<'_> {
         walls
     }
 
-    pub(super) fn draw_fault(&self, canvas: &mut Canvas, fault: &Fault<'_>) {
+    pub(super) fn draw_fault(&self, canvas: &mut Canvas, fault: &FaultSpan<'_>) {
         let start = self.axis.position(fault.from);
         let end = self.axis.position(fault.until).max(start + BAND_LENGTH_MIN);
-        match fault.place {
-            Place::Node(node) => self.draw_node_fault(canvas, fault, node, Extent { start, end }),
-            Place::Links(_) => self.draw_partition(canvas, fault, Extent { start, end }),
+        match fault.target {
+            FaultTarget::Node(node) => self.draw_node_fault(canvas, fault, node, Extent { start, end }),
+            FaultTarget::Links(_) => self.draw_partition(canvas, fault, Extent { start, end }),
         }
     }
 
-    fn draw_node_fault(&self, canvas: &mut Canvas, fault: &Fault<'_>, node: NodeId, extent: Extent) {
-        canvas.say(&format!("{}: {}", self.run.name(node), fault.words));
+    fn draw_node_fault(&self, canvas: &mut Canvas, fault: &FaultSpan<'_>, node: NodeId, extent: Extent) {
+        canvas.describe(&format!("{}: {}", self.run.name(node), fault.description));
         let Some(y) = self.across(node) else { return };
         let Extent { start: left, end: right } = extent;
 
@@ -68,11 +68,11 @@ impl Diagram<'_> {
         draw_band(canvas, fault, Area { left, right, ..self.strip(y, left, right).shrunk(-BAND_OVERHANG) });
 
         let spots = [spot(left + MARGIN, y, START), spot(right - MARGIN, y, END), spot(left, y + LINE, START)];
-        label_band(canvas, &[&fault.words, fault.gist()], extent, &spots);
+        label_band(canvas, &[&fault.description, fault.first_word()], extent, &spots);
     }
 
-    fn draw_partition(&self, canvas: &mut Canvas, fault: &Fault<'_>, extent: Extent) {
-        canvas.say(&fault.words);
+    fn draw_partition(&self, canvas: &mut Canvas, fault: &FaultSpan<'_>, extent: Extent) {
+        canvas.describe(&fault.description);
         let Extent { start: left, end: right } = extent;
         let center = f64::midpoint(left, right);
 
@@ -82,20 +82,20 @@ impl Diagram<'_> {
             draw_band(canvas, fault, wall);
             spots.extend([spot(right - MARGIN, y, END), spot(center, y, MIDDLE), spot(left + MARGIN, y, START)]);
         }
-        label_band(canvas, &[&fault.words, "partition"], extent, &spots);
+        label_band(canvas, &[&fault.description, "partition"], extent, &spots);
     }
 }
 
-fn draw_band(canvas: &mut Canvas, fault: &Fault<'_>, area: Area) {
+fn draw_band(canvas: &mut Canvas, fault: &FaultSpan<'_>, area: Area) {
     canvas.rounded("band fault bad", area, area.height() / 4.0);
     // A click on the band goes to the beginning of the fault.
-    canvas.tag("data-go", fault.from.time.as_us());
+    canvas.set_attribute("data-go", fault.from.time.as_us());
 }
 
 /// Labels a band with the first of these texts that fits.
 fn label_band(canvas: &mut Canvas, texts: &[&str], band: Extent, spots: &[Spot]) {
     let room = band.length().max(SHORT_LABEL_WIDTH);
-    for text in texts.iter().filter(|text| breadth("", text) < room) {
+    for text in texts.iter().filter(|text| text_width("", text) < room) {
         if canvas.label("bad", text, spots) {
             return;
         }

@@ -18,11 +18,11 @@ use super::events::Events;
 use super::signs::state_change_signs;
 use super::states::visible_changes;
 use super::{Axis, Diagram, Stop, cards, names_width, servers_among};
-use crate::figure::Run;
+use crate::figure::RunView;
 use crate::figure::canvas::{Canvas, MARGIN};
-use crate::figure::faults::{Fault, Place, faults};
+use crate::figure::faults::{FaultSpan, FaultTarget, recent_faults};
 use crate::geometry::{Area, Extent, point};
-use crate::player::{ServerState, Stamp};
+use crate::player::{RecordedState, Stamp};
 
 /// The least distance between lines on a screen.
 const SCREEN_PITCH_MIN: f64 = 24.0;
@@ -45,10 +45,10 @@ const CROWDED_PIXELS_PER_MESSAGE: f64 = 24.0;
 const MARKS_PIXELS_PER_MESSAGE: f64 = 40.0;
 
 /// Draws the diagram, and returns its time axis.
-pub(super) fn draw(run: Run<'_>, canvas: &mut Canvas, states: &[ServerState]) -> Axis {
+pub(super) fn draw(run: RunView<'_>, canvas: &mut Canvas, states: &[RecordedState]) -> Axis {
     let changes = visible_changes(states);
     let events = selection::select_events(run, canvas.width, &changes);
-    let mut faults = faults(run);
+    let mut faults = recent_faults(run);
     faults.retain(|fault| fault.until >= events.since);
 
     let nodes = nodes_with_lines(run, &events, &faults);
@@ -86,7 +86,7 @@ pub(super) fn draw(run: Run<'_>, canvas: &mut Canvas, states: &[ServerState]) ->
 }
 
 /// Returns the nodes that get a line: the first client, the servers, and then the other clients.
-fn nodes_with_lines(run: Run<'_>, events: &Events<'_>, faults: &[Fault<'_>]) -> Vec<NodeId> {
+fn nodes_with_lines(run: RunView<'_>, events: &Events<'_>, faults: &[FaultSpan<'_>]) -> Vec<NodeId> {
     // List the candidates in order of priority.
     let mut candidates = Vec::new();
     if run.config.servers <= SMALL_CLUSTER_MAX {
@@ -95,7 +95,7 @@ fn nodes_with_lines(run: Run<'_>, events: &Events<'_>, faults: &[Fault<'_>]) -> 
     candidates.extend(events.bars.iter().rev().map(|bar| bar.operation.client()));
     candidates.extend(events.flights.iter().rev().flat_map(|flight| [flight.from, flight.to]));
     for fault in faults {
-        if let Place::Node(node) = fault.place {
+        if let FaultTarget::Node(node) = fault.target {
             candidates.push(node);
         }
     }
@@ -140,27 +140,27 @@ enum CardPlacement {
 }
 
 impl RealTimeLayout {
-    fn new(run: Run<'_>, width: f64, nodes: &[NodeId], servers: &[NodeId], states: &[ServerState]) -> Self {
-        let view = run.view;
+    fn new(run: RunView<'_>, width: f64, nodes: &[NodeId], servers: &[NodeId], states: &[RecordedState]) -> Self {
+        let options = run.options;
         let is_narrow = width < WIDTH_WITH_CARDS_MIN;
         let has_bands = servers.iter().any(|server| has_bands(states, *server));
 
         // Cards are required if the scene has chosen more fields than the lines can show. They are useful whenever a
         // server has more state than just its values.
         let fields_on_lines = if has_bands { 1 } else { 0 };
-        let are_cards_required = view.card.len() > fields_on_lines;
-        let are_cards_useful = !view.card.is_empty() || (has_bands && !view.is_file);
+        let are_cards_required = options.card.len() > fields_on_lines;
+        let are_cards_useful = !options.card.is_empty() || (has_bands && !options.is_file);
 
-        let mut room = view.height;
-        if view.cursor.is_some() || (are_cards_required && is_narrow && !view.is_file) {
+        let mut room = options.height;
+        if options.cursor.is_some() || (are_cards_required && is_narrow && !options.is_file) {
             room -= cards::row_height(run, servers, width);
         }
         let gaps = nodes.len().saturating_sub(1) as f64;
-        let pitch_min = if view.is_file { FILE_PITCH_MIN } else { SCREEN_PITCH_MIN };
+        let pitch_min = if options.is_file { FILE_PITCH_MIN } else { SCREEN_PITCH_MIN };
         let pitch = ((room - ROOM_ABOVE_LINES - ROOM_BELOW_LINES) / gaps.max(1.0)).clamp(pitch_min, PITCH_MAX);
 
         let card_height = cards::height(run, servers, cards::WIDTH);
-        let card_placement = if view.cursor.is_some() {
+        let card_placement = if options.cursor.is_some() {
             // The debugger draws the cards as a separate figure.
             CardPlacement::Nowhere
         } else if are_cards_useful && !is_narrow && card_height <= pitch {
@@ -190,23 +190,23 @@ impl RealTimeLayout {
     }
 
     /// Returns an axis with a knot wherever something begins or ends.
-    fn axis(&self, run: Run<'_>, events: &Events<'_>, faults: &[Fault<'_>]) -> Axis {
+    fn axis(&self, run: RunView<'_>, events: &Events<'_>, faults: &[FaultSpan<'_>]) -> Axis {
         let horizon = run.player.horizon();
         let inputs = run.player.recording().inputs().partition_point(|(at, _)| at.time <= horizon);
         let mut stamps = vec![Stamp { time: horizon, inputs }];
         stamps.extend(events.bars.iter().flat_map(|bar| [bar.called, bar.ended.unwrap_or(bar.called)]));
         stamps.extend(events.flights.iter().flat_map(|flight| [flight.sent, flight.ended.unwrap_or(flight.sent)]));
         stamps.extend(faults.iter().map(|fault| fault.from.max(events.since)));
-        if let Some(cursor) = run.view.cursor {
+        if let Some(cursor) = run.options.cursor {
             stamps.extend(cursor.stops.iter().map(Stop::stamp));
         }
 
         // On a screen, the axis starts at time zero, so that the reader can go back there. An exported file starts with
         // its first event, unless that event may have a sign, which needs room on both sides.
         let may_start_with_sign = self.has_bands && events.bars.is_empty();
-        let start = if run.view.cursor.is_some() {
+        let start = if run.options.cursor.is_some() {
             events.since
-        } else if run.view.is_file && !may_start_with_sign {
+        } else if run.options.is_file && !may_start_with_sign {
             stamps.iter().copied().min().unwrap_or_default()
         } else {
             Stamp::default()
@@ -216,9 +216,9 @@ impl RealTimeLayout {
         let extent = Extent { end: self.lines.end - 2.0 * MARGIN, ..self.lines };
         let mut axis = Axis::real_time(start, stamps, extent, self.height);
         // In the debugger and in a file, the run can't grow any longer, so it may fill the width.
-        if run.view.cursor.is_some() {
+        if run.options.cursor.is_some() {
             axis.stretch_to(extent.end - CIRCLE_RADIUS);
-        } else if run.view.is_file {
+        } else if run.options.is_file {
             axis.stretch_to(extent.end);
         }
         axis
@@ -227,7 +227,13 @@ impl RealTimeLayout {
 
 impl Diagram<'_> {
     /// Draws everything on and between the lines.
-    fn draw_events(&self, canvas: &mut Canvas, events: &Events<'_>, states: &[ServerState], changes: &[&ServerState]) {
+    fn draw_events(
+        &self,
+        canvas: &mut Canvas,
+        events: &Events<'_>,
+        states: &[RecordedState],
+        changes: &[&RecordedState],
+    ) {
         let arrows = self.place_arrows(canvas, &events.flights, changes);
 
         // Labels that are placed first get the best spots, so the rest is in order of importance.

@@ -14,8 +14,8 @@ use kvs_process::time::Time;
 use kvs_sim::TraceEvent;
 
 use crate::figure::diagram::events::{Events, TracedFlight};
-use crate::figure::{Run, count};
-use crate::player::ServerState;
+use crate::figure::{RunView, count};
+use crate::player::RecordedState;
 
 /// The most trace entries that are read on either side of the current moment.
 const ENTRIES_MAX: usize = 6_000;
@@ -35,7 +35,7 @@ const PIXELS_PER_MESSAGE_MIN: f64 = 10.0;
 const MESSAGE_LIMIT_MIN: usize = 40;
 
 /// Selects as many events as fit into a width. `changes` are the states in which a server's values or role changed.
-pub(super) fn select_events<'a>(run: Run<'a>, width: f64, changes: &[&ServerState]) -> Events<'a> {
+pub(super) fn select_events<'a>(run: RunView<'a>, width: f64, changes: &[&RecordedState]) -> Events<'a> {
     let request_limit = count(width / PIXELS_PER_REQUEST).max(REQUEST_LIMIT_MIN);
     let mut events = Events::collect(run, trace_window(run, request_limit));
 
@@ -63,10 +63,10 @@ pub(super) fn select_events<'a>(run: Run<'a>, width: f64, changes: &[&ServerStat
 
 /// Returns the range of the trace that holds up to `request_limit` requests around the current moment. In the debugger,
 /// the range covers all of the cursor's stops instead.
-fn trace_window(run: Run<'_>, request_limit: usize) -> Range<usize> {
+fn trace_window(run: RunView<'_>, request_limit: usize) -> Range<usize> {
     let trace = run.player.whole_trace();
     let current = run.player.trace().len();
-    if let Some(first_stop) = run.view.cursor.and_then(|cursor| cursor.stops.first()) {
+    if let Some(first_stop) = run.options.cursor.and_then(|cursor| cursor.stops.first()) {
         // Start early enough to include the sending of the message that arrives at the first stop.
         let latency = run.config.links.latency_max;
         let start = trace[..current].partition_point(|entry| entry.time + latency < first_stop.at);
@@ -98,13 +98,13 @@ fn trace_window(run: Run<'_>, request_limit: usize) -> Range<usize> {
 }
 
 /// Whether a message's receiver changes when the message ends, or the debugger circles that step.
-fn has_effect(run: Run<'_>, flight: &TracedFlight<'_>, changes: &[&ServerState]) -> bool {
+fn has_effect(run: RunView<'_>, flight: &TracedFlight<'_>, changes: &[&RecordedState]) -> bool {
     let Some(ended) = flight.ended else { return false };
     let first = changes.partition_point(|state| state.stamp() < ended);
     let changes_receiver =
         changes[first..].iter().take_while(|state| state.stamp() == ended).any(|state| state.node == flight.to);
 
-    let circled = run.view.cursor.and_then(|cursor| cursor.circled);
+    let circled = run.options.cursor.and_then(|cursor| cursor.circled);
     changes_receiver || circled.is_some_and(|stop| stop.stamp() == ended && stop.marked == Some(flight.to))
 }
 
@@ -189,7 +189,7 @@ enum RepeatScope {
 }
 
 /// Drops each minor message that follows a message of the same kind on the same link.
-fn drop_repeats(run: Run<'_>, flights: &mut Vec<TracedFlight<'_>>, scope: RepeatScope) {
+fn drop_repeats(run: RunView<'_>, flights: &mut Vec<TracedFlight<'_>>, scope: RepeatScope) {
     let mut seen = Vec::new();
     flights.retain(|flight| {
         let round = match scope {

@@ -5,11 +5,11 @@
 
 use kvs_process::process::{NodeId, Server};
 
-use crate::figure::canvas::{Canvas, END, MARGIN, START, breadth};
+use crate::figure::canvas::{Canvas, END, MARGIN, START, text_width};
 use crate::figure::diagram::{Diagram, HALF_STRIP, LABEL_OFFSET};
 use crate::figure::labels::spot;
 use crate::geometry::{Area, point};
-use crate::player::{Held, ServerState, Stamp};
+use crate::player::{RecordedState, Stamp, StoredValue};
 
 /// The distance between the start of a band and its label.
 const LABEL_INDENT: f64 = 6.0;
@@ -26,19 +26,19 @@ const DEFAULT_ROLES: [&str; 3] = ["follower", "replica", "proxy"];
 
 /// A state of a server, with the part of its line during which the state lasts.
 struct StatePeriod<'a> {
-    state: &'a ServerState,
+    state: &'a RecordedState,
     area: Area,
 }
 
 struct ValueBand<'a> {
     /// The values to name on the band. Never empty.
-    values: Vec<&'a Held>,
+    values: Vec<&'a StoredValue>,
     area: Area,
 }
 
 impl Diagram<'_> {
     /// Draws a server's values and roles from `since` to the current moment.
-    pub(super) fn draw_values(&self, canvas: &mut Canvas, node: NodeId, changes: &[&ServerState], since: Stamp) {
+    pub(super) fn draw_values(&self, canvas: &mut Canvas, node: NodeId, changes: &[&RecordedState], since: Stamp) {
         let Some(y) = self.across(node) else { return };
         let progress = self.run.player.progress();
         let mut states = changes.iter().filter(|state| state.node == node && state.step <= progress).peekable();
@@ -56,7 +56,7 @@ impl Diagram<'_> {
             self.draw_value_band(canvas, band);
         }
 
-        let is_empty = periods.last().is_none_or(|period| period.state.held.is_empty());
+        let is_empty = periods.last().is_none_or(|period| period.state.values.is_empty());
         if is_empty && self.expects_values(node) {
             canvas.label("muted", "empty", &[spot(self.now_along - LABEL_INDENT, y, END)]);
         }
@@ -104,13 +104,13 @@ impl Diagram<'_> {
 
         // If several values changed in one step, name them all if they fit, and otherwise only the first.
         let all = values.iter().map(|value| value.line()).collect::<Vec<_>>().join(", ");
-        let text = if breadth("strong", &all) + 2.0 * MARGIN < area.width() { all } else { values[0].line() };
-        let font = if breadth("strong", &text) < area.width() { "strong" } else { "" };
+        let text = if text_width("strong", &all) + 2.0 * MARGIN < area.width() { all } else { values[0].line() };
+        let font = if text_width("strong", &text) < area.width() { "strong" } else { "" };
         let look = format!("{hue} {font}");
 
         let x = area.left + LABEL_INDENT;
         let y = area.middle().y;
-        let slack = area.width() - breadth(&look, &text) - 2.0 * MARGIN;
+        let slack = area.width() - text_width(&look, &text) - 2.0 * MARGIN;
         let inside = VALUE_SHIFTS.map(|fraction| spot(x + fraction * slack.clamp(0.0, SHIFT_MAX), y, START));
         let below = [spot(x, y + LABEL_OFFSET, START), spot(area.right, y + LABEL_OFFSET, END)];
 
@@ -137,20 +137,21 @@ fn label_role(canvas: &mut Canvas, look: &str, text: &str, area: Area) {
 /// Returns a band for each change to a server's values.
 fn value_bands<'a>(periods: &[StatePeriod<'a>]) -> Vec<ValueBand<'a>> {
     let mut bands = Vec::new();
-    let mut held_before: &[Held] = &[];
+    let mut values_before: &[StoredValue] = &[];
     for &StatePeriod { state, area } in periods {
-        let new_values: Vec<&Held> = state.held.iter().filter(|value| !value.is_among(held_before)).collect();
+        let new_values: Vec<&StoredValue> =
+            state.values.iter().filter(|value| !value.is_among(values_before)).collect();
         if !new_values.is_empty() {
             bands.push(ValueBand { values: new_values, area });
-        } else if let Some(remaining) = state.held.first() {
-            if state.held.len() < held_before.len() {
+        } else if let Some(remaining) = state.values.first() {
+            if state.values.len() < values_before.len() {
                 // A value was removed, and the previous band may have named it. Show a value that remains.
                 bands.push(ValueBand { values: vec![remaining], area });
             } else if let Some(previous) = bands.last_mut() {
                 previous.area.right = area.right;
             }
         }
-        held_before = &state.held;
+        values_before = &state.values;
     }
     bands
 }

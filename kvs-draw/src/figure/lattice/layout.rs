@@ -1,0 +1,183 @@
+//! Lays out a Hasse diagram: arranges its states in rows, and routes lines around them.
+//!
+//! Each state goes in the lowest row that is above all smaller states. States are identified by their index in
+//! [`LatticeFigure::states`]. All lengths are in pixels.
+
+use super::{LatticeFigure, LatticeNode, TAG_HEIGHT};
+use crate::figure::WIDTH_MIN;
+use crate::figure::canvas::{MARGIN, text_width};
+use crate::geometry::{Area, Point, point};
+
+const ONE_LINE_HEIGHT: f64 = 24.0;
+const TWO_LINES_HEIGHT: f64 = 36.0;
+/// How much wider a state's box is than its text.
+const STATE_PADDING: f64 = 16.0;
+const ROW_GAP_MIN: f64 = 21.0;
+const ROW_GAP_MAX: f64 = 64.0;
+const COLUMN_GAP_MAX: f64 = 110.0;
+
+const ZOOM_MAX: f64 = 1.35;
+/// A small diagram is enlarged only as long as each row keeps this much height, before zooming.
+const ZOOMED_ROW_HEIGHT: f64 = 70.0;
+/// A small diagram is enlarged only as long as its widest row leaves this much width free, before zooming.
+const ZOOMED_SIDE_ROOM: f64 = 60.0;
+
+/// How far the middle of a line may bend to either side, in order of preference.
+const BENDS: [f64; 13] = [0.0, 14.0, -14.0, 32.0, -32.0, 60.0, -60.0, 85.0, -85.0, 115.0, -115.0, 150.0, -150.0];
+const SEGMENTS_PER_LINE: u32 = 48;
+/// The width of the corridor that a line needs between states.
+const CORRIDOR_WIDTH: f64 = 4.0;
+
+/// The positions of all states, in coordinates that are later scaled by `zoom`.
+pub(super) struct LatticeLayout {
+    /// The box of each state.
+    pub(super) areas: Vec<Area>,
+    pub(super) width: f64,
+    pub(super) height: f64,
+    pub(super) zoom: f64,
+}
+
+impl LatticeLayout {
+    /// Centers the diagram in an area of this size. The layout is taller if the rows don't fit.
+    pub(super) fn new(figure: &LatticeFigure, width: f64, height: f64) -> Self {
+        let rows = arrange_in_rows(figure);
+        let zoom = zoom_factor(figure, &rows, width, height);
+        let width = width / zoom;
+        let available_height = height / zoom;
+
+        let has_two_lines = figure.states.iter().any(|state| !state.contents.is_empty());
+        let state_height = if has_two_lines { TWO_LINES_HEIGHT } else { ONE_LINE_HEIGHT };
+        let single_row_height = state_height + TAG_HEIGHT + 2.0 * MARGIN;
+        let further_rows = rows.len().saturating_sub(1) as f64;
+        let room_per_row = (available_height - single_row_height) / further_rows.max(1.0);
+        let row_height = room_per_row.clamp(state_height + ROW_GAP_MIN, state_height + ROW_GAP_MAX);
+        let height = available_height.max(single_row_height + further_rows * row_height);
+        let bottom_row_y = (height + further_rows * row_height + TAG_HEIGHT) / 2.0;
+
+        let most_columns = rows.iter().map(Vec::len).fold(1, usize::max);
+        let usual_column_width = (width / most_columns as f64).min(widest(figure, &rows.concat()) + COLUMN_GAP_MAX);
+
+        let mut areas = vec![Area::default(); figure.states.len()];
+        for (level, row) in rows.iter().enumerate() {
+            let y = bottom_row_y - level as f64 * row_height;
+            // A row with long labels gets wider columns, as far as they fit.
+            let columns = row.len() as f64;
+            let column_width = usual_column_width.max(widest(figure, row) + MARGIN).min(width / columns);
+            for (column, &state) in row.iter().enumerate() {
+                let x = width / 2.0 + (column as f64 + 0.5 - columns / 2.0) * column_width;
+                let state_width = preferred_width(&figure.states[state]).min(column_width - MARGIN);
+                areas[state] = Area::around(point(x, y), state_width, state_height);
+            }
+        }
+        Self { areas, width, height, zoom }
+    }
+}
+
+fn zoom_factor(figure: &LatticeFigure, rows: &[Vec<usize>], width: f64, height: f64) -> f64 {
+    let widest_row = rows.iter().map(|row| row.len() as f64 * widest(figure, row)).fold(WIDTH_MIN, f64::max);
+    let horizontal = width / (widest_row + ZOOMED_SIDE_ROOM);
+    let vertical = height / (rows.len() as f64 * ZOOMED_ROW_HEIGHT);
+    vertical.min(horizontal).clamp(1.0, ZOOM_MAX)
+}
+
+fn widest(figure: &LatticeFigure, states: &[usize]) -> f64 {
+    states.iter().map(|&state| preferred_width(&figure.states[state])).fold(0.0, f64::max)
+}
+
+fn preferred_width(state: &LatticeNode) -> f64 {
+    text_width("bold", &state.label).max(text_width("small", &state.contents)) + STATE_PADDING
+}
+
+/// Returns the rows of states, from the bottom up.
+fn arrange_in_rows(figure: &LatticeFigure) -> Vec<Vec<usize>> {
+    let is_above = vertical_order(figure);
+    let mut rows: Vec<Vec<usize>> = Vec::new();
+    let mut remaining: Vec<usize> = (0..figure.states.len()).collect();
+    while !remaining.is_empty() {
+        // To reduce crossings, sort each row by where the states below are (the barycenter heuristic).
+        let row_below = rows.last().map(Vec::as_slice).unwrap_or_default();
+        let sort_key = |state: usize| barycenter(row_below, &is_above[state]);
+
+        let mut row: Vec<usize> = Vec::new();
+        for &state in &remaining {
+            let is_minimal = remaining.iter().all(|&other| !is_above[state][other]);
+            if is_minimal {
+                let column = row.partition_point(|&other| sort_key(other) <= sort_key(state));
+                row.insert(column, state);
+            }
+        }
+        remaining.retain(|state| !row.contains(state));
+        rows.push(row);
+    }
+    rows
+}
+
+/// Returns the average column of those states in `row` that `is_selected` marks, in hundredths of a column.
+fn barycenter(row: &[usize], is_selected: &[bool]) -> usize {
+    let mut sum = 0;
+    let mut count = 0;
+    for (column, &state) in row.iter().enumerate() {
+        if is_selected[state] {
+            sum += column;
+            count += 1;
+        }
+    }
+    100 * sum / count.max(1)
+}
+
+/// Returns a matrix in which `[high][low]` says whether `high` must be drawn above `low`.
+///
+/// This is the transitive closure of the figure's order and origins, without the pairs that would close a cycle.
+fn vertical_order(figure: &LatticeFigure) -> Vec<Vec<bool>> {
+    let mut is_above = vec![vec![false; figure.states.len()]; figure.states.len()];
+    let one_way_origins = figure.origins.iter().filter(|(low, high)| !figure.origins.contains(&(*high, *low)));
+    for &(low, high) in figure.order.iter().chain(one_way_origins) {
+        let is_decided = low == high || is_above[low][high] || is_above[high][low];
+        if is_decided {
+            continue;
+        }
+
+        // Every state from `high` upward is now above every state from `low` downward.
+        let mut low_and_below = is_above[low].clone();
+        low_and_below[low] = true;
+        for (state, row) in is_above.iter_mut().enumerate() {
+            if state == high || row[high] {
+                for (cell, is_lower) in row.iter_mut().zip(&low_and_below) {
+                    *cell |= is_lower;
+                }
+            }
+        }
+    }
+    is_above
+}
+
+/// Returns the points of a line between two states. If possible, it bends around all other states, and takes a
+/// different route than the `earlier_lines` between the same two states.
+pub(super) fn route(areas: &[Area], from: usize, to: usize, earlier_lines: usize) -> Vec<Point> {
+    if from == to {
+        return Vec::new();
+    }
+    BENDS
+        .into_iter()
+        .map(|bend| bent_line(areas, from, to, bend))
+        .filter(|line| line.iter().all(|at| areas.iter().all(|area| !touches(*area, *at))))
+        .nth(earlier_lines)
+        .unwrap_or_else(|| bent_line(areas, from, to, 0.0))
+}
+
+/// Returns points on a parabola from the edge of one state to the edge of another. Its middle is displaced by `bend`.
+fn bent_line(areas: &[Area], from: usize, to: usize, bend: f64) -> Vec<Point> {
+    let start = areas[from].middle();
+    let end = areas[to].middle();
+    // The side must not depend on the line's direction, or two opposite lines with different bends could coincide.
+    let sideways = areas[from.min(to)].middle().direction_to(areas[from.max(to)].middle()).turned();
+    (0..=SEGMENTS_PER_LINE)
+        .map(|index| f64::from(index) / f64::from(SEGMENTS_PER_LINE))
+        .map(|fraction| start.towards(end, fraction) + sideways * (4.0 * bend * fraction * (1.0 - fraction)))
+        .filter(|at| !touches(areas[from], *at) && !touches(areas[to], *at))
+        .collect()
+}
+
+fn touches(area: Area, at: Point) -> bool {
+    area.overlaps(Area::around(at, CORRIDOR_WIDTH, CORRIDOR_WIDTH))
+}

@@ -1,0 +1,82 @@
+//! A stacked bar that shows what a leader spends its time on: clients, the other servers, or nothing.
+//!
+//! All lengths are in pixels, and offsets are measured from the top of this part of the load figure.
+
+use kvs_process::process::NodeId;
+
+use super::{busy_percent, percent_of_second, rate};
+use crate::figure::RunView;
+use crate::figure::canvas::{Canvas, MARGIN, START, text_width};
+use crate::geometry::point;
+use crate::player::LoadSample;
+
+/// The height of the bar together with its title.
+pub(super) const HEIGHT: f64 = 48.0;
+const TITLE_OFFSET: f64 = 14.0;
+const BAR_OFFSET: f64 = 24.0;
+const BAR_HEIGHT: f64 = 22.0;
+const LABEL_OFFSET: f64 = BAR_OFFSET + BAR_HEIGHT / 2.0;
+const SEGMENT_GAP: f64 = 2.0;
+
+/// Draws the bar below `top`, with averages over these samples.
+pub(super) fn draw(run: RunView<'_>, canvas: &mut Canvas, leader: NodeId, samples: &[LoadSample], top: f64) {
+    let title = format!("What the leader {} spends its time on", run.name(leader));
+    canvas.text("muted", point(MARGIN, top + TITLE_OFFSET), START, &title);
+
+    // Only the total is measured. Each request has a known cost, and the rest is attributed to the other servers.
+    let busy = busy_percent(samples, leader);
+    let requests_per_second = rate(samples, &|sample| sample.requests.handled[leader.index()]);
+    let request_us = run.config.load.request_time.as_us() as f64;
+    let for_clients = percent_of_second(requests_per_second * request_us).min(busy);
+    let peers = run.config.groups().find(|group| group.contains(&leader.0)).map_or(0, |group| group.len() - 1);
+
+    let shares = [
+        TimeShare {
+            percent: for_clients,
+            name: "requests of clients",
+            short_name: "clients",
+            shape: "tint",
+            hue: "hue0",
+        },
+        TimeShare {
+            percent: busy - for_clients,
+            name: &format!("messages of {peers} other servers"),
+            short_name: &format!("{peers} servers"),
+            shape: "tint",
+            hue: "hue3",
+        },
+        TimeShare { percent: 100 - busy, name: "nothing", short_name: "idle", shape: "stroke dashed", hue: "muted" },
+    ];
+    let mut left = MARGIN;
+    for share in shares.iter().filter(|share| share.percent > 0) {
+        let width = (canvas.width - 2.0 * MARGIN) * share.percent as f64 / 100.0;
+        share.draw(canvas, left, top, width);
+        left += width;
+    }
+}
+
+/// One segment of the bar.
+struct TimeShare<'a> {
+    percent: usize,
+    name: &'a str,
+    /// Replaces `name` if that doesn't fit.
+    short_name: &'a str,
+    /// The CSS classes that set the fill and the border.
+    shape: &'static str,
+    hue: &'static str,
+}
+
+impl TimeShare<'_> {
+    fn draw(&self, canvas: &mut Canvas, left: f64, top: f64, width: f64) {
+        let Self { percent, name, short_name, shape, hue } = self;
+        let top_left = point(left + SEGMENT_GAP / 2.0, top + BAR_OFFSET);
+        canvas.rect(&format!("{shape} {hue}"), top_left, point(width - SEGMENT_GAP, BAR_HEIGHT));
+
+        let long = format!("{name}: {percent}%");
+        let short = format!("{short_name}: {percent}%");
+        canvas.describe(&long);
+        if let Some(label) = [long, short].iter().find(|label| text_width("", label) < width - MARGIN) {
+            canvas.text_in(&format!("strong {hue}"), point(left + width / 2.0, top + LABEL_OFFSET), width, label);
+        }
+    }
+}

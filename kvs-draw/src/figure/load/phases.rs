@@ -1,0 +1,155 @@
+//! Divides a run into phases with constant conditions, and sums up each in a heading above the load chart.
+//!
+//! A new phase begins when a server crashes, restarts or changes its speed, or when the *open traffic* changes: the
+//! stream of requests that clients send at a fixed rate, whether or not they get replies. All lengths are in pixels.
+
+use kvs_sim::Input;
+
+use super::{LoadFigure, rate, rounded};
+use crate::figure::canvas::{Canvas, LINE, MARGIN, MIDDLE};
+use crate::figure::labels::spot;
+use crate::figure::{RunView, duration};
+use crate::geometry::point;
+use crate::player::{LoadSample, SAMPLE_INTERVAL_US};
+
+/// A phase counts as healthy if this percentage of its requests is answered. It is below 100 because some requests are
+/// still in progress when the phase ends.
+const HEALTHY_PERCENT: u64 = 85;
+/// A phase without open traffic gets a heading only if it has at least this many requests.
+const BURST_REQUESTS_MIN: u64 = 100;
+/// Stands in for a rate of zero, to avoid dividing by it.
+const RATE_MIN: f64 = 0.001;
+
+const TRAFFIC_LINE_Y: f64 = 10.0;
+const LATENCY_LINE_Y: f64 = TRAFFIC_LINE_Y + LINE;
+const SUCCESS_LINE_Y: f64 = LATENCY_LINE_Y + LINE;
+/// The distance from the bottom of the chart to the labels of the time axis.
+const TIME_LABEL_OFFSET: f64 = 10.0;
+/// A phase must be wider than this to spell out "requests a second".
+const LONG_RATE_WIDTH: f64 = 150.0;
+/// A phase must be wider than this to show its latency, and to spell out "answered".
+const DETAILS_WIDTH: f64 = 100.0;
+
+pub(super) struct LoadPhase<'a> {
+    /// At least two samples. The last one is also the first of the next phase.
+    pub(super) samples: &'a [LoadSample],
+    pub(super) first: &'a LoadSample,
+    pub(super) last: &'a LoadSample,
+    traffic: Option<PhaseTraffic>,
+}
+
+#[derive(Clone, Copy)]
+struct PhaseTraffic {
+    /// Requests per second.
+    rate: u32,
+    /// The percentage of requests that go to a single, popular key.
+    popular_percent: u32,
+}
+
+/// Returns the phases that these samples cover, oldest first. `samples` must not be empty.
+pub(super) fn split_into_phases<'a>(run: RunView<'_>, samples: &'a [LoadSample]) -> Vec<LoadPhase<'a>> {
+    let mut phases = Vec::new();
+    let mut add_phase = |samples: &'a [LoadSample], traffic| {
+        if let [first, .., last] = samples {
+            phases.push(LoadPhase { samples, first, last, traffic });
+        }
+    };
+
+    let mut start = 0;
+    let mut traffic = None;
+    for (at, input) in run.player.past_inputs() {
+        if matches!(input, Input::OpenTraffic(_) | Input::Slow { .. } | Input::Crash(_) | Input::Restart(_)) {
+            // End the phase at the sample that is nearest to the input.
+            let earliest_us = at.time.as_us().saturating_sub(SAMPLE_INTERVAL_US / 2);
+            let nearest = samples.partition_point(|sample| sample.time.as_us() < earliest_us);
+            let end = nearest.clamp(start, samples.len() - 1);
+            add_phase(&samples[start..=end], traffic);
+            start = end;
+        }
+        if let Input::OpenTraffic(open) = input {
+            traffic = open.as_ref().map(|open| PhaseTraffic { rate: open.rate, popular_percent: open.popular_percent });
+        }
+    }
+    add_phase(&samples[start..], traffic);
+    phases
+}
+
+impl LoadPhase<'_> {
+    pub(super) fn has_popular_key(&self) -> bool {
+        self.traffic.is_some_and(|traffic| traffic.popular_percent > 0)
+    }
+
+    /// Draws a line where the phase begins, the time at which it ends, and its heading.
+    pub(super) fn draw(&self, canvas: &mut Canvas, figure: &LoadFigure<'_>) {
+        let left = figure.x_of(self.first.time);
+        let right = figure.x_of(self.last.time);
+        canvas.line("stroke rule", &[point(left, MARGIN), point(left, figure.chart_bottom)]);
+        canvas.line("stroke rule", &[point(left, figure.rows_top), point(left, figure.rows_bottom())]);
+
+        let below_chart = spot(right, figure.chart_bottom + TIME_LABEL_OFFSET, MIDDLE);
+        canvas.label("muted", &duration(self.last.time.as_us()), &[below_chart]);
+
+        let center_x = (left + right) / 2.0;
+        match self.traffic {
+            Some(traffic) => self.draw_traffic_heading(canvas, figure.run, traffic, center_x, right - left),
+            None => self.draw_burst_heading(canvas, center_x),
+        }
+    }
+
+    fn draw_traffic_heading(&self, canvas: &mut Canvas, run: RunView<'_>, traffic: PhaseTraffic, x: f64, width: f64) {
+        let PhaseTraffic { rate, popular_percent } = traffic;
+        let first_line = [spot(x, TRAFFIC_LINE_Y, MIDDLE)];
+        if popular_percent > 0 {
+            canvas.label("strong hue0", &format!("{rate}/s, {popular_percent}% for one key"), &first_line);
+        } else if width > LONG_RATE_WIDTH {
+            canvas.label("strong hue0", &format!("{rate} requests a second"), &first_line);
+        } else {
+            canvas.label("hue0", &format!("{rate}/s"), &first_line);
+        }
+
+        let has_details = width > DETAILS_WIDTH;
+        if has_details && let Some(latency_us) = self.mean_latency_us(run) {
+            canvas.label("", &format!("replies take {}", duration(latency_us)), &[spot(x, LATENCY_LINE_Y, MIDDLE)]);
+        }
+
+        let percent = self.answered_percent();
+        let look = if percent >= HEALTHY_PERCENT { "good" } else { "strong bad" };
+        let word = if has_details { "answered" } else { "ok" };
+        canvas.label(look, &format!("{percent}% {word}"), &[spot(x, SUCCESS_LINE_Y, MIDDLE)]);
+    }
+
+    /// Counts the requests of a phase without open traffic. They may come in a single burst, so a rate would mislead.
+    fn draw_burst_heading(&self, canvas: &mut Canvas, x: f64) {
+        let called = self.last.requests.called - self.first.requests.called;
+        let answered = self.last.requests.answered - self.first.requests.answered;
+        // Late replies to an earlier phase can outnumber this phase's requests.
+        if called < BURST_REQUESTS_MIN || answered > called {
+            return;
+        }
+        let look = if 100 * answered >= HEALTHY_PERCENT * called { "strong good" } else { "strong bad" };
+        canvas.label(look, &format!("{answered} of {called} answered"), &[spot(x, LATENCY_LINE_Y, MIDDLE)]);
+    }
+
+    /// Returns the mean latency of the phase's requests that have succeeded so far, or None if there are none.
+    fn mean_latency_us(&self, run: RunView<'_>) -> Option<u64> {
+        let mut replies = 0;
+        let mut total_us: u64 = 0;
+        let newest_first = run.player.history().latest(self.last.time);
+        for operation in newest_first.take_while(|operation| operation.called >= self.first.time) {
+            if let Some(ended) = &operation.ended
+                && ended.at <= run.world.now()
+                && ended.outcome.is_success()
+            {
+                replies += 1;
+                total_us += ended.at.since(operation.called).as_us();
+            }
+        }
+        total_us.checked_div(replies)
+    }
+
+    fn answered_percent(&self) -> u64 {
+        let answered = rate(self.samples, &|sample| sample.requests.answered);
+        let called = rate(self.samples, &|sample| sample.requests.called);
+        rounded(100.0 * answered / called.max(RATE_MIN)).min(100) as u64
+    }
+}

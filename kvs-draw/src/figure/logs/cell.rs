@@ -1,0 +1,129 @@
+//! Draws what one server's log has at one index. All lengths are in pixels.
+//!
+//! An entry is a box with its command and its term, which is filled once the server knows that the entry is committed.
+//! If the server has overwritten or deleted an entry at this index, a red badge in the box says what that entry was.
+
+use kvs_process::replication::LogCommand;
+use kvs_process::status::{LogEntry, Term};
+
+use super::server_log::{ServerLog, is_committed};
+use crate::colors::hue_of_term;
+use crate::figure::canvas::{BOX_PADDING, Canvas, LINE, text_width};
+use crate::figure::{RunView, count};
+use crate::geometry::{Point, point};
+
+/// A cell must be higher than this to have a badge.
+const TWO_LINES_HEIGHT: f64 = 30.0;
+/// A cell must be higher than this to have a command, a term and a badge.
+const THREE_LINES_HEIGHT: f64 = 46.0;
+const BADGE_HEIGHT: f64 = 16.0;
+/// The distance between a badge and the sides of its cell.
+const BADGE_INSET: f64 = 3.0;
+/// The extra gap between a badge and the line above it.
+const BADGE_GAP: f64 = 1.0;
+
+pub(super) fn draw(run: RunView<'_>, canvas: &mut Canvas, log: &ServerLog<'_>, index: u64, center: Point, size: Point) {
+    let top_left = center - size * 0.5;
+    let current = log.entry(index);
+    let replaced = log.replaced_entry(index);
+
+    let mut lines = if let Some(entry) = current {
+        let shape = if is_committed(entry) { "solid" } else { "outline" };
+        canvas.rect(&format!("{} {shape}", entry_hue(run, entry)), top_left, size);
+        entry_lines(run, entry, replaced, size)
+    } else if log.is_compacted(index) {
+        canvas.rect("tint muted", top_left, size);
+        vec![CellLine { look: "muted".into(), text: "in snapshot".into() }]
+    } else {
+        canvas.rect("stroke dashed rule", top_left, size);
+        Vec::new()
+    };
+    lines.truncate(count(size.y / LINE).max(1));
+
+    // Center the lines vertically, counting the badge as one more line.
+    let badge = if size.y > TWO_LINES_HEIGHT { replaced } else { None };
+    let line_count = if badge.is_some() { lines.len() + 1 } else { lines.len() };
+    let first_y = center.y - (line_count as f64 - 1.0) * LINE / 2.0;
+    for (number, line) in lines.iter().enumerate() {
+        canvas.text_in(&line.look, point(center.x, first_y + number as f64 * LINE), size.x, &line.text);
+    }
+
+    if let Some(old) = badge {
+        let y = first_y + lines.len() as f64 * LINE + BADGE_GAP;
+        let width = size.x - 2.0 * BADGE_INSET;
+        canvas.rect("outline bad", point(top_left.x + BADGE_INSET, y - BADGE_HEIGHT / 2.0), point(width, BADGE_HEIGHT));
+
+        let room = width - BOX_PADDING;
+        let text = badge_text(run, old, current, room);
+        let look = if text_width("", &text) > room { "small bad" } else { "bad" };
+        canvas.text_in(look, point(center.x, y), width, &text);
+    }
+}
+
+/// Returns the color of an entry. If entries keep their term forever, as in Raft, this is the term's color. Otherwise
+/// it is the color of the client that made the request.
+pub(super) fn entry_hue(run: RunView<'_>, entry: &LogEntry) -> &'static str {
+    match entry.term {
+        Some(term) if term.identifies_entries() => hue_of_term(term),
+        _ => run.hue_of_entry(entry),
+    }
+}
+
+struct CellLine {
+    /// The CSS classes of the text.
+    look: String,
+    text: String,
+}
+
+/// Returns the lines for an entry's command and term, or only for the more telling of the two.
+fn entry_lines(run: RunView<'_>, entry: &LogEntry, replaced: Option<&LogEntry>, size: Point) -> Vec<CellLine> {
+    let tone = if is_committed(entry) { "inverse" } else { entry_hue(run, entry) };
+    let headline = |text: String| CellLine { look: format!("strong {tone}"), text };
+    let command = abbreviate(&command_text(entry), size.x - BOX_PADDING).to_owned();
+    let Some(term) = entry.term else { return vec![headline(command)] };
+
+    if is_hidden_no_op(run, entry) {
+        return vec![headline(term.to_string())];
+    }
+    if let Some(old) = replaced
+        && size.y <= THREE_LINES_HEIGHT
+    {
+        // The badge leaves room for only one line, so show what distinguishes this entry from the old one.
+        let text = if old.command == entry.command { term.to_string() } else { command };
+        return vec![headline(text)];
+    }
+
+    let prefix = if matches!(term, Term::Ballot(_)) { "ballot " } else { "" };
+    vec![headline(command), CellLine { look: tone.into(), text: format!("{prefix}{term}") }]
+}
+
+/// Describes a replaced entry, in a shorter form if the full text is wider than `room`.
+fn badge_text(run: RunView<'_>, old: &LogEntry, current: Option<&LogEntry>, room: f64) -> String {
+    let command = command_text(old);
+    if let Some(term) = old.term {
+        let full = if is_hidden_no_op(run, old) { format!("was {term}") } else { format!("deleted {command}, {term}") };
+        if text_width("", &full) <= room {
+            return full;
+        }
+        if current.is_some_and(|current| current.command == old.command) {
+            return format!("was {term}");
+        }
+    }
+    format!("was {}", abbreviate(&command, room - text_width("", "was ")))
+}
+
+fn is_hidden_no_op(run: RunView<'_>, entry: &LogEntry) -> bool {
+    run.hides_no_ops() && entry.command == Some(LogCommand::Noop)
+}
+
+fn command_text(entry: &LogEntry) -> String {
+    entry.command.as_ref().map_or_else(String::new, LogCommand::brief)
+}
+
+/// Drops the key from a command that is wider than `room`, so that `seat=booked` becomes `booked`.
+fn abbreviate(command: &str, room: f64) -> &str {
+    match command.split_once('=') {
+        Some((_, value)) if text_width("", command) > room => value,
+        _ => command,
+    }
+}

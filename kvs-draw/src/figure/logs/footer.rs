@@ -1,0 +1,207 @@
+//! Draws the text below the logs: how many servers have each entry, whether it is committed, and what its client knows.
+//!
+//! Servers can have different entries at the same index. A column's footer is about its *main entry*: one that some
+//! server knows to be committed, or else that of the first server. Competing writes get notes further down. All lengths
+//! are in pixels.
+
+use kvs_process::status::LogEntry;
+use kvs_sim::Operation;
+
+use super::cell::entry_hue;
+use super::server_log::{ServerLog, is_committed};
+use super::{FOOTER_OFFSET, HEADER_HEIGHT, LogGrid, LogsFigure};
+use crate::figure::RunView;
+use crate::figure::canvas::{Canvas, LINE, MARGIN, text_width};
+use crate::geometry::point;
+
+/// How many of the latest operations are searched for the write that an entry holds.
+const OPERATIONS_MAX: usize = 20;
+/// A column of this width has room for a text like `2 of 3: committed` on one line.
+const ONE_LINE_WIDTH: f64 = 112.0;
+/// How much wider than its column a line may be.
+const TEXT_OVERHANG: f64 = 4.0;
+/// The distance from the top of a line of text to its middle.
+const HALF_TEXT_HEIGHT: f64 = 6.0;
+const OUTLINE_INSET: f64 = 1.0;
+
+/// Writes the lines below one column, from the top down.
+pub(super) struct ColumnFooter<'a> {
+    figure: &'a LogsFigure<'a>,
+    grid: LogGrid,
+    /// The log index that the column shows.
+    index: u64,
+    center_x: f64,
+    next_line_y: f64,
+}
+
+impl<'a> ColumnFooter<'a> {
+    pub(super) fn new(figure: &'a LogsFigure<'a>, grid: LogGrid, column: usize, index: u64) -> Self {
+        Self { figure, grid, index, center_x: grid.center_x(column), next_line_y: grid.bottom() + FOOTER_OFFSET }
+    }
+
+    /// Draws the footer, and returns its bottom edge.
+    pub(super) fn draw(mut self, canvas: &mut Canvas) -> f64 {
+        if let Some(entry) = main_entry(self.figure.logs, self.index) {
+            // A snapshot doesn't say which entry it had at this index, so the copies can't be counted then.
+            let can_count = !self.figure.logs.iter().any(|log| log.is_compacted(self.index));
+            if can_count {
+                self.draw_tally(canvas, entry);
+            } else if is_committed(entry) {
+                self.write_line(canvas, "good", "committed");
+            }
+            self.draw_client_outcome(canvas, entry);
+        }
+        self.next_line_y - HALF_TEXT_HEIGHT
+    }
+
+    fn draw_tally(&mut self, canvas: &mut Canvas, entry: &LogEntry) {
+        let logs = self.figure.logs;
+        let CopyTally { copies, voters, status } = CopyTally::new(logs, entry);
+
+        let is_next_committed = logs.iter().any(|log| log.entry(self.index + 1).is_some_and(is_committed));
+        if status == CommitStatus::Committed && !is_next_committed {
+            self.outline_copies(canvas, entry);
+        }
+
+        let (look, verdict) = match status {
+            CommitStatus::Pending => ("muted", "not yet"),
+            // The color shows which of the competing entries is being counted.
+            CommitStatus::Contested => (entry_hue(self.figure.run, entry), "not yet"),
+            CommitStatus::Committed => ("good", "committed"),
+            CommitStatus::Disputed => ("bad", "disputed"),
+            CommitStatus::Overwritten => ("bad", "overwritten"),
+        };
+        if canvas.is_narrow() || self.grid.column_width < ONE_LINE_WIDTH {
+            self.write_line(canvas, look, &format!("{copies} of {voters}"));
+            self.write_line(canvas, look, verdict);
+        } else {
+            self.write_line(canvas, look, &format!("{copies} of {voters}: {verdict}"));
+        }
+    }
+
+    /// Draws an outline around each block of adjacent rows that have the entry.
+    fn outline_copies(&self, canvas: &mut Canvas, entry: &LogEntry) {
+        let width = self.grid.column_width;
+        let left = self.center_x - width / 2.0;
+        let inset = point(OUTLINE_INSET, OUTLINE_INSET);
+        let mut top = HEADER_HEIGHT;
+        for block in self.figure.rows.chunk_by(|one, next| one.has_copy_of(entry) == next.has_copy_of(entry)) {
+            let height = self.grid.row_height * block.len() as f64;
+            if block[0].has_copy_of(entry) {
+                canvas.rect("stroke thick good", point(left, top) + inset, point(width, height) - inset * 2.0);
+            }
+            top += height;
+        }
+    }
+
+    fn draw_client_outcome(&mut self, canvas: &mut Canvas, entry: &LogEntry) {
+        let run = self.figure.run;
+        let Some(write) = recent_write_in(run, entry) else { return };
+        if run.hides(write.client()) {
+            return;
+        }
+        let outcome = run.outcome_label(write);
+        let with_name = format!("{}: {}", run.name(write.client()), outcome.text);
+        let text = if text_width("", &with_name) <= self.grid.column_width { with_name } else { outcome.text };
+        self.write_line(canvas, outcome.tone, &text);
+    }
+
+    fn write_line(&mut self, canvas: &mut Canvas, look: &str, text: &str) {
+        canvas.text_in(look, point(self.center_x, self.next_line_y), self.grid.column_width + TEXT_OVERHANG, text);
+        self.next_line_y += LINE;
+    }
+}
+
+/// How many of the voting servers have a copy of a main entry.
+struct CopyTally {
+    copies: usize,
+    voters: usize,
+    status: CommitStatus,
+}
+
+#[derive(Clone, Copy, PartialEq)]
+enum CommitStatus {
+    /// No server knows the entry to be committed.
+    Pending,
+    /// The entry is not committed, and some server has a different one.
+    Contested,
+    Committed,
+    /// The entry is committed, but a different entry is committed too, or competes with it while it has no majority.
+    Disputed,
+    /// The entry is committed, but some server has replaced it, and it has no majority anymore.
+    Overwritten,
+}
+
+impl CopyTally {
+    fn new(logs: &[ServerLog<'_>], entry: &LogEntry) -> Self {
+        let voters = logs.iter().filter(|log| log.is_voter()).count();
+        let copies = logs.iter().filter(|log| log.is_voter() && log.has_copy_of(entry)).count();
+
+        let rivals = || logs.iter().filter_map(|log| log.entry(entry.index)).filter(|other| !other.is_copy_of(entry));
+        let has_rival = rivals().next().is_some();
+        let is_outnumbered = has_rival && 2 * copies <= voters;
+        let was_replaced =
+            logs.iter().filter_map(|log| log.replaced_entry(entry.index)).any(|old| old.is_copy_of(entry));
+
+        let status = if !is_committed(entry) {
+            if has_rival { CommitStatus::Contested } else { CommitStatus::Pending }
+        } else if is_outnumbered && was_replaced {
+            CommitStatus::Overwritten
+        } else if is_outnumbered || rivals().any(is_committed) {
+            CommitStatus::Disputed
+        } else {
+            CommitStatus::Committed
+        };
+        Self { copies, voters, status }
+    }
+}
+
+/// Writes a note below `top` for each write that is or was at an index, except for those in the main entry. Returns the
+/// bottom edge of the notes.
+pub(super) fn note_competing_writes(figure: &LogsFigure<'_>, canvas: &mut Canvas, index: u64, mut top: f64) -> f64 {
+    let run = figure.run;
+    let mut mentioned: Vec<_> =
+        main_entry(figure.logs, index).map(|entry| entry.requests().collect()).unwrap_or_default();
+    for (entry, fate) in entries_with_fates(figure.logs, index) {
+        if let Some(write) = recent_write_in(run, entry)
+            && !mentioned.contains(&write.id)
+        {
+            mentioned.push(write.id);
+            let client = run.name(write.client());
+            let note = format!("{client}'s {} {fate} ({})", write.op().brief(), run.outcome_label(write).text);
+            let look = format!("bold {}", run.hue_of(write.client()));
+            top = canvas.note(&look, top, &note) - MARGIN;
+        }
+    }
+    top
+}
+
+/// Returns the current and then the replaced entries at an index, each with a phrase that says what became of it.
+fn entries_with_fates<'a>(logs: &'a [ServerLog<'_>], index: u64) -> Vec<(&'a LogEntry, String)> {
+    let mut entries = Vec::new();
+    for entry in logs.iter().filter_map(|log| log.entry(index)) {
+        entries.push((entry, format!("is in slot {index}, too")));
+    }
+    for log in logs {
+        let Some(old) = log.replaced_entry(index) else { continue };
+        let fate = match log.status.log.iter().find(|entry| entry.command == old.command) {
+            Some(moved) => format!("has lost slot {index}, and is now in slot {}", moved.index),
+            None => format!("has lost slot {index}"),
+        };
+        entries.push((old, fate));
+    }
+    entries
+}
+
+fn main_entry<'a>(logs: &'a [ServerLog<'_>], index: u64) -> Option<&'a LogEntry> {
+    let entries = || logs.iter().filter_map(|log| log.entry(index));
+    entries().find(|entry| is_committed(entry)).or_else(|| entries().next())
+}
+
+fn recent_write_in<'a>(run: RunView<'a>, entry: &LogEntry) -> Option<&'a Operation> {
+    run.player
+        .history()
+        .latest(run.world.now())
+        .take(OPERATIONS_MAX)
+        .find(|operation| operation.op().is_write() && entry.has(operation.id))
+}

@@ -1,0 +1,167 @@
+//! Draws a hash ring: arcs in the colors of the shards that own them, and a dot for each key just inside.
+//!
+//! Positions on the ring are fractions of a full turn, clockwise from the top. Each arc ends at a *token*, which is the
+//! position of its shard on the ring. All lengths are in pixels.
+
+use std::f64::consts::TAU;
+
+use super::{RingFigure, draw_dots};
+use crate::figure::canvas::{Canvas, MIDDLE, extend_path};
+use crate::figure::labels::Spot;
+use crate::geometry::{Point, point};
+use crate::keyspace::{Keyspace, RingArc, standing_by};
+use crate::markup::number;
+
+/// With more arcs than this, their tokens are not drawn.
+const TOKENS_MAX: usize = 20;
+/// With more keys than this, their names are not shown.
+const NAMED_KEYS_MAX: usize = 12;
+/// With more keys than this, their dots are small, and spread over several concentric tracks.
+const LARGE_DOTS_MAX: usize = 40;
+
+/// The room around the ring, into which the tokens extend.
+const PADDING: f64 = 16.0;
+const TOKEN_RADIUS: f64 = 14.0;
+const UNLABELED_TOKEN_RADIUS: f64 = 3.0;
+const TOKEN_LABEL_CHARS: usize = 3;
+
+const LARGE_DOT_DIAMETER: u64 = 9;
+const SMALL_DOT_DIAMETER: u64 = 5;
+/// How far inside the ring large dots lie.
+const LARGE_DOT_INSETS: &[f64] = &[22.0];
+/// How far inside the ring each track of small dots lies.
+const SMALL_DOT_INSETS: &[f64] = &[19.0, 25.0, 31.0, 37.0];
+const KEY_NAME_INSET: f64 = 42.0;
+
+const SPARE_RADIUS: f64 = 20.0;
+/// Where the spare shard waits, relative to the center of the ring.
+const SPARE_OFFSET: Point = point(0.0, -8.0);
+/// Where the spare shard waits if the number of moved keys occupies the center.
+const DISPLACED_SPARE_OFFSET: Point = point(0.0, 30.0);
+/// Where the hint to drag the spare shard goes, relative to that shard.
+const HINT_OFFSET: Point = point(0.0, 32.0);
+
+/// Whether the ring is sparse enough to show the names of its tokens or of its keys.
+pub(super) fn has_labels(keyspace: &Keyspace) -> bool {
+    keyspace.arcs.len() <= TOKENS_MAX || keyspace.dots.len() <= NAMED_KEYS_MAX
+}
+
+pub(super) struct RingCircle<'a> {
+    figure: &'a RingFigure<'a>,
+    keyspace: &'a Keyspace,
+    center: Point,
+    radius: f64,
+}
+
+impl<'a> RingCircle<'a> {
+    /// Fits the ring into a square whose sides have the length `size`.
+    pub(super) fn new(figure: &'a RingFigure<'a>, center: Point, size: f64) -> Self {
+        Self { figure, keyspace: &figure.keyspace, center, radius: size / 2.0 - PADDING }
+    }
+
+    pub(super) fn draw(&self, canvas: &mut Canvas) {
+        for (index, shard) in self.figure.view.shards.iter().enumerate() {
+            let hue = self.figure.shard_hue(&shard.nodes);
+            self.draw_arcs(canvas, index, hue);
+            self.draw_keys(canvas, index, hue);
+        }
+        if self.keyspace.arcs.len() <= TOKENS_MAX {
+            self.draw_tokens(canvas);
+        }
+        if self.keyspace.dots.len() <= NAMED_KEYS_MAX {
+            for dot in &self.keyspace.dots {
+                let at = self.inside_ring(dot.at, KEY_NAME_INSET);
+                canvas.label("", dot.key.as_str(), &[Spot { at, anchor: MIDDLE }]);
+            }
+        }
+        if self.keyspace.moved > 0 {
+            canvas.text("strong", self.center, MIDDLE, &format!("{} move", self.keyspace.moved));
+        }
+        self.draw_spare(canvas);
+    }
+
+    fn draw_arcs(&self, canvas: &mut Canvas, shard: usize, hue: &str) {
+        let mut path = String::new();
+        for arc in self.keyspace.arcs.iter().filter(|arc| arc.shard == shard) {
+            extend_path(&mut path, 'M', self.on_ring(arc.from));
+            // Draw each arc in two halves, because SVG omits an arc that ends where it begins, as a full circle does.
+            for end in [(arc.from + arc.to) / 2.0, arc.to] {
+                path.push_str(&format!("A{0} {0} 0 0 1", number(self.radius)));
+                extend_path(&mut path, ' ', self.on_ring(end));
+            }
+        }
+        canvas.path(&format!("stroke wide arc {hue}"), path);
+    }
+
+    fn draw_keys(&self, canvas: &mut Canvas, shard: usize, hue: &str) {
+        let is_crowded = self.keyspace.dots.len() > LARGE_DOTS_MAX;
+        let diameter = if is_crowded { SMALL_DOT_DIAMETER } else { LARGE_DOT_DIAMETER };
+        let insets = if is_crowded { SMALL_DOT_INSETS } else { LARGE_DOT_INSETS };
+
+        for has_moved in [false, true] {
+            // If any keys have moved, the others are faded, so that the moved ones stand out.
+            let fade = if !has_moved && self.keyspace.moved > 0 { "ahead" } else { "" };
+            let mut centers = self
+                .keyspace
+                .dots
+                .iter()
+                .zip(insets.iter().cycle())
+                .filter(|(key, _)| key.shard == shard && key.has_moved == has_moved)
+                .map(|(key, inset)| self.inside_ring(key.at, *inset));
+            draw_dots(canvas, &format!("{hue} {fade}"), diameter, &mut centers);
+        }
+    }
+
+    fn draw_tokens(&self, canvas: &mut Canvas) {
+        // An arc that crosses the top of the ring is split in two there, but has no token at the split.
+        let all_arcs = &self.keyspace.arcs;
+        let wraps_around = all_arcs.first().map(|arc| arc.shard) == all_arcs.last().map(|arc| arc.shard);
+        let mut arcs: Vec<&RingArc> = all_arcs.iter().filter(|arc| !wraps_around || arc.to < 1.0).collect();
+
+        // If two tokens are too close for both to get a label, the longer arc wins. Otherwise its many keys would seem
+        // to belong to the neighboring shard.
+        let length = |arc: &RingArc| arc.to - arc.from;
+        arcs.sort_by(|one, other| length(other).total_cmp(&length(one)));
+
+        for arc in arcs {
+            let shard = &self.figure.view.shards[arc.shard];
+            let hue = self.figure.shard_hue(&shard.nodes);
+            let name = self.figure.shard_label(&shard.name, &shard.nodes);
+            let short_name: String = name.chars().take(TOKEN_LABEL_CHARS).collect();
+
+            let at = self.on_ring(arc.to);
+            let is_labeled = canvas.label(hue, &short_name, &[Spot { at, anchor: MIDDLE }]);
+            let radius = if is_labeled { TOKEN_RADIUS } else { UNLABELED_TOKEN_RADIUS };
+            canvas.dot(&format!("outline thick {hue}"), at, radius);
+        }
+    }
+
+    /// Draws the first spare shard inside the ring, if the reader may add it by dragging it onto the ring.
+    fn draw_spare(&self, canvas: &mut Canvas) {
+        let Some((right, down)) = self.figure.run.options.spare else { return };
+        let Some((name, servers)) = standing_by(self.figure.run.player).into_iter().next() else { return };
+
+        let is_center_free = self.keyspace.moved == 0;
+        let home = self.center + if is_center_free { SPARE_OFFSET } else { DISPLACED_SPARE_OFFSET };
+        let drag = point(right, down);
+        let hue = self.figure.shard_hue(&servers);
+        canvas.dot(&format!("outline thick grip {hue}"), home + drag, SPARE_RADIUS);
+        // The playground's pointer handler looks for this attribute.
+        canvas.set_attribute("data-spare", servers[0].0.into());
+        canvas.text(&format!("strong {hue}"), home + drag, MIDDLE, self.figure.shard_label(&name, &servers));
+
+        if drag == Point::ORIGIN && is_center_free {
+            canvas.text("muted", home + HINT_OFFSET, MIDDLE, "drag it to the ring");
+        }
+    }
+
+    fn on_ring(&self, position: f64) -> Point {
+        self.inside_ring(position, 0.0)
+    }
+
+    fn inside_ring(&self, position: f64, inset: f64) -> Point {
+        let radius = self.radius - inset;
+        let angle = position * TAU;
+        point(self.center.x + radius * angle.sin(), self.center.y - radius * angle.cos())
+    }
+}

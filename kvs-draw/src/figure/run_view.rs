@@ -1,0 +1,156 @@
+//! The run that a figure draws, with the names, colors and labels that all figures share.
+
+use kvs_process::model::Outcome;
+use kvs_process::process::NodeId;
+use kvs_process::status::LogEntry;
+use kvs_process::store::ClusterConfig;
+use kvs_sim::Operation;
+use kvs_sim::schedule::SceneHeader;
+use kvs_sim::world::World;
+
+use super::FigureOptions;
+use crate::colors::{MUTED_HUE, hue_of_client};
+use crate::player::{Player, Stamp};
+
+/// The most operations that a figure looks through in one search, so that a long run doesn't slow down drawing.
+pub(super) const SEARCH_LIMIT: usize = 200;
+
+/// Everything that a figure is drawn from: a run at one moment, and the figure's options.
+#[derive(Clone, Copy)]
+pub(super) struct RunView<'a> {
+    pub(super) player: &'a Player,
+    pub(super) options: &'a FigureOptions<'a>,
+    pub(super) config: &'a ClusterConfig,
+    /// The player's world, unless this view comes from [`Self::for_cards`].
+    pub(super) world: &'a World,
+}
+
+impl<'a> RunView<'a> {
+    pub(super) fn new(player: &'a Player, options: &'a FigureOptions<'a>) -> Self {
+        Self { player, options, config: player.config(), world: player.world() }
+    }
+
+    /// Returns the view for the cards that show each server's state, or None if there are no cards. In the debugger,
+    /// the cards show the world at the cursor.
+    pub(super) fn for_cards(self) -> Option<Self> {
+        match self.options.cursor {
+            Some(cursor) => Some(Self { world: cursor.world?, ..self }),
+            None => Some(self),
+        }
+    }
+
+    pub(super) fn name(self, node: NodeId) -> &'a str {
+        self.player.names().name(node)
+    }
+
+    pub(super) fn now(self) -> Stamp {
+        Stamp { time: self.world.now(), inputs: self.player.inputs_done() }
+    }
+
+    pub(super) fn hides(self, node: NodeId) -> bool {
+        self.options.hidden.iter().any(|name| self.player.names().node(name) == Some(node))
+    }
+
+    /// Whether the figure should avoid saying that a log entry or a proposal is a no-op.
+    pub(super) fn hides_no_ops(self) -> bool {
+        self.options.hidden.iter().any(|name| name == SceneHeader::NO_OP)
+    }
+
+    /// Returns the color of a client, or an empty string for a server.
+    pub(super) fn hue_of(self, node: NodeId) -> &'static str {
+        hue_of_client(self.config, node)
+    }
+
+    /// Returns the color of the client whose request is in a log entry, or gray if there is no such client.
+    pub(super) fn hue_of_entry(self, entry: &LogEntry) -> &'static str {
+        let hue = entry.requests().next().map_or("", |request| self.hue_of(request.client.node));
+        if hue.is_empty() { MUTED_HUE } else { hue }
+    }
+
+    /// Returns the color of the client that last wrote this value. A write that was refused doesn't count.
+    pub(super) fn hue_of_value(self, key: &str, value: &str) -> &'static str {
+        let value = without_version(value);
+        self.player
+            .history()
+            .latest(self.world.now())
+            .take(SEARCH_LIMIT)
+            .filter(|operation| !self.outcome(operation).is_some_and(Outcome::is_refused))
+            .find(|operation| puts_value(operation, key, value))
+            .map_or(MUTED_HUE, |operation| self.hue_of(operation.client()))
+    }
+
+    /// Returns the outcome of an operation if its client knows it by now.
+    pub(super) fn outcome(self, operation: &'a Operation) -> Option<&'a Outcome> {
+        operation.ended.as_ref().filter(|ended| ended.at <= self.world.now()).map(|ended| &ended.outcome)
+    }
+
+    pub(super) fn outcome_label(self, operation: &'a Operation) -> OutcomeLabel {
+        OutcomeLabel::new(operation, self.outcome(operation))
+    }
+
+    /// Describes an operation in the form `client: request → outcome`.
+    pub(super) fn describe_operation(self, operation: &'a Operation) -> String {
+        format!("{}: {} → {}", self.name(operation.client()), operation.op(), self.outcome_label(operation).text)
+    }
+
+    /// Returns why a server can't work now: it is `crashed`, `paused`, or `cut off` from at least half of `peers`.
+    pub(super) fn current_fault(self, node: NodeId, peers: &[NodeId]) -> Option<&'static str> {
+        if !self.world.is_up(node) {
+            return Some("crashed");
+        }
+        if self.world.is_paused(node) {
+            return Some("paused");
+        }
+        let unreachable = peers.iter().filter(|peer| self.world.is_cut(node, **peer)).count();
+        let is_cut_off = unreachable > 0 && unreachable * 2 >= peers.len();
+        is_cut_off.then_some("cut off")
+    }
+}
+
+/// Strips the version from a formatted value, so that `red v3` becomes `red`.
+fn without_version(value: &str) -> &str {
+    match value.rsplit_once(" v") {
+        // A closing quote means that the supposed version is part of the value.
+        Some((plain, version)) if version.starts_with(char::is_numeric) && !version.ends_with('"') => plain,
+        _ => value,
+    }
+}
+
+fn puts_value(operation: &Operation, key: &str, value: &str) -> bool {
+    operation
+        .op()
+        .puts()
+        .iter()
+        .any(|(put_key, put_value)| put_key.to_string() == key && put_value.to_string() == value)
+}
+
+/// How a figure shows the outcome of an operation.
+pub(super) struct OutcomeLabel {
+    /// The color, as a CSS class without its prefix. Empty for the normal color of text.
+    pub(super) tone: &'static str,
+    pub(super) text: String,
+}
+
+impl OutcomeLabel {
+    /// Creates the label for an outcome, which is None while the client is waiting. Only a confirmation is green.
+    pub(super) fn new(operation: &Operation, outcome: Option<&Outcome>) -> Self {
+        let label = |tone, text: &str| Self { tone, text: text.into() };
+        match outcome {
+            None => label("muted", "waits…"),
+            Some(outcome) if outcome.is_refused() => label("muted", "refused"),
+            Some(Outcome::Ok(response)) if response.is_confirmation() => label("good", "ok ✓"),
+            Some(Outcome::Ok(response)) if matches!(response.values(), Some([])) => label("", "nothing"),
+            Some(Outcome::Ok(response)) => Self { tone: "", text: response.to_string() },
+            Some(_) if operation.op().is_write() => label("muted", "not confirmed"),
+            Some(_) => label("muted", "no reply"),
+        }
+    }
+}
+
+/// Returns a copy of the world in which a server has crashed and restarted, to see what it would recover from its disk.
+pub(super) fn restarted(world: &World, node: NodeId) -> World {
+    let mut later = world.clone();
+    later.crash(node, &mut ());
+    later.restart(node, &mut ());
+    later
+}

@@ -1,0 +1,218 @@
+//! Reconstructs rounds of voting from the messages in a run's trace.
+//!
+//! In a *round*, a leader sends one question to all voters, such as a prepare or an accept request of Paxos. Each
+//! message's label says which round it belongs to, and whether it asks, agrees or refuses. A vote counts as soon as the
+//! voter sends it, even if it never reaches the leader.
+
+use kvs_process::message::{RoundId, RoundStep};
+use kvs_process::process::NodeId;
+use kvs_process::status::Ballot;
+use kvs_process::store::invariant::Loss;
+use kvs_sim::{TraceEntry, TraceEvent};
+
+/// How many of the latest trace entries are read.
+const ENTRIES_MAX: usize = 8_000;
+
+/// Returns at most `limit` of the latest rounds, in the order in which voters began to answer them.
+pub(super) fn latest_rounds(trace: &[TraceEntry], limit: usize) -> Vec<VoteRound> {
+    let mut collector = RoundCollector { rounds: Vec::new(), limit };
+    let recent = &trace[trace.len().saturating_sub(ENTRIES_MAX)..];
+    for (position, entry) in recent.iter().enumerate() {
+        collector.read(position, &entry.what);
+    }
+    let mut rounds = collector.rounds;
+
+    // If a newer round overtakes an older one and makes the voters refuse it, the newer round should appear first.
+    rounds.sort_by_key(|round| round.position);
+
+    // In a quorum read or write, the leader is a replica too, and votes without sending itself a message.
+    for round in &mut rounds {
+        if matches!(round.id, RoundId::Read(_) | RoundId::Write(_)) && round.vote(round.leader).is_none() {
+            round.votes.push((round.leader, Vote::Yes("own copy".into())));
+        }
+    }
+    rounds
+}
+
+/// A question to all voters, and their replies.
+pub(super) struct VoteRound {
+    pub(super) leader: NodeId,
+    pub(super) id: RoundId,
+    /// What the leader asks for, in a few words.
+    pub(super) question: String,
+    /// The value that the voters should store. Empty if the round only asks for promises or values.
+    pub(super) value: String,
+    pub(super) is_no_op: bool,
+    /// The voters whose promise fails to report a value that they had accepted earlier.
+    pub(super) forgetful_voters: Vec<NodeId>,
+    /// Oldest first. Only the last entry of each voter counts.
+    votes: Vec<(NodeId, Vote)>,
+    /// The position in the trace of the first reply or, while there is none, of the first question.
+    position: usize,
+    /// The first slot whose accepted value a promise must report.
+    first_slot: u64,
+}
+
+/// What has become of the question to one voter.
+#[derive(Clone, PartialEq)]
+pub(super) enum Vote {
+    /// The question was sent, but the voter hasn't replied yet.
+    Pending,
+    /// The question was lost, for this reason.
+    Lost(&'static str),
+    /// The voter refused, because it has promised this higher ballot.
+    No(Ballot),
+    /// The voter agreed, and reported that it has this value. The text is empty if it reported none.
+    Yes(String),
+}
+
+impl Vote {
+    fn is_reply(&self) -> bool {
+        matches!(self, Self::Yes(_) | Self::No(_))
+    }
+}
+
+impl VoteRound {
+    /// Creates the round that a question opens.
+    fn new(leader: NodeId, id: RoundId, step: RoundStep, position: usize) -> Self {
+        let mut round = Self {
+            leader,
+            id,
+            question: "store".into(),
+            value: String::new(),
+            is_no_op: step == RoundStep::Store(None),
+            forgetful_voters: Vec::new(),
+            votes: Vec::new(),
+            position,
+            first_slot: 0,
+        };
+        match step {
+            RoundStep::Ask { words, first_slot } => {
+                round.question = words;
+                round.first_slot = first_slot;
+            }
+            RoundStep::Store(Some(value)) => round.value = value,
+            _ => round.value = "no-op".into(),
+        }
+        if let Some(slot) = round.slot() {
+            round.question = format!("slot {slot}: {}?", round.value);
+        }
+        round
+    }
+
+    /// The slot of the log for which the round proposes a value, if it does.
+    fn slot(&self) -> Option<u64> {
+        match self.id {
+            RoundId::Accept(_, slot) => Some(slot),
+            _ => None,
+        }
+    }
+
+    pub(super) fn stores_value(&self) -> bool {
+        !self.value.is_empty()
+    }
+
+    pub(super) fn vote(&self, voter: NodeId) -> Option<&Vote> {
+        self.votes.iter().rfind(|(node, _)| *node == voter).map(|(_, vote)| vote)
+    }
+
+    pub(super) fn has_yes(&self, voter: NodeId) -> bool {
+        matches!(self.vote(voter), Some(Vote::Yes(_)))
+    }
+
+    pub(super) fn count_yes(&self, voters: &[NodeId]) -> usize {
+        voters.iter().filter(|voter| self.has_yes(**voter)).count()
+    }
+
+    pub(super) fn count_no(&self, voters: &[NodeId]) -> usize {
+        voters.iter().filter(|voter| matches!(self.vote(**voter), Some(Vote::No(_)))).count()
+    }
+
+    /// Whether the two rounds propose different values for the same slot.
+    pub(super) fn contradicts(&self, other: &Self) -> bool {
+        self.slot().is_some() && self.slot() == other.slot() && self.value != other.value
+    }
+
+    fn record_vote(&mut self, voter: NodeId, vote: Vote, position: usize) {
+        // A resent question doesn't erase a reply, and a later refusal doesn't take back a yes.
+        let is_superseded = match self.vote(voter) {
+            Some(Vote::Yes(_)) => true,
+            Some(Vote::No(_)) => !matches!(vote, Vote::Yes(_)),
+            _ => false,
+        };
+        if is_superseded {
+            return;
+        }
+
+        let is_first_reply = vote.is_reply() && !self.votes.iter().any(|(_, earlier)| earlier.is_reply());
+        if is_first_reply {
+            self.position = position;
+        }
+        self.votes.push((voter, vote));
+    }
+}
+
+/// Reads trace events in order, and keeps the `limit` rounds that were opened last.
+struct RoundCollector {
+    rounds: Vec<VoteRound>,
+    limit: usize,
+}
+
+impl RoundCollector {
+    fn read(&mut self, position: usize, event: &TraceEvent) {
+        let (TraceEvent::Sent { from, to, ref message, .. } | TraceEvent::Lost { from, to, ref message, .. }) = *event
+        else {
+            return;
+        };
+        let Some((id, step)) = message.label().round() else { return };
+
+        match step {
+            RoundStep::Ask { .. } | RoundStep::Store(_) => {
+                let index = match self.find(from, id) {
+                    Some(index) => index,
+                    None => self.open(VoteRound::new(from, id, step, position)),
+                };
+                let vote = match event {
+                    TraceEvent::Lost { why: Loss::Cut, .. } => Vote::Lost("cut off"),
+                    TraceEvent::Lost { .. } => Vote::Lost("lost"),
+                    _ => Vote::Pending,
+                };
+                self.rounds[index].record_vote(to, vote, position);
+            }
+            RoundStep::Yes { has, slots, first_slot } => {
+                let Some(index) = self.find(to, id) else { return };
+                // A promise needn't report slots that the voter has deleted, or that the leader didn't ask about.
+                let first_slot = first_slot.max(self.rounds[index].first_slot);
+                if matches!(id, RoundId::Prepare(_)) && self.omits_accepted_slot(from, &slots, first_slot) {
+                    self.rounds[index].forgetful_voters.push(from);
+                }
+                self.rounds[index].record_vote(from, Vote::Yes(has), position);
+            }
+            RoundStep::No(promised) => {
+                let Some(index) = self.find(to, id) else { return };
+                self.rounds[index].record_vote(from, Vote::No(promised), position);
+            }
+        }
+    }
+
+    fn find(&self, leader: NodeId, id: RoundId) -> Option<usize> {
+        self.rounds.iter().position(|round| round.leader == leader && round.id == id)
+    }
+
+    /// Adds a round, dropping the oldest one if necessary. Returns the index of the new round.
+    fn open(&mut self, round: VoteRound) -> usize {
+        let excess = (self.rounds.len() + 1).saturating_sub(self.limit);
+        self.rounds.drain(..excess);
+        self.rounds.push(round);
+        self.rounds.len() - 1
+    }
+
+    /// Whether the voter has accepted a value for some slot from `first_slot` on that is missing from `reported`.
+    fn omits_accepted_slot(&self, voter: NodeId, reported: &[u64], first_slot: u64) -> bool {
+        self.rounds
+            .iter()
+            .filter(|round| round.has_yes(voter))
+            .filter_map(VoteRound::slot)
+            .any(|slot| slot >= first_slot && !reported.contains(&slot))
+    }
+}

@@ -1,0 +1,206 @@
+//! Changes the player's run, with undo and redo.
+//!
+//! There are two kinds of changes, each with its own [`UndoStacks`]. An input *branches* the run: it replaces the end
+//! of the recording, and the old end is saved as a [`RecordingTail`]. A restart or a new configuration *replaces* the
+//! run, which becomes a [`ReplacedRun`]. Undo first takes back the branches of the current run, and then returns to the
+//! previous run.
+
+use std::mem;
+
+use kvs_process::store::ClusterConfig;
+use kvs_process::time::Time;
+use kvs_sim::world::Moment;
+use kvs_sim::{Input, Recording};
+
+use super::timeline::{SeekTarget, common_inputs};
+use super::{Changes, CommandError, Player};
+
+/// The maximum number of replaced runs that undo can return to.
+const REPLACED_RUNS_MAX: usize = 50;
+
+/// What undo and redo would restore. Each of them takes the last item of its stack.
+pub(super) struct UndoStacks<T> {
+    undo: Vec<T>,
+    redo: Vec<T>,
+}
+
+impl<T> Default for UndoStacks<T> {
+    fn default() -> Self {
+        Self { undo: Vec::new(), redo: Vec::new() }
+    }
+}
+
+/// An alternative end of the recording: `inputs` replace all of its inputs from the index `start` on.
+pub(super) struct RecordingTail {
+    start: usize,
+    inputs: Vec<(Moment, Input)>,
+}
+
+/// A run that the player has left, and can return to.
+pub(super) struct ReplacedRun {
+    recording: Recording,
+    left_at: Time,
+    branches: UndoStacks<RecordingTail>,
+}
+
+impl Player {
+    /// Whether there is something to undo.
+    pub fn can_undo(&self) -> bool {
+        !self.branches.undo.is_empty() || self.can_restore_replaced()
+    }
+
+    /// Whether there is something to redo.
+    pub fn can_redo(&self) -> bool {
+        !self.branches.redo.is_empty() || !self.replaced_runs.redo.is_empty()
+    }
+
+    /// Whether there is a replaced run to return to.
+    pub fn can_restore_replaced(&self) -> bool {
+        !self.replaced_runs.undo.is_empty()
+    }
+
+    pub(super) fn undo(&mut self) -> Changes {
+        let Some(tail) = self.branches.undo.pop() else { return self.undo_replacement() };
+        let undone = self.swap_tail(tail);
+        self.branches.redo.push(undone);
+        Changes::BRANCH
+    }
+
+    pub(super) fn redo(&mut self) -> Changes {
+        let Some(tail) = self.branches.redo.pop() else { return self.redo_replacement() };
+        let replaced = self.swap_tail(tail);
+        self.branches.undo.push(replaced);
+        Changes::BRANCH
+    }
+
+    /// Applies an input now, in place of all inputs that were recorded after the current moment.
+    pub(super) fn apply_input(&mut self, input: Input) -> Result<Changes, CommandError> {
+        let index = self.inputs_done();
+        let old_tail = self.tail_from(index);
+        let is_call = matches!(input, Input::Call { .. });
+        self.timeline.apply_input(input)?;
+        self.save_branch(old_tail);
+
+        if is_call && self.settings.follows_requests {
+            self.follow(index);
+        } else {
+            self.update_followed_path(index);
+        }
+
+        self.violation_stop = None;
+        self.dismissed.retain(|violation| violation.inputs <= index);
+        let hit_violation = self.pause_at_violation();
+        Ok(Changes { playback: hit_violation, broken: hit_violation, ..Changes::BRANCH })
+    }
+
+    /// Switches to a recording with different inputs, which may include past ones, and seeks to `time` in it.
+    pub(super) fn change_recording(&mut self, recording: Recording, time: Time) -> Changes {
+        let first_changed = common_inputs(self.recording(), &recording);
+        let old_tail = self.tail_from(first_changed);
+        self.timeline.replace_recording(recording);
+        self.seek(SeekTarget::Time(time));
+        self.save_branch(old_tail);
+        self.update_followed_path(first_changed);
+        Changes::BRANCH
+    }
+
+    fn tail_from(&self, start: usize) -> RecordingTail {
+        RecordingTail { start, inputs: self.recording().inputs()[start..].to_vec() }
+    }
+
+    fn save_branch(&mut self, old_tail: RecordingTail) {
+        self.branches.undo.push(old_tail);
+        self.branches.redo.clear();
+        self.replaced_runs.redo.clear();
+    }
+
+    /// Replaces the end of the recording without changing the current time. Returns the old end.
+    fn swap_tail(&mut self, tail: RecordingTail) -> RecordingTail {
+        let mut recording = self.recording().clone();
+        let old_inputs = recording.swap_tail(tail.start, tail.inputs);
+        self.timeline.replace_recording(recording);
+        self.continue_seek();
+        self.update_followed_path(tail.start);
+        RecordingTail { start: tail.start, inputs: old_inputs }
+    }
+
+    /// Repeats the run with a new configuration. If that describes a different store, starts an empty run instead.
+    pub(super) fn reconfigure(&mut self, config: ClusterConfig) -> Result<Changes, CommandError> {
+        config.validate()?;
+        if config.name() != self.config().name() {
+            return Ok(self.replace_run(Recording::new(config, self.recording().seed)));
+        }
+
+        // If only the names of nodes have changed, the inputs can stay exactly as they are.
+        let mut renamed = self.recording().clone();
+        renamed.config.names.clone_from(&config.names);
+        if renamed.config == config {
+            return Ok(self.open(renamed, self.now()));
+        }
+
+        let (recording, time) = kvs_sim::edit::with_options(self.recording(), self.now(), &config);
+        Ok(self.open(recording, time))
+    }
+
+    pub(super) fn restart(&mut self, seed: u64) -> Changes {
+        self.replace_run(Recording::new(self.config().clone(), seed))
+    }
+
+    /// Replaces the run, and seeks to `time`. This can be undone.
+    pub(super) fn open(&mut self, recording: Recording, time: Time) -> Changes {
+        let changes = self.replace_run(recording);
+        self.seek(SeekTarget::Time(time));
+        changes
+    }
+
+    /// Like [`open`](Self::open), but forgets all other runs.
+    pub(super) fn load(&mut self, recording: Recording, time: Time) -> Changes {
+        self.replaced_runs = UndoStacks::default();
+        self.reset(recording);
+        self.seek(SeekTarget::Time(time));
+        Changes::RUN
+    }
+
+    fn replace_run(&mut self, recording: Recording) -> Changes {
+        let current = self.leave_run();
+        self.replaced_runs.undo.push(current);
+        self.replaced_runs.redo.clear();
+        if self.replaced_runs.undo.len() > REPLACED_RUNS_MAX {
+            self.replaced_runs.undo.remove(0);
+        }
+        self.reset(recording);
+        Changes::RUN
+    }
+
+    pub(super) fn undo_replacement(&mut self) -> Changes {
+        let Some(previous) = self.replaced_runs.undo.pop() else { return Changes::default() };
+        let current = self.leave_run();
+        self.replaced_runs.redo.push(current);
+        self.return_to(previous)
+    }
+
+    fn redo_replacement(&mut self) -> Changes {
+        let Some(next) = self.replaced_runs.redo.pop() else { return Changes::default() };
+        let current = self.leave_run();
+        self.replaced_runs.undo.push(current);
+        self.return_to(next)
+    }
+
+    fn leave_run(&mut self) -> ReplacedRun {
+        let branches = mem::take(&mut self.branches);
+        ReplacedRun { recording: self.recording().clone(), left_at: self.now(), branches }
+    }
+
+    fn return_to(&mut self, run: ReplacedRun) -> Changes {
+        self.reset(run.recording);
+        self.seek(SeekTarget::Time(run.left_at));
+        self.branches = run.branches;
+        Changes::RUN
+    }
+
+    /// Starts over with another recording, and keeps only the settings and the replaced runs.
+    fn reset(&mut self, recording: Recording) {
+        let replaced_runs = mem::take(&mut self.replaced_runs);
+        *self = Self { settings: self.settings, replaced_runs, ..Self::new(recording) };
+    }
+}

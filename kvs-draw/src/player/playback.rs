@@ -1,0 +1,220 @@
+//! Moves the player through time, by playing, stepping and seeking.
+//!
+//! In each frame, the playground asks how much simulated time should pass, and then advances the player by that much.
+//! The answer depends on what there is to see: the run slows down to the chosen speed for interesting messages, and
+//! speeds up in between. A seek that is too long for one frame continues in the following frames.
+
+use kvs_process::client::ClientNode;
+use kvs_process::process::NodeId;
+use kvs_process::time::{Span, Time};
+
+use super::routine::{NetworkActivity, RecentWrites};
+use super::timeline::SeekTarget;
+use super::{Changes, Player};
+use crate::command::Speed;
+
+/// The most simulated time that a single skip covers.
+const SKIP_MAX: Span = Span::from_secs(10);
+/// How many times faster the run plays during [`NetworkActivity::Minor`].
+const MINOR_SPEEDUP: u64 = 2;
+/// How many times faster the run plays during [`NetworkActivity::Routine`].
+const ROUTINE_SPEEDUP: u64 = 6;
+/// How many steps are executed between two checks of whether the frame's time is used up.
+const STEPS_PER_TIME_CHECK: u64 = 64;
+
+/// What a seek does when one of its steps causes a violation.
+#[derive(Clone, Copy, PartialEq)]
+enum OnViolation {
+    Pause,
+    Continue,
+}
+
+impl Player {
+    /// Whether the run is playing.
+    pub fn is_playing(&self) -> bool {
+        self.is_playing
+    }
+
+    /// The playback speed.
+    pub fn speed(&self) -> Speed {
+        self.settings.speed
+    }
+
+    /// Whether a seek is still in progress.
+    pub fn is_seeking(&self) -> bool {
+        self.timeline.seek_target().is_some()
+    }
+
+    /// The time at which the current seek will end. None if there is no seek, or if its target is a step.
+    pub fn destination(&self) -> Option<Time> {
+        match self.timeline.seek_target()? {
+            SeekTarget::Time(time) => Some(time),
+            SeekTarget::Step(_) => None,
+        }
+    }
+
+    /// Whether no client is waiting for a reply, and all messages in flight are routine, such as heartbeats.
+    pub fn is_quiet(&self) -> bool {
+        let is_idle = |client: NodeId| self.world().node(client).as_client().is_none_or(ClientNode::is_idle);
+        self.config().client_ids().all(is_idle) && self.network_activity() <= NetworkActivity::Routine
+    }
+
+    /// Returns the simulated time that should pass in `elapsed_ms` of real time.
+    ///
+    /// The chosen speed applies while an interesting message is in flight. Acknowledgments and routine messages fly
+    /// faster, and an idle network plays in real time. If the player follows a request, each step of that request takes
+    /// about the same real time.
+    pub fn passes(&mut self, elapsed_ms: f64) -> Span {
+        if let Some(span) = self.simulated_time_on_path(elapsed_ms) {
+            return span;
+        }
+
+        let normal = self.speed().passes(elapsed_ms);
+        let real_time = Speed::REAL.passes(elapsed_ms);
+        if normal >= real_time || self.is_seeking() {
+            return normal;
+        }
+        let faster = match self.network_activity() {
+            NetworkActivity::Busy => return normal,
+            NetworkActivity::Minor => normal.saturating_mul(MINOR_SPEEDUP).min(real_time),
+            NetworkActivity::Routine => normal.saturating_mul(ROUTINE_SPEEDUP).min(real_time),
+            NetworkActivity::Idle => real_time,
+        };
+
+        // Don't hurry past the next event, because it may send an interesting message.
+        let until_next_event = self.next_instant().map_or(faster, |next| next.since(self.now()));
+        faster.min(until_next_event).max(normal)
+    }
+
+    /// Returns for how many real milliseconds the picture of a playing run will stand still, so that the caller can
+    /// skip frames. Returns None if something is moving now.
+    pub fn rest_ms(&mut self) -> Option<f64> {
+        let shows_countdown = |server| self.world().node(server).status().timer.is_some();
+        let is_moving = self.is_seeking()
+            || self.end_of_path_playback().is_some()
+            || self.config().server_ids().any(shows_countdown)
+            || self.network_activity() != NetworkActivity::Idle;
+        if is_moving {
+            return None;
+        }
+
+        let Some(next) = self.next_instant() else { return Some(f64::INFINITY) };
+        let simulated_ms = next.since(self.now()).as_us() as f64 / 1_000.0;
+        // An idle network never plays slower than real time.
+        Some(simulated_ms / self.speed().factor().max(1.0))
+    }
+
+    fn network_activity(&self) -> NetworkActivity {
+        RecentWrites::new(self).network_activity()
+    }
+
+    /// Finishes the current seek. If there is none and the run is playing, advances it at exactly the chosen speed.
+    /// `elapsed_ms` is the real time since the last frame.
+    pub fn advance(&mut self, elapsed_ms: f64) -> Changes {
+        self.pass_while(self.speed().passes(elapsed_ms), || true)
+    }
+
+    /// Continues the current seek. If there is none and the run is playing, advances it by `span` of simulated time.
+    /// Stops early when `has_time` returns false.
+    pub fn pass_while(&mut self, span: Span, has_time: impl FnMut() -> bool) -> Changes {
+        if self.is_seeking() {
+            self.run_seek(u64::MAX, OnViolation::Continue, has_time);
+            return Changes::TIME;
+        }
+        if !self.is_playing || span == Span::ZERO {
+            return Changes::default();
+        }
+
+        let pause_at = if self.pauses_on_path() { self.end_of_path_playback() } else { None };
+        let span = pause_at.map_or(span, |pause_at| span.min(pause_at.since(self.now())));
+        self.timeline.start_advancing(span);
+        let hit_violation = self.run_seek(u64::MAX, OnViolation::Pause, has_time);
+        // If the frame ran out of time, drop the rest of the span instead of catching up later.
+        self.timeline.stop_seek();
+
+        if pause_at == Some(self.now()) {
+            self.is_playing = false;
+        }
+        Changes { playback: !self.is_playing, broken: hit_violation, ..Changes::TIME }
+    }
+
+    pub(super) fn set_playing(&mut self, is_playing: bool) -> Changes {
+        self.is_playing = is_playing;
+        Changes::PLAYBACK
+    }
+
+    pub(super) fn step_forward(&mut self) -> Changes {
+        self.dismiss_violation();
+        self.is_playing = false;
+        let has_stepped = self.timeline.step();
+        let hit_violation = has_stepped && self.pause_at_violation();
+        Changes { broken: hit_violation, ..Changes::TIME_AND_PLAYBACK }
+    }
+
+    pub(super) fn step_back(&mut self) -> Changes {
+        self.is_playing = false;
+        if let Some(previous) = self.progress().checked_sub(1) {
+            self.seek(SeekTarget::Step(previous));
+        }
+        Changes::TIME_AND_PLAYBACK
+    }
+
+    /// Jumps ahead until the run [is quiet](Self::is_quiet) or violates a guarantee, but at most by [`SKIP_MAX`]. If
+    /// the player follows a request, jumps to where the playback of that request would end.
+    pub(super) fn skip(&mut self) -> Changes {
+        self.dismiss_violation();
+        self.is_playing = false;
+
+        if let Some(end) = self.end_of_path_playback() {
+            self.timeline.start_seek(SeekTarget::Time(end));
+            let hit_violation = self.run_seek(u64::MAX, OnViolation::Pause, || true);
+            return Changes { broken: hit_violation, ..Changes::TIME_AND_PLAYBACK };
+        }
+
+        let deadline = self.now() + SKIP_MAX;
+        for _ in 0..self.settings.step_limit {
+            if self.is_quiet() || self.next_instant().is_none_or(|next| next > deadline) {
+                break;
+            }
+            if !self.timeline.step() {
+                break;
+            }
+            if self.pause_at_violation() {
+                return Changes { broken: true, ..Changes::TIME_AND_PLAYBACK };
+            }
+        }
+        Changes::TIME_AND_PLAYBACK
+    }
+
+    /// Starts a seek, and executes as many steps as [the step limit](Self::set_step_limit) allows.
+    pub(super) fn seek(&mut self, target: SeekTarget) {
+        self.timeline.start_seek(target);
+        self.continue_seek();
+    }
+
+    /// Continues the current seek by as many steps as [the step limit](Self::set_step_limit) allows.
+    pub(super) fn continue_seek(&mut self) {
+        self.run_seek(self.settings.step_limit, OnViolation::Continue, || true);
+    }
+
+    /// Finishes the current seek, however long it takes.
+    pub fn finish_seek(&mut self) {
+        self.run_seek(u64::MAX, OnViolation::Continue, || true);
+    }
+
+    /// Continues the current seek by at most `steps_max` steps. Returns true if it paused at a violation.
+    fn run_seek(&mut self, steps_max: u64, on_violation: OnViolation, mut has_time: impl FnMut() -> bool) -> bool {
+        for step in 1..=steps_max {
+            if !self.timeline.seek_step() {
+                return false;
+            }
+            if on_violation == OnViolation::Pause && self.pause_at_violation() {
+                return true;
+            }
+            if step % STEPS_PER_TIME_CHECK == 0 && !has_time() {
+                return false;
+            }
+        }
+        false
+    }
+}

@@ -1,0 +1,187 @@
+//! The states that servers go through around the current moment, for figures that show how they change.
+//!
+//! Describing a server costs more than simulating a step, so the player's own replay doesn't do it. Instead, a
+//! [`StateRecorder`] runs a second replay, which only catches up when a figure asks for the states.
+
+use kvs_process::process::NodeId;
+use kvs_process::status::{Field, StatusSnapshot};
+use kvs_process::store::invariant::WorldEvent;
+use kvs_process::time::Time;
+use kvs_sim::world::Observer;
+use kvs_sim::{Recording, Replay};
+
+use super::keyframes::Keyframes;
+use super::stamp::Stamp;
+use super::stats::TRACKED_SERVERS_MAX;
+use super::stored_value::StoredValue;
+
+/// How many steps before the current one a new replay aims to start.
+const LOOK_BACK_STEPS: u64 = 2_000;
+/// How many steps past the current one the replay goes, if the run was rewound and they are known.
+const LOOK_AHEAD_STEPS: u64 = 1_000;
+/// The most steps that are replayed to reach the current one. A replay that is further behind is abandoned.
+const CATCH_UP_STEPS_MAX: u64 = 3_000;
+/// With more states than this, the recorder starts over. The limit must exceed what one catch-up can add.
+const STATES_MAX: usize = 6_000;
+
+/// The state of a server after a step that changed it.
+#[derive(Debug)]
+pub(crate) struct RecordedState {
+    pub(crate) step: u64,
+    pub(crate) time: Time,
+    /// The number of inputs up to this step.
+    pub(crate) inputs: usize,
+    pub(crate) node: NodeId,
+    /// The sender of the message that caused the change.
+    pub(crate) from: Option<NodeId>,
+    pub(crate) is_up: bool,
+    /// Empty while the server is down.
+    pub(crate) values: Vec<StoredValue>,
+    /// None while the server is down.
+    pub(crate) status: Option<StatusSnapshot>,
+    /// The variables that the server reports for display, such as whom it voted for.
+    pub(crate) fields: Vec<Field>,
+}
+
+impl RecordedState {
+    fn capture(replay: &Replay, node: NodeId, from: Option<NodeId>) -> Self {
+        let world = replay.sim().world();
+        let is_up = world.is_up(node);
+        let running = is_up.then(|| world.node(node));
+        Self {
+            step: replay.progress(),
+            time: world.now(),
+            inputs: replay.inputs_done(),
+            node,
+            from,
+            is_up,
+            values: running.map(|server| StoredValue::per_sibling(server)).unwrap_or_default(),
+            status: running.and_then(|server| server.status().snapshot()),
+            fields: running.map(|server| server.status().into_fields()).unwrap_or_default(),
+        }
+    }
+
+    pub(crate) fn stamp(&self) -> Stamp {
+        Stamp { time: self.time, inputs: self.inputs }
+    }
+
+    fn has_same_contents(&self, other: &Self) -> bool {
+        self.is_up == other.is_up
+            && self.values == other.values
+            && self.status == other.status
+            && self.fields == other.fields
+    }
+}
+
+/// Replays a part of the run, and records each change of a server.
+#[derive(Default)]
+pub(super) struct StateRecorder {
+    /// None if the next catch-up has to start over.
+    replay: Option<Replay>,
+    /// The step at which the replay started.
+    first_step: u64,
+    states: Vec<RecordedState>,
+}
+
+impl StateRecorder {
+    /// The states of all servers, oldest first.
+    pub(super) fn states(&self) -> &[RecordedState] {
+        &self.states
+    }
+
+    /// Records the states around the moment of `current`, looking ahead no further than `last_step`. Afterward, each
+    /// tracked server has at least one state at or before that moment.
+    pub(super) fn catch_up(
+        &mut self,
+        recording: &Recording,
+        keyframes: &Keyframes,
+        current: &Replay,
+        last_step: u64,
+        is_playing: bool,
+    ) {
+        let now = current.progress();
+        let has_fallen_behind = self.replay.as_ref().is_some_and(|replay| replay.progress() + CATCH_UP_STEPS_MAX < now);
+        if has_fallen_behind || now < self.first_step || self.states.len() > STATES_MAX {
+            self.replay = None;
+        }
+
+        let mut replay = self.replay.take().unwrap_or_else(|| {
+            let keyframe = keyframes.at_or_before(now.saturating_sub(LOOK_BACK_STEPS));
+            // A run that outpaces the recorder while playing would make it look back in every frame, which is too slow.
+            let is_outpaced = is_playing && has_fallen_behind;
+            let can_look_back = !is_outpaced && now - keyframe.progress() <= CATCH_UP_STEPS_MAX;
+            let start = if can_look_back { &keyframe.replay } else { current };
+            self.start_over(recording, start);
+            start.clone()
+        });
+
+        let end = last_step.clamp(now, now + LOOK_AHEAD_STEPS);
+        while replay.progress() < end {
+            let mut actor = StepActor::default();
+            if !replay.step(recording, &mut actor) {
+                break;
+            }
+            if let Some(node) = actor.node
+                && recording.config.is_server(node)
+            {
+                self.record_if_changed(&replay, node, actor.sender);
+            }
+        }
+        self.replay = Some(replay);
+    }
+
+    /// Abandons the replay if it has gone past `step`, after which the run has changed.
+    pub(super) fn invalidate_after(&mut self, step: u64) {
+        self.replay.take_if(|replay| replay.progress() > step);
+    }
+
+    fn start_over(&mut self, recording: &Recording, start: &Replay) {
+        self.first_step = start.progress();
+        self.states.clear();
+        for node in recording.config.server_ids() {
+            self.record_if_changed(start, node, None);
+        }
+    }
+
+    fn record_if_changed(&mut self, replay: &Replay, node: NodeId, from: Option<NodeId>) {
+        if node.index() >= TRACKED_SERVERS_MAX {
+            return;
+        }
+        let state = RecordedState::capture(replay, node, from);
+        let previous = self.states.iter().rfind(|earlier| earlier.node == node);
+        if previous.is_none_or(|previous| !previous.has_same_contents(&state)) {
+            self.states.push(state);
+        }
+    }
+}
+
+/// Observes a single step to find out which node takes it.
+#[derive(Default)]
+struct StepActor {
+    node: Option<NodeId>,
+    /// The sender of the message that the node handles, if the step is a delivery.
+    sender: Option<NodeId>,
+}
+
+impl Observer for StepActor {
+    fn saw(&mut self, _now: Time, event: WorldEvent<'_>) {
+        match event {
+            WorldEvent::Delivered { from, to, .. } => {
+                self.node = Some(to);
+                self.sender = Some(from);
+            }
+            WorldEvent::Sent { .. } | WorldEvent::Lost { .. } | WorldEvent::Synced { .. } => {}
+            _ => {
+                self.node.get_or_insert(event.node());
+            }
+        }
+    }
+}
+
+/// Returns a server's term as text. If it has no terms, returns what it reports instead, such as `slot 3`.
+pub(crate) fn term_or_activity(status: &StatusSnapshot) -> Option<String> {
+    match status.term {
+        Some(term) => Some(term.to_string()),
+        None => status.activity.map(|activity| activity.to_string()),
+    }
+}

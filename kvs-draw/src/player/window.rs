@@ -1,0 +1,131 @@
+//! The part of a run's trace and history that is kept in memory.
+//!
+//! The trace lists everything that happens, and the history lists the clients' calls and returns. A run can go on
+//! forever, so a [`TraceWindow`] drops the oldest of both. It also remembers how long they were after each step (an
+//! event or an input), which lets the player look at an earlier moment without recording it again.
+
+use kvs_process::process::SourceLine;
+use kvs_process::store::invariant::WorldEvent;
+use kvs_process::time::Time;
+use kvs_sim::world::Observer;
+use kvs_sim::{Input, RecentHistory, Trace, TraceEntry};
+
+/// The number of trace entries that a window holds before it drops the oldest quarter.
+const INITIAL_CAPACITY: usize = 80_000;
+/// The capacity doesn't go below this, even when memory is short.
+const CAPACITY_MIN: usize = 1_000;
+
+/// The trace and history of a range of steps. Steps and entries are numbered from the beginning of the run.
+pub(super) struct TraceWindow {
+    trace: Trace,
+    history: RecentHistory,
+    /// The lengths after each step, beginning with `first_step`.
+    steps: Vec<TraceLengths>,
+    first_step: u64,
+    /// The number of trace entries that precede the window.
+    first_entry: usize,
+    capacity: usize,
+}
+
+/// The lengths of the trace and the history, including their dropped parts.
+#[derive(Clone, Copy, Default)]
+pub(super) struct TraceLengths {
+    /// The number of trace entries.
+    pub(super) entries: usize,
+    /// The number of calls and returns in the history.
+    pub(super) events: usize,
+}
+
+impl TraceWindow {
+    /// Creates an empty window that starts after the given numbers of steps, trace entries and client operations.
+    pub(super) fn starting_after(step: u64, entries: usize, operations: usize) -> Self {
+        Self {
+            trace: Trace::default(),
+            history: RecentHistory::after(operations),
+            steps: Vec::new(),
+            first_step: step,
+            first_entry: entries,
+            capacity: INITIAL_CAPACITY,
+        }
+    }
+
+    pub(super) fn history(&self) -> &RecentHistory {
+        &self.history
+    }
+
+    pub(super) fn trace(&self) -> &[TraceEntry] {
+        self.trace.entries()
+    }
+
+    pub(super) fn first_entry(&self) -> usize {
+        self.first_entry
+    }
+
+    pub(super) fn first_step(&self) -> u64 {
+        self.first_step
+    }
+
+    pub(super) fn last_step(&self) -> u64 {
+        self.first_step + self.steps.len().saturating_sub(1) as u64
+    }
+
+    /// Returns the lengths after a step, or None if the step lies outside the window.
+    pub(super) fn lengths_at(&self, step: u64) -> Option<TraceLengths> {
+        let offset = step.checked_sub(self.first_step)?;
+        self.steps.get(usize::try_from(offset).ok()?).copied()
+    }
+
+    pub(super) fn record_input(&mut self, time: Time, input: Input) {
+        self.trace.did(time, input);
+    }
+
+    /// Records the lengths at the end of a step, and drops old entries if there are too many.
+    pub(super) fn finish_step(&mut self) {
+        let entries = self.first_entry + self.trace.entries().len();
+        self.steps.push(TraceLengths { entries, events: self.history.events() });
+        if self.trace.entries().len() > self.capacity {
+            self.drop_oldest(self.capacity / 4);
+        }
+    }
+
+    /// Halves the capacity, and drops the oldest entries to fit.
+    pub(super) fn halve_capacity(&mut self) {
+        self.capacity = (self.capacity / 2).max(CAPACITY_MIN);
+        self.drop_oldest(self.trace.entries().len().saturating_sub(self.capacity));
+    }
+
+    /// Drops the oldest `count` entries, rounded up to whole steps.
+    fn drop_oldest(&mut self, count: usize) {
+        let first_kept_entry = self.first_entry + count;
+        let last_index = self.steps.len().saturating_sub(1);
+        let dropped_steps = self.steps.partition_point(|lengths| lengths.entries < first_kept_entry).min(last_index);
+
+        let TraceLengths { entries, events } = self.steps[dropped_steps];
+        self.trace.forget(entries - self.first_entry);
+        self.history.forget(events);
+        self.steps.drain(..dropped_steps);
+        self.first_step += dropped_steps as u64;
+        self.first_entry = entries;
+    }
+
+    /// Discards everything after a step. Does nothing if the step lies outside the window.
+    pub(super) fn discard_after(&mut self, step: u64) {
+        let Some(TraceLengths { entries, events }) = self.lengths_at(step) else { return };
+        self.trace.truncate(entries - self.first_entry);
+        self.history.rewind(events);
+
+        let index = usize::try_from(step - self.first_step).unwrap_or(usize::MAX);
+        self.steps.truncate(index.saturating_add(1));
+    }
+}
+
+impl Observer for TraceWindow {
+    fn saw(&mut self, now: Time, event: WorldEvent<'_>) {
+        self.trace.saw(now, event);
+        self.history.saw(now, event);
+    }
+
+    fn saw_line(&mut self, line: SourceLine) {
+        self.trace.saw_line(line);
+    }
+}
