@@ -255,3 +255,10 @@ pub(crate) enum Pattern {
     Both(Box<[Pattern; 2]>),
     Either(Vec<Pattern>),
 }
+
+/// Whether a program records the value of each expression that it evaluates.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Tracing {
+    Off,
+    On,
+}

@@ -14,7 +14,7 @@ use strum::VariantArray;
 use crate::check::{TypeChecker, library};
 use crate::error::Result;
 use crate::layout::Layout;
-use crate::program::{CheckedProgram, FunctionId, OwnLines};
+use crate::program::{CheckedProgram, FunctionId, OwnLines, Tracing};
 use crate::syntax::{File, FileOrigin};
 
 /// A placeholder server. The library refers to the types of an `impl Process`, so every program needs one.
@@ -75,13 +75,6 @@ impl LatticeEntry {
             }
         }
     }
-}
-
-/// Whether a program records the values of its expressions as it runs.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Tracing {
-    Off,
-    On,
 }
 
 /// The type-checked code of a lattice, with its entry points.

@@ -18,13 +18,13 @@ use kvs_process::store::{FileNotes, Names};
 use once_cell::race::OnceBox;
 
 pub(crate) use self::entry::library_files;
-use self::entry::{LatticeCode, LatticeEntry, Tracing};
+use self::entry::{LatticeCode, LatticeEntry};
 use crate::assist;
 use crate::error::{Error, Position, Result, Trap};
 use crate::file_tests::file_notes;
 use crate::fuel::Fuel;
 use crate::machine::{self, MachineOutcome, NoHost};
-use crate::program::{FunctionId, OwnLines};
+use crate::program::{FunctionId, OwnLines, Tracing};
 use crate::suggestion::Completion;
 use crate::syntax::{File, FileOrigin};
 use crate::trace::{ExprTrace, LineValues};

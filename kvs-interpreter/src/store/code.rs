@@ -25,7 +25,7 @@ use crate::check::{TypeChecker, library};
 use crate::error::Result;
 use crate::fuel::Fuel;
 use crate::layout::{Layout, Projection};
-use crate::program::{CheckedProgram, FunctionId, OwnLines};
+use crate::program::{CheckedProgram, FunctionId, OwnLines, Tracing};
 use crate::suggestion::Completion;
 use crate::syntax::{File, FileOrigin, FixedItem};
 use crate::value::Value;
@@ -306,13 +306,6 @@ impl PartialEq for StoreCode {
     fn eq(&self, other: &Self) -> bool {
         self.text == other.text && self.program.own_lines == other.program.own_lines
     }
-}
-
-/// Whether a program records the value of each expression that it evaluates.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Tracing {
-    Off,
-    On,
 }
 
 /// An event that makes a server take a step, with its data as interpreted values.

@@ -97,7 +97,9 @@ fn to_command(statements: &[Statement], player: &Player) -> Result<Command, Comm
         // The inputs of other statements depend on the state of the run, so it takes a replay to find them.
         _ => {
             let lines: Vec<String> = statements.iter().map(|statement| statement.text(player.names())).collect();
-            match statements::command(player, &lines.join("\n")).map_err(CommandError::Statements)? {
+            let command = statements::command(player, &lines.join("\n"))
+                .map_err(|error| CommandError::Statements(error.to_string()))?;
+            match command {
                 // Stay at the current time, so that the reader can watch the statements play.
                 Command::Continue(recording, _) => Ok(Command::Continue(recording, player.now())),
                 _ => Ok(Command::Play),

@@ -8,7 +8,7 @@ use std::str::FromStr;
 
 use kvs_draw::board::Board;
 use kvs_draw::command::Command;
-use kvs_draw::figure::{self, FigureOptions};
+use kvs_draw::figure::{self, FigureNote, FigureOptions};
 use kvs_draw::markup::{Element, element, number};
 use kvs_draw::player::Player;
 use kvs_draw::stage::{self, Interaction, Stage, StageOptions};
@@ -242,7 +242,7 @@ impl<'a> Still<'a> {
         if !self.pictures.contains(&StillKind::Stage) {
             for cue in passages.iter().flat_map(|passage| &passage.cues).filter(|cue| cue.at <= at) {
                 if let CueEffect::Note(node, text) = &cue.effect {
-                    notes.push((cue.at, *node, text.as_str()));
+                    notes.push(FigureNote { time: cue.at, node: *node, text });
                 }
             }
         }
@@ -261,7 +261,7 @@ impl<'a> Still<'a> {
         panel: &mut StillPanel,
         player: &Player,
         options: &StageOptions,
-        notes: &[(Time, NodeId, &str)],
+        notes: &[FigureNote<'_>],
         board: Option<&Board>,
     ) {
         let width = panel.width;

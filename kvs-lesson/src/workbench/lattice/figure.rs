@@ -4,7 +4,7 @@
 //! background. The reader's code doesn't define an order, so it is derived from `merge`: `a` is below `b` if merging
 //! the two gives `b`.
 
-use kvs_draw::figure::lattice::{LatticeFigure, LatticeNode, ReplicaTrail};
+use kvs_draw::figure::lattice::{LatticeFigure, LatticeNode, ReplicaTrail, TrailStep};
 use kvs_interpreter::Error;
 
 use super::checks::LatticeViolation;
@@ -47,8 +47,7 @@ impl LatticeModel {
                 trail.merged = sender.map(|sender| find_or_add(&mut states, before.states[sender]));
                 trail.has_moved = from != to;
                 if trail.has_moved {
-                    let is_own_update = sender.is_none();
-                    trail.path.push((to, is_own_update));
+                    trail.path.push(TrailStep { state: to, is_update: sender.is_none() });
                 }
             }
             figure.replicas.push(trail);

@@ -147,7 +147,7 @@ impl LiveStage {
                         self.resume_and_apply(Command::Continue(recording, self.player.now()))
                     }
                     Ok(command) => self.resume_and_apply(command),
-                    Err(error) => self.refusal = sentence(&error),
+                    Err(error) => self.refusal = sentence(&error.to_string()),
                 }
             }
             _ => {}

@@ -48,7 +48,8 @@ impl GuidedPlayer {
 
     /// Plays schedule statements from the current moment on. If the last one is a request, follows that request.
     pub(super) fn run_experiment(&mut self, text: &str) -> Result<Changes, CommandError> {
-        let command = statements::command(&self.player, text).map_err(CommandError::Statements)?;
+        let command =
+            statements::command(&self.player, text).map_err(|error| CommandError::Statements(error.to_string()))?;
         let Command::Continue(recording, end) = command else {
             return Ok(Changes::default());
         };

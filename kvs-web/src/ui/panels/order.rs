@@ -5,7 +5,7 @@
 //! [`OrderGame`]; this module renders the game and reports the reader's moves.
 
 use kvs_draw::figure::order::{draw_with_sliders, fraction_at};
-use kvs_draw::order::{OrderGame, OrderMove, OrderStatus};
+use kvs_draw::order::{ClientOrder, OrderGame, OrderMove, OrderStatus};
 use kvs_lesson::playthrough::SceneStep;
 use wasm_bindgen::JsCast;
 use web_sys::Element;
@@ -47,8 +47,8 @@ pub fn frame(game: &OrderGame, is_last: bool, clients: &[String], on_step: &Call
 /// If each client may see its own order, renders the buttons that switch between those orders.
 fn client_buttons(game: &OrderGame, on_move: &Callback<OrderMove>) -> Vec<Html> {
     let mut buttons = Vec::new();
-    for (index, (name, is_right)) in game.readers().into_iter().enumerate() {
-        let sign = if is_right { '✓' } else { '✕' };
+    for (index, ClientOrder { name, is_valid }) in game.readers().into_iter().enumerate() {
+        let sign = if is_valid { '✓' } else { '✕' };
         let is_shown = index == game.shown();
         let onclick = on_move.reform(move |_| OrderMove::Turn(index));
         buttons.push(html! {
