@@ -1,6 +1,6 @@
 //! Documents the [`Crdt`] trait, and installs a user's CRDT as the value type of a store.
 
-use kvs_process::model::{CrdtWrite, KVSOperation as Op, Key, Stored};
+use kvs_process::model::{CrdtWrite, KVSOperation as Op, Key, StoredCrdt};
 use kvs_process::store::AnyValueType;
 use kvs_sim::explore::use_crdt;
 
@@ -65,12 +65,12 @@ pub use kvs_process::model::Crdt;
 pub(crate) fn add_to<V: Crdt>(mut store: ErasedStore) -> ErasedStore {
     // A built-in CRDT is selected through the store's option, because that is how the playground, the checker and the
     // invariants recognize it.
-    if let Some(values) = kvs_core::crdt::CrdtType::of::<V>() {
+    if let Some(values) = kvs_core::crdt::CrdtType::for_register::<V>() {
         store.config.values = AnyValueType::new(values);
         return store;
     }
 
-    use_crdt(&mut store.config, Stored::new(V::default()), random_request::<V>);
+    use_crdt(&mut store.config, StoredCrdt::new(V::default()), random_request::<V>);
     store
 }
 

@@ -71,7 +71,7 @@ pub(crate) fn collect(counterexample: &Counterexample) -> Vec<String> {
 struct AuthorTracker(Names);
 
 impl Observer for AuthorTracker {
-    fn saw(&mut self, _now: Time, event: WorldEvent<'_>) {
+    fn on_event(&mut self, _now: Time, event: WorldEvent<'_>) {
         NOTES.with_borrow_mut(|notes| {
             if let Some(notes) = notes {
                 self.0.name(event.node()).clone_into(&mut notes.author);

@@ -27,7 +27,7 @@ pub enum Datum {
 
 impl Datum {
     /// Returns the content of a string or of a bare word, so that `"ok"` and `ok` can be treated alike.
-    pub(crate) fn word(&self) -> Option<&str> {
+    pub(crate) fn as_word(&self) -> Option<&str> {
         match self {
             Self::Text(word) | Self::Other(word) => Some(word),
             _ => None,
@@ -35,7 +35,7 @@ impl Datum {
     }
 
     /// Returns both items if this is a list of exactly two.
-    pub fn pair(&self) -> Option<[&Self; 2]> {
+    pub fn as_pair(&self) -> Option<[&Self; 2]> {
         let Self::List(items) = self else { return None };
         if let [first, second] = &items[..] { Some([first, second]) } else { None }
     }

@@ -9,7 +9,7 @@ use core::ops::Range;
 
 use crate::linearizable::{Linearizability, NotLinearizable};
 use crate::model::{Access, Id, Modification, Observed, StoreModel, StoreOp};
-use crate::numbers::{Numbers, number};
+use crate::numbers::{Numbering, number};
 use crate::{Budget, CheckProgress, Verdict};
 
 /// The rules that depend on the store.
@@ -26,7 +26,7 @@ pub struct Semantics {
 #[derive(Clone)]
 pub struct StoreHistory {
     semantics: Semantics,
-    keys: Numbers<Id>,
+    keys: Numbering<Id>,
     /// The parent of each key in a union-find structure of groups. A root is its own parent.
     parents: Vec<u32>,
     /// Whether all keys are in one group.
@@ -42,7 +42,7 @@ impl StoreHistory {
     pub fn new(semantics: Semantics) -> Self {
         Self {
             semantics,
-            keys: Numbers::new(),
+            keys: Numbering::new(),
             parents: Vec::new(),
             is_single_group: false,
             search: Linearizability::new(StoreModel { has_one_key: true }),
@@ -53,23 +53,27 @@ impl StoreHistory {
     /// Checks whether one order of all operations explains all answers. Operations in a proof are indices among the
     /// calls.
     pub fn judge(&mut self, budget: Budget) -> Verdict<NotLinearizable> {
-        self.judge_watched(budget, &mut |_| {})
+        self.judge_with_progress(budget, &mut |_| {})
     }
 
     /// Like [`judge`](Self::judge), but reports progress to `watch` periodically, and once more if the search gives up.
-    pub fn judge_watched(&mut self, budget: Budget, watch: &mut dyn FnMut(CheckProgress)) -> Verdict<NotLinearizable> {
+    pub fn judge_with_progress(
+        &mut self,
+        budget: Budget,
+        watch: &mut dyn FnMut(CheckProgress),
+    ) -> Verdict<NotLinearizable> {
         let calls = &self.calls;
         let call_of = |number: u32| {
             let after = calls.partition_point(|call| call.start <= number);
             u32::try_from(after.saturating_sub(1)).unwrap_or(u32::MAX)
         };
-        self.search.judge_watched(budget, watch).map(|proof| proof.renumbered(call_of))
+        self.search.judge_with_progress(budget, watch).map(|proof| proof.renumbered(call_of))
     }
 
     /// Puts the keys of an atomic operation into one group. Call this before adding the operation.
     ///
     /// Returns true if groups were merged. That clears the history, so the caller must add all calls and returns again.
-    pub fn group(&mut self, op: &StoreOp) -> bool {
+    pub fn group_keys(&mut self, op: &StoreOp) -> bool {
         if self.is_single_group || !self.semantics.is_atomic {
             return false;
         }
@@ -129,7 +133,7 @@ impl StoreHistory {
         self.calls.push(start..self.next_number());
 
         for write in unbatch(&op) {
-            if let StoreOp::One(Access { key, change: Modification::PutFor(value), .. }) = *write {
+            if let StoreOp::One(Access { key, change: Modification::PutExpiring(value), .. }) = *write {
                 // Model the expiry as a delete that never returns, so that it may happen at any later time, or never.
                 let expiry = Access { key, found: Observed::Expiring(value), change: Modification::Delete };
                 self.add_to_search(Some(key), StoreOp::One(expiry));
@@ -187,7 +191,7 @@ impl StoreHistory {
                 StoreOp::Size(_) | StoreOp::List(_) if has_written => StoreOp::List(None),
                 op => with_expiry(op),
             };
-            has_written |= matches!(op, StoreOp::One(Access { change: Modification::PutFor(_), .. }));
+            has_written |= matches!(op, StoreOp::One(Access { change: Modification::PutExpiring(_), .. }));
             op
         });
         StoreOp::Batch(weakened.collect())
@@ -209,7 +213,7 @@ impl Semantics {
 fn with_expiry(op: StoreOp) -> StoreOp {
     match op {
         StoreOp::One(Access { key, found, change: Modification::Put(value) }) => {
-            StoreOp::One(Access { key, found, change: Modification::PutFor(value) })
+            StoreOp::One(Access { key, found, change: Modification::PutExpiring(value) })
         }
         op => op,
     }

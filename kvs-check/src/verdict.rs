@@ -54,7 +54,7 @@ pub enum Undecided {
 
 impl Undecided {
     /// Whether a larger [`Budget`] could decide the check.
-    pub fn is_for_lack_of_budget(self) -> bool {
+    pub fn is_out_of_budget(self) -> bool {
         matches!(self, Self::OutOfSteps | Self::OutOfMemory)
     }
 }
@@ -108,7 +108,7 @@ pub struct Budget {
 
 impl Budget {
     /// A budget small enough for a check to finish in a fraction of an animation frame.
-    pub const GLANCE: Self = Self { steps: 12_500, configurations: 100_000 };
+    pub const QUICK: Self = Self { steps: 12_500, configurations: 100_000 };
     /// A budget that is enough for any run that a user makes by hand, and causes no noticeable delay.
     pub const LIVE: Self = Self { steps: 200_000, configurations: 100_000 };
     /// A budget for large histories. A check may take several seconds on one core, and about 600 MB.

@@ -1,7 +1,7 @@
 //! Tests the checkers for causal consistency: their bad patterns and the session guarantees against brute-force
 //! definitions, and against histories that break exactly one.
 
-use kvs_check::causal::{BadPattern, CausalHistory, CausalOp, Notion, PatternKind, SessionGuarantee};
+use kvs_check::causal::{BadPattern, BadPatternKind, CausalHistory, CausalNotion, CausalOp, SessionGuarantee};
 use kvs_check::{Budget, Verdict};
 use proptest::collection::vec;
 use proptest::prelude::*;
@@ -47,7 +47,7 @@ fn history(sessions: &[Vec<(u32, CausalOp)>]) -> Option<CausalHistory> {
     Some(history)
 }
 
-fn pattern(sessions: &[Vec<(u32, CausalOp)>], notion: Notion) -> Option<PatternKind> {
+fn pattern(sessions: &[Vec<(u32, CausalOp)>], notion: CausalNotion) -> Option<BadPatternKind> {
     match history(sessions).expect("no operation is its own cause").judge(notion, Budget::PATIENT) {
         Verdict::Holds => None,
         Verdict::Broken(BadPattern { pattern, .. }) => Some(pattern),
@@ -58,40 +58,40 @@ fn pattern(sessions: &[Vec<(u32, CausalOp)>], notion: Notion) -> Option<PatternK
 /// The examples of Bouajjani et al. (POPL 2017) that separate the three notions of causal consistency.
 #[test]
 fn examples_separate_the_three_notions() {
-    use Notion::{Consistency, Convergence, Memory};
+    use CausalNotion::{Consistency, Convergence, Memory};
     let a = [vec![w(X, 1), r(X, 2)], vec![w(X, 2), r(X, 1)]];
     assert_eq!(pattern(&a, Memory), None);
-    assert_eq!(pattern(&a, Convergence), Some(PatternKind::CyclicCf));
+    assert_eq!(pattern(&a, Convergence), Some(BadPatternKind::CyclicCf));
     let b = [vec![w(Z, 1), w(X, 1), w(Y, 1)], vec![w(X, 2), r(Z, 0), r(Y, 1), r(X, 2)]];
     assert_eq!(pattern(&b, Convergence), None);
-    assert_eq!(pattern(&b, Memory), Some(PatternKind::WriteHbInitRead));
+    assert_eq!(pattern(&b, Memory), Some(BadPatternKind::WriteHbInitRead));
     let c = [vec![w(X, 1), r(X, 2)], vec![w(X, 2), r(X, 1), r(X, 2)]];
     assert_eq!(pattern(&c, Consistency), None);
-    assert_eq!(pattern(&c, Convergence), Some(PatternKind::CyclicCf));
-    assert_eq!(pattern(&c, Memory), Some(PatternKind::CyclicHb));
+    assert_eq!(pattern(&c, Convergence), Some(BadPatternKind::CyclicCf));
+    assert_eq!(pattern(&c, Memory), Some(BadPatternKind::CyclicHb));
     let d = [vec![w(X, 1), r(Y, 0), w(Y, 1), r(X, 1)], vec![w(X, 2), r(Y, 0), w(Y, 2), r(X, 2)]];
     assert_eq!([Consistency, Convergence, Memory].map(|notion| pattern(&d, notion)), [None; 3]);
     let e = [vec![w(X, 1), w(Y, 1)], vec![r(Y, 1), w(X, 2)], vec![r(X, 2), r(X, 1)]];
-    assert_eq!([Consistency, Convergence, Memory].map(|n| pattern(&e, n)), [Some(PatternKind::WriteCoRead); 3]);
+    assert_eq!([Consistency, Convergence, Memory].map(|n| pattern(&e, n)), [Some(BadPatternKind::WriteCoRead); 3]);
 }
 
 #[test]
 fn other_bad_patterns_are_identified() {
     let thin_air = [vec![r(X, 7)]];
-    assert_eq!(pattern(&thin_air, Notion::Consistency), Some(PatternKind::ThinAirRead));
+    assert_eq!(pattern(&thin_air, CausalNotion::Consistency), Some(BadPatternKind::ThinAirRead));
     let missing = [vec![w(X, 1), w(Y, 1)], vec![r(Y, 1), r(X, 0)]];
-    assert_eq!(pattern(&missing, Notion::Consistency), Some(PatternKind::WriteCoInitRead));
+    assert_eq!(pattern(&missing, CausalNotion::Consistency), Some(BadPatternKind::WriteCoInitRead));
 }
 
 #[test]
 fn concurrent_delete_explains_a_missing_value() {
     let delete = || (X, CausalOp::Write(None));
     let explained = [vec![delete()], vec![w(X, 1), w(Y, 1)], vec![r(Y, 1), r(X, 0)]];
-    assert_eq!(pattern(&explained, Notion::Consistency), None);
+    assert_eq!(pattern(&explained, CausalNotion::Consistency), None);
     let too_early = [vec![delete(), w(X, 1), w(Y, 1)], vec![r(Y, 1), r(X, 0)]];
-    assert_eq!(pattern(&too_early, Notion::Consistency), Some(PatternKind::WriteCoRead));
+    assert_eq!(pattern(&too_early, CausalNotion::Consistency), Some(BadPatternKind::WriteCoRead));
     let undone = [vec![w(X, 1), delete(), w(Y, 1)], vec![r(Y, 1), r(X, 1)]];
-    assert_eq!(pattern(&undone, Notion::Consistency), Some(PatternKind::WriteCoRead));
+    assert_eq!(pattern(&undone, CausalNotion::Consistency), Some(BadPatternKind::WriteCoRead));
 }
 
 /// A read that misses a known value saw the only delete of the key, which orders the delete after the value.
@@ -110,22 +110,22 @@ fn a_read_of_nothing_orders_the_only_delete() {
         }
     };
     let clients_disagree = [(0, vec![]), (1, vec![1])];
-    assert_eq!(judged(&clients_disagree, Notion::Convergence), Some(PatternKind::CyclicCf));
-    assert_eq!(judged(&clients_disagree, Notion::Memory), None);
+    assert_eq!(judged(&clients_disagree, CausalNotion::Convergence), Some(BadPatternKind::CyclicCf));
+    assert_eq!(judged(&clients_disagree, CausalNotion::Memory), None);
     let value_returns = [(0, vec![]), (0, vec![1])];
-    assert_eq!(judged(&value_returns, Notion::Consistency), None);
-    assert_eq!(judged(&value_returns, Notion::Memory), Some(PatternKind::CyclicHb));
+    assert_eq!(judged(&value_returns, CausalNotion::Consistency), None);
+    assert_eq!(judged(&value_returns, CausalNotion::Memory), Some(BadPatternKind::CyclicHb));
 }
 
 #[test]
 fn values_of_one_read_must_be_concurrent() {
     let both = |values: &[u32]| (X, CausalOp::Read(values.to_vec()));
     let concurrent = [vec![w(X, 1)], vec![w(X, 2)], vec![r(X, 1), w(X, 3)], vec![r(X, 3), both(&[2, 3])]];
-    assert_eq!(pattern(&concurrent, Notion::Consistency), None);
+    assert_eq!(pattern(&concurrent, CausalNotion::Consistency), None);
     let replaced = [vec![w(X, 1)], vec![w(X, 2)], vec![both(&[1, 2]), w(X, 3)], vec![r(X, 3), both(&[2, 3])]];
-    assert_eq!(pattern(&replaced, Notion::Consistency), Some(PatternKind::WriteCoRead));
+    assert_eq!(pattern(&replaced, CausalNotion::Consistency), Some(BadPatternKind::WriteCoRead));
     let stale = [vec![w(X, 1)], vec![w(X, 2)], vec![both(&[1, 2]), w(X, 3)], vec![r(X, 3), both(&[1, 2])]];
-    assert_eq!(pattern(&stale, Notion::Consistency), Some(PatternKind::WriteCoRead));
+    assert_eq!(pattern(&stale, CausalNotion::Consistency), Some(BadPatternKind::WriteCoRead));
 }
 
 /// A read can return a replaced value beside its replacement. Which guarantee that breaks depends on who knew the old
@@ -141,7 +141,7 @@ fn reading_a_replaced_value_breaks_session_guarantees() {
     // The writer of 2 knew value 1 only through Y, so 2 need not have replaced it.
     let by_another_key = [vec![w(X, 1), w(Y, 1)], vec![r(Y, 1), w(X, 2), both()]];
     assert_eq!(broken_guarantees(&by_another_key), []);
-    assert_eq!(pattern(&by_another_key, Notion::Consistency), Some(PatternKind::WriteCoRead));
+    assert_eq!(pattern(&by_another_key, CausalNotion::Consistency), Some(BadPatternKind::WriteCoRead));
 }
 
 /// A delete removes only the values that its session knew. Concurrent values stay, and known values must not reappear.
@@ -181,7 +181,7 @@ fn delete_removes_only_values_that_its_session_knew() {
 #[test]
 fn values_written_twice_are_undecided() {
     let history = history(&[vec![w(X, 1), w(X, 2), w(X, 1)], vec![r(X, 2), r(X, 1)]]).expect("it has an order");
-    assert!(matches!(history.judge(Notion::Consistency, Budget::PATIENT), Verdict::Undecided(_)));
+    assert!(matches!(history.judge(CausalNotion::Consistency, Budget::PATIENT), Verdict::Undecided(_)));
 }
 
 fn broken_guarantees(sessions: &[Vec<(u32, CausalOp)>]) -> Vec<SessionGuarantee> {
@@ -468,16 +468,16 @@ fn histories_with_deletes_and_repeated_values_agree_with_brute_force() {
     for seed in seeds() {
         let random = &mut Random::new(seed);
         let (history, operations, repeats) = random_history(random, 3);
-        let notion = [Notion::Consistency, Notion::Convergence, Notion::Memory][random.index(3)];
+        let notion = [CausalNotion::Consistency, CausalNotion::Convergence, CausalNotion::Memory][random.index(3)];
         let verdict = history.judge(notion, Budget::LIVE);
         if let Verdict::Undecided(why) = verdict {
             assert!(repeats, "seed {seed}: {why}");
             continue;
         }
         let holds = has_matching(&operations, &mut Vec::new(), &|small| match notion {
-            Notion::Consistency => small.is_consistent(),
-            Notion::Convergence => small.is_convergent(&mut Vec::new()),
-            Notion::Memory => small.is_memory(),
+            CausalNotion::Consistency => small.is_consistent(),
+            CausalNotion::Convergence => small.is_convergent(&mut Vec::new()),
+            CausalNotion::Memory => small.is_memory(),
         });
         assert_eq!(verdict == Verdict::Holds, holds, "seed {seed}, {notion:?}: {operations:?}");
         counts[usize::from(!holds)] += 1;
@@ -503,8 +503,8 @@ fn chain(keys: u32) -> [Vec<(u32, CausalOp)>; 2] {
 #[test]
 fn chains_of_orders_agree_with_brute_force() {
     for keys in 2..=5 {
-        assert_eq!(pattern(&chain(keys), Notion::Consistency), None);
-        assert_eq!(pattern(&chain(keys), Notion::Memory), Some(PatternKind::CyclicHb), "{keys} keys");
+        assert_eq!(pattern(&chain(keys), CausalNotion::Consistency), None);
+        assert_eq!(pattern(&chain(keys), CausalNotion::Memory), Some(BadPatternKind::CyclicHb), "{keys} keys");
     }
     // How often a variant was broken, and how often it held.
     let mut counts = [0; 2];
@@ -523,7 +523,7 @@ fn chains_of_orders_agree_with_brute_force() {
         }
         let Some(small) = Small::new(&sessions) else { continue };
         let holds = small.is_memory();
-        assert_eq!(pattern(&sessions, Notion::Memory).is_none(), holds, "seed {seed}: {sessions:?}");
+        assert_eq!(pattern(&sessions, CausalNotion::Memory).is_none(), holds, "seed {seed}: {sessions:?}");
         counts[usize::from(holds)] += 1;
     }
     assert!(counts.iter().all(|count| *count > 20), "{counts:?}");
@@ -539,9 +539,9 @@ proptest! {
             prop_assert!(history(&sessions).is_none());
             return Ok(());
         };
-        prop_assert_eq!(pattern(&sessions, Notion::Consistency).is_none(), small.is_consistent());
-        prop_assert_eq!(pattern(&sessions, Notion::Convergence).is_none(), small.is_convergent(&mut Vec::new()));
-        prop_assert_eq!(pattern(&sessions, Notion::Memory).is_none(), small.is_memory());
+        prop_assert_eq!(pattern(&sessions, CausalNotion::Consistency).is_none(), small.is_consistent());
+        prop_assert_eq!(pattern(&sessions, CausalNotion::Convergence).is_none(), small.is_convergent(&mut Vec::new()));
+        prop_assert_eq!(pattern(&sessions, CausalNotion::Memory).is_none(), small.is_memory());
     }
 
     /// A history of a single copy breaks no guarantee.
@@ -557,7 +557,7 @@ proptest! {
                 _ => { history.read(session, key, kept[key as usize].into_iter().collect()); }
             }
         }
-        for notion in [Notion::Consistency, Notion::Convergence, Notion::Memory] {
+        for notion in [CausalNotion::Consistency, CausalNotion::Convergence, CausalNotion::Memory] {
             prop_assert_eq!(history.judge(notion, Budget::PATIENT), Verdict::Holds);
         }
     }

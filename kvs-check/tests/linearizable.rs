@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 
 use kvs_check::linearizable::Linearizability;
 use kvs_check::model::{
-    Access, Counter, CounterOp, Model, Modification, Observed, StoreModel, StoreOp, TextModel, TextOp, TextSeen,
-    TextState, Version,
+    Access, Counter, CounterOp, Model, Modification, Observed, ObservedText, StoreModel, StoreOp, TextFingerprint,
+    TextModel, TextOp, Version,
 };
 use kvs_check::{Budget, Verdict};
 use proptest::collection::vec;
@@ -59,9 +59,9 @@ impl Executable for TextOp {
     type Data = String;
 
     fn execute(&self, text: &mut String) -> bool {
-        let plain = |state: &TextState| TEXTS.into_iter().find(|it| TextState::new(it) == *state).unwrap();
+        let plain = |state: &TextFingerprint| TEXTS.into_iter().find(|it| TextFingerprint::new(it) == *state).unwrap();
         match self {
-            Self::Get(seen) => return TextSeen::new(text) == *seen,
+            Self::Get(seen) => return ObservedText::new(text) == *seen,
             Self::Put(new) => *text = plain(new).into(),
             Self::Append(more) => *text += plain(more),
         }
@@ -86,7 +86,7 @@ impl Executable for StoreOp {
         };
         let last = data.get(&key).copied();
         let (value, version) = match last {
-            Some(Modification::Put(value) | Modification::PutFor(value)) => (Some(value), Some(Version::ABSENT)),
+            Some(Modification::Put(value) | Modification::PutExpiring(value)) => (Some(value), Some(Version::ABSENT)),
             Some(Modification::PutAt(value, version)) => (Some(value), Some(version)),
             _ => (None, None),
         };
@@ -106,7 +106,7 @@ impl Executable for StoreOp {
             Observed::ValueAt(it, at) => value == Some(it) && is_at(at),
             Observed::Version(at) => is_at(at),
             Observed::NotVersion(at) => version.is_some_and(|version| version != at),
-            Observed::Expiring(it) => last == Some(Modification::PutFor(it)),
+            Observed::Expiring(it) => last == Some(Modification::PutExpiring(it)),
             Observed::Impossible => false,
         }
     }
@@ -263,7 +263,7 @@ fn access(keys: u64) -> impl Strategy<Value = StoreOp> {
     let change = prop_oneof![
         4 => value().prop_map(Modification::Put),
         2 => Just(Modification::Delete),
-        1 => value().prop_map(Modification::PutFor),
+        1 => value().prop_map(Modification::PutExpiring),
         1 => (value(), prop_oneof![version(), Just(Version::ABSENT)])
             .prop_map(|(value, version)| Modification::PutAt(value, version)),
     ];
@@ -277,8 +277,8 @@ fn access(keys: u64) -> impl Strategy<Value = StoreOp> {
 
 fn text_op() -> impl Strategy<Value = TextOp> {
     let read = proptest::sample::select(&TEXTS[..]);
-    let text = read.clone().prop_map(TextState::new);
-    let read = read.prop_map(TextSeen::new);
+    let text = read.clone().prop_map(TextFingerprint::new);
+    let read = read.prop_map(ObservedText::new);
     prop_oneof![
         text.clone().prop_map(TextOp::Put),
         text.prop_map(TextOp::Append),

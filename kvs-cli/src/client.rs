@@ -25,16 +25,16 @@ const CLIENT_ID_MIN: u32 = 1 << 16;
 const HEAD_START: Duration = Duration::from_millis(500);
 
 /// A client of a cluster. It runs one operation after the other.
-pub struct Client {
+pub struct BlockingClient {
     calls: SyncSender<InboxMessage>,
     outcomes: Receiver<Outcome>,
 }
 
 /// Called with [`Message::Called`] before a client sends a request, and with [`Message::Returned`] when the response
 /// has arrived or the client has given up.
-pub type Witness = Arc<dyn Fn(NodeId, &Message) + Send + Sync>;
+pub type HistoryHook = Arc<dyn Fn(NodeId, &Message) + Send + Sync>;
 
-impl Client {
+impl BlockingClient {
     /// Runs an operation, and returns its outcome when it is known or the client has given up.
     pub fn call(&self, op: KVSOperation) -> Outcome {
         let message = Message::Invoke(Arc::new(Call { op, to: None }));
@@ -58,7 +58,7 @@ impl Client {
         node: Node,
         inbox: Inbox,
         transport: Arc<dyn Transport>,
-        history_hook: Witness,
+        history_hook: HistoryHook,
     ) -> Self {
         let (outcome_sender, outcomes) = sync_channel(1);
         let client_transport = Arc::new(ClientTransport { transport, history_hook, outcome_sender });
@@ -93,7 +93,7 @@ impl Drop for TrafficGuard {
 /// Intercepts the messages that a client node sends to its user, and passes all others on to `transport`.
 struct ClientTransport {
     transport: Arc<dyn Transport>,
-    history_hook: Witness,
+    history_hook: HistoryHook,
     outcome_sender: SyncSender<Outcome>,
 }
 
@@ -115,9 +115,9 @@ pub fn connect(
     addresses: &[String],
     secret: Option<Secret>,
     clients: usize,
-    history_hook: &Witness,
+    history_hook: &HistoryHook,
     catalog: &Catalog,
-) -> Result<Vec<Client>> {
+) -> Result<Vec<BlockingClient>> {
     let (cluster, _) = discover(addresses, secret.as_ref(), catalog)?;
     let nodes: Vec<_> = (0..clients).map(|_| new_client(&cluster.config, random_u32())).collect();
     let ids = nodes.iter().map(|(id, _)| *id);
@@ -126,7 +126,7 @@ pub fn connect(
     Ok(nodes
         .into_iter()
         .zip(inboxes)
-        .map(|((id, node), inbox)| Client::start(id, node, inbox, network.clone(), history_hook.clone()))
+        .map(|((id, node), inbox)| BlockingClient::start(id, node, inbox, network.clone(), history_hook.clone()))
         .collect())
 }
 

@@ -28,7 +28,7 @@ const ERROR_LINES_MAX: usize = 10;
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// The processes of a cluster. They are killed when it is dropped.
-pub struct Cluster {
+pub struct LocalCluster {
     /// The path of the `kvs` executable.
     program: PathBuf,
     /// The store and its options as command-line words, such as `raft replicas=5`.
@@ -36,13 +36,13 @@ pub struct Cluster {
     config: ClusterConfig,
     data: PathBuf,
     members: Vec<ClusterMember>,
-    settings: Settings,
+    settings: ClusterSettings,
     secret: Option<Secret>,
 }
 
 /// Optional settings of a cluster.
 #[derive(Default)]
-pub struct Settings {
+pub struct ClusterSettings {
     /// The file with the secret that encrypts connections.
     pub secret: Option<PathBuf>,
     /// Whether the processes write protocol events, such as elections, to their logs.
@@ -59,7 +59,7 @@ struct ClusterMember {
     log_start: u64,
 }
 
-impl Cluster {
+impl LocalCluster {
     /// Starts the processes, with their files in a folder. `program` is the path of `kvs`, `store` the store and
     /// its options. Fails unless all of them accept connections.
     pub fn start(
@@ -67,7 +67,7 @@ impl Cluster {
         store: &[String],
         processes: usize,
         data: &Path,
-        settings: Settings,
+        settings: ClusterSettings,
         catalog: &Catalog,
     ) -> Result<Self> {
         let mut cluster = Self::spawn(program, store, processes, data, settings, catalog)?;
@@ -83,7 +83,7 @@ impl Cluster {
         store: &[String],
         processes: usize,
         data: &Path,
-        settings: Settings,
+        settings: ClusterSettings,
         catalog: &Catalog,
     ) -> Result<Self> {
         let secret = settings.secret.as_deref().map(Secret::read).transpose()?;
@@ -316,7 +316,7 @@ impl Cluster {
     }
 }
 
-impl Drop for Cluster {
+impl Drop for LocalCluster {
     fn drop(&mut self) {
         for member in 0..self.size() {
             self.kill(member);

@@ -102,7 +102,7 @@ fn create_durably(path: &Path) -> io::Result<()> {
 fn unreadable_bytes(file: &str, content: &[u8], config: &ClusterConfig) -> u64 {
     if let Some(protocol) = config.protocol.downcast_ref::<ConditionalPuts>()
         && let EngineOptions::FlatFile(options) = &protocol.server.engine
-        && file == engine::STORE
+        && file == engine::STORE_FILE
     {
         engine::unreadable_bytes(options.format, content)
     } else if file.starts_with("journal-") || file.starts_with("wal-") {

@@ -13,7 +13,7 @@ use kvs_core::storage::engine::Directory;
 use kvs_process::disk::{Disk, Honesty, StorageFault};
 use kvs_process::message::{Message, Timer};
 use kvs_process::process::{ClockReadings, Effect, Event, Mark, NodeId, SendWhen};
-use kvs_process::random::{Purpose, Stream};
+use kvs_process::random::{Stream, StreamPurpose};
 use kvs_process::store::{ClusterConfig, Names, Node};
 use kvs_process::time::{Span, Time};
 use kvs_process::{process, time};
@@ -125,7 +125,7 @@ impl NodeHost {
             node,
             incarnation: 0,
             booted_at: Instant::now(),
-            choices: Stream::new(random_u64(), Purpose::Node { node: me.0, incarnation: 0 }),
+            choices: Stream::new(random_u64(), StreamPurpose::Node { node: me.0, incarnation: 0 }),
             disk: Disk::new(Honesty::Honest).into(),
             directory: None,
             timers: Vec::new(),

@@ -18,7 +18,7 @@ use kvs_process::message::{Message, OpenTraffic, Traffic, open_traffic};
 use kvs_process::model::transaction::TransactionOp;
 use kvs_process::model::{KVSOperation, KVSResponse, Key, Outcome, Value};
 use kvs_process::process::NodeId;
-use kvs_process::random::{Choose, Purpose, Stream};
+use kvs_process::random::{Choose, Stream, StreamPurpose};
 use kvs_process::store::ClusterConfig;
 use kvs_process::store::invariant::WorldEvent;
 use kvs_process::time::{Span, Time};
@@ -27,7 +27,7 @@ use kvs_sim::explore::{Percentiles, load_curve};
 use kvs_sim::world::Observer;
 use kvs_sim::{History, HistoryEvent, export};
 
-use crate::client::{Client, TrafficGuard, Witness};
+use crate::client::{BlockingClient, HistoryHook, TrafficGuard};
 use crate::{Result, error, random_u32, random_u64};
 
 /// How many keys are in use at a time.
@@ -75,20 +75,20 @@ impl Default for Load {
 
 impl Load {
     /// Returns the function that records the calls and outcomes of the clients.
-    pub fn history_hook(&self) -> Witness {
+    pub fn history_hook(&self) -> HistoryHook {
         let history = self.history.clone();
         let began = self.began;
         Arc::new(move |node: NodeId, message: &Message| {
             // The time is read under the lock, so that times and events have the same order.
             let mut history = history.lock().unwrap_or_else(PoisonError::into_inner);
-            history.saw(since(began), WorldEvent::Told { node, message });
+            history.on_event(since(began), WorldEvent::ToOutside { node, message });
         })
     }
 
     /// Sends puts and gets until the test is [stopped](Self::stop). Give each client a different `number`: that makes
     /// all values unique, so each read shows which write it saw.
-    pub fn send(&self, client: &Client, number: usize) {
-        let mut random = Stream::new(random_u64(), Purpose::Workload);
+    pub fn send(&self, client: &BlockingClient, number: usize) {
+        let mut random = Stream::new(random_u64(), StreamPurpose::Workload);
         let mut sequence = 0;
         while !self.is_over.load(Ordering::Relaxed) {
             sequence += 1;
@@ -115,7 +115,7 @@ impl Load {
 
     /// Reads every key that was in use. If a write is lost, the read shows it. Fails if the store does not reply within
     /// `timeout`.
-    pub fn read_all(&self, client: &Client, timeout: Duration) -> Result<()> {
+    pub fn read_all(&self, client: &BlockingClient, timeout: Duration) -> Result<()> {
         for generation in 0..=self.generation() {
             for index in 0..ACTIVE_KEYS {
                 call_until_answered(client, &KVSOperation::Get(self.key(generation, index)), timeout)?;
@@ -135,7 +135,7 @@ impl Load {
     }
 
     /// Lets a client move money between accounts until the result is dropped.
-    pub fn transfer(client: Client) -> TrafficGuard {
+    pub fn transfer(client: BlockingClient) -> TrafficGuard {
         client.start_traffic(Message::Traffic(Some(BANK)), Message::Traffic(None))
     }
 
@@ -177,7 +177,7 @@ impl Load {
     /// them are reads. The clients must have been connected with this test's [`history_hook`](Self::history_hook).
     ///
     /// The clients share the work. A single client would fall short of the rate, because system timers fire late.
-    pub fn measure(&self, clients: Vec<Client>, rate: u32, wait: impl FnOnce()) -> LoadMeasurement {
+    pub fn measure(&self, clients: Vec<BlockingClient>, rate: u32, wait: impl FnOnce()) -> LoadMeasurement {
         let traffic = OpenTraffic { rate, keys: 100, reads_percent: 50, popular_percent: 0 };
         let count = u32::try_from(clients.len()).unwrap_or(u32::MAX);
         let mut guards = Vec::new();
@@ -198,7 +198,7 @@ impl Load {
         let per_second = latencies.len() as u64 * Span::from_secs(1).as_us() / period.as_us().max(1);
         LoadMeasurement {
             replies_per_second: u32::try_from(per_second).unwrap_or(u32::MAX),
-            latency: Percentiles::of(latencies),
+            latency: Percentiles::from_spans(latencies),
         }
     }
 
@@ -229,7 +229,7 @@ fn balance(response: &KVSResponse) -> Option<u32> {
 }
 
 /// Repeats an operation until the store answers it. Fails if that takes longer than `timeout`.
-pub fn call_until_answered(client: &Client, op: &KVSOperation, timeout: Duration) -> Result<()> {
+pub fn call_until_answered(client: &BlockingClient, op: &KVSOperation, timeout: Duration) -> Result<()> {
     let began = Instant::now();
     while !matches!(client.call(op.clone()), Outcome::Ok(_)) {
         if began.elapsed() > timeout {

@@ -19,7 +19,7 @@ use kvs_process::process::NodeId;
 use kvs_process::store::{ClusterConfig, Names};
 use serde_json::{Value, json};
 
-use crate::client::{Client, new_client};
+use crate::client::{BlockingClient, new_client};
 use crate::host::{Inbox, InboxMessage, NodeHost, Transport};
 use crate::{Error, Result, assign_servers, error, log, text};
 
@@ -157,7 +157,7 @@ fn start_client(config: &ClusterConfig, workload: MaelstromWorkload, router: &Ar
     let id = router.local_client_id(id);
     let inbox = Inbox::default();
     router.add(id, inbox.sender.clone());
-    let client = Client::start(id, node, inbox, router.clone(), Arc::new(|_, _| {}));
+    let client = BlockingClient::start(id, node, inbox, router.clone(), Arc::new(|_, _| {}));
 
     let (sender, requests) = channel();
     let router = router.clone();
@@ -171,7 +171,7 @@ fn start_client(config: &ClusterConfig, workload: MaelstromWorkload, router: &Ar
 }
 
 /// Handles a request of one of Maelstrom's clients. Returns the body of the reply.
-fn serve(workload: MaelstromWorkload, client: &Client, message: &Value) -> Result<Value, ErrorReply> {
+fn serve(workload: MaelstromWorkload, client: &BlockingClient, message: &Value) -> Result<Value, ErrorReply> {
     let body = &message["body"];
     let request = body["type"].as_str().unwrap_or_default();
     let write = |op| match call(client, op)?.refusal() {
@@ -211,7 +211,7 @@ fn serve(workload: MaelstromWorkload, client: &Client, message: &Value) -> Resul
     }
 }
 
-fn read_register(client: &Client, key: &Value) -> Result<Value, ErrorReply> {
+fn read_register(client: &BlockingClient, key: &Value) -> Result<Value, ErrorReply> {
     let response = call(client, KVSOperation::Get(to_key(key)?))?;
     if let Some(why) = response.refusal() {
         return Err(why.into());
@@ -223,18 +223,18 @@ fn read_register(client: &Client, key: &Value) -> Result<Value, ErrorReply> {
     }
 }
 
-fn read_keys(client: &Client) -> Result<Vec<Value>, ErrorReply> {
+fn read_keys(client: &BlockingClient) -> Result<Vec<Value>, ErrorReply> {
     Ok(read_all(client)?.iter().map(|entry| to_json(entry.key.as_str())).collect())
 }
 
-fn read_all(client: &Client) -> Result<Arc<[KeyEntry]>, ErrorReply> {
+fn read_all(client: &BlockingClient) -> Result<Arc<[KeyEntry]>, ErrorReply> {
     match call(client, KVSOperation::GetAll)? {
         KVSResponse::All { items, .. } => Ok(items),
         other => Err(ErrorReply::new(ErrorCode::NotSupported, format!("unexpected reply from the store: {other}"))),
     }
 }
 
-fn call(client: &Client, op: KVSOperation) -> Result<KVSResponse, ErrorReply> {
+fn call(client: &BlockingClient, op: KVSOperation) -> Result<KVSResponse, ErrorReply> {
     match client.call(op) {
         Outcome::Ok(response) => Ok(response),
         Outcome::Unavailable => Err(ErrorReply::new(ErrorCode::Unavailable, "no server replied")),

@@ -44,8 +44,8 @@ impl ClientSession {
         let reachable = network.reachable(CONNECT_TIMEOUT);
         // The process that just described the cluster is up, even if the new connection to it is slow.
         let is_up = |node| reachable.contains(&node) || contacted.contains(&node);
-        let first = config.asked_ids().find(|node| contacted.contains(node)).unwrap_or(NodeId(0));
-        let client = config.new_client(0).in_session(random_session()).asking(first, is_up);
+        let first = config.entry_points().find(|node| contacted.contains(node)).unwrap_or(NodeId(0));
+        let client = config.new_client(0).in_session(random_session()).restricted_to(first, is_up);
         Ok(Self { config, id, client, network, inbox })
     }
 
@@ -110,7 +110,7 @@ impl ClientSession {
     fn servers_to_read_before(&self, op: &KVSOperation) -> Vec<NodeId> {
         let (KVSOperation::Put(key, _) | KVSOperation::Delete(key)) = op else { return Vec::new() };
         let has_siblings = self.config.values.merging().is_some();
-        if !has_siblings && !self.config.takes(OperationKind::ConditionalPut) {
+        if !has_siblings && !self.config.supports(OperationKind::ConditionalPut) {
             return Vec::new();
         }
 
@@ -140,7 +140,7 @@ impl ClientSession {
                 Refusal::NoKeys => "it keeps a counter or a set: use add and read".into(),
                 Refusal::NeedsKeyless => "that needs the store gossip with values=counter or values=set".into(),
                 Refusal::NoTransactions => "that needs the store transactions".into(),
-                Refusal::NoCommand | Refusal::NoCas | Refusal::NoNotifications => {
+                Refusal::UnsupportedOperation | Refusal::NoCas | Refusal::NoNotifications => {
                     "it doesn't support that; see kvs --help".into()
                 }
                 other => other.to_string(),

@@ -1,6 +1,6 @@
 //! Turns command-line words such as `raft replicas=5` into a cluster configuration, with hints for mistyped names.
 
-use kvs_lesson::author::is_rust;
+use kvs_lesson::author::is_rust_file;
 use kvs_process::process::NodeId;
 use kvs_process::store::{Catalog, ClusterConfig, DistinctOptions, OptionError, Role, Sites, Store};
 
@@ -40,7 +40,7 @@ pub(crate) fn set_options(mut config: ClusterConfig, words: &[String]) -> Result
     for word in words {
         let malformed = || error(format!("expected an option of the store as NAME=VALUE, not `{word}`; {hint}"));
         let (option, value) = word.split_once('=').ok_or_else(malformed)?;
-        given.take(option, value).and_then(|()| config.set(option, value)).map_err(|why| match why {
+        given.record(option, value).and_then(|()| config.set(option, value)).map_err(|why| match why {
             OptionError::Unknown { .. } => {
                 let did_you_mean = suggestion(option, config.options().map(|(option, _)| option.name));
                 error(format!("{why}; {}", did_you_mean.as_ref().unwrap_or(&hint)))
@@ -56,7 +56,7 @@ pub(crate) fn set_options(mut config: ClusterConfig, words: &[String]) -> Result
 /// Parses a store and its options, such as `raft replicas=5`, with the defaults for real processes.
 pub fn parse_store(words: &[String], catalog: &Catalog) -> Result<ClusterConfig> {
     let (name, options) = words.split_first().ok_or_else(|| error("the store is missing; see `kvs stores`"))?;
-    if is_rust(name) {
+    if is_rust_file(name) {
         return Err(error(format!("{name} runs only in the simulator: real processes need a compiled store")));
     }
     let mut config = find_store(name, catalog)?.config();

@@ -82,7 +82,7 @@ impl CrashExperiment {
     fn new(config: &ClusterConfig) -> Self {
         // Ignore the user's link options, because they have no effect on real processes.
         let config = ClusterConfig { links: LinkOptions::default(), ..config.clone() };
-        let live_servers = config.asked_ids().collect();
+        let live_servers = config.entry_points().collect();
         Self { runner: Runner::new(Recording::new(config, 1), &mut ()), live_servers }
     }
 

@@ -7,13 +7,13 @@ use std::process::{Command, Stdio};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use kvs_cli::cluster::{Cluster, Settings};
+use kvs_cli::cluster::{ClusterSettings, LocalCluster};
 
 type Result<T> = std::result::Result<T, Box<dyn Error>>;
 
 /// A cluster of three processes.
 struct Zoo {
-    cluster: Cluster,
+    cluster: LocalCluster,
     _folder: tempfile::TempDir,
 }
 
@@ -23,12 +23,12 @@ impl Zoo {
         let words: Vec<String> = store.split(' ').map(str::to_owned).collect();
         let program = Path::new(crate::KVS);
         Ok(Self {
-            cluster: Cluster::start(
+            cluster: LocalCluster::start(
                 program,
                 &words,
                 3,
                 folder.path(),
-                Settings::default(),
+                ClusterSettings::default(),
                 &kvs_core::catalog::built_in(),
             )?,
             _folder: folder,

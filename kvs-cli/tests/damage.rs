@@ -9,7 +9,7 @@ use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 use std::{fs, thread};
 
-use kvs_cli::cluster::{Cluster, Settings};
+use kvs_cli::cluster::{ClusterSettings, LocalCluster};
 
 type Result<T> = std::result::Result<T, Box<dyn Error>>;
 
@@ -328,8 +328,14 @@ fn start_cluster(store: &str, data: &Path) -> Result<(Server, String)> {
 /// Writes `x`, stops the cluster, damages the nodes, and starts it again.
 fn restart_damaged(store: &str, nodes: &[&str], damage: Damage, data: &Path) -> Result<(Server, String)> {
     let words: Vec<String> = store.split(' ').map(String::from).collect();
-    let cluster =
-        Cluster::start(Path::new(crate::KVS), &words, 3, data, Settings::default(), &kvs_core::catalog::built_in())?;
+    let cluster = LocalCluster::start(
+        Path::new(crate::KVS),
+        &words,
+        3,
+        data,
+        ClusterSettings::default(),
+        &kvs_core::catalog::built_in(),
+    )?;
     assert!(insist(&cluster.addresses().join(","), "put x 1").starts_with("ok"), "{store}");
     let journals = |node: &str| -> Result<Vec<PathBuf>> {
         let paths = fs::read_dir(data.join(node))?.map(|entry| Ok(entry?.path())).collect::<Result<Vec<_>>>()?;

@@ -17,7 +17,7 @@ use std::time::{Duration, Instant};
 
 use kvs_check::foreign::{CheckOptions, KeySource, ModelName, Reader};
 use kvs_check::{Budget, Verdict};
-use kvs_process::random::{Choose, Probability, Purpose, Stream};
+use kvs_process::random::{Choose, Probability, Stream, StreamPurpose};
 use serde_json::{Value, json};
 
 type Result<T> = std::result::Result<T, Box<dyn Error + Send + Sync>>;
@@ -50,7 +50,7 @@ impl Maelstrom {
             inputs,
             clients: Mutex::default(),
             requests: AtomicU64::new(0),
-            luck: Mutex::new(Stream::new(7, Purpose::Network)),
+            luck: Mutex::new(Stream::new(7, StreamPurpose::Network)),
             is_cut: AtomicBool::new(false),
         });
         for output in outputs {
@@ -155,7 +155,7 @@ impl History {
 
 /// Sends random reads, writes and compare-and-sets, as the workload `lin-kv` does.
 fn load(client: &Client, number: usize, history: &Mutex<History>, until: Instant) -> Result<()> {
-    let mut luck = Stream::new(number as u64, Purpose::Workload);
+    let mut luck = Stream::new(number as u64, StreamPurpose::Workload);
     let mut process = number;
     for round in 0.. {
         // On a busy machine, it takes longer until enough of the rarest kind of request have succeeded.

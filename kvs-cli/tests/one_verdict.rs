@@ -181,9 +181,9 @@ fn in_page(run: &Recording, goal: Option<Guarantee>) -> (Verdict, Option<String>
         seed: SEED,
         runs: RUNS,
         goal,
-        watches_inside: true,
-        without: Vec::new(),
-        story: Vec::new(),
+        checks_invariants: true,
+        excluded_faults: Vec::new(),
+        scene_requests: Vec::new(),
         code: None,
         lab: None,
     };
@@ -195,7 +195,7 @@ fn in_page(run: &Recording, goal: Option<Guarantee>) -> (Verdict, Option<String>
             .execute(library(), &mut |report| last = Some(report));
         match posted(&last.unwrap()) {
             JobReport::Simulated(results) => jobs.extend(dispatcher.next_job(results)),
-            JobReport::Nothing(_, text) => {
+            JobReport::NoViolation(_, text) => {
                 return (Verdict::Passed(text.split(" Not tested").next().unwrap().into()), None);
             }
             JobReport::Found(found) => {

@@ -206,7 +206,7 @@ fn reordered_during(run: &Run, change: usize, mut see: impl FnMut(&Disk, usize, 
     let mut answers = Odometer::default();
     let mut images = BTreeSet::new();
     let mut crashes = 0;
-    while answers.turn() {
+    while answers.next_run() {
         // During the change, only the changes before it are acknowledged; after it, this one is acknowledged, too.
         let mut crashed = after.clone();
         let mut last = Latest { ended: 0, inner: NotBefore { sync: syncs, rest: &mut answers, has_said: false } };
@@ -316,7 +316,7 @@ fn crash_during_recovery_loses_nothing() {
             let engine = open(options, &mut first).expect("it recovers");
             let found = seen(&engine, &first);
             let mut answers = Odometer::default();
-            while answers.turn() {
+            while answers.next_run() {
                 let mut second = first.clone();
                 second.crash(CrashFate::Reordered, &mut answers);
                 assert_eq!(run.fault(second.clone(), answered, begun), None);

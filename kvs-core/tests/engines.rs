@@ -214,7 +214,7 @@ fn mutant_separate_check_and_put_succeeds_twice() {
     for is_one_step in [true, false] {
         let mut most = 0;
         let mut order = Odometer::default();
-        while order.turn() {
+        while order.next_run() {
             let mut disk = Disk::new(Honesty::Honest);
             let mut store = InMemoryStorage::new(Incarnation::counted(0));
             let (k, seen) = (key("k"), Version::new(1));

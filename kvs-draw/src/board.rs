@@ -11,7 +11,7 @@ use kvs_sim::schedule::SceneHeader;
 use kvs_sim::story::{Culprit, Report};
 
 use crate::command::Command;
-use crate::figure::{self, Circle, Controls, Drawing, FigureOptions, MoveOptions, Tone};
+use crate::figure::{self, Circle, CircleTone, Controls, Drawing, FigureOptions, MoveOptions};
 use crate::player::Player;
 
 /// The label for the step where a run goes wrong, if it isn't known what the server did wrong.
@@ -38,7 +38,7 @@ pub struct Board {
 
 impl Board {
     /// Creates a board that shows the first `shown` steps of a run in real time. The steps end at `instants`.
-    pub fn of_steps(recording: Recording, instants: Vec<Time>, culprit: Option<Culprit>, shown: usize) -> Self {
+    pub fn from_steps(recording: Recording, instants: Vec<Time>, culprit: Option<Culprit>, shown: usize) -> Self {
         let circle = culprit.and_then(|culprit| failure_circle(culprit, &instants));
         Self {
             recording,
@@ -53,8 +53,8 @@ impl Board {
     }
 
     /// Creates a board that shows the first `shown` moves of a run that consists of moves.
-    pub fn of_moves(recording: Recording, moves: MoveOptions, shown: usize) -> Self {
-        Self { moves: Some(moves.clone()), ..Self::of_steps(recording, moves.instants, None, shown) }
+    pub fn from_moves(recording: Recording, moves: MoveOptions, shown: usize) -> Self {
+        Self { moves: Some(moves.clone()), ..Self::from_steps(recording, moves.instants, None, shown) }
     }
 
     /// Creates a board that shows the first `shown` steps of a report's failing run. Returns None if the report has no
@@ -68,23 +68,23 @@ impl Board {
             shows_people: play.network().holds_clients(&recording.config),
             ..MoveOptions::default()
         });
-        Some(Self { moves, ..Self::of_steps(recording.clone(), instants, story.culprit.clone(), shown) })
+        Some(Self { moves, ..Self::from_steps(recording.clone(), instants, story.culprit.clone(), shown) })
     }
 
     /// Sets the figure to draw, and takes the fields to show and the names to hide from a scene's header.
     #[must_use]
-    pub fn directed_by(self, header: &SceneHeader, figure: Figure) -> Self {
+    pub fn with_header(self, header: &SceneHeader, figure: Figure) -> Self {
         Self { figure, card: header.card.clone(), hidden: header.hidden.clone(), ..self }
     }
 
     /// Circles the step where the run goes wrong. If a rule now prevents the failure, the circle marks a success
     /// instead.
     #[must_use]
-    pub fn circling(self, culprit: Option<Culprit>, is_prevented: bool) -> Self {
+    pub fn with_culprit(self, culprit: Option<Culprit>, is_prevented: bool) -> Self {
         let mut circle = culprit.and_then(|culprit| failure_circle(culprit, &self.instants));
         if is_prevented && let Some(circle) = &mut circle {
-            circle.words = None;
-            circle.tone = Tone::Good;
+            circle.label = None;
+            circle.tone = CircleTone::Good;
         }
         Self { circle, ..self }
     }
@@ -100,7 +100,7 @@ impl Board {
     }
 
     /// Returns the number of steps that have ended by an instant.
-    pub fn steps_by(&self, time: Time) -> usize {
+    pub fn steps_ended_by(&self, time: Time) -> usize {
         self.instants.partition_point(|instant| *instant <= time)
     }
 
@@ -152,5 +152,5 @@ impl Board {
 
 fn failure_circle(Culprit { step, node, action }: Culprit, instants: &[Time]) -> Option<Circle> {
     let label = action.unwrap_or_else(|| DEFAULT_CULPRIT_LABEL.into());
-    Some(Circle { at: *instants.get(step)?, node, words: Some(label), tone: Tone::Bad })
+    Some(Circle { at: *instants.get(step)?, node, label: Some(label), tone: CircleTone::Bad })
 }

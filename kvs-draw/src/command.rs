@@ -91,7 +91,7 @@ impl Speed {
     const FRAME_MS_MAX: f64 = 250.0;
 
     /// 1×, which is real time.
-    pub const REAL: Self = Self(5);
+    pub const REAL_TIME: Self = Self(5);
 
     /// All speeds, slowest first.
     pub fn all() -> impl DoubleEndedIterator<Item = Self> {
@@ -115,7 +115,7 @@ impl Speed {
 
     /// The simulated time that passes in `elapsed_ms` of real time. The real time is capped, so that a browser tab that
     /// was hidden for an hour doesn't simulate that hour at once.
-    pub fn passes(self, elapsed_ms: f64) -> Span {
+    pub fn simulated_time(self, elapsed_ms: f64) -> Span {
         let elapsed_us = elapsed_ms.clamp(0.0, Self::FRAME_MS_MAX) * 1_000.0 * self.factor();
         #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "at most 12.5 million")]
         Span::from_us(elapsed_us as u64)

@@ -10,7 +10,7 @@ pub fn is_used(disk: &Disk) -> bool {
 /// Describes the writes that are not durable yet, such as `41 B unsynced`, or returns None if there are none.
 ///
 /// If the pending changes have no bytes, as when a file is removed, the text counts the changes instead.
-pub fn unsynced(disk: &Disk) -> Option<String> {
+pub fn describe_unsynced(disk: &Disk) -> Option<String> {
     match (disk.pending().len(), disk.pending_bytes()) {
         (0, _) => None,
         (1, 0) => Some("1 change unsynced".into()),
@@ -39,12 +39,12 @@ mod tests {
     fn pending_writes_are_counted_in_bytes_or_else_in_changes() {
         let mut disk = Disk::new(Honesty::Honest);
         disk.append("store", &[0; 1_234]);
-        assert_eq!(unsynced(&disk), Some("1.2 kB unsynced".into()));
+        assert_eq!(describe_unsynced(&disk), Some("1.2 kB unsynced".into()));
 
         disk.reach_medium(disk.last_write());
-        assert_eq!(unsynced(&disk), None);
+        assert_eq!(describe_unsynced(&disk), None);
 
         disk.remove("store");
-        assert_eq!(unsynced(&disk), Some("1 change unsynced".into()));
+        assert_eq!(describe_unsynced(&disk), Some("1 change unsynced".into()));
     }
 }

@@ -6,7 +6,7 @@
 use kvs_process::data::{SortedMap, SortedSet};
 use kvs_process::model::Key;
 use kvs_process::process::NodeId;
-use kvs_process::routing::hash::{HashOf, position_of};
+use kvs_process::routing::hash::{HashInput, position_of};
 use kvs_process::routing::map::ShardMap;
 use kvs_process::routing::ring::{RingRouter, VirtualNode};
 use kvs_process::routing::view::ShardName;
@@ -24,7 +24,7 @@ pub struct Keyspace {
     /// The arcs of the ring, with their owners. Empty if the store places keys without a ring.
     pub arcs: Vec<RingArc>,
     /// The keys stored on servers that are up.
-    pub dots: Vec<RingKey>,
+    pub keys: Vec<RingKey>,
     /// How many keys belonged to another shard in the previous shard map.
     pub moved: u32,
     /// Whether the keys were compared with a previous shard map. False if there is none, or if [`Input::Fill`] has
@@ -76,7 +76,7 @@ impl Keyspace {
         let newest = views.last()?;
         let map = ShardMap::new(player.config().sharding.as_ref()?.options.placement, newest.clone());
         let previous = if is_filled_since_last_view(player) { None } else { views.iter().rev().nth(1) };
-        let previous_map = previous.map(|view| map.of(view.clone()));
+        let previous_map = previous.map(|view| map.with_view(view.clone()));
 
         let keys = stored_keys(player);
         let mut shards: Vec<ShardShare> =
@@ -91,21 +91,21 @@ impl Keyspace {
                 share.gained += 1;
             }
             let owner_before = previous_map.as_ref().map(|previous| previous.owner(&key));
-            let at = ring_position(position_of(&key, HashOf::Bytes));
+            let at = ring_position(position_of(&key, HashInput::Bytes));
             dots.push(RingKey { at, key, shard, has_moved, owner_before });
         }
 
         let arcs = ring_arcs(&map);
         let moved = shards.iter().map(|share| share.gained).sum();
-        Some(Self { epoch: newest.epoch, shards, arcs, dots, moved, is_compared: previous_map.is_some() })
+        Some(Self { epoch: newest.epoch, shards, arcs, keys: dots, moved, is_compared: previous_map.is_some() })
     }
 
     /// Says how many keys the newest shard map moved. None if there is no map to compare it with, or no key.
-    pub fn moves(&self) -> Option<String> {
-        if !self.is_compared || self.dots.is_empty() {
+    pub fn describe_moves(&self) -> Option<String> {
+        if !self.is_compared || self.keys.is_empty() {
             return None;
         }
-        let total = u32::try_from(self.dots.len()).ok()?;
+        let total = u32::try_from(self.keys.len()).ok()?;
         let percent = f64::from(self.moved) * 100.0 / f64::from(total);
         let keys = if total == 1 { "key" } else { "keys" };
         Some(format!(
@@ -116,7 +116,7 @@ impl Keyspace {
 }
 
 /// Returns the servers of the shard that currently owns a key, or all servers if the store is not sharded.
-pub fn holders(player: &Player, key: &Key) -> Vec<NodeId> {
+pub fn servers_of_key(player: &Player, key: &Key) -> Vec<NodeId> {
     let config = player.config();
     match config.sharding.as_ref().zip(player.sim().views().last()) {
         Some((shards, view)) => ShardMap::new(shards.options.placement, view.clone()).shard_of(key).nodes.to_vec(),
@@ -125,11 +125,11 @@ pub fn holders(player: &Player, key: &Key) -> Vec<NodeId> {
 }
 
 /// Returns the servers that are not in the newest shard map, grouped by the shard that they would join.
-pub fn standing_by(player: &Player) -> SortedMap<ShardName, Vec<NodeId>> {
+pub fn spare_servers(player: &Player) -> SortedMap<ShardName, Vec<NodeId>> {
     let mut spares: SortedMap<ShardName, Vec<_>> = SortedMap::new();
     let Some(view) = player.sim().newest_view() else { return spares };
     for server in player.config().server_ids().filter(|server| view.shard_of(*server).is_none()) {
-        if let Some(home) = player.config().home(server) {
+        if let Some(home) = player.config().home_shard(server) {
             spares.entry(home).or_default().push(server);
         }
     }

@@ -75,7 +75,7 @@ fn no_text_overlaps_another_or_leaves_a_figure_in_any_scene_or_scenario() {
         if path.extension().is_some_and(|extension| extension == "kvs") {
             let name = path.file_stem().unwrap().to_str().unwrap();
             let schedule = parse_schedule(&fs::read_to_string(&path).unwrap()).unwrap();
-            for half in schedule.halves() {
+            for half in schedule.parts() {
                 found.extend(misfits(name, &played(&as_on_page(half)), &schedule.header.hidden));
             }
         }
@@ -295,7 +295,7 @@ fn the_messages_of_every_store_have_their_own_look() {
     for store in catalog().stores() {
         let player = run(&format!("zoo {}\ntraffic every 100ms\nrun 2s", store.name));
         for entry in player.trace() {
-            if let kvs_sim::TraceEvent::Sent { message, .. } = &entry.what
+            if let kvs_sim::TraceEvent::Sent { message, .. } = &entry.event
                 && message.is_between_nodes()
             {
                 let label = message.label();

@@ -231,7 +231,7 @@ fn votes_count_the_leader_of_servers_with_all_roles() {
 fn votes_say_that_an_acceptor_has_forgotten_only_if_it_has() {
     let schedule = saved("acceptor_amnesia");
     let forgot = |player: &Player| texts(&roomy(Figure::Votes, player), "").contains(&"forgot");
-    assert_eq!(schedule.halves().map(|half| forgot(&played(half))).collect::<Vec<_>>(), [true, false]);
+    assert_eq!(schedule.parts().map(|half| forgot(&played(half))).collect::<Vec<_>>(), [true, false]);
     // The new leader knows that the slot is chosen, and doesn't ask about it.
     assert!(!forgot(&run("zoo paxos\nput x=1 expect ok\nrun 3s\ncrash A2\nrestart A2\ncrash L1\nrun 4s")));
 }

@@ -8,7 +8,7 @@ use kvs_draw::player::Player;
 use kvs_process::message::{Call, Traffic};
 use kvs_process::model::{KVSOperation, Key, Value};
 use kvs_process::process::NodeId;
-use kvs_process::routing::map::moved;
+use kvs_process::routing::map::count_moved_keys;
 use kvs_process::store::invariant::Sequence;
 use kvs_process::time::{Span, Time};
 use kvs_sim::{Fate, History, Input, Links, Recording, Replay, Trace, TraceEntry, TraceEvent};
@@ -49,7 +49,7 @@ fn check(player: &Player) {
     for node in replay.sim().world().node_ids() {
         assert_eq!(format!("{:?}", replay.sim().world().node(node)), format!("{:?}", player.world().node(node)));
     }
-    let told = player.trace().iter().filter(|entry| !matches!(entry.what, TraceEvent::Did(_)));
+    let told = player.trace().iter().filter(|entry| !matches!(entry.event, TraceEvent::Input(_)));
     assert!(told.eq(trace.entries()), "the trace is that of a fresh replay");
     let lived = &player.history().whole().expect("a short run").operations()[..history.operations().len()];
     assert!(
@@ -169,22 +169,22 @@ proptest! {
 #[test]
 fn the_ring_marks_keys_moved_by_the_current_shard_map() {
     let config = catalog().find("sharded").expect("it is in the catalog").config();
-    let first = config.first_map();
+    let first = config.initial_shard_map();
     let mut player = Player::new(Recording::new(config, 7));
     let seconds = |seconds: u64| Command::Seek(Time::from_us(seconds * 1_000_000));
     apply(&mut player, Command::Input(Input::Fill(40)));
     apply(&mut player, seconds(2));
     let before = Keyspace::new(&player).expect("there are shards");
-    assert_eq!((before.epoch, before.dots.len(), before.moves()), (1, 40, None));
-    let joins = player.sim().change_of_members(&[NodeId(3)], true).expect("a server stands by");
+    assert_eq!((before.epoch, before.keys.len(), before.describe_moves()), (1, 40, None));
+    let joins = player.sim().membership_change(&[NodeId(3)], true).expect("a server stands by");
     let Input::View { view, .. } = joins.clone() else { panic!("{joins:?}") };
-    let keys: Vec<Key> = before.dots.iter().map(|dot| dot.key.clone()).collect();
-    let wanted = moved(&first, &first.of(Arc::new(view)), &keys);
+    let keys: Vec<Key> = before.keys.iter().map(|dot| dot.key.clone()).collect();
+    let wanted = count_moved_keys(&first, &first.with_view(Arc::new(view)), &keys);
     apply(&mut player, Command::Input(joins));
     apply(&mut player, seconds(4));
     let after = Keyspace::new(&player).expect("there are shards");
-    assert_eq!((after.epoch, after.dots.len(), after.moved), (2, 40, wanted));
-    assert!(wanted > 0 && after.moves().is_some());
+    assert_eq!((after.epoch, after.keys.len(), after.moved), (2, 40, wanted));
+    assert!(wanted > 0 && after.describe_moves().is_some());
     apply(&mut player, seconds(1));
     assert_eq!(Keyspace::new(&player).map(|keyspace| keyspace.epoch), Some(1), "the view is still to come");
 }

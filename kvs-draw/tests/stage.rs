@@ -95,7 +95,7 @@ fn no_text_overlaps_another_or_leaves_the_stage_in_any_store() {
         for ms in (0..7_000).step_by(37) {
             let _changes = player.apply(Command::Seek(Time::ZERO + Span::from_ms(ms))).unwrap();
             found.extend(
-                misfits(&player, &StageOptions::for_play(&player)).into_iter().map(|it| format!("{store}, {it}")),
+                misfits(&player, &StageOptions::for_free_play(&player)).into_iter().map(|it| format!("{store}, {it}")),
             );
         }
     }
@@ -107,7 +107,7 @@ fn no_text_overlaps_another_or_leaves_the_stage_in_any_store() {
 fn servers_show_their_values_and_people_what_they_were_told() {
     let player = run("zoo abd read-quorum=1 read-writes-back=off\nput x=1 expect ok\nrun 1s\n\
          cut R3 | R1 R2\nput x=2 -> R1 expect ok\nC2: get x -> R3 expect 1");
-    let stage = drawn(&player, &StageOptions::for_play(&player));
+    let stage = drawn(&player, &StageOptions::for_free_play(&player));
     assert_eq!(["R1", "R2", "R3"].map(|server| texts(&stage, &format!("{server} token"))), [["x=2"], ["x=2"], ["x=1"]]);
     assert_eq!(texts(&stage, "R1 f-hue0 token solid"), ["x=2"]);
     assert_eq!(texts(&stage, "R3 f-muted"), ["x=1"], "Alice has replaced it");
@@ -209,7 +209,7 @@ fn a_single_cut_is_no_wall() {
 #[test]
 fn a_stroke_divides_the_servers_and_replaces_earlier_cuts() {
     let mut player = run("zoo replicated\ncut R2 | R3");
-    let options = StageOptions::for_play(&player);
+    let options = StageOptions::for_free_play(&player);
     let at = center(&drawn(&player, &options), "R1");
     let stroke = Segment { from: Point { x: at.x + 70.0, y: 100.0 }, to: Point { x: at.x + 70.0, y: 200.0 } };
     for input in Stage::new(&player, &options, 748.0, 380.0).partition_by(stroke) {
@@ -238,8 +238,8 @@ fn heartbeats_are_faint_and_hurry_but_a_write_does_not() {
     let watched_ms = |player: &mut Player| {
         let until = player.now() + Span::from_ms(150);
         let frames = (1_u32..).find(|_| {
-            let span = player.passes(10.0);
-            let _changes = player.pass_while(span, || true);
+            let span = player.simulated_time(10.0);
+            let _changes = player.advance_by(span, || true);
             player.now() >= until
         });
         frames.unwrap() * 10
@@ -247,7 +247,7 @@ fn heartbeats_are_faint_and_hurry_but_a_write_does_not() {
     assert!(player.is_quiet());
     assert!(watched_ms(&mut player) < 1_000);
     assert_eq!(texts(&drawn(&player, &StageOptions::default()), "message"), [""; 0]);
-    let write = StageOptions::for_play(&player).buttons[0].input(&player);
+    let write = StageOptions::for_free_play(&player).buttons[0].input(&player);
     let _changes = player.apply(Command::Input(write)).unwrap();
     assert!(!player.is_quiet());
     assert_eq!(texts(&drawn(&player, &StageOptions::default()), "message f-hue0"), ["put x=2"]);

@@ -2,7 +2,7 @@
 //!
 //! An [`Error`] is a message about a position in the file that the reader edits. A [`Trap`] wraps an error that stops a
 //! running program. The reader can't see the code of other files, such as the interpreter's standard library, so an
-//! error there starts out at [`Position::HIDDEN`], and is moved to a visible call site as it propagates.
+//! error there starts out at [`SourcePosition::HIDDEN`], and is moved to a visible call site as it propagates.
 
 use alloc::boxed::Box;
 use alloc::string::String;
@@ -34,7 +34,7 @@ pub struct Error {
 impl Error {
     /// Creates an error at the beginning of a line.
     pub fn in_line(line: u32, message: impl Into<String>) -> Self {
-        Position { line, column: 1 }.error(message)
+        SourcePosition { line, column: 1 }.error(message)
     }
 
     /// Iterates over this error and then the [`further`](Self::further) errors.
@@ -65,13 +65,13 @@ impl Error {
         self.message != ANNOTATIONS_NEEDED
     }
 
-    pub(crate) fn position(&self) -> Position {
-        Position { line: self.line, column: self.column }
+    pub(crate) fn position(&self) -> SourcePosition {
+        SourcePosition { line: self.line, column: self.column }
     }
 
     /// Moves the error to `caller` if its own position is [hidden](Position::HIDDEN).
-    pub(crate) fn or_at(self, caller: Position) -> Self {
-        if self.line == Position::HIDDEN.line {
+    pub(crate) fn or_at(self, caller: SourcePosition) -> Self {
+        if self.line == SourcePosition::HIDDEN.line {
             Self { line: caller.line, column: caller.column, ..self }
         } else {
             self
@@ -81,12 +81,12 @@ impl Error {
 
 /// A position in the file that the reader edits. Lines and columns start at 1.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct Position {
+pub(crate) struct SourcePosition {
     pub(crate) line: u32,
     pub(crate) column: u32,
 }
 
-impl Position {
+impl SourcePosition {
     /// Stands for any position that the reader can't see: in the library, or in another file of the store.
     pub(crate) const HIDDEN: Self = Self { line: 0, column: 0 };
     pub(crate) const START: Self = Self { line: 1, column: 1 };
@@ -112,13 +112,13 @@ pub(crate) fn counted(count: usize, noun: &str) -> String {
 
 /// A range of source code. `end` is exclusive.
 #[derive(Clone, Copy)]
-pub(crate) struct Span {
-    pub(crate) start: Position,
-    pub(crate) end: Position,
+pub(crate) struct SourceSpan {
+    pub(crate) start: SourcePosition,
+    pub(crate) end: SourcePosition,
 }
 
-impl Span {
-    pub(crate) fn contains(self, at: Position) -> bool {
+impl SourceSpan {
+    pub(crate) fn contains(self, at: SourcePosition) -> bool {
         self.start <= at && at < self.end
     }
 }
@@ -138,11 +138,11 @@ pub(crate) type TrapResult<T> = core::result::Result<T, Trap>;
 
 impl Trap {
     pub(crate) fn panic(message: impl Into<String>) -> Self {
-        Self { is_panic: true, is_limit: false, error: Position::HIDDEN.error(message).into() }
+        Self { is_panic: true, is_limit: false, error: SourcePosition::HIDDEN.error(message).into() }
     }
 
     pub(crate) fn not_covered(what: &str) -> Self {
-        Position::HIDDEN.not_covered(what).into()
+        SourcePosition::HIDDEN.not_covered(what).into()
     }
 
     /// Returns the trap for a `u128` that doesn't fit into an `i128`, in which the interpreter keeps all integers.
@@ -160,7 +160,7 @@ impl Trap {
         Self { is_limit: true, ..self }
     }
 
-    pub(crate) fn moved_to(mut self, at: Position) -> Self {
+    pub(crate) fn moved_to(mut self, at: SourcePosition) -> Self {
         self.error.line = at.line;
         self.error.column = at.column;
         self
@@ -169,10 +169,12 @@ impl Trap {
     /// Returns the trap for a value that doesn't have the shape of its type, such as the target of a dangling
     /// reference. This only happens in programs that rustc's borrow checker would reject.
     pub(crate) fn invalid() -> Self {
-        Position::HIDDEN.error("this uses a value that doesn't exist yet, or no longer; rustc would reject it").into()
+        SourcePosition::HIDDEN
+            .error("this uses a value that doesn't exist yet, or no longer; rustc would reject it")
+            .into()
     }
 
-    pub(crate) fn or_at(self, caller: Position) -> Self {
+    pub(crate) fn or_at(self, caller: SourcePosition) -> Self {
         Self { error: self.error.or_at(caller).into(), ..self }
     }
 }

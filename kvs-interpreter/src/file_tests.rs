@@ -14,7 +14,7 @@ use crate::fuel::Fuel;
 use crate::machine::{self, NoHost};
 use crate::program::{CheckedProgram, FunctionId};
 use crate::syntax::{File, TestFn};
-use crate::value::{Tag, Value};
+use crate::value::{Discriminant, Value};
 
 /// The fuel for all tests of a file together. It limits how long the playground has to wait for them.
 const FUEL_FOR_ALL: usize = 30_000_000;
@@ -23,7 +23,7 @@ const FUEL_FOR_ONE: usize = 5_000_000;
 /// The number of different hash map iteration orders under which a test has to pass.
 const HASH_ORDERS: u32 = 3;
 /// The tag of `Result::Err`.
-const ERR_TAG: Tag = 1;
+const ERR_TAG: Discriminant = 1;
 
 /// The ways in which a test can end without passing.
 enum TestFailure {

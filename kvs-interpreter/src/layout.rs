@@ -11,10 +11,10 @@ use alloc::vec::Vec;
 
 use serde::de::DeserializeOwned;
 
-use crate::error::{Position, Result, Trap, TrapResult};
+use crate::error::{Result, SourcePosition, Trap, TrapResult};
 use crate::fuel::Fuel;
 use crate::integer::Integer;
-use crate::value::{Tag, Value};
+use crate::value::{Discriminant, Value};
 
 /// The number of payload bits in each byte of a variable-length integer.
 const VARINT_BITS: usize = 7;
@@ -47,12 +47,12 @@ pub(crate) enum Layout {
 #[derive(Clone, Debug)]
 pub(crate) struct Variant {
     pub(crate) name: String,
-    pub(crate) at: Position,
+    pub(crate) at: SourcePosition,
     /// The tag that a [`Value`] of this variant has.
-    pub(crate) tag: Tag,
+    pub(crate) tag: Discriminant,
     /// The tag in the encoding. It can differ from `tag` with explicit discriminants, and in a
     /// [projection](Layout::project).
-    pub(crate) encoded_tag: Tag,
+    pub(crate) encoded_tag: Discriminant,
     pub(crate) is_default: bool,
     /// Whether this is a user-defined type that doesn't derive `Debug`.
     pub(crate) has_own_debug: bool,
@@ -229,7 +229,7 @@ impl Layout {
                 }
                 Ok(Self::Enum(projected))
             }
-            _ => Err(Position::HIDDEN.not_covered("another type for the state that it draws")),
+            _ => Err(SourcePosition::HIDDEN.not_covered("another type for the state that it draws")),
         }
     }
 }
@@ -258,7 +258,7 @@ impl Variant {
             let own = self.fields.iter().find(|own| own.name == *name).ok_or_else(changed)?;
             match own.layout.project(layout, projection) {
                 Ok(layout) => fields.push(Field { name: name.clone(), index: own.index, layout }),
-                Err(error) if error.line == Position::HIDDEN.line => return Err(changed()),
+                Err(error) if error.line == SourcePosition::HIDDEN.line => return Err(changed()),
                 Err(error) => return Err(error),
             }
         }

@@ -23,7 +23,7 @@ pub(crate) enum Arithmetic {
 /// A comparison operator. It displays as the name of its trait method, such as `lt`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Display)]
 #[strum(serialize_all = "lowercase")]
-pub(crate) enum Comparison {
+pub(crate) enum ComparisonOp {
     Eq,
     Ne,
     Lt,
@@ -32,7 +32,7 @@ pub(crate) enum Comparison {
     Ge,
 }
 
-impl Comparison {
+impl ComparisonOp {
     pub(crate) fn symbol(self) -> &'static str {
         match self {
             Self::Eq => "==",

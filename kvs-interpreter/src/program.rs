@@ -11,11 +11,11 @@ use alloc::vec::Vec;
 use core::ops::{Range, RangeInclusive};
 
 use crate::builtin::{HostCall, Native};
-use crate::error::{Error, Position};
+use crate::error::{Error, SourcePosition};
 use crate::integer::Integer;
 use crate::layout::Layout;
-use crate::operator::{Arithmetic, Comparison};
-use crate::value::{Tag, Value};
+use crate::operator::{Arithmetic, ComparisonOp};
+use crate::value::{Discriminant, Value};
 
 /// The index of a variable in the frame of its function. The arguments come first.
 pub(crate) type Slot = usize;
@@ -59,13 +59,13 @@ pub(crate) struct OwnLines(pub(crate) Vec<Range<u32>>);
 
 impl OwnLines {
     pub(crate) fn contains(&self, line: u32) -> bool {
-        line != Position::HIDDEN.line && self.0.iter().any(|lines| lines.contains(&line))
+        line != SourcePosition::HIDDEN.line && self.0.iter().any(|lines| lines.contains(&line))
     }
 
     /// Whether a trap may be reported at this line. If the reader hasn't written any lines, every visible line
     /// qualifies.
     pub(crate) fn may_blame(&self, line: u32) -> bool {
-        self.contains(line) || (self.0.is_empty() && line != Position::HIDDEN.line)
+        self.contains(line) || (self.0.is_empty() && line != SourcePosition::HIDDEN.line)
     }
 }
 
@@ -88,7 +88,7 @@ pub(crate) enum Expr {
     Variable(Slot),
     Field(Box<Expr>, usize),
     /// `list[index]`.
-    Index(Box<[Expr; 2]>, Position),
+    Index(Box<[Expr; 2]>, SourcePosition),
     /// The target of a `&mut`.
     Deref(Box<Expr>),
     /// A `&mut` to a place: a `Variable`, `Field`, `Index` or `Deref`. Any other operand is stored in a temporary.
@@ -97,7 +97,7 @@ pub(crate) enum Expr {
     Assign(Box<[Expr; 2]>),
     /// Builds a struct, a tuple or an enum variant.
     Data {
-        tag: Tag,
+        tag: Discriminant,
         /// The index and the value of each field, in evaluation order.
         fields: Vec<(usize, Expr)>,
         /// The `..base` that supplies the remaining fields.
@@ -109,7 +109,7 @@ pub(crate) enum Expr {
         operands: Box<[Expr; 2]>,
         /// An index into [`CheckedProgram::integers`].
         integer: usize,
-        at: Position,
+        at: SourcePosition,
     },
     Cast {
         operand: Box<Expr>,
@@ -117,7 +117,7 @@ pub(crate) enum Expr {
         integer: usize,
     },
     Compare {
-        comparison: Comparison,
+        comparison: ComparisonOp,
         operands: Box<[Expr; 2]>,
         /// An index into [`CheckedProgram::comparisons`].
         function: usize,
@@ -126,7 +126,7 @@ pub(crate) enum Expr {
         /// An index into [`CheckedProgram::callees`].
         callee: usize,
         arguments: Vec<Expr>,
-        at: Position,
+        at: SourcePosition,
     },
     Closure(Box<Closure>),
     CallClosure(Box<Expr>, Vec<Expr>),
@@ -137,9 +137,9 @@ pub(crate) enum Expr {
     /// Whether a value matches. If it does, the variables of the pattern are set.
     Matches(Box<Expr>, Box<Pattern>),
     /// Sets the variables of a pattern that must match.
-    Let(Box<Expr>, Box<Pattern>, Position),
-    Match(Box<Expr>, Vec<Arm>, Position),
-    Loop(Box<Expr>, Position),
+    Let(Box<Expr>, Box<Pattern>, SourcePosition),
+    Match(Box<Expr>, Vec<Arm>, SourcePosition),
+    Loop(Box<Expr>, SourcePosition),
     /// Stores the next item of an iterator in a variable. Yields `false` if the iterator is exhausted.
     Next {
         iterator: Slot,
@@ -204,7 +204,7 @@ pub(crate) enum ProbeRole {
     Field(String),
     Call(String),
     Method(String),
-    Comparison(Comparison),
+    Comparison(ComparisonOp),
     /// `&&`, `||` or `!`.
     Logic,
     /// `matches!`, or a `let` in a condition.
@@ -248,7 +248,7 @@ pub(crate) enum Pattern {
     Equal(Expr),
     Range(RangeInclusive<i128>),
     /// Matches a struct, a tuple or an enum variant. Each subpattern comes with the index of its field.
-    Data(Tag, Vec<(usize, Pattern)>),
+    Data(Discriminant, Vec<(usize, Pattern)>),
     /// A slice pattern, and the index of its `..`, if any.
     List(Vec<Pattern>, Option<usize>),
     /// `name @ pattern`.

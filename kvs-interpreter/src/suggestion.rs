@@ -4,7 +4,7 @@ use alloc::string::String;
 
 use serde::{Deserialize, Serialize};
 
-use crate::error::Span;
+use crate::error::SourceSpan;
 
 /// A name that can be inserted at the cursor.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -38,10 +38,10 @@ pub enum CompletionKind {
 
 /// An edit that may fix an error.
 pub(crate) struct QuickFix {
-    pub(crate) replaced: Span,
+    pub(crate) replaced: SourceSpan,
     /// The new code, in which `…` stands for the code at `kept`.
     pub(crate) template: String,
-    pub(crate) kept: Span,
+    pub(crate) kept: SourceSpan,
     /// The text to append to the error message, in which `…` stands for the new code.
     pub(crate) advice: &'static str,
     /// Whether to offer the edit as "did you mean …?" even if the edited code still fails to type-check.
@@ -50,11 +50,11 @@ pub(crate) struct QuickFix {
 
 impl QuickFix {
     /// Creates a fix whose `template` wraps or replaces the code at `replaced`. For example, `&…` borrows that code.
-    pub(crate) fn new(replaced: Span, template: &str) -> Self {
+    pub(crate) fn new(replaced: SourceSpan, template: &str) -> Self {
         Self { replaced, template: template.into(), kept: replaced, advice: "; write `…`", is_likely: false }
     }
 
-    pub(crate) fn likely(replaced: Span, template: &str) -> Self {
+    pub(crate) fn likely(replaced: SourceSpan, template: &str) -> Self {
         Self { is_likely: true, ..Self::new(replaced, template) }
     }
 }

@@ -16,7 +16,7 @@ use crate::error::{Trap, TrapResult};
 use crate::fuel::Fuel;
 
 /// The discriminant of an enum variant. Structs and tuples have the tag 0.
-pub(crate) type Tag = i64;
+pub(crate) type Discriminant = i64;
 
 #[derive(Clone, Debug)]
 pub(crate) enum Value {
@@ -24,7 +24,7 @@ pub(crate) enum Value {
     Number(i128),
     Text(Arc<str>),
     /// A struct, a tuple or a variant, with its fields in the order of their declaration.
-    Data(Tag, Arc<[Value]>),
+    Data(Discriminant, Arc<[Value]>),
     /// A vector, an array or a queue.
     List(Arc<Vec<Value>>),
     /// A range of a list.
@@ -40,7 +40,7 @@ impl Value {
     pub(crate) const UNSET: Self = Self::Handle(usize::MAX);
 
     /// Creates a struct, a tuple or an enum variant.
-    pub(crate) fn data(tag: Tag, fields: Vec<Self>) -> Self {
+    pub(crate) fn data(tag: Discriminant, fields: Vec<Self>) -> Self {
         if fields.is_empty() { Self::Number(tag.into()) } else { Self::Data(tag, fields.into()) }
     }
 

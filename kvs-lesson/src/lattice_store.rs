@@ -16,7 +16,7 @@ use kvs_interpreter::{Error, Lattice, LatticeOp, LatticeValue};
 use kvs_process::data::{AnyData, Encoded, to_bytes};
 use kvs_process::model::{
     AnyCrdt, CausalVersion, CustomOp, Dependencies, Flaw, HybridTimestamp, KVSOperation, KVStoreError, Key, Replica,
-    Stored, Value, VectorClock,
+    StoredCrdt, Value, VectorClock,
 };
 use kvs_process::store::{ClusterConfig, InitialState, Store, StoreInfo};
 use kvs_sim::check::PANIC;
@@ -57,7 +57,7 @@ impl LatticeType {
     pub(crate) fn from_file(text: &str) -> Result<Arc<Self>, Error> {
         let lines = u32::try_from(text.lines().count()).unwrap_or(u32::MAX);
         let all_lines = 1..lines + 1;
-        Ok(Self::new(Lattice::of_file(text, &[all_lines])?.into(), Vec::new()))
+        Ok(Self::new(Lattice::from_file(text, &[all_lines])?.into(), Vec::new()))
     }
 
     /// Returns the type of a store's values, if they are interpreted.
@@ -95,7 +95,7 @@ impl LatticeType {
 
     /// Whether the code has reached a limit of the interpreter, as with an endless loop.
     pub(crate) fn has_reached_limit(&self) -> bool {
-        self.code.limit().is_some()
+        self.code.limit_error().is_some()
     }
 
     fn seen_flag(&self, has_answer: bool) -> &AtomicBool {
@@ -137,7 +137,7 @@ struct InterpretedValue {
 }
 
 /// Returns the run-time error that occurred while computing or checking `value`. Always `None` for a compiled value.
-pub(crate) fn error_in(value: &Stored) -> Option<Error> {
+pub(crate) fn error_in(value: &StoredCrdt) -> Option<Error> {
     let value = value.get::<InterpretedValue>()?;
     value.error.clone().or_else(|| value.find_flaw().err())
 }
@@ -147,8 +147,8 @@ impl InterpretedValue {
         Self { lattice: lattice.clone(), state, history, before: None, error: None, flaw: None, label: OnceLock::new() }
     }
 
-    fn into_stored(self) -> Stored {
-        Stored::Typed(Arc::new(self))
+    fn into_stored(self) -> StoredCrdt {
+        StoredCrdt::Typed(Arc::new(self))
     }
 
     fn has_failed(&self) -> bool {
@@ -156,7 +156,7 @@ impl InterpretedValue {
     }
 
     /// Runs an update or a merge. Returns the new value, and whether the state or the history has changed.
-    fn apply(&self, operation: LatticeOp<&LatticeValue>, history: UpdateHistory) -> (Stored, bool) {
+    fn apply(&self, operation: LatticeOp<&LatticeValue>, history: UpdateHistory) -> (StoredCrdt, bool) {
         match self.lattice.code.apply(operation) {
             Ok((state, has_changed)) => {
                 let has_changed = has_changed || history.version() != self.history.version();
@@ -171,20 +171,20 @@ impl InterpretedValue {
     fn find_flaw(&self) -> Result<Option<Flaw>, Error> {
         let LatticeType { code, checks, .. } = &*self.lattice;
         if let Some(why) = code.broken_invariant(&self.state)? {
-            return Ok(Some(Flaw { name: Flaw::INVARIANT, what: format!("the invariant is broken: {why}") }));
+            return Ok(Some(Flaw { name: Flaw::INVARIANT, description: format!("the invariant is broken: {why}") }));
         }
 
         if checks.contains(&LatticeCheck::Monotonic)
             && let Some(what) = self.describe_retraction()?
         {
-            return Ok(Some(Flaw { name: RETRACTION, what }));
+            return Ok(Some(Flaw { name: RETRACTION, description: what }));
         }
 
         for method in self.lattice.check_methods() {
             let all: Vec<usize> = self.history.events().map(|event| event.update).collect();
             let latest = latest_updates(self.history.events());
-            if let Some(words) = code.complaint(method, &self.state, &all, &latest)? {
-                return Ok(Some(Flaw { name: COMPLAINT, what: format!("it {words}") }));
+            if let Some(words) = code.run_check(method, &self.state, &all, &latest)? {
+                return Ok(Some(Flaw { name: COMPLAINT, description: format!("it {words}") }));
             }
         }
         Ok(None)
@@ -210,12 +210,12 @@ impl InterpretedValue {
 }
 
 impl AnyCrdt for InterpretedValue {
-    fn decode(&self, bytes: &[u8]) -> Option<Stored> {
+    fn decode(&self, bytes: &[u8]) -> Option<StoredCrdt> {
         let (state, history): (&[u8], UpdateHistory) = postcard::from_bytes(bytes).ok()?;
         Some(Self::new(&self.lattice, self.lattice.code.decode(state)?, history).into_stored())
     }
 
-    fn updated(&self, op: &KVSOperation, replica: Replica<'_>) -> Result<Stored, KVStoreError> {
+    fn updated(&self, op: &KVSOperation, replica: Replica<'_>) -> Result<StoredCrdt, KVStoreError> {
         let KVSOperation::Custom(write) = op else { return Err(KVStoreError::Unsupported) };
         let update = update_index(write).ok_or(KVStoreError::Unsupported)?;
         let mut history = self.history.clone();
@@ -228,7 +228,7 @@ impl AnyCrdt for InterpretedValue {
         Ok(updated)
     }
 
-    fn merged(&self, other: &Stored) -> Option<(Stored, bool)> {
+    fn merged(&self, other: &StoredCrdt) -> Option<(StoredCrdt, bool)> {
         let theirs = other.get::<Self>()?;
 
         // A failed value wins every merge, so that it ends up in the store, where the checks find it.
@@ -248,7 +248,7 @@ impl AnyCrdt for InterpretedValue {
     }
 
     fn flaw(&self) -> Option<Flaw> {
-        let to_flaw = |error: &Error| Flaw { name: PANIC, what: describe_error(error) };
+        let to_flaw = |error: &Error| Flaw { name: PANIC, description: describe_error(error) };
         if let Some(error) = &self.error {
             return Some(to_flaw(error));
         }
@@ -258,7 +258,7 @@ impl AnyCrdt for InterpretedValue {
         self.find_flaw().unwrap_or_else(|error| Some(to_flaw(&error)))
     }
 
-    fn failing(&self, flaw: Flaw) -> Stored {
+    fn failing(&self, flaw: Flaw) -> StoredCrdt {
         // Checking the contract involves a merge, so the real cause may be an error in `merge`. Repeat it to find out.
         let merged = self.before.as_ref().map(|before| self.lattice.code.apply(LatticeOp::Merge(before, &self.state)));
         let error = self.error.clone().or(merged.and_then(Result::err));

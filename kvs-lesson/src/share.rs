@@ -170,7 +170,7 @@ pub fn decode(fragment: &str, catalog: &Catalog) -> Result<(Recording, Time), Sh
         None => Vec::new(),
     };
     for (index, (moment, input)) in inputs.into_iter().enumerate() {
-        sim.foresee(&input).map_err(|_| ShareError::BadInput(index + 1))?;
+        sim.dry_run(&input).map_err(|_| ShareError::BadInput(index + 1))?;
         if moment.time > AT_MAX {
             return Err(ShareError::TooFar(moment.time));
         }
@@ -204,7 +204,7 @@ impl LinkParts {
         for part in query.split('&').filter(|part| !part.is_empty()) {
             let (name, value) = part.split_once('=').ok_or(ShareError::Damaged)?;
             let value = value.replace("%25", "%");
-            all_parts.take(name, &value)?;
+            all_parts.record(name, &value)?;
             match name {
                 "v" if value != VERSION => {
                     return Err(ShareError::Version(value.chars().take(QUOTED_VERSION_MAX).collect()));
@@ -221,7 +221,7 @@ impl LinkParts {
                     has_checksum = true;
                 }
                 option => {
-                    store_options.take(option, &value)?;
+                    store_options.record(option, &value)?;
                     link.recording.config.set(option, &value)?;
                 }
             }
@@ -238,11 +238,11 @@ impl LinkParts {
 }
 
 /// The beginning of an address fragment that contains a schedule.
-pub const SCHEDULE: &str = "schedule/";
+pub const SCHEDULE_PREFIX: &str = "schedule/";
 
 /// Returns the address fragment for a scene: a checksum, followed by the compressed schedule.
 pub fn encode_schedule(text: &str) -> String {
-    format!("{SCHEDULE}{}{}", checksum(text), Base64UrlUnpadded::encode_string(&compress(text.as_bytes())))
+    format!("{SCHEDULE_PREFIX}{}{}", checksum(text), Base64UrlUnpadded::encode_string(&compress(text.as_bytes())))
 }
 
 /// Reverses [`encode_schedule`], for the part of the fragment after `schedule/`. Other parts may follow an `&`.

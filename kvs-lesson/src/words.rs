@@ -5,8 +5,8 @@ use kvs_process::process::SourceLine;
 use kvs_sim::Operation;
 
 /// Formats a source location as `FILE:LINE`, if it is known.
-pub fn place_of(line: SourceLine) -> Option<String> {
-    line.place().map(|(file, line)| format!("{file}:{line}"))
+pub fn source_location(line: SourceLine) -> Option<String> {
+    line.location().map(|(file, line)| format!("{file}:{line}"))
 }
 
 /// Turns a text into a sentence, with a capital letter and a period or question mark.
@@ -27,7 +27,7 @@ pub fn sentence(text: &str) -> String {
 }
 
 /// Describes the outcome of a request as a phrase that follows the client's name, such as "waits" or "was refused".
-pub fn outcome(operation: &Operation) -> String {
+pub fn describe_outcome(operation: &Operation) -> String {
     let Some(ended) = &operation.ended else { return "waits".into() };
     if ended.outcome.is_refused() {
         return "was refused".into();

@@ -7,7 +7,7 @@ use kvs_draw::figure::Drawing;
 use kvs_lesson::puzzle::{Attempt, Hint, Puzzle, Turn};
 use kvs_lesson::scene::Scene;
 use kvs_process::process::NodeId;
-use kvs_process::random::{Choose, Purpose, Stream};
+use kvs_process::random::{Choose, Stream, StreamPurpose};
 use kvs_sim::Fate;
 use kvs_sim::moves::MoveInput;
 
@@ -35,8 +35,8 @@ fn begin() -> Attempt {
 fn random_positions() -> Vec<(Attempt, Attempt)> {
     let mut positions = Vec::new();
     for seed in 1..=12 {
-        let (mut attempt, mut random) = (begin(), Stream::new(seed, Purpose::Workload));
-        while attempt.is_open() && attempt.play().moves().len() < 12 {
+        let (mut attempt, mut random) = (begin(), Stream::new(seed, StreamPurpose::Workload));
+        while attempt.can_move() && attempt.play().moves().len() < 12 {
             let mut actions: Vec<_> = attempt.offers().into_iter().map(|offer| offer.action).collect();
             if !attempt.inbox().is_empty() && random.choose(3) > 0 {
                 actions = attempt.inbox().into_iter().map(|it| MoveInput::Message(Fate::Deliver, it.name)).collect();
@@ -93,7 +93,7 @@ fn a_card_counts_all_entries_that_it_has_no_room_for() {
     let scene = Scene::new(&parse_schedule(&format!("zoo raft replicas=1\nrun 2s\n{puts}")).unwrap(), crate::library())
         .unwrap();
     let (recording, end) = scene.first_run();
-    let drawing = Board::of_steps(recording.clone(), vec![end], None, 1).draw(1_000.0, 440.0);
+    let drawing = Board::from_steps(recording.clone(), vec![end], None, 1).draw(1_000.0, 440.0);
     let small = texts(&drawing, "f-small");
     let shown = small.iter().filter(|text| **text == "term 1").count();
     // The leader begins with a no-op.
@@ -134,7 +134,7 @@ fn hints_win_from_any_position_and_the_rule_repels_each_of_these_attacks() {
         assert!(attempt.is_won());
         let mut store = attempt.puzzle().config.clone();
         store.set("vote-once", "on").unwrap();
-        attempt.switch(&store);
+        attempt.replay_with(&store);
         assert!(attempt.is_repelled());
     }
 }

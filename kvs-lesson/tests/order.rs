@@ -118,10 +118,10 @@ fn the_game_the_checker_and_brute_force_agree() {
                 _ => exists(None),
             };
             let (mut denied, mut shown) = (game.clone(), game.clone());
-            denied.play(OrderMove::Deny);
-            shown.play(OrderMove::Show);
-            assert_eq!(denied.outcome(), if holds { OrderStatus::Refuted } else { OrderStatus::Solved }, "seed {seed}");
-            assert_eq!((shown.is_legal(), shown.outcome()), (holds, OrderStatus::Shown), "seed {seed}");
+            denied.play(OrderMove::ClaimNoOrder);
+            shown.play(OrderMove::ShowSolution);
+            assert_eq!(denied.status(), if holds { OrderStatus::Refuted } else { OrderStatus::Solved }, "seed {seed}");
+            assert_eq!((shown.is_valid(), shown.status()), (holds, OrderStatus::SolutionShown), "seed {seed}");
             assert_shows_order(&shown);
         }
         kinds.insert(scene.games.iter().filter(|game| game.has_order()).count());
@@ -144,9 +144,13 @@ fn no_move_breaks_the_rules_and_the_keys_reach_every_order() {
                 assert!(keeps_rules(guarantee, &history, game.order()), "seed {seed}: {game:?}");
                 assert_shows_order(&game);
                 if guarantee != Guarantee::CausalMemory {
-                    assert_eq!(game.complaint().is_none(), explains(&history, game.order(), None), "seed {seed}");
+                    assert_eq!(
+                        game.describe_wrong_read().is_none(),
+                        explains(&history, game.order(), None),
+                        "seed {seed}"
+                    );
                 }
-                assert!(game.is_over() || !game.is_legal());
+                assert!(game.is_over() || !game.is_valid());
             }
             for goal in all.iter().filter(|order| keeps_rules(guarantee, &history, order)) {
                 for (position, bar) in goal.iter().enumerate() {
@@ -172,10 +176,10 @@ C2: get x -> R3    expect none
 fn a_point_leaves_its_bar_only_without_real_time() {
     let games = scene(STALE).unwrap().games;
     for (mut game, outcome) in games.into_iter().zip([OrderStatus::Open, OrderStatus::Solved]) {
-        assert_eq!(game.complaint().as_deref(), Some("C2 got nothing, but at that point x holds 1."));
+        assert_eq!(game.describe_wrong_read().as_deref(), Some("C2 got nothing, but at that point x holds 1."));
         game.play(OrderMove::Drag(1, 0.0));
         game.play(OrderMove::Drag(0, 1.0));
-        assert_eq!(game.outcome(), outcome);
+        assert_eq!(game.status(), outcome);
     }
 }
 
@@ -196,7 +200,7 @@ fn a_key_pushes_the_points_that_must_stay_ahead() {
 #[test]
 fn the_still_picture_has_the_solution_of_the_last_game() {
     let scene = scene(STALE).unwrap();
-    let svg = Still::new(&[StillKind::Stage]).of_scene(&scene, &scene.parts[0], Moments::End);
+    let svg = Still::new(&[StillKind::Stage]).draw_scene(&scene, &scene.parts[0], Moments::End);
     assert!(svg.contains("The order: C2 reads x = nothing. C1 writes x = 1."));
 }
 

@@ -66,7 +66,7 @@ fn pictures_match_the_approved_ones() {
         assert_eq!(outcome.failure, None, "{name}");
         let mut player = Player::new(outcome.recording.clone());
         let _changes = player.apply(Command::Seek(outcome.end)).expect("a seek");
-        let picture = outline(&to_bare_svg(&player, &StageOptions::for_play(&player), 850.0, 500.0));
+        let picture = outline(&to_bare_svg(&player, &StageOptions::for_free_play(&player), 850.0, 500.0));
         insta::assert_snapshot!(name, picture);
     }
 }

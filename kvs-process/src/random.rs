@@ -25,7 +25,7 @@ pub trait Choose {
 /// The purpose of a random stream. Each purpose has its own stream, so that an additional draw from one does not change
 /// the others.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Purpose {
+pub enum StreamPurpose {
     /// Latency, loss and duplication of messages.
     Network,
     /// The fate of unsynced writes when a node crashes.
@@ -56,14 +56,14 @@ impl Stream {
     pub const UNLUCKY_SEED: u64 = 0x0BAD_10CC_0BAD_10CC;
 
     /// Creates the stream for a purpose in a world with this seed.
-    pub fn new(world_seed: u64, purpose: Purpose) -> Self {
+    pub fn new(world_seed: u64, purpose: StreamPurpose) -> Self {
         let (tag, node, incarnation) = match purpose {
-            Purpose::Network => (1, 0, 0),
-            Purpose::Disk => (2, 0, 0),
-            Purpose::Node { .. } if world_seed == Self::UNLUCKY_SEED => (3, 0, 0),
-            Purpose::Node { node, incarnation } => (3, node, incarnation),
-            Purpose::Workload => (4, 0, 0),
-            Purpose::Requests { client } => (5, client, 0),
+            StreamPurpose::Network => (1, 0, 0),
+            StreamPurpose::Disk => (2, 0, 0),
+            StreamPurpose::Node { .. } if world_seed == Self::UNLUCKY_SEED => (3, 0, 0),
+            StreamPurpose::Node { node, incarnation } => (3, node, incarnation),
+            StreamPurpose::Workload => (4, 0, 0),
+            StreamPurpose::Requests { client } => (5, client, 0),
         };
 
         let mut bytes = [0; 12];
@@ -151,7 +151,7 @@ struct Wheel {
 
 impl Odometer {
     /// Starts the next run. Must be called before the first run, too. Returns false after the last one.
-    pub fn turn(&mut self) -> bool {
+    pub fn next_run(&mut self) -> bool {
         self.index = 0;
         self.runs += 1;
         if self.runs == 1 {
@@ -260,17 +260,17 @@ mod tests {
             let mut stream = Stream::new(42, purpose);
             [(); 4].map(|()| stream.choose(1_000))
         };
-        let first = draws(Purpose::Node { node: 0, incarnation: 1 });
-        assert_eq!(first, draws(Purpose::Node { node: 0, incarnation: 1 }));
-        assert_ne!(first, draws(Purpose::Node { node: 0, incarnation: 2 }));
-        assert_ne!(first, draws(Purpose::Network));
+        let first = draws(StreamPurpose::Node { node: 0, incarnation: 1 });
+        assert_eq!(first, draws(StreamPurpose::Node { node: 0, incarnation: 1 }));
+        assert_ne!(first, draws(StreamPurpose::Node { node: 0, incarnation: 2 }));
+        assert_ne!(first, draws(StreamPurpose::Network));
     }
 
     #[test]
     fn odometer_enumerates_every_combination_once() {
         let mut odometer = Odometer::default();
         let mut seen = Vec::new();
-        while odometer.turn() {
+        while odometer.next_run() {
             let first = odometer.choose(3);
             // The number of choices depends on the first one.
             let second = if first == 1 { odometer.choose(2) } else { 0 };
@@ -281,7 +281,7 @@ mod tests {
 
     #[test]
     fn choices_cover_the_whole_range() {
-        let mut stream = Stream::new(7, Purpose::Workload);
+        let mut stream = Stream::new(7, StreamPurpose::Workload);
         let mut seen = [false; 5];
         for _ in 0..1_000 {
             seen[stream.choose(5) as usize] = true;
@@ -292,7 +292,7 @@ mod tests {
 
     #[test]
     fn gaps_are_exponential() {
-        let mut stream = Stream::new(1, Purpose::Workload);
+        let mut stream = Stream::new(1, StreamPurpose::Workload);
         let runs = 200_000_u64;
         let mean = 1_000_u64;
         let gaps: Vec<u64> = (0..runs).map(|_| stream.gap(Span::from_ms(50), 50).as_us()).collect();

@@ -196,7 +196,7 @@ impl fmt::Display for Time {
 
 /// Whether clocks with these speeds, in percent, differ by at most a tenth. Leases rely on this: a lease holder stops
 /// using its lease after nine tenths of the granted time.
-pub fn go_alike(speeds: impl Iterator<Item = u32>) -> bool {
+pub fn is_drift_tolerable(speeds: impl Iterator<Item = u32>) -> bool {
     let mut slowest = u32::MAX;
     let mut fastest = 0;
     for speed in speeds {

@@ -23,11 +23,11 @@ pub struct Divergence<'a> {
 /// due, because a different delay shows up when the message arrives. It also makes no difference whether a request came
 /// from the user or from random traffic.
 pub fn first_difference<'a>(one: &'a [TraceEntry], other: &'a [TraceEntry]) -> Option<Divergence<'a>> {
-    let mut one = one.iter().filter(|entry| !triggers_requests(&entry.what));
-    let mut other = other.iter().filter(|entry| !triggers_requests(&entry.what));
+    let mut one = one.iter().filter(|entry| !triggers_requests(&entry.event));
+    let mut other = other.iter().filter(|entry| !triggers_requests(&entry.event));
     let (one, other) = loop {
         match (one.next(), other.next()) {
-            (Some(one), Some(other)) if one.time == other.time && is_same_event(&one.what, &other.what) => {}
+            (Some(one), Some(other)) if one.time == other.time && is_same_event(&one.event, &other.event) => {}
             mismatch => break mismatch,
         }
     };
@@ -44,8 +44,8 @@ pub fn first_difference<'a>(one: &'a [TraceEntry], other: &'a [TraceEntry]) -> O
 /// Whether an event makes a client send requests, now or later.
 fn triggers_requests(event: &TraceEvent) -> bool {
     match event {
-        TraceEvent::Did(input) => input.makes_requests(),
-        TraceEvent::Asked { message, .. } => {
+        TraceEvent::Input(input) => input.makes_requests(),
+        TraceEvent::FromOutside { message, .. } => {
             matches!(message, Message::Invoke(_) | Message::Traffic(_) | Message::Fill(_) | Message::OpenTraffic(_))
         }
         TraceEvent::Fired { timer, .. } => {

@@ -27,12 +27,12 @@ pub struct Operation {
     /// When the client called it.
     pub called: Time,
     /// The outcome; None while the operation is pending.
-    pub ended: Option<Ended>,
+    pub ended: Option<OperationEnd>,
 }
 
 /// The end of an operation.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub struct Ended {
+pub struct OperationEnd {
     /// When it ended.
     pub at: Time,
     /// The outcome that the client knows.
@@ -146,7 +146,7 @@ impl RecentHistory {
     }
 
     /// Returns the number of calls and returns, including forgotten ones.
-    pub fn events(&self) -> usize {
+    pub fn event_count(&self) -> usize {
         self.0.events_before + self.0.events.len()
     }
 
@@ -164,7 +164,7 @@ impl RecentHistory {
     /// Undoes all but the first `events` calls and returns of the run. An operation whose return is undone is pending
     /// again.
     pub fn rewind(&mut self, events: usize) {
-        while self.events() > events
+        while self.event_count() > events
             && let Some(event) = self.0.events.pop()
         {
             match event {
@@ -186,14 +186,14 @@ impl RecentHistory {
 }
 
 impl Observer for RecentHistory {
-    fn saw(&mut self, now: Time, event: WorldEvent<'_>) {
-        self.0.saw(now, event);
+    fn on_event(&mut self, now: Time, event: WorldEvent<'_>) {
+        self.0.on_event(now, event);
     }
 }
 
 impl Observer for History {
-    fn saw(&mut self, now: Time, event: WorldEvent<'_>) {
-        let WorldEvent::Told { message, .. } = event else {
+    fn on_event(&mut self, now: Time, event: WorldEvent<'_>) {
+        let WorldEvent::ToOutside { message, .. } = event else {
             return;
         };
         match message {
@@ -208,7 +208,7 @@ impl Observer for History {
                 let Some(number) = self.pending.remove(&returned.id) else { return };
                 self.events.push(HistoryEvent::Returned(number));
                 if let Some(operation) = self.operation_mut(number) {
-                    operation.ended = Some(Ended { at: now, outcome: returned.outcome.clone() });
+                    operation.ended = Some(OperationEnd { at: now, outcome: returned.outcome.clone() });
                 }
             }
             _ => {}

@@ -103,7 +103,7 @@ pub enum Input {
     ClockSpeed {
         /// The server.
         node: NodeId,
-        /// The speed in percent of true time, within [`SPEEDS`].
+        /// The speed in percent of true time, within [`CLOCK_SPEEDS`].
         percent: u32,
     },
     /// A bit flips on a server's disk. Most servers read their disk only when they boot, and don't notice until then.
@@ -120,7 +120,7 @@ pub enum Input {
     Slow {
         /// The server.
         node: NodeId,
-        /// How much longer than usual it works on each message, up to [`SLOWEST`].
+        /// How much longer than usual it works on each message, up to [`SLOWDOWN_MAX`].
         by: Span,
     },
     /// A file of a server that is down loses synced data.
@@ -145,10 +145,10 @@ impl Input {
 pub(crate) const FILL_MAX: u32 = 1_000;
 
 /// The possible speeds of a clock, in percent of true time.
-pub const SPEEDS: RangeInclusive<u32> = 1..=10_000;
+pub const CLOCK_SPEEDS: RangeInclusive<u32> = 1..=10_000;
 
 /// The longest delay that [`Input::Slow`] can add to each message.
-pub const SLOWEST: Span = Span::from_secs(1);
+pub const SLOWDOWN_MAX: Span = Span::from_secs(1);
 
 /// A set of links.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -232,7 +232,7 @@ pub struct Pattern {
 
 impl Pattern {
     /// Returns the pattern of the messages that have the same kind, sender and receiver as this one.
-    pub fn of(envelope: &Envelope) -> Self {
+    pub fn from_envelope(envelope: &Envelope) -> Self {
         let kind = Some(envelope.message.kind().into());
         Self { kind, from: Some(envelope.from), to: Some(envelope.to) }
     }
@@ -296,7 +296,7 @@ pub enum Refusal {
     Overtakes,
     /// A number is out of range, the minimum latency exceeds the maximum, or a set of links has an empty side.
     #[error("a number is out of range, or the minimum exceeds the maximum")]
-    Contradiction,
+    OutOfRange,
     /// The store has no shards.
     #[error("this store has no shards")]
     NotSharded,
@@ -319,10 +319,10 @@ pub enum Refusal {
     View(#[from] ViewError),
     /// A multi-get has no keys or too many, or its keys are not in strictly ascending order.
     #[error("mget asks for 1 to {} different keys", KVSOperation::KEYS_MAX)]
-    Keys,
+    InvalidKeys,
     /// The store does not support this operation.
     #[error("this store supports only put, get and delete")]
-    NoCommand,
+    UnsupportedOperation,
     /// Open-loop traffic is impossible, because a client runs only one transaction at a time.
     #[error("a client of this store sends one request at a time: use `traffic`")]
     OneAtATime,
@@ -337,10 +337,10 @@ pub enum Refusal {
     NoVersions,
     /// A versioned store supports only put and get.
     #[error("this store supports only put and get")]
-    OfVersions,
+    OnlyPutAndGet,
     /// A batch is empty or too long.
     #[error("a batch has 1 to {} commands", KVSOperation::BATCH_MAX)]
-    Batch,
+    InvalidBatchSize,
     /// In this store, only the network loses messages.
     #[error("only the network loses messages in this store: see the options for links")]
     NoPacketLoss,

@@ -64,8 +64,8 @@ pub mod words;
 pub mod world;
 
 pub use difference::{Divergence, first_difference};
-pub use history::{Ended, History, HistoryEvent, Operation, RecentHistory};
-pub use input::{Fate, Input, Links, Pattern, Refusal, SLOWEST, SPEEDS};
+pub use history::{History, HistoryEvent, Operation, OperationEnd, RecentHistory};
+pub use input::{CLOCK_SPEEDS, Fate, Input, Links, Pattern, Refusal, SLOWDOWN_MAX};
 pub use manual::{AutoDelivery, ManualNetwork};
 pub use recording::{Recording, Replay};
 pub use runner::Runner;

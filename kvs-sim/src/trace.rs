@@ -7,7 +7,7 @@ use alloc::vec::Vec;
 
 use kvs_process::message::{Message, Timer};
 use kvs_process::process::{Mark, NodeId, SourceLine};
-use kvs_process::store::invariant::{Loss, Sequence, WorldEvent};
+use kvs_process::store::invariant::{LossReason, Sequence, WorldEvent};
 use kvs_process::time::Time;
 use xxhash_rust::xxh64::Xxh64;
 
@@ -20,27 +20,27 @@ pub struct TraceEntry {
     /// The time.
     pub time: Time,
     /// The event.
-    pub what: TraceEvent,
-    /// The line of source code behind the event. See [`Observer::saw_line`].
+    pub event: TraceEvent,
+    /// The line of source code behind the event. See [`Observer::on_source_line`].
     pub line: SourceLine,
 }
 
 impl TraceEntry {
     /// Creates an entry whose source line is unknown.
     pub const fn new(time: Time, what: TraceEvent) -> Self {
-        Self { time, what, line: SourceLine::Unknown }
+        Self { time, event: what, line: SourceLine::Unknown }
     }
 
     /// Whether this entry belongs in a summary of the run: a client's operation, an input, a fault or a mark. Messages
     /// that are lost to a cut link or a crash are left out, because the cut or crash has its own entry.
     pub fn is_key_event(&self) -> bool {
-        match self.what {
-            TraceEvent::Lost { why, .. } => !matches!(why, Loss::Cut | Loss::Down),
-            TraceEvent::Told { .. }
+        match self.event {
+            TraceEvent::Lost { why, .. } => !matches!(why, LossReason::Cut | LossReason::Down),
+            TraceEvent::ToOutside { .. }
             | TraceEvent::Crashed { .. }
             | TraceEvent::Booted { .. }
             | TraceEvent::Marked { .. }
-            | TraceEvent::Did(_) => true,
+            | TraceEvent::Input(_) => true,
             _ => false,
         }
     }
@@ -53,13 +53,13 @@ pub enum TraceEvent {
     /// A message was sent.
     Sent { id: Sequence, from: NodeId, to: NodeId, due: Time, message: Message },
     /// A message was lost.
-    Lost { id: Sequence, from: NodeId, to: NodeId, message: Message, why: Loss },
+    Lost { id: Sequence, from: NodeId, to: NodeId, message: Message, why: LossReason },
     /// A message arrived.
     Delivered { id: Sequence, from: NodeId, to: NodeId, message: Message },
     /// A node received a message from outside the world.
-    Asked { node: NodeId, message: Message },
+    FromOutside { node: NodeId, message: Message },
     /// A node sent a message to the outside of the world.
-    Told { node: NodeId, message: Message },
+    ToOutside { node: NodeId, message: Message },
     /// A timer fired.
     Fired { node: NodeId, timer: Timer },
     /// A node booted.
@@ -71,7 +71,7 @@ pub enum TraceEvent {
     /// A node reported a fact about its protocol.
     Marked { node: NodeId, mark: Mark, subject: u64 },
     /// The user applied an input.
-    Did(Input),
+    Input(Input),
 }
 
 impl From<WorldEvent<'_>> for TraceEvent {
@@ -86,8 +86,8 @@ impl From<WorldEvent<'_>> for TraceEvent {
             WorldEvent::Delivered { id, from, to, message } => {
                 Self::Delivered { id, from, to, message: message.clone() }
             }
-            WorldEvent::Asked { node, message } => Self::Asked { node, message: message.clone() },
-            WorldEvent::Told { node, message } => Self::Told { node, message: message.clone() },
+            WorldEvent::FromOutside { node, message } => Self::FromOutside { node, message: message.clone() },
+            WorldEvent::ToOutside { node, message } => Self::ToOutside { node, message: message.clone() },
             WorldEvent::Fired { node, timer } => Self::Fired { node, timer: timer.clone() },
             WorldEvent::Booted { node } => Self::Booted { node },
             WorldEvent::Crashed { node } => Self::Crashed { node },
@@ -110,8 +110,8 @@ impl Trace {
     }
 
     /// Records an input of the user. The world doesn't report inputs to its observers, so the caller has to add them.
-    pub fn did(&mut self, time: Time, input: Input) {
-        self.entries.push(TraceEntry::new(time, TraceEvent::Did(input)));
+    pub fn record_input(&mut self, time: Time, input: Input) {
+        self.entries.push(TraceEntry::new(time, TraceEvent::Input(input)));
     }
 
     /// Keeps only the first `length` entries.
@@ -126,11 +126,11 @@ impl Trace {
 }
 
 impl Observer for Trace {
-    fn saw(&mut self, time: Time, event: WorldEvent<'_>) {
+    fn on_event(&mut self, time: Time, event: WorldEvent<'_>) {
         self.entries.push(TraceEntry::new(time, event.into()));
     }
 
-    fn saw_line(&mut self, line: SourceLine) {
+    fn on_source_line(&mut self, line: SourceLine) {
         if let Some(last) = self.entries.last_mut() {
             last.line = line;
         }
@@ -160,15 +160,15 @@ impl TraceHash {
 }
 
 impl Observer for TraceHash {
-    fn saw(&mut self, now: Time, event: WorldEvent<'_>) {
+    fn on_event(&mut self, now: Time, event: WorldEvent<'_>) {
         self.add(&now);
         // The leading number distinguishes kinds of events that have the same fields.
         match event {
             WorldEvent::Sent { id, from, to, due, message } => self.add(&(0, id, from, to, due, message)),
             WorldEvent::Lost { id, from, to, message, why } => self.add(&(1, id, from, to, message, why)),
             WorldEvent::Delivered { id, from, to, message } => self.add(&(2, id, from, to, message)),
-            WorldEvent::Asked { node, message } => self.add(&(3, node, message)),
-            WorldEvent::Told { node, message } => self.add(&(4, node, message)),
+            WorldEvent::FromOutside { node, message } => self.add(&(3, node, message)),
+            WorldEvent::ToOutside { node, message } => self.add(&(4, node, message)),
             WorldEvent::Fired { node, timer } => self.add(&(5, node, timer)),
             WorldEvent::Booted { node } => self.add(&(6, node)),
             WorldEvent::Crashed { node } => self.add(&(7, node)),

@@ -11,7 +11,7 @@ use kvs_process::message::Message;
 use kvs_process::model::{KVSResponse, Outcome};
 use kvs_process::options::OptionValue;
 use kvs_process::process::NodeId;
-use kvs_process::store::invariant::Loss;
+use kvs_process::store::invariant::LossReason;
 use kvs_process::store::{LinkOptions, Names};
 use kvs_process::time::{Span, Time};
 
@@ -21,7 +21,7 @@ use crate::{Fate, Input, Links, Pattern, TraceEntry, TraceEvent};
 /// Describes an entry of a trace in a sentence. Returns `None` if the entry adds nothing to the others.
 pub fn describe(entry: &TraceEntry, names: &Names) -> Option<String> {
     let name = |node: &NodeId| names.name(*node);
-    Some(match &entry.what {
+    Some(match &entry.event {
         TraceEvent::Sent { from, to, message, .. } => {
             message.label().after(&format!("{} sends {} to {}", name(from), message.kind(), name(to)))
         }
@@ -30,19 +30,21 @@ pub fn describe(entry: &TraceEntry, names: &Names) -> Option<String> {
         }
         TraceEvent::Lost { from, to, message, why, .. } => {
             let why = match why {
-                Loss::Random => "the network lost it",
-                Loss::Cut => "the link is cut",
-                Loss::Down => "the receiver is down",
-                Loss::Dropped => "it was dropped",
-                Loss::Overload => "the receiver's queue is full",
+                LossReason::Random => "the network lost it",
+                LossReason::Cut => "the link is cut",
+                LossReason::Down => "the receiver is down",
+                LossReason::Dropped => "it was dropped",
+                LossReason::Overload => "the receiver's queue is full",
             };
             format!("{} from {} to {} is lost: {why}", message.kind(), name(from), name(to))
         }
-        TraceEvent::Told { node, message: Message::Called(request) } => format!("{} calls {}", name(node), request.op),
-        TraceEvent::Told { node, message: Message::Noticed(noticed) } => {
+        TraceEvent::ToOutside { node, message: Message::Called(request) } => {
+            format!("{} calls {}", name(node), request.op)
+        }
+        TraceEvent::ToOutside { node, message: Message::Noticed(noticed) } => {
             format!("{} gets a notification from {}: {}", name(node), name(&noticed.server), noticed.notice)
         }
-        TraceEvent::Told { node, message: Message::Returned(returned) } => match &returned.outcome {
+        TraceEvent::ToOutside { node, message: Message::Returned(returned) } => match &returned.outcome {
             Outcome::Ok(response) if response.refusal().is_some() => format!("{} is told: {response}", name(node)),
             Outcome::Ok(response @ KVSResponse::Custom(_)) => format!("{} is told: {response}", name(node)),
             Outcome::Ok(response) if !response.is_confirmation() => format!("{} reads {response}", name(node)),
@@ -55,9 +57,9 @@ pub fn describe(entry: &TraceEntry, names: &Names) -> Option<String> {
         TraceEvent::Synced { node } => format!("{}: writes are on disk", name(node)),
         TraceEvent::Marked { node, mark, .. } => format!("{}: {}", name(node), mark.0),
         // These entries would be redundant, because their effect, such as a call or a crash, has its own entry.
-        TraceEvent::Asked { .. }
-        | TraceEvent::Told { .. }
-        | TraceEvent::Did(
+        TraceEvent::FromOutside { .. }
+        | TraceEvent::ToOutside { .. }
+        | TraceEvent::Input(
             Input::Call { .. }
             | Input::Watch { .. }
             | Input::Crash(_)
@@ -66,7 +68,7 @@ pub fn describe(entry: &TraceEntry, names: &Names) -> Option<String> {
             | Input::Message { fate: Fate::Drop, .. }
             | Input::DropNext(_),
         ) => return None,
-        TraceEvent::Did(input) => InputDescriber { names }.describe(input, None),
+        TraceEvent::Input(input) => InputDescriber { names }.describe(input, None),
     })
 }
 

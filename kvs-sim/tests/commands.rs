@@ -14,7 +14,7 @@ use kvs_process::model::{
     MachineState, OperationKind, Outcome, Request, RequestId, Seen, StateMachine, Value, VectorClock, from_op,
 };
 use kvs_process::process::{ClockReadings, Effect, Event, Host, NodeId};
-use kvs_process::random::{Purpose, Random, Stream};
+use kvs_process::random::{Random, Stream, StreamPurpose};
 use kvs_process::store::invariant::WorldEvent;
 use kvs_process::store::{ClusterConfig, Guarantee, Role};
 use kvs_process::time::{Span, Time};
@@ -134,7 +134,7 @@ fn server_refuses_to_start_on_the_disk_of_another_machine() {
         let mut runner = Runner::new(outcome.recording, &mut ());
         runner.advance_to(outcome.end, &mut ());
 
-        let other = if schedule.config.takes(OperationKind::Command) {
+        let other = if schedule.config.supports(OperationKind::Command) {
             schedule.config.with_values(KeyValue::default())
         } else {
             schedule.config.with_values(KVStoreConfig::default())
@@ -143,7 +143,7 @@ fn server_refuses_to_start_on_the_disk_of_another_machine() {
         let me =
             other.server_ids().find(|server| matches!(other.role(*server), Role::Server | Role::Replica)).expect(store);
         let before = runner.world().disk(me);
-        let (mut effects, mut disk, mut luck) = (Vec::new(), before.clone(), Stream::new(1, Purpose::Workload));
+        let (mut effects, mut disk, mut luck) = (Vec::new(), before.clone(), Stream::new(1, StreamPurpose::Workload));
         let host = Host {
             me,
             incarnation: 1,
@@ -286,7 +286,7 @@ impl HistoryBuilder {
     fn record(&mut self, message: &Message) {
         self.now += 1;
         self.events += 1;
-        self.history.saw(Time::from_us(self.now), WorldEvent::Told { node: NodeId(1), message });
+        self.history.on_event(Time::from_us(self.now), WorldEvent::ToOutside { node: NodeId(1), message });
     }
 
     fn call(&mut self, client: u32, sequence: u32, op: KVSOperation) -> RequestId {

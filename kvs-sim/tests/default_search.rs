@@ -46,7 +46,7 @@ fn assert_pass<'a>(stores: impl IntoIterator<Item = &'a str>, runs: u32) {
             SearchVerdict::Invalid(why) => failures.push(format!("{store}: {why}")),
             SearchVerdict::Failed { counterexample, seed, .. } => {
                 let schedule = Schedule::from_recording(&counterexample.recording);
-                failures.push(format!("kvs hunt {store} --seed {seed}: {}\n{schedule}", counterexample.what()));
+                failures.push(format!("kvs hunt {store} --seed {seed}: {}\n{schedule}", counterexample.summary()));
             }
         }
     }

@@ -8,7 +8,7 @@ use kvs_process::store::{ClusterConfig, Fault, Faults, Guarantee};
 use kvs_process::time::Time;
 use kvs_sim::check::{CheckedRun, Judge};
 use kvs_sim::explore::exhaustive::{
-    Bounds, ClusterState, SearchLimits, StateSpace, Transition, explore, search, standing_still,
+    Bounds, ClusterState, SearchLimits, StateSpace, Transition, exploration_config, explore, search,
 };
 use kvs_sim::explore::{Counterexample, RandomRuns, first_violation, shrink};
 use kvs_sim::schedule::Schedule;
@@ -26,7 +26,7 @@ fn config(name: &str, options: &[(&str, &str)]) -> ClusterConfig {
 
 /// Returns a search that checks only the guarantees to clients, not the internal invariants.
 fn hunt(name: &str, options: &[(&str, &str)]) -> RandomRuns {
-    RandomRuns { watches_inside: false, ..RandomRuns::new(config(name, options)) }
+    RandomRuns { checks_invariants: false, ..RandomRuns::new(config(name, options)) }
 }
 
 fn find(hunt: &RandomRuns, runs: u64) -> Counterexample {
@@ -51,7 +51,7 @@ const SEEN_BY_CLIENTS: &[Mutant] = &[
 
 #[test]
 fn tiny_runs_have_only_the_faults_of_their_search() {
-    let with = |faults| RandomRuns { faults: Faults::of(faults), ..hunt("abd", &[("ask-majority", "off")]) };
+    let with = |faults| RandomRuns { faults: Faults::new(faults), ..hunt("abd", &[("ask-majority", "off")]) };
     let (delays, crashes) = (with(&[Fault::Delay]), with(&[Fault::Crash]));
     let runs: Vec<_> = (1..=400).filter_map(|seed| delays.tiny_runs(seed)).collect();
     let faults: Faults =
@@ -106,7 +106,7 @@ fn incremental_and_final_verdicts_agree() {
             hunt.faults = hunt.faults.without(&[Fault::Overload]);
             let mut observer = ();
             let mut run = kvs_sim::explore::RandomRun::new(&hunt, seed, &mut observer);
-            let _breach = run.faults();
+            let _breach = run.play_fault_phase();
             let recording = run.runner().recording().clone();
             let until = run.runner().now();
 
@@ -151,7 +151,7 @@ fn an_unknown_outcome_is_not_a_failure() {
     for seed in 0..60 {
         let mut observer = ();
         let mut run = kvs_sim::explore::RandomRun::new(&hunt, seed, &mut observer);
-        assert_eq!(run.faults().map_err(|violation| violation.to_string()), Ok(()), "seed {seed}");
+        assert_eq!(run.play_fault_phase().map_err(|violation| violation.to_string()), Ok(()), "seed {seed}");
         let history = run.runner().history();
         let mut mistaken = Linearizability::new(StoreModel { has_one_key: true });
         let mut numbers = vec![None; history.operations().len()];
@@ -235,7 +235,7 @@ fn leaving_out_redundant_orders_misses_no_state() {
         ("primary-backup", [("replicas", "2"), clients], Bounds::default()),
         ("abd", [("replicas", "2"), clients], Bounds { duplicates: 1, ..Bounds::default() }),
     ] {
-        let config = standing_still(&config(store, &options));
+        let config = exploration_config(&config(store, &options));
         let first = ClusterState::new(&config, &calls(config.servers), bounds);
         let limits = SearchLimits { states: 40_000, breadth: 1 << 10 };
         let all = search(AllOrders(first.clone()), limits, |_| None::<()>, &mut |_| true);
@@ -291,7 +291,7 @@ fn late_duplicate_after_a_crash_is_no_violation() {
 #[test]
 fn missing_dependency_breaks_causal_consistency() {
     let schedule = parse_schedule(include_str!("schedules/effect_without_cause.kvs")).expect("a valid schedule");
-    let broken = schedule.halves().map(|half| {
+    let broken = schedule.parts().map(|half| {
         let outcome = half.run(&mut ());
         first_violation(&outcome.recording, outcome.end, false).map(|found| found.violation)
     });

@@ -33,7 +33,7 @@ fn parse(text: &str) -> Schedule {
 struct Marks(BTreeSet<Mark>);
 
 impl Observer for Marks {
-    fn saw(&mut self, _now: Time, event: WorldEvent<'_>) {
+    fn on_event(&mut self, _now: Time, event: WorldEvent<'_>) {
         if let WorldEvent::Marked { mark, .. } = event {
             self.0.insert(mark);
         }
@@ -137,7 +137,7 @@ fn a_raft_server_that_ignores_damage_forgets_confirmed_writes() {
 #[test]
 fn random_runs_catch_a_server_that_ignores_each_kind_of_lost_file() {
     let hunt = RandomRuns {
-        faults: Faults::of(&[Fault::DamagedFile, Fault::Roaming]),
+        faults: Faults::new(&[Fault::DamagedFile, Fault::Roaming]),
         target: Some(Guarantee::Linearizability).into(),
         ..RandomRuns::new(parse("zoo local journal=on find-damage=off").config)
     };

@@ -38,9 +38,9 @@ struct Watch {
 }
 
 impl Observer for Watch {
-    fn saw(&mut self, now: Time, event: WorldEvent<'_>) {
+    fn on_event(&mut self, now: Time, event: WorldEvent<'_>) {
         for _ in 0..(self.distortion)(&event) {
-            self.invariants.saw(now, event);
+            self.invariants.on_event(now, event);
         }
     }
 }
@@ -119,7 +119,7 @@ fn a_snapshot_with_a_member_that_was_never_added_is_caught() {
 fn an_operation_that_ends_twice_is_caught() {
     let text = "zoo local\nrun 1s\nput x=1 expect ok";
     let twice: Distortion = |event| match event {
-        WorldEvent::Told { message: Message::Returned(_), .. } => 2,
+        WorldEvent::ToOutside { message: Message::Returned(_), .. } => 2,
         _ => 1,
     };
     assert_eq!(violations(text, "zoo local", AS_IT_WAS).first(), None);
@@ -130,7 +130,7 @@ fn an_operation_that_ends_twice_is_caught() {
 fn a_read_of_a_value_that_no_client_has_written_is_caught() {
     let text = "zoo local\nrun 1s\nput x=1 expect ok\nget x expect 1";
     let without_puts: Distortion = |event| match event {
-        WorldEvent::Told { message: Message::Called(request), .. } if request.op.is_write() => 0,
+        WorldEvent::ToOutside { message: Message::Called(request), .. } if request.op.is_write() => 0,
         _ => 1,
     };
     assert!(!violations(text, "zoo local", AS_IT_WAS).contains(&"reads return written values"));

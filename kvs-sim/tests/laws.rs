@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use kvs_core::lattice::{DomPair, LwwWrapper, SetUnion};
 use kvs_process::message::Traffic;
-use kvs_process::model::{Key, Law, Merge, ReplicaId, Stored, VectorClock, check_laws};
+use kvs_process::model::{Key, Law, Merge, ReplicaId, StoredCrdt, VectorClock, check_laws};
 use kvs_process::process::NodeId;
 use kvs_process::status::StorageRef;
 use kvs_process::time::{Span, Time};
@@ -13,12 +13,12 @@ use kvs_sim::{Input, Recording, Replay};
 use crate::support::catalog;
 
 /// Returns the distinct states of each key that replicas reach while clients write over slow links.
-fn reached(values: &str) -> Vec<Vec<Stored>> {
+fn reached(values: &str) -> Vec<Vec<StoredCrdt>> {
     let mut config = catalog().find("replicated").expect("a store").config();
     for (name, value) in [("values", values), ("clients", "3"), ("latency-max", "400ms"), ("loss", "10%")] {
         config.set(name, value).expect("an option");
     }
-    let mut states: BTreeMap<Key, Vec<Stored>> = BTreeMap::new();
+    let mut states: BTreeMap<Key, Vec<StoredCrdt>> = BTreeMap::new();
     for seed in 0..12 {
         let mut recording = Recording::new(config.clone(), seed);
         let mut replay = Replay::new(&recording, &mut ());
@@ -39,7 +39,7 @@ fn reached(values: &str) -> Vec<Vec<Stored>> {
             }
         }
     }
-    let states: Vec<Vec<Stored>> = states.into_values().collect();
+    let states: Vec<Vec<StoredCrdt>> = states.into_values().collect();
     assert!(states.iter().map(Vec::len).sum::<usize>() > 200, "many states are reached");
     states
 }

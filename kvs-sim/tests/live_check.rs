@@ -89,9 +89,9 @@ impl Both {
 }
 
 impl Observer for Both {
-    fn saw(&mut self, now: Time, event: WorldEvent<'_>) {
-        self.history.saw(now, event);
-        self.live.saw(now, event);
+    fn on_event(&mut self, now: Time, event: WorldEvent<'_>) {
+        self.history.on_event(now, event);
+        self.live.on_event(now, event);
         for place in self.fed..self.history.events().len() {
             self.follow(self.history.events()[place]);
             self.fed += 1;
@@ -119,7 +119,7 @@ fn finds_the_same_first_wrong_reply_as_a_full_search() {
         for (name, value) in options {
             config.set(name, value).expect("an option");
         }
-        let hunt = RandomRuns { watches_inside: false, ..RandomRuns::new(config.clone()) };
+        let hunt = RandomRuns { checks_invariants: false, ..RandomRuns::new(config.clone()) };
         for seed in 1..=RUNS {
             let mut both = Both::new(&config);
             let _finding = hunt.run_seen_by(seed, &mut both);

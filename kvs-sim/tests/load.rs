@@ -71,7 +71,7 @@ fn server_answers_at_most_one_request_per_service_time() {
 
 /// The share of requests for the busiest shard, in thousandths.
 fn share_of_the_busiest(config: &ClusterConfig, history: &History) -> u64 {
-    let map = config.first_map();
+    let map = config.initial_shard_map();
     let mut requests = BTreeMap::new();
     for operation in history.operations() {
         *requests.entry(&map.shard_of(&operation.op().keys()[0]).name).or_insert(0) += 1_000;
@@ -87,7 +87,7 @@ fn most_requests_a_second_follow_from_the_service_time_and_the_busiest_shard() {
         if shards > 1 {
             config.set("shards", &shards.to_string()).expect("an option");
         }
-        let Capacity { rate, limit } = capacity(&config).expect("requests take time");
+        let Capacity { rate, bottleneck: limit } = capacity(&config).expect("requests take time");
         let mut history = History::default();
         let LoadPoint { recording, until, .. } = measure(&config, rate);
         Replay::new(&recording, &mut history).advance_to(until, &recording, &mut history);
@@ -101,7 +101,7 @@ fn most_requests_a_second_follow_from_the_service_time_and_the_busiest_shard() {
 fn popular_key_keeps_its_shard_busy_and_no_other() {
     let options = "request-time=5ms retries=0 retry-after=60s";
     let history = run(&format!("zoo sharded {options}\nopen-traffic 500/s keys 100 popular 50%\nrun 20s"));
-    let map = catalog().find("sharded").expect("a store").config().first_map();
+    let map = catalog().find("sharded").expect("a store").config().initial_shard_map();
     let popular = map.shard_of(&Key::new("k1").expect("a key"));
     let (of_popular, others): (Vec<_>, Vec<_>) = (history.operations().iter())
         .filter(|operation| (5_000_000..15_000_000).contains(&operation.called.as_us()))
@@ -117,7 +117,7 @@ fn more_replicas_take_fewer_requests() {
         let mut store = with_service_times(&catalog().find("raft").expect("a store").config());
         let options = [("latency-min", "1ms"), ("latency-max", "2ms"), ("replicas", replicas), ("retry-after", "60s")];
         options.into_iter().for_each(|(name, value)| store.set(name, value).expect("an option"));
-        let Capacity { rate, limit } = capacity(&store).expect("requests take time");
+        let Capacity { rate, bottleneck: limit } = capacity(&store).expect("requests take time");
         assert_eq!(limit, "the leader");
         // The predicted limit is where replies begin to take long.
         let [below, above] = [90, 120].map(|percent| measure(&store, rate * percent / 100));

@@ -53,8 +53,8 @@ fn check_captions(report: &Report) {
         runner.advance_to(step.at.time, &mut trace);
         let (mut calls, mut reboots, mut has_mark) = (0, 0, false);
         for entry in trace.entries().iter().filter(|entry| entry.time == step.at.time) {
-            match &entry.what {
-                TraceEvent::Told { node, message: Message::Called(request) } => {
+            match &entry.event {
+                TraceEvent::ToOutside { node, message: Message::Called(request) } => {
                     assert!(text.starts_with(&format!("{} sends `{}`", names.name(*node), request.op)), "{text}");
                     calls += 1;
                 }
@@ -97,7 +97,7 @@ fn a_failure_keeps_only_the_moves_that_it_needs() {
 #[test]
 fn a_run_that_is_made_by_hand_is_told_as_it_is() {
     let found = counterexample(STALE_READ);
-    let report = Report::of_run(&found);
+    let report = Report::from_run(&found);
     assert!(
         report.to_string().contains("R2 crashes") && report.counterexample.recording == found.recording,
         "{report}"

@@ -27,7 +27,7 @@ const CYCLE: Span = Span::from_ms(100);
 struct Told(u64);
 
 impl Observer for Told {
-    fn saw(&mut self, _now: Time, event: WorldEvent<'_>) {
+    fn on_event(&mut self, _now: Time, event: WorldEvent<'_>) {
         if let WorldEvent::Sent { message, .. } = event
             && let Some(gossip::Message::Rumor { items, .. }) = message.get()
         {

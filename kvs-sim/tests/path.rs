@@ -2,7 +2,7 @@
 //! says. The experiment knows nothing of causes.
 
 use kvs_process::store::Names;
-use kvs_process::store::invariant::{Loss, Sequence};
+use kvs_process::store::invariant::{LossReason, Sequence};
 use kvs_process::time::{Span, Time};
 use kvs_sim::path::{PathEnd, RequestPath, Urgency};
 use kvs_sim::schedule::Schedule;
@@ -146,7 +146,7 @@ fn delaying_any_other_message_changes_nothing() {
         let mut others = Vec::new();
         while runner.has_step_by(reply) {
             for (id, status, _) in runner.world().in_flight() {
-                if let MessageStatus::Travelling(arrival) = status
+                if let MessageStatus::Traveling(arrival) = status
                     && runner.now() < arrival
                     && arrival < reply
                     && path.steps.iter().all(|step| step.id != id)
@@ -193,7 +193,7 @@ fn a_server_waits_for_its_quorum() {
     ] {
         let path = follow_last_call(&run(store, 1, "put cart=tea"));
         let counts: Vec<_> =
-            path.steps.iter().filter_map(|step| step.answers).map(|count| (count.got, count.of)).collect();
+            path.steps.iter().filter_map(|step| step.answers).map(|count| (count.got, count.total)).collect();
         assert_eq!(counts, expected, "{store}");
     }
 }
@@ -218,6 +218,6 @@ fn a_request_without_a_reply_ends_where_it_is_stuck() {
     let wall = "cut Berlin Lima Alice | Tokyo Bob; Bob: put cart=tea";
     let path = follow_last_call(&run("linearizable roles=together", 1, wall));
     assert_eq!(path.latency(), None);
-    assert_eq!(path.steps.last().unwrap().loss, Some(Loss::Cut));
+    assert_eq!(path.steps.last().unwrap().loss, Some(LossReason::Cut));
     assert!(path.conclusion.contains("stuck"), "{}", path.conclusion);
 }

@@ -17,7 +17,7 @@ use crate::support::{catalog, parse_schedule};
 struct Sent(BTreeMap<&'static str, u32>);
 
 impl Observer for Sent {
-    fn saw(&mut self, _now: Time, event: WorldEvent<'_>) {
+    fn on_event(&mut self, _now: Time, event: WorldEvent<'_>) {
         if let WorldEvent::Sent { message, .. } = event {
             *self.0.entry(listed(&message.kind())).or_default() += 1;
         }
@@ -292,7 +292,7 @@ fn known_runs_with_all_rules_break_no_invariant() {
     let texts = crate::known::schedules();
     for name in names {
         let schedule = parse_schedule(&texts[name]).unwrap_or_else(|error| panic!("{name}: {error}"));
-        let whole = schedule.halves().last().expect("one with the fix, or the only one");
+        let whole = schedule.parts().last().expect("one with the fix, or the only one");
         assert_eq!(first_violation_in(whole), None, "{name}");
     }
 }

@@ -5,13 +5,13 @@ use std::sync::Arc;
 
 use kvs_core::consensus::Agreement;
 use kvs_core::server::ReplicatedLog;
-use kvs_core::stores::rabia::agreement::{Parameters, Said, SlotAgreement, Turn};
+use kvs_core::stores::rabia::agreement::{AgreementStep, Parameters, SlotAgreement, SlotMessage};
 use kvs_core::stores::rabia::{Message, Rabia, RabiaOptions, TOO_FAR};
 use kvs_process::disk::{Disk, Honesty};
 use kvs_process::message::PeerMessage;
 use kvs_process::model::{ClientId, KVSOperation, Key, Request, RequestId, Value};
 use kvs_process::process::{ClockReadings, Effect, Event, Host, NodeId, Server};
-use kvs_process::random::{Choose, Purpose, Stream};
+use kvs_process::random::{Choose, Stream, StreamPurpose};
 use kvs_process::replication::LogCommand;
 use kvs_process::store::ClusterConfig;
 use kvs_process::store::invariant::WorldEvent;
@@ -33,22 +33,23 @@ fn command(client: u32) -> LogCommand {
 /// others. Returns the decision, and the last phase in which a replica decided by votes.
 fn agree(proposals: [&LogCommand; 3], rules: Parameters<'_>, luck: &mut Stream) -> (bool, u32) {
     let mut replicas: Vec<SlotAgreement> = vec![SlotAgreement::default(); 3];
-    let mut envelopes: Vec<(usize, usize, Said)> = Vec::new();
+    let mut envelopes: Vec<(usize, usize, SlotMessage)> = Vec::new();
     let mut decided: Vec<(bool, u32)> = Vec::new();
-    let say =
-        |envelopes: &mut Vec<_>, from: usize, said: &Said| envelopes.extend((0..3).map(|to| (from, to, said.clone())));
+    let say = |envelopes: &mut Vec<_>, from: usize, said: &SlotMessage| {
+        envelopes.extend((0..3).map(|to| (from, to, said.clone())))
+    };
     for (from, proposal) in proposals.into_iter().enumerate() {
-        say(&mut envelopes, from, &Said::Proposal(proposal.clone()));
+        say(&mut envelopes, from, &SlotMessage::Proposal(proposal.clone()));
     }
     while !envelopes.is_empty() {
         let place = luck.choose(u32::try_from(envelopes.len()).expect("few")) as usize;
         let (from, to, said) = envelopes.swap_remove(place);
-        replicas[to].hear(NodeId(u32::try_from(from).expect("few")), said, rules);
+        replicas[to].record(NodeId(u32::try_from(from).expect("few")), said, rules);
         loop {
             let phase = replicas[to].phase();
-            match replicas[to].turn(rules, &mut || panic!("the common coin needs no private toss")) {
-                Some(Turn::Say { said, .. }) => say(&mut envelopes, to, &said),
-                Some(Turn::Decide(value)) => decided.push((value, phase)),
+            match replicas[to].advance(rules, &mut || panic!("the common coin needs no private toss")) {
+                Some(AgreementStep::Broadcast { said, .. }) => say(&mut envelopes, to, &said),
+                Some(AgreementStep::Decide(value)) => decided.push((value, phase)),
                 None => break,
             }
         }
@@ -64,7 +65,7 @@ fn agree(proposals: [&LogCommand; 3], rules: Parameters<'_>, luck: &mut Stream) 
 fn most_agreements_take_one_or_two_phases() {
     let options = RabiaOptions::default();
     let (q, r) = (command(1), command(2));
-    let mut luck = Stream::new(1, Purpose::Workload);
+    let mut luck = Stream::new(1, StreamPurpose::Workload);
     let mut phases: BTreeMap<u32, u32> = BTreeMap::new();
     for slot in 0..20_000 {
         let rules = Parameters { options: &options, replicas: 3, slot };
@@ -85,7 +86,7 @@ fn most_agreements_take_one_or_two_phases() {
 struct Count(BTreeMap<&'static str, u32>);
 
 impl Observer for Count {
-    fn saw(&mut self, _now: Time, event: WorldEvent<'_>) {
+    fn on_event(&mut self, _now: Time, event: WorldEvent<'_>) {
         if let WorldEvent::Sent { message, .. } = event {
             *self.0.entry(listed(&message.kind())).or_default() += 1;
         }
@@ -122,7 +123,7 @@ impl Alone {
     }
 
     fn hear(&mut self, from: u32, message: Message, disk: &mut Arc<Disk>) -> Vec<Effect> {
-        let (mut effects, mut luck) = (Vec::new(), Stream::new(1, Purpose::Workload));
+        let (mut effects, mut luck) = (Vec::new(), Stream::new(1, StreamPurpose::Workload));
         let mut step = |server: &mut Server, event| {
             let (effects, clocks) = (&mut effects, ClockReadings::default());
             server.step(event, Host { me: NodeId(0), incarnation: 0, clocks, effects, disk, choices: &mut luck });

@@ -17,7 +17,7 @@ struct Snapshots {
 }
 
 impl Observer for Snapshots {
-    fn saw(&mut self, _now: Time, event: WorldEvent<'_>) {
+    fn on_event(&mut self, _now: Time, event: WorldEvent<'_>) {
         match event {
             WorldEvent::Marked { mark, .. } if mark == COMPACTED => self.taken += 1,
             WorldEvent::Sent { message, .. } if message.kind() == "InstallSnapshot" => self.sent += 1,

@@ -155,30 +155,30 @@ proptest! {
         prop_assert!(recording.inputs().is_sorted_by_key(|(at, _)| *at));
         prop_assert_eq!(recording.config.clients, ScenarioInputs::CLIENTS);
         let end = Time::ZERO + Span::from_secs(5);
-        prop_assert_eq!(Measurements::of(&recording, end, EVERY), Measurements::of(&recording, end, EVERY));
+        prop_assert_eq!(Measurements::from_recording(&recording, end, EVERY), Measurements::from_recording(&recording, end, EVERY));
         let asked = recording.inputs().iter().filter(|(at, input)| at.time <= end && matches!(input, Input::Call { .. }));
-        let figures = Measurements::of(&recording, end, EVERY);
-        prop_assert_eq!(figures.asked, asked.count() as u64);
+        let figures = Measurements::from_recording(&recording, end, EVERY);
+        prop_assert_eq!(figures.requested, asked.count() as u64);
     }
 }
 
 #[test]
 fn scenarios_are_found_by_name() {
     for scenario in FaultScenario::ALL {
-        assert_eq!(FaultScenario::named(scenario.name()), Some(scenario));
+        assert_eq!(FaultScenario::from_name(scenario.name()), Some(scenario));
     }
-    assert_eq!(FaultScenario::named("hail"), None);
+    assert_eq!(FaultScenario::from_name("hail"), None);
 }
 
 #[test]
 fn without_faults_all_requests_succeed_and_no_read_is_stale() {
     for name in ["local", "sharded", "raft", "linearizable", "smr", "primary-backup", "abd", "versioned"] {
         let recording = ScenarioInputs::new(FaultScenario::Calm, 3).recording(&config(name));
-        let figures = Measurements::of(&recording, horizon(), EVERY);
+        let figures = Measurements::from_recording(&recording, horizon(), EVERY);
         let refused = if name == "versioned" { figures.failed } else { 0 };
-        assert_eq!((figures.answered + refused, figures.unknown, figures.open()), (figures.asked, 0, 0), "{name}");
+        assert_eq!((figures.answered + refused, figures.unknown, figures.open()), (figures.requested, 0, 0), "{name}");
         assert_eq!((figures.stale, figures.staleness), (0, Span::ZERO), "{name}");
-        let verdict = |guarantee| figures.judgements.iter().find(|judgement| judgement.guarantee == guarantee);
+        let verdict = |guarantee| figures.judgments.iter().find(|judgement| judgement.guarantee == guarantee);
         let linearizable = verdict(Guarantee::Linearizability).expect("it is judged");
         assert_eq!(linearizable.verdict, Verdict::Holds, "{name}");
         let available = figures.series(Measure::Availability).iter().flatten();
@@ -192,7 +192,7 @@ fn without_faults_all_requests_succeed_and_no_read_is_stale() {
 #[test]
 fn in_a_partition_raft_is_unavailable_and_gossip_is_stale() {
     let run = ScenarioInputs::new(FaultScenario::Cut, 1);
-    let figures = |name: &str| Measurements::of(&run.recording(&config(name)), horizon(), EVERY);
+    let figures = |name: &str| Measurements::from_recording(&run.recording(&config(name)), horizon(), EVERY);
     let (gossip, raft) = (figures("replicated"), figures("raft"));
     let worst =
         |figures: &Measurements, measure| figures.series(measure).iter().flatten().map(|point| point.value).min();
@@ -211,7 +211,7 @@ fn in_a_partition_raft_is_unavailable_and_gossip_is_stale() {
 struct Sent(u64);
 
 impl Observer for Sent {
-    fn saw(&mut self, _now: Time, event: WorldEvent<'_>) {
+    fn on_event(&mut self, _now: Time, event: WorldEvent<'_>) {
         if let WorldEvent::Sent { .. } = event {
             self.0 += 1;
         }
@@ -221,12 +221,12 @@ impl Observer for Sent {
 #[test]
 fn outcomes_and_messages_are_counted() {
     let (recording, end) = run_schedule("zoo local\nput k=a\nrun 1s\ncrash S1\nput k=b\nget k\nrun 60s\n");
-    let figures = Measurements::of(&recording, end, EVERY);
+    let figures = Measurements::from_recording(&recording, end, EVERY);
     let (mut sent, mut history) = (Sent::default(), History::default());
     replay_until(&recording, end, &mut (&mut sent, &mut history));
-    assert_eq!((figures.asked, figures.answered, figures.failed, figures.unknown, figures.open()), (3, 1, 1, 1, 0));
+    assert_eq!((figures.requested, figures.answered, figures.failed, figures.unknown, figures.open()), (3, 1, 1, 1, 0));
     assert_eq!(figures.messages, sent.0);
-    assert_eq!(figures.tenths_of_messages_an_operation(), Some(sent.0 * 10 / 3));
+    assert_eq!(figures.messages_per_ten_operations(), Some(sent.0 * 10 / 3));
     let first = &history.operations()[0];
     let took = first.ended.as_ref().map(|ended| ended.at.since(first.called));
     assert_eq!(figures.latency.map(|latency| (Some(latency.p50), Some(latency.p99))), Some((took, took)));
@@ -243,7 +243,7 @@ fn latency_includes_waiting_for_a_busy_client() {
     let mut history = History::default();
     replay_until(&recording, end, &mut history);
     let last = history.operations()[2].ended.as_ref().expect("it is answered").at;
-    let figures = Measurements::of(&recording, end, EVERY);
+    let figures = Measurements::from_recording(&recording, end, EVERY);
     assert_eq!(figures.latency.map(|latency| latency.p99), Some(last.since(Time::ZERO)));
 }
 
@@ -257,7 +257,7 @@ fn staleness_counts_from_the_acknowledged_overwrite() {
     replay_until(&recording, end, &mut history);
     let (put, get) = (&history.operations()[1], &history.operations()[2]);
     let acknowledged = put.ended.as_ref().expect("it is acknowledged").at;
-    let figures = Measurements::of(&recording, end, EVERY);
+    let figures = Measurements::from_recording(&recording, end, EVERY);
     assert_eq!((figures.reads, figures.stale), (1, 1));
     assert_eq!(figures.staleness, get.called.since(acknowledged));
     let point = figures.series(Measure::Staleness).iter().flatten().next_back().expect("there is one read");
@@ -272,7 +272,7 @@ fn concurrent_values_are_not_stale() {
         "zoo replicated replicas=3\ncut R1 | R2 R3\nC1: put k=one -> R1\nC2: put k=two -> R3\nrun 1s\nC1: get k -> R1\n\
          C2: get k -> R3\nrun 1s\n",
     );
-    let figures = Measurements::of(&recording, end, EVERY);
+    let figures = Measurements::from_recording(&recording, end, EVERY);
     assert_eq!((figures.reads, figures.stale), (2, 0));
 }
 
@@ -301,11 +301,11 @@ fn first_difference_is_an_event_of_only_one_run() {
     replay.act(&mut changed, Input::Message { id: first, fate }, &mut ()).expect("it is in flight");
     let [one, other] = traces(&recording, &changed, end);
     let dropped =
-        other.entries().iter().position(|entry| matches!(entry.what, TraceEvent::Lost { .. })).expect("it is lost");
+        other.entries().iter().position(|entry| matches!(entry.event, TraceEvent::Lost { .. })).expect("it is lost");
     let difference = first_difference(&one.entries()[dropped..], &other.entries()[dropped + 1..]).expect("they differ");
     // The first difference is the delivery of the lost message, which happens only in the original run.
     let arrives = difference.one.expect("an event of the original run");
-    assert!(matches!(arrives.what, TraceEvent::Delivered { id, .. } if id == first));
+    assert!(matches!(arrives.event, TraceEvent::Delivered { id, .. } if id == first));
     assert_eq!((difference.time, difference.other), (arrives.time, None));
 }
 

@@ -8,7 +8,7 @@ use kvs_check::Budget;
 use kvs_process::data::SortedSet;
 use kvs_process::model::Key;
 use kvs_process::process::NodeId;
-use kvs_process::routing::map::{Placement, ShardMap, moved};
+use kvs_process::routing::map::{Placement, ShardMap, count_moved_keys};
 use kvs_process::routing::ring::{PlacedBy, RingOptions};
 use kvs_process::routing::view::{Shard, ShardName, ShardView};
 use kvs_sim::check::{CheckedRun, Judge, play};
@@ -61,9 +61,9 @@ fn joining_shard_takes_its_share_and_no_other_keys_move() {
         let (from, to) = (&before.shard_of(key).name, &after.shard_of(key).name);
         assert!(from == to || to.as_str() == "Shard4", "{key} moved from {from} to {to}");
     }
-    let share = moved(&before, &after, &all);
+    let share = count_moved_keys(&before, &after, &all);
     assert!((1_900..=3_100).contains(&share), "{share} of 10000 moved");
-    let by_modulo = moved(&map(Placement::Modulo, &FOUR[..3]), &map(Placement::Modulo, &FOUR), &all);
+    let by_modulo = count_moved_keys(&map(Placement::Modulo, &FOUR[..3]), &map(Placement::Modulo, &FOUR), &all);
     assert!((7_300..=7_700).contains(&by_modulo), "{by_modulo} of 10000 moved");
 }
 
@@ -88,7 +88,7 @@ fn every_key_belongs_to_a_shard() {
     for text in ["", "🦓", "Größe", " ", "a\nb"] {
         let key = Key::new(text).expect("short");
         assert!(map.owner(&key) < 4);
-        assert_eq!(map.owner(&key), map.of(map.view().clone()).owner(&key));
+        assert_eq!(map.owner(&key), map.with_view(map.view().clone()).owner(&key));
     }
 }
 
@@ -120,7 +120,7 @@ proptest! {
         for shard in after.view().shards.iter() {
             let node = shard.nodes[0];
             let seen = moves.remove(&node).unwrap_or_default();
-            prop_assert!(seen.is_subset(&after.sources(&before, node)));
+            prop_assert!(seen.is_subset(&after.handoff_sources(&before, node)));
         }
     }
 }
@@ -139,18 +139,18 @@ fn played(schedule: &Schedule) -> ScheduleOutcome {
 
 /// Runs a scene or a scenario. With a fix, it has two runs.
 fn known(name: &str) -> Vec<ScheduleOutcome> {
-    parse_schedule(&crate::known::schedules()[name]).expect("a valid schedule").halves().map(played).collect()
+    parse_schedule(&crate::known::schedules()[name]).expect("a valid schedule").parts().map(played).collect()
 }
 
 /// Returns the number of keys at the end of a run, and how many of them moved to each shard.
 fn moves(outcome: &ScheduleOutcome) -> (usize, BTreeMap<String, u32>) {
     let recording = &outcome.recording;
-    let first = recording.config.first_map();
+    let first = recording.config.initial_shard_map();
     let view = recording.inputs().iter().find_map(|(_, input)| match input {
         Input::View { view, .. } => Some(view.clone()),
         _ => None,
     });
-    let last = first.of(Arc::new(view.expect("a change of views")));
+    let last = first.with_view(Arc::new(view.expect("a change of views")));
     let mut replay = Replay::new(recording, &mut ());
     replay.advance_to(outcome.end, recording, &mut ());
     let world = replay.sim().world();

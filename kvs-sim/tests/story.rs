@@ -38,7 +38,7 @@ fn known_runs_break_exactly_what_they_expect() {
     let mut failures = Vec::new();
     for (name, text) in known::schedules() {
         let schedule = parse_schedule(&text).map_err(|error| failures.push(format!("{name}: {error}")));
-        for half in schedule.iter().flat_map(Schedule::halves) {
+        for half in schedule.iter().flat_map(Schedule::parts) {
             failures.extend(verify(half, &mut ()).failure.map(|failure| format!("{name}: {failure}")));
         }
     }
@@ -67,11 +67,11 @@ fn known_runs_round_trip_as_text_and_as_recordings() {
         let printed =
             parse_schedule(&schedule.to_string()).unwrap_or_else(|error| panic!("{name}: {error}\n{schedule}"));
         let statements = |schedule: &Schedule| {
-            let lines = schedule.halves().flat_map(|half| &half.lines);
+            let lines = schedule.parts().flat_map(|half| &half.lines);
             lines.map(|line| line.statement.clone()).collect::<Vec<_>>()
         };
         assert_eq!(statements(&printed), statements(&schedule), "{name}");
-        for half in schedule.halves() {
+        for half in schedule.parts() {
             let outcome = half.run(&mut ());
             same_run_from_text(&outcome.recording, outcome.end);
         }
@@ -104,7 +104,7 @@ fn texts(schedule: &Schedule) -> Vec<(&'static str, &str)> {
     let head = [("title", &front.title), ("rule", &front.rule)];
     let mut texts: Vec<_> = head.into_iter().filter_map(|(word, text)| Some((word, text.as_deref()?))).collect();
     let mut answers: Vec<&QuizAnswer> = Vec::new();
-    for line in schedule.halves().flat_map(|half| &half.lines) {
+    for line in schedule.parts().flat_map(|half| &half.lines) {
         match &line.statement {
             Statement::Say(text) => texts.push(("say", text)),
             Statement::Note { text, .. } => texts.push(("note", text)),
@@ -163,7 +163,7 @@ fn right_answers_do_not_stand_out() {
     let (mut longest, mut places, mut all) = (0, [0; 3], 0);
     for (name, text) in scenes() {
         let schedule = parse_schedule(&text).expect("it is parsed above");
-        let asked = schedule.halves().flat_map(|half| &half.lines).filter_map(|line| match &line.statement {
+        let asked = schedule.parts().flat_map(|half| &half.lines).filter_map(|line| match &line.statement {
             Statement::Ask { answers, .. } => Some(answers),
             _ => None,
         });

@@ -5,20 +5,20 @@ use kvs_process::store::Guarantee;
 use kvs_process::time::{Span, Time};
 use kvs_sim::check::{CheckedRun, Judge};
 use kvs_sim::explore::FaultScenario;
-use kvs_sim::explore::survey::{ConsistencyLevel, ScenarioRun, cost, trial, worst};
+use kvs_sim::explore::survey::{ConsistencyLevel, ScenarioRun, measure_cost, run_scenario, worst_run};
 use kvs_sim::{History, Replay};
 
 use crate::support::catalog;
 
 fn of(name: &str, scenario: FaultScenario) -> ScenarioRun {
-    trial(&catalog().find(name).expect("it is in the catalog").config(), scenario, 1)
+    run_scenario(&catalog().find(name).expect("it is in the catalog").config(), scenario, 1)
 }
 
 /// The served time on each side, in thousandths.
 /// Returns the tenths of messages per operation and the median latency, without faults.
 fn cost_of(name: &str) -> (u64, Span) {
-    let figures = cost(&catalog().find(name).expect("a store").config(), FaultScenario::Calm, 1);
-    (figures.tenths_of_messages_an_operation().expect("requests"), figures.latency.expect("replies").p50)
+    let figures = measure_cost(&catalog().find(name).expect("a store").config(), FaultScenario::Calm, 1);
+    (figures.messages_per_ten_operations().expect("requests"), figures.latency.expect("replies").p50)
 }
 
 fn served(trial: &ScenarioRun) -> Vec<u32> {
@@ -46,7 +46,7 @@ fn single_server_is_linearizable_but_loses_data_in_a_crash() {
     // With a journal, the server recovers everything.
     let mut careful = catalog().get("local").config();
     careful.set("journal", "on").expect("an option");
-    let crashed = trial(&careful, FaultScenario::OneDown, 1);
+    let crashed = run_scenario(&careful, FaultScenario::OneDown, 1);
     assert_eq!((crashed.level, crashed.durable), (ConsistencyLevel::Linearizable, Some(true)));
 }
 
@@ -75,10 +75,10 @@ fn a_transaction_asks_for_a_timestamp_and_then_a_shard() {
 #[test]
 fn gossip_is_inconsistent_in_a_partition_but_loses_nothing() {
     let replicated = catalog().get("replicated").config();
-    let worst = worst(&replicated, FaultScenario::Cut, 1..4).expect("three runs");
+    let worst = worst_run(&replicated, FaultScenario::Cut, 1..4).expect("three runs");
     assert!(worst.level < ConsistencyLevel::Sequential, "{:?}", worst.level);
     assert_eq!(worst.durable, Some(true));
-    assert_eq!(worst.served[0].of, Span::from_secs(3 * 5), "one client on this side, three times five seconds");
+    assert_eq!(worst.served[0].total, Span::from_secs(3 * 5), "one client on this side, three times five seconds");
 }
 
 #[test]

@@ -5,7 +5,7 @@ use kvs_process::process::NodeId;
 use kvs_process::store::Guarantee;
 use kvs_process::time::Span;
 use kvs_sim::Runner;
-use kvs_sim::explore::{Counterexample, RandomRuns, first_violation, first_violation_of, shrink, with_plain_data};
+use kvs_sim::explore::{Counterexample, RandomRuns, first_violation, first_violation_of, shrink, with_readable_data};
 use kvs_sim::schedule::{Schedule, Statement};
 use kvs_sim::story::Story;
 
@@ -57,7 +57,7 @@ fn a_story_without_logs_tells_values_and_answers() {
 #[test]
 fn random_keys_and_values_get_plain_names_only_where_the_run_still_fails() {
     let ops = |schedule: &str| {
-        let text = Schedule::from_recording(&with_plain_data(&counterexample(schedule), &[]).recording).to_string();
+        let text = Schedule::from_recording(&with_readable_data(&counterexample(schedule), &[]).recording).to_string();
         let words = text.split_whitespace().collect::<Vec<_>>();
         words.windows(2).filter(|it| matches!(it[0], "put" | "get")).map(|it| it.join(" ")).collect::<Vec<_>>()
     };
@@ -86,7 +86,7 @@ fn requests(schedule: &str) -> Vec<(NodeId, KVSOperation)> {
 fn a_run_gets_the_keys_and_values_of_its_scene() {
     let story = requests("zoo replicated\nC2: put cart=jam\nC1: put cart=tea");
     let stale = counterexample("zoo replicated\nisolate R1\nput k7=w9 -> R1 expect ok\nC2: get k7 -> R3\nrun 1s");
-    let outcome = with_plain_data(&stale, &story).outcome();
+    let outcome = with_readable_data(&stale, &story).outcome();
     assert!(outcome.starts_with("C1's write of cart=tea was confirmed, but"), "{outcome}");
 }
 

@@ -60,5 +60,5 @@ fn a_schedule_and_a_replay_of_its_run_find_the_same_breach() {
     let said = outcome.failure.expect("it is broken").to_string();
     let found = first_violation(&outcome.recording, outcome.end, false).expect("it is broken");
     assert_eq!((found.violation.name(), found.at), ("Eventually consistent", outcome.end));
-    assert!(said.ends_with(&found.what()), "{said}");
+    assert!(said.ends_with(&found.summary()), "{said}");
 }

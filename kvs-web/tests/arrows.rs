@@ -22,7 +22,7 @@ fn arrows(schedule: &str) -> Vec<String> {
         .map(|(_, words)| words)
         .collect();
     let messages: Vec<String> = (player.trace().iter())
-        .filter_map(|entry| match &entry.what {
+        .filter_map(|entry| match &entry.event {
             TraceEvent::Delivered { from, to, .. } => {
                 Some(format!("{} → {}", player.names().name(*from), player.names().name(*to)))
             }

@@ -60,7 +60,7 @@ fn every_message_of_every_store_has_a_line_that_sends_it() {
         }
         let mut seen = BTreeSet::new();
         for entry in player.trace() {
-            let TraceEvent::Sent { message, .. } = &entry.what else { continue };
+            let TraceEvent::Sent { message, .. } = &entry.event else { continue };
             let (kind, SourceLine::Compiled(place)) = (message.kind(), entry.line) else {
                 panic!("{}: {message:?} has no line", store.name)
             };

@@ -73,7 +73,8 @@ fn the_figures_of_each_run_are_computed_once() {
     assert!(!comparison.compute_next());
     assert_eq!(comparison.now(), ms(2_000));
     for lane in comparison.lanes() {
-        let expected = Measurements::of(lane.player().recording(), comparison.horizon(), comparison.interval());
+        let expected =
+            Measurements::from_recording(lane.player().recording(), comparison.horizon(), comparison.interval());
         assert_eq!(lane.measurements(), Some(&expected));
         assert_eq!((lane.player().now(), lane.player().horizon()), (ms(2_000), ms(20_000)));
     }
@@ -95,7 +96,7 @@ fn rows_show_the_figures_of_a_run() {
     assert!(row(1, "stale").value.starts_with("none of "), "{}", row(1, "stale").value);
     assert!(row(0, "stale").value.contains(" old"), "{}", row(0, "stale").value);
     let figures = comparison.lanes()[1].measurements().expect("it is computed");
-    assert!(row(1, "answered").value.starts_with(&format!("{} of {}", figures.answered, figures.asked)));
+    assert!(row(1, "answered").value.starts_with(&format!("{} of {}", figures.answered, figures.requested)));
     assert!(figures.unknown == 0 || row(1, "answered").value.contains("unknown"));
     assert!(row(0, "messages").value.ends_with(" per operation"));
     let [median, slow] = figures.latency.map(|it| [it.p50, it.p99].map(format_span)).expect("there are replies");
@@ -109,7 +110,7 @@ fn a_comparison_and_the_survey_agree_on_who_is_served() {
     let comparison = computed("compare?scenario=partition&seed=1&store=replicated&store=raft");
     for lane in comparison.lanes() {
         let store = lane.player().config().with_defaults();
-        let surveyed = survey::trial(&store, FaultScenario::Cut, 1).served;
+        let surveyed = survey::run_scenario(&store, FaultScenario::Cut, 1).served;
         let compared = &lane.measurements().expect("it is computed").served;
         assert_eq!((surveyed.len(), compared.len()), (2, 2), "a partition has two sides");
         for (one, other) in surveyed.iter().zip(compared) {

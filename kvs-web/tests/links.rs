@@ -26,7 +26,7 @@ run 1s
 
 fn open(attributes: &[(&str, &str)]) -> GuidedPlayer {
     let start = Start::parse(attributes.iter().copied(), crate::library()).unwrap();
-    let mut run = GuidedPlayer::of(&Start { scene: None, ..start.clone() }, crate::library().catalog());
+    let mut run = GuidedPlayer::from_start(&Start { scene: None, ..start.clone() }, crate::library().catalog());
     let _changes = run.arrive([Command::StepsBack(start.steps_back)]).unwrap();
     run.player.finish_seek();
     run
@@ -71,7 +71,7 @@ fn a_new_name_changes_nothing_else() {
 #[test]
 fn a_link_opens_the_exact_step() {
     let mut player = Player::new(share::decode("replicated?seed=3", crate::library().catalog()).expect("a store").0);
-    let moves = kvs_draw::player::statements::command(&player, "cut R1 | R2; put x=1; run 2s").expect("moves");
+    let moves = kvs_draw::player::statements::parse_command(&player, "cut R1 | R2; put x=1; run 2s").expect("moves");
     for command in [moves, Command::Seek(Time::ZERO), Command::StepBack] {
         let _changes = player.apply(command).expect("it is done");
     }
@@ -89,9 +89,9 @@ fn a_link_opens_the_exact_step() {
 #[test]
 fn a_link_to_a_run_that_has_stopped_at_a_violation_stops_there() {
     let mut player = Player::new(share::decode("replicated?seed=3", crate::library().catalog()).expect("a store").0);
-    player.set_stops(true);
+    player.set_pauses_at_violations(true);
     let moves = "cut R1 | R2 R3; C1: put x=1 -> R1; run 1s; C2: get x -> R3; run 1s";
-    let moves = kvs_draw::player::statements::command(&player, moves).expect("moves");
+    let moves = kvs_draw::player::statements::parse_command(&player, moves).expect("moves");
     for command in [moves, Command::Seek(Time::ZERO), Command::Play] {
         let _changes = player.apply(command).expect("it is done");
     }
@@ -103,12 +103,12 @@ fn a_link_to_a_run_that_has_stopped_at_a_violation_stops_there() {
     let link = run.link();
     let (recording, at) = share::decode(&link, crate::library().catalog()).expect("it is one of ours");
     let mut again = Player::new(recording);
-    again.set_stops(true);
+    again.set_pauses_at_violations(true);
     for command in
         [Command::Seek(at), Command::StepsBack(share::Presentation::decode(&link).expect("valid").steps_back)]
     {
         let _changes = again.apply(command).expect("it is done");
     }
     assert!(again.pause_at_violation());
-    assert_eq!(again.broken(), player.broken());
+    assert_eq!(again.violation_stop(), player.violation_stop());
 }

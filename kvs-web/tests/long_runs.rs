@@ -64,7 +64,7 @@ fn a_long_run_uses_little_memory_and_can_seek_anywhere() {
     apply(&mut player, Command::Pause);
     assert!(player.progress() > 150_000, "{}", player.progress());
     assert!(player.first_entry() > 0 && player.trace().len() <= 80_000, "{}", player.trace().len());
-    assert!(player.run().is_none(), "its beginning is not kept");
+    assert!(player.checked_run().is_none(), "its beginning is not kept");
     let end = player.now();
     for time in [seconds(3), seconds(LENGTH / 2), seconds(LENGTH - 1), end, seconds(LENGTH / 3)] {
         apply(&mut player, Command::Seek(time));
@@ -95,7 +95,7 @@ fn a_long_seek_is_split_at_the_step_limit() {
     let mut pieces = 0;
     while player.is_seeking() {
         let mut looks = 0;
-        let _changes = player.pass_while(Span::ZERO, || {
+        let _changes = player.advance_by(Span::ZERO, || {
             looks += 1;
             looks < 10
         });
@@ -121,46 +121,46 @@ fn stale_read(player: &mut Player) {
 #[test]
 fn a_run_pauses_at_a_violation_and_can_continue_past_it() {
     let mut player = player("replicated", &[]);
-    player.set_stops(true);
+    player.set_pauses_at_violations(true);
     stale_read(&mut player);
     apply(&mut player, Command::Play);
     let mut changes = player.advance(100.0);
-    while !changes.broken {
+    while !changes.violation {
         changes = player.advance(100.0);
     }
-    let broken = player.broken().expect("something has broken").clone();
+    let broken = player.violation_stop().expect("something has broken").clone();
     assert_eq!((broken.anomaly.kind, broken.anomaly.at), (AnomalyKind::WrongAnswer, player.now()));
     assert!(!player.is_playing() && changes.playback);
     // The user plays on, and the run doesn't stop for the same anomaly again.
     apply(&mut player, Command::Play);
     for _ in 0..50 {
-        assert!(!player.advance(100.0).broken);
+        assert!(!player.advance(100.0).violation);
     }
     // After another input, it stops again.
     stale_read(&mut player);
     let mut frames = 0;
-    while !player.advance(100.0).broken {
+    while !player.advance(100.0).violation {
         frames += 1;
         assert!(frames < 200, "it stops again");
     }
     // The user goes back, and turns stopping off.
     let at = player.now();
     apply(&mut player, Command::Seek(Time::from_us(at.as_us() - 10_000)));
-    assert_eq!(player.broken(), None);
-    player.set_stops(false);
+    assert_eq!(player.violation_stop(), None);
+    player.set_pauses_at_violations(false);
     apply(&mut player, Command::Play);
     for _ in 0..50 {
-        assert!(!player.advance(100.0).broken);
+        assert!(!player.advance(100.0).violation);
     }
 }
 
 /// Plays until a stale read.
 fn break_guarantee(player: &mut Player) -> Anomaly {
-    player.set_stops(true);
+    player.set_pauses_at_violations(true);
     stale_read(player);
     apply(player, Command::Play);
-    while !player.advance(100.0).broken {}
-    player.broken().expect("something has broken").anomaly.clone()
+    while !player.advance(100.0).violation {}
+    player.violation_stop().expect("something has broken").anomaly.clone()
 }
 
 fn explained_by_worker(player: &Player, anomaly: &Anomaly) -> AnomalyExplanation {
@@ -228,11 +228,11 @@ fn a_run_with_random_traffic_links_to_a_small_run_that_is_explained() {
 #[test]
 fn a_stale_read_is_explained_and_can_be_replayed() {
     let mut player = player("replicated", &[]);
-    player.set_stops(true);
+    player.set_pauses_at_violations(true);
     stale_read(&mut player);
     apply(&mut player, Command::Play);
-    while !player.advance(100.0).broken {}
-    let broken = player.broken().expect("something has broken").clone();
+    while !player.advance(100.0).violation {}
+    let broken = player.violation_stop().expect("something has broken").clone();
     let explained = AnomalyExplanation::new(&player, &broken.anomaly);
     assert!(
         explained.outcome.starts_with("C1's write of x=1 was confirmed")
@@ -242,24 +242,24 @@ fn a_stale_read_is_explained_and_can_be_replayed() {
     let legs: Vec<&str> = explained.legs.iter().map(|(_, words)| words.as_str()).collect();
     assert_eq!(legs, ["C1 → R1: request", "R1 → R2: missing", "R2 → C1: answer"]);
     // Playing from before the read was sent leads to the same violation.
-    let before = player.before_broken().expect("an instant");
+    let before = player.time_before_violation().expect("an instant");
     apply(&mut player, Command::Seek(before));
-    assert_eq!((player.broken(), player.now()), (None, before));
+    assert_eq!((player.violation_stop(), player.now()), (None, before));
     apply(&mut player, Command::Play);
-    while !player.advance(100.0).broken {}
-    assert_eq!(player.broken(), Some(&broken));
+    while !player.advance(100.0).violation {}
+    assert_eq!(player.violation_stop(), Some(&broken));
 }
 
 #[test]
 fn a_crash_that_destroys_the_only_copy_pauses_the_run() {
     let mut player = player("local", &[("journal", "off")]);
-    player.set_stops(true);
+    player.set_pauses_at_violations(true);
     let put = KVSOperation::Put(Key::new("x").expect("short"), Value::new("1").expect("short"));
     apply(&mut player, Command::Input(Input::Call { client: NodeId(1), call: Arc::new(Call { op: put, to: None }) }));
     apply(&mut player, Command::Seek(seconds(1)));
     let changes = player.apply(Command::Input(Input::Crash(NodeId(0)))).expect("it crashes");
-    assert!(changes.broken);
-    assert_eq!(player.broken().map(|broken| broken.anomaly.kind), Some(AnomalyKind::LostWrite));
+    assert!(changes.violation);
+    assert_eq!(player.violation_stop().map(|broken| broken.anomaly.kind), Some(AnomalyKind::LostWrite));
 }
 
 #[test]
@@ -279,7 +279,7 @@ fn a_rewound_run_can_be_judged_wherever_it_is() {
             apply(&mut player, Command::Seek(time));
             player.finish_seek();
             // What the page asks for after a seek.
-            if let Some(run) = player.run() {
+            if let Some(run) = player.checked_run() {
                 let events = run.operations().iter().filter(|operation| operation.called <= time).count();
                 assert_eq!(events, run.operations().len(), "{store} at {time}");
             }

@@ -7,11 +7,13 @@ use kvs_sim::Input;
 use kvs_sim::explore::verify;
 use kvs_sim::schedule::Schedule;
 use kvs_web::model::guide::{GuideStep, GuidedPlayer};
-use kvs_web::model::route::Route;
+use kvs_web::model::route::PageRoute;
 
 fn open(fragment: &str) -> GuidedPlayer {
-    let Ok(Route::Run(start)) = Route::parse(fragment, crate::library()) else { panic!("{fragment} is no run") };
-    let mut run = GuidedPlayer::of(&start, crate::library().catalog());
+    let Ok(PageRoute::Run(start)) = PageRoute::parse(fragment, crate::library()) else {
+        panic!("{fragment} is no run")
+    };
+    let mut run = GuidedPlayer::from_start(&start, crate::library().catalog());
     run.player.finish_seek();
     run
 }

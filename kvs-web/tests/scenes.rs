@@ -1,7 +1,7 @@
 //! Plays small scenes as a reader does, frame by frame.
 
 use kvs_lesson::author::{FRAME_MS, Review, SimulatedReader};
-use kvs_lesson::playthrough::{Pane, PassageState, SceneStep, Success, heads};
+use kvs_lesson::playthrough::{Pane, PassageState, SceneStep, Success, reserved_texts_above};
 use kvs_process::process::NodeId;
 use kvs_process::store::Figure;
 use kvs_process::time::Time;
@@ -61,7 +61,7 @@ run 1s
 fn the_stage_is_in_front_until_its_task_is_done_unless_the_reader_chooses() {
     let (mut reader, figure) = (open(QUORUMS), Pane::Figure(Figure::Time));
     let front = |reader: &SimulatedReader, chosen| {
-        let reading = reader.reading();
+        let reading = reader.playthrough();
         reading.front_pane(&reading.panes(Some(Figure::Time), false), chosen)
     };
     assert_eq!([front(&reader, None), front(&reader, Some(figure))], [Pane::Stage, figure]);
@@ -95,45 +95,45 @@ fn a_story_stops_before_captions_and_at_questions_and_shows_nothing_early() {
     assert_eq!((reader.watch_passages().unwrap(), reader.player.inputs_done()), (PassageState::Waiting, 2));
     reader.step(SceneStep::Next).unwrap();
     assert_eq!((reader.watch_passages().unwrap(), reader.player.recording().inputs().len()), (PassageState::Asking, 4));
-    let head = reader.reading().head();
+    let head = reader.playthrough().text_above();
     assert_eq!((head.caption, head.question), (Some("Two."), Some("What does C2 read?")));
     reader.step(SceneStep::Next).unwrap();
     reader.step(SceneStep::Answer(0)).unwrap();
     reader.step(SceneStep::Answer(1)).unwrap();
-    assert!(!reader.reading().foot().has_reasons, "the outcome plays first");
+    assert!(!reader.playthrough().text_below().has_reasons, "the outcome plays first");
     assert_eq!(reader.watch_passages().unwrap(), PassageState::End);
-    let foot = reader.reading().foot();
-    assert_eq!((foot.chosen, foot.has_reasons, foot.rule), (Some(0), true, None));
-    assert!(heads(&reader.scene()).contains(&reader.reading().head()));
+    let foot = reader.playthrough().text_below();
+    assert_eq!((foot.chosen, foot.has_reasons, foot.conclusion), (Some(0), true, None));
+    assert!(reserved_texts_above(&reader.scene()).contains(&reader.playthrough().text_above()));
     reader.act(Input::HealAll).unwrap();
     assert!(reader.player.is_playing(), "an action starts the clock");
     reader.step(SceneStep::Next).unwrap();
     assert_eq!((reader.watch_passages().unwrap(), reader.player.config().servers), (PassageState::End, 4));
-    assert!(reader.reading().is_finished() && reader.reading().foot().rule.is_some());
+    assert!(reader.playthrough().is_finished() && reader.playthrough().text_below().conclusion.is_some());
 }
 
 #[test]
 fn a_setting_judges_the_goals_anew_and_again_keeps_it() {
     let mut reader = open(QUORUMS);
-    assert!(reader.player.is_playing() && reader.reading().direction(&reader.player).notes.len() == 1);
+    assert!(reader.player.is_playing() && reader.playthrough().stage_options(&reader.player).notes.len() == 1);
     reader.act(Input::Cut(Links::Between(vec![vec![NodeId(0), NodeId(1)], vec![NodeId(2)]]))).unwrap();
     for button in [0, 1] {
         reader.step(SceneStep::Press(button)).unwrap();
         reader.wait(5_000).unwrap();
     }
-    assert!(reader.has_won() && reader.player.is_playing() && reader.reading().foot().question.is_some());
+    assert!(reader.has_won() && reader.player.is_playing() && reader.playthrough().text_below().question.is_some());
     for (position, has_won) in [(1, false), (0, true), (1, false)] {
-        reader.step(SceneStep::Move { control: 0, position }).unwrap();
+        reader.step(SceneStep::SetControl { control: 0, position }).unwrap();
         reader.wait(FRAME_MS).unwrap();
         assert_eq!(reader.has_won(), has_won);
     }
     reader.step(SceneStep::Again).unwrap();
-    assert_eq!((reader.reading().position(0, &reader.player), reader.player.inputs_done()), (Some(1), 1));
+    assert_eq!((reader.playthrough().control_position(0, &reader.player), reader.player.inputs_done()), (Some(1), 1));
     reader.step(SceneStep::ShowMe).unwrap();
     reader.watch_passages().unwrap();
     reader.wait(1_000).unwrap();
-    assert_eq!(reader.reading().success(), Some(Success::Author));
-    assert_eq!(reader.reading().position(0, &reader.player), Some(0));
+    assert_eq!(reader.playthrough().success(), Some(Success::Author));
+    assert_eq!(reader.playthrough().control_position(0, &reader.player), Some(0));
 }
 
 #[test]
@@ -156,10 +156,13 @@ set read-quorum=2
 expect C2 1"#;
     assert_eq!(check_scene(text), Ok(()));
     let mut reader = open(text);
-    assert_eq!(reader.reading().position(1, &reader.player), Some(0));
+    assert_eq!(reader.playthrough().control_position(1, &reader.player), Some(0));
     reader.step(SceneStep::ShowMe).unwrap();
     reader.watch_passages().unwrap();
-    assert_eq!([0, 1].map(|control| reader.reading().position(control, &reader.player)), [Some(1), Some(1)]);
+    assert_eq!(
+        [0, 1].map(|control| reader.playthrough().control_position(control, &reader.player)),
+        [Some(1), Some(1)]
+    );
 }
 
 #[test]
@@ -168,7 +171,7 @@ fn in_the_dare_time_stands_still_and_only_the_cut_wins() {
         let mut reader = SimulatedReader::new(kvs_web::model::front::puzzle(crate::library()).scene.unwrap()).unwrap();
         reader.watch_passages().unwrap();
         reader.wait(5_000).unwrap();
-        assert!(reader.reading().waits_for_action(&reader.player));
+        assert!(reader.playthrough().waits_for_action(&reader.player));
         reader.act(Input::Cut(Links::pair(NodeId(0), NodeId(other)))).unwrap();
         reader.step(SceneStep::Press(0)).unwrap();
         assert_eq!(reader.watch(10_000, &mut SimulatedReader::has_won).unwrap(), wins);
@@ -180,7 +183,7 @@ fn with_reduced_motion_each_action_takes_one_frame() {
     let mut reader = SimulatedReader::new(kvs_web::model::front::puzzle(crate::library()).scene.unwrap()).unwrap();
     reader.wants_reduced_motion = true;
     reader.wait(FRAME_MS).unwrap();
-    assert_eq!(reader.reading().phase(), PassageState::Turn);
+    assert_eq!(reader.playthrough().state(), PassageState::ReadersTurn);
     reader.act(Input::Cut(Links::pair(NodeId(0), NodeId(1)))).unwrap();
     reader.wait(FRAME_MS).unwrap();
     reader.step(SceneStep::Press(0)).unwrap();
@@ -191,7 +194,7 @@ fn with_reduced_motion_each_action_takes_one_frame() {
 #[test]
 fn a_schedule_without_texts_plays_once_from_its_first_input() {
     let mut reader = open("zoo raft\nrun 2s\nput x=1 expect ok");
-    assert_eq!((reader.reading().phase(), reader.player.now()), (PassageState::Playing, Time::from_us(2_000_000)));
+    assert_eq!((reader.playthrough().state(), reader.player.now()), (PassageState::Playing, Time::from_us(2_000_000)));
     assert_eq!(reader.watch_passages().unwrap(), PassageState::End);
     assert!(!reader.player.is_playing() && !reader.scene().has_stops());
 }
@@ -208,12 +211,12 @@ fn a_try_that_fails_is_told_the_first_goal_that_it_misses() {
     ] {
         let mut reader = open(&QUORUMS.replace("goal linearizable broken", &format!("goal R1 up\ngoal {goal}")));
         reader.wait(1_000).unwrap();
-        assert_eq!(reader.reading().foot().miss, None, "the reader hasn't tried yet");
+        assert_eq!(reader.playthrough().text_below().miss, None, "the reader hasn't tried yet");
         reader.step(SceneStep::Press(1)).unwrap();
         reader.wait(5_000).unwrap();
-        assert_eq!(reader.reading().foot().miss, Some(words));
+        assert_eq!(reader.playthrough().text_below().miss, Some(words));
         reader.step(SceneStep::ShowMe).unwrap();
-        assert_eq!(reader.reading().foot().miss, None);
+        assert_eq!(reader.playthrough().text_below().miss, None);
     }
 }
 
@@ -223,11 +226,11 @@ fn a_setting_that_undoes_a_win_is_not_told_as_a_failure() {
     reader.act(Input::Cut(Links::Between(vec![vec![NodeId(0), NodeId(1)], vec![NodeId(2)]]))).unwrap();
     reader.step(SceneStep::Press(1)).unwrap();
     assert!(reader.watch(5_000, &mut SimulatedReader::has_won).unwrap());
-    reader.step(SceneStep::Move { control: 0, position: 1 }).unwrap();
+    reader.step(SceneStep::SetControl { control: 0, position: 1 }).unwrap();
     let has_given_up =
-        &mut |reader: &SimulatedReader| reader.reading().foot().miss.is_some_and(|miss| miss.contains("got"));
+        &mut |reader: &SimulatedReader| reader.playthrough().text_below().miss.is_some_and(|miss| miss.contains("got"));
     reader.watch(60_000, has_given_up).unwrap();
-    let foot = reader.reading().foot();
+    let foot = reader.playthrough().text_below();
     assert!(foot.was_won);
     assert_eq!(foot.miss, Some("C2 got no answer."));
 }
@@ -237,14 +240,19 @@ fn the_caption_fits_only_the_first_run_of_the_author() {
     let mut reader =
         open("zoo replicated\ntask \"Crash it.\"\ngoal R1 down\ncrash R1\nfix replicas=4\nsay \"More.\"\nrun 1s");
     reader.act(Input::Crash(NodeId(0))).unwrap();
-    assert!(reader.watch(1_000, &mut SimulatedReader::has_won).unwrap() && !reader.reading().fits_caption());
+    assert!(
+        reader.watch(1_000, &mut SimulatedReader::has_won).unwrap() && !reader.playthrough().may_show_book_caption()
+    );
     reader.step(SceneStep::ShowMe).unwrap();
     reader.watch_passages().unwrap();
-    assert!(reader.reading().fits_caption());
+    assert!(reader.playthrough().may_show_book_caption());
     reader.act(Input::Restart(NodeId(0))).unwrap();
-    assert!(!reader.reading().fits_caption());
+    assert!(!reader.playthrough().may_show_book_caption());
     reader.step(SceneStep::Next).unwrap();
-    assert_eq!((reader.watch_passages().unwrap(), reader.reading().fits_caption()), (PassageState::End, false));
+    assert_eq!(
+        (reader.watch_passages().unwrap(), reader.playthrough().may_show_book_caption()),
+        (PassageState::End, false)
+    );
 }
 
 #[test]
@@ -253,13 +261,13 @@ fn a_dial_follows_the_clock_that_the_reader_turns_on_the_stage() {
     let mut reader = open(&QUORUMS.replace("setting", dial));
     for (offset_us, position) in [(-1_000_000, 1), (-1_800_000, 2), (500_000, 0)] {
         reader.act(Input::Clock { node: NodeId(1), offset_us }).unwrap();
-        assert_eq!(reader.reading().position(0, &reader.player), Some(position));
+        assert_eq!(reader.playthrough().control_position(0, &reader.player), Some(position));
     }
 }
 
 #[test]
 fn a_scene_is_solved_by_its_task_or_by_its_last_question_or_game() {
-    use kvs_draw::order::OrderMove::{Deny, Show};
+    use kvs_draw::order::OrderMove::{ClaimNoOrder, ShowSolution};
 
     use self::SceneStep::{Answer, Next, Order, ShowMe};
 
@@ -271,18 +279,18 @@ fn a_scene_is_solved_by_its_task_or_by_its_last_question_or_game() {
         (QUORUMS, vec![ShowMe], Success::Author),
         (questions, vec![Answer(1), Next, Answer(1)], Success::Reader),
         (questions, vec![Answer(1), Next, Answer(0)], Success::Author),
-        (games, vec![Order(Deny), Next, Order(Deny)], Success::Reader),
-        (games, vec![Order(Deny), Next, Order(Show)], Success::Author),
+        (games, vec![Order(ClaimNoOrder), Next, Order(ClaimNoOrder)], Success::Reader),
+        (games, vec![Order(ClaimNoOrder), Next, Order(ShowSolution)], Success::Author),
     ] {
         let mut reader = open(text);
         for step in steps {
-            assert_eq!(reader.reading().solved_by(), None, "before {step:?} in {text}");
+            assert_eq!(reader.playthrough().solved_by(), None, "before {step:?} in {text}");
             reader.step(step).unwrap();
-            if reader.reading().game().is_none() {
+            if reader.playthrough().game().is_none() {
                 reader.watch_passages().unwrap();
             }
         }
-        assert_eq!(reader.reading().solved_by(), Some(solver), "{text}");
+        assert_eq!(reader.playthrough().solved_by(), Some(solver), "{text}");
     }
 }
 
@@ -295,7 +303,7 @@ fn show_path_follows_the_authors_request_and_not_that_of_the_setup() {
         assert!(reader.player.followed().is_none());
         reader.step(SceneStep::ShowMe).unwrap();
         let mut positions = Vec::new();
-        while reader.reading().phase() == PassageState::Playing {
+        while reader.playthrough().state() == PassageState::Playing {
             reader.wait(FRAME_MS).unwrap();
             positions.extend(reader.player.followed().map(|followed| followed.position));
         }

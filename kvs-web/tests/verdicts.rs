@@ -58,9 +58,9 @@ fn a_search_can_break_a_guarantee_that_the_store_does_not_give() {
         seed: 1,
         runs,
         goal,
-        watches_inside: false,
-        without: Vec::new(),
-        story: Vec::new(),
+        checks_invariants: false,
+        excluded_faults: Vec::new(),
+        scene_requests: Vec::new(),
         code: None,
         lab: None,
     };
@@ -69,7 +69,7 @@ fn a_search_can_break_a_guarantee_that_the_store_does_not_give() {
         order.execute(crate::library(), &mut |report| last = Some(report));
         last.expect("a report")
     };
-    let JobReport::Nothing(20, said) = last(&order(None, 20)) else { panic!("it keeps what it claims") };
+    let JobReport::NoViolation(20, said) = last(&order(None, 20)) else { panic!("it keeps what it claims") };
     assert!(said.contains("Checked: Durable") && !said.contains("Linearizable"), "{said}");
 
     let goal = Guarantee::Linearizability;

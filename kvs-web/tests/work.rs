@@ -33,9 +33,9 @@ fn a_search_reports_its_progress_and_the_smallest_run_it_found() {
             seed: 1,
             runs: 500,
             goal: None,
-            watches_inside,
-            without: Vec::new(),
-            story: Vec::new(),
+            checks_invariants: watches_inside,
+            excluded_faults: Vec::new(),
+            scene_requests: Vec::new(),
             code: None,
             lab: None,
         });
@@ -67,21 +67,21 @@ fn the_replay_of_a_found_run_pauses_where_it_breaks_the_guarantee() {
             seed,
             runs: 100,
             goal: None,
-            watches_inside: false,
-            without: Vec::new(),
-            story: Vec::new(),
+            checks_invariants: false,
+            excluded_faults: Vec::new(),
+            scene_requests: Vec::new(),
             code: None,
             lab: None,
         };
         let Some(JobReport::Found(found)) = reports(&order).pop() else { panic!("nothing was found") };
         let (recording, before) = found.replay(crate::library().catalog()).expect("it is one of ours");
         // The player doesn't look for lost deletes, or for replicas that stay apart.
-        if found.what.contains("a deleted value is back") || found.name == "Eventually consistent" {
+        if found.headline.contains("a deleted value is back") || found.name == "Eventually consistent" {
             continue;
         }
         replayed += 1;
         let mut player = Player::new(Recording::new(recording.config.clone(), 1));
-        player.set_stops(true);
+        player.set_pauses_at_violations(true);
         for command in [Command::Load(Box::new(recording), before), Command::Play] {
             let _changes = player.apply(command).expect("it can be done");
         }
@@ -93,7 +93,7 @@ fn the_replay_of_a_found_run_pauses_where_it_breaks_the_guarantee() {
             );
             let _changes = player.advance(16.0);
         }
-        let run = player.run().expect("it is short");
+        let run = player.checked_run().expect("it is short");
         let judgements = kvs_sim::check::Judge::new(player.config()).judge(&run, Budget::LIVE);
         assert!(judgements.iter().any(Judgment::is_breach), "{seed}: {found:?}");
     }
@@ -107,14 +107,14 @@ fn a_search_without_a_result_reports_the_number_of_runs() {
         seed: 7,
         runs: 5,
         goal: None,
-        watches_inside: true,
-        without: Vec::new(),
-        story: Vec::new(),
+        checks_invariants: true,
+        excluded_faults: Vec::new(),
+        scene_requests: Vec::new(),
         code: None,
         lab: None,
     };
     let mut reports = reports(&order);
-    assert!(matches!(reports.pop(), Some(JobReport::Nothing(5, _))));
+    assert!(matches!(reports.pop(), Some(JobReport::NoViolation(5, _))));
     assert_eq!(reports, [1, 2, 3, 4, 5].map(JobReport::Searching));
 }
 
@@ -125,9 +125,9 @@ fn a_search_rejects_an_invalid_run() {
         seed: 1,
         runs: 5,
         goal: None,
-        watches_inside: true,
-        without: Vec::new(),
-        story: Vec::new(),
+        checks_invariants: true,
+        excluded_faults: Vec::new(),
+        scene_requests: Vec::new(),
         code: None,
         lab: None,
     };

@@ -17,17 +17,18 @@ use kvs_sim::Input;
 use kvs_sim::check::Judge;
 use kvs_sim::search::{Search, SearchVerdict};
 use kvs_web::model::guide::{GuideStep, GuidedPlayer};
-use kvs_web::model::route::Route;
+use kvs_web::model::route::PageRoute;
 use kvs_web::model::start::Start;
 use kvs_web::model::work::CheckResults;
 use kvs_web::model::zoo::cost::{RequestCost, RequestKind};
 use kvs_web::model::zoo::examples::written_example;
 use kvs_web::model::zoo::guarantees::{lacking, search_against};
-use kvs_web::model::zoo::parts::{Slot, StoreType};
+use kvs_web::model::zoo::parts::{StoreType, TypeSlot};
 use kvs_web::model::zoo::stats::RequestStats;
 use kvs_web::model::zoo::{PRESETS, agreement};
 
-const SLOTS: [Slot; 5] = [Slot::Values, Slot::Shards, Slot::Storage, Slot::Router, Slot::Replicas];
+const SLOTS: [TypeSlot; 5] =
+    [TypeSlot::Values, TypeSlot::Shards, TypeSlot::Storage, TypeSlot::Router, TypeSlot::Replicas];
 /// The stores of the seeds.
 const SEEDS: [&str; 9] = [
     "local",
@@ -56,7 +57,7 @@ struct Page(GuidedPlayer);
 
 impl Page {
     fn open(fragment: &str) -> Self {
-        let Ok(Route::Run(start)) = Route::parse(fragment, library()) else { panic!("{fragment} is no run") };
+        let Ok(PageRoute::Run(start)) = PageRoute::parse(fragment, library()) else { panic!("{fragment} is no run") };
         Self::visit(&start)
     }
 
@@ -80,7 +81,7 @@ impl Page {
     /// Applies an input, and lets five seconds pass, unless the run pauses.
     fn act(&mut self, input: Input) {
         self.apply(Command::Input(input));
-        let _changes = self.0.player.pass_while(Span::from_secs(5), || true);
+        let _changes = self.0.player.advance_by(Span::from_secs(5), || true);
     }
 
     /// Presses a button, and returns the reply.
@@ -116,7 +117,7 @@ impl Page {
 }
 
 fn offered(config: &ClusterConfig, part: &str) -> Result<ClusterConfig, String> {
-    let own = StoreType::of(config, library().catalog()).unwrap();
+    let own = StoreType::from_config(config, library().catalog()).unwrap();
     SLOTS
         .into_iter()
         .flat_map(|slot| own.choices(slot))
@@ -131,7 +132,7 @@ fn all_types() -> BTreeMap<String, ClusterConfig> {
     let mut found = BTreeMap::new();
     let mut open = vec![library().catalog().default_store().config()];
     while let Some(store) = open.pop() {
-        let own = StoreType::of(&store, library().catalog()).unwrap();
+        let own = StoreType::from_config(&store, library().catalog()).unwrap();
         for slot in SLOTS {
             for choice in own.choices(slot) {
                 let other = match choice.store {
@@ -145,7 +146,7 @@ fn all_types() -> BTreeMap<String, ClusterConfig> {
                         continue;
                     }
                 };
-                let its = StoreType::of(&other, library().catalog()).unwrap();
+                let its = StoreType::from_config(&other, library().catalog()).unwrap();
                 assert_eq!(its.name(slot), choice.name);
                 let name = SLOTS.map(|slot| its.name(slot))[..4].join(", ");
                 if its.parts.shards.is_none_or(|shards| shards == 2) && !found.contains_key(&name) {
@@ -197,7 +198,9 @@ fn each_type_keeps_its_own_guarantees_in_a_short_search() {
 fn the_presets_have_the_types_of_the_original_zoo() {
     let types = PRESETS.map(|(name, _)| {
         let page = Page::open(name);
-        SLOTS.map(|slot| StoreType::of(page.0.player.config(), library().catalog()).unwrap().name(slot)).join(", ")
+        SLOTS
+            .map(|slot| StoreType::from_config(page.0.player.config(), library().catalog()).unwrap().name(slot))
+            .join(", ")
     });
     let expected = [
         "KeyValue, no shards, Local, Sticky, 1",
@@ -270,7 +273,7 @@ fn only_a_broken_guarantee_of_the_store_is_red_and_pauses_the_run() {
         let start = Start::parse([("schedule", &*format!("zoo {store}\n{story}"))], library()).unwrap();
         let mut page = Page::visit(&Start { autoplay: true, at: Time::ZERO, scene: None, ..start });
         let player = &mut page.0.player;
-        let has_paused = player.pass_while(Span::from_secs(5), || true).broken;
+        let has_paused = player.advance_by(Span::from_secs(5), || true).violation;
         assert_eq!((has_paused, player.anomaly().is_some()), (is_wrong, is_wrong), "{store}: {story}");
         let _changes = page.0.step(GuideStep::ReturnToAnomaly).unwrap();
         assert!(page.0.explanation.is_some(), "{store}: {story}");
@@ -426,7 +429,7 @@ fn the_price_of_coordination_is_that_of_the_textbooks() {
 #[test]
 fn a_new_shard_takes_some_keys_and_later_ones_have_not_moved() {
     let mut page = Page::open("sharded");
-    let join = page.0.player.sim().change_of_members(&[page.0.player.names().node("Oslo").unwrap()], true).unwrap();
+    let join = page.0.player.sim().membership_change(&[page.0.player.names().node("Oslo").unwrap()], true).unwrap();
     page.act(join);
     let told =
         "The store now has 4 shards. That moves **2 of 5 keys**: `name` and `pin`. The others stay where they are.";
@@ -434,7 +437,7 @@ fn a_new_shard_takes_some_keys_and_later_ones_have_not_moved() {
     let oslo = page.0.player.world().node(page.0.player.names().node("Oslo").unwrap());
     assert_eq!(oslo.as_server().unwrap().lines(), ["name = Ada", "pin = 1234"]);
     page.act(Input::Fill(20));
-    assert_eq!(Keyspace::new(&page.0.player).unwrap().moves(), None);
+    assert_eq!(Keyspace::new(&page.0.player).unwrap().describe_moves(), None);
 }
 
 #[test]

@@ -10,7 +10,7 @@ use std::{fmt, future, mem};
 
 use kvs_process::options::{OptionValue, Options, SafetyRule};
 use kvs_process::process::SyncContext;
-use kvs_process::random::{Choose, Purpose, Stream};
+use kvs_process::random::{Choose, Stream, StreamPurpose};
 use tokio::sync::oneshot;
 
 use super::AsyncProcess;
@@ -136,7 +136,7 @@ impl<P: AsyncProcess<M>, M: StateMachine> AsyncContext<P, M> {
         let me = cx.me();
         let incarnation = cx.incarnation();
         let state = Mutex::new(ContextState {
-            random: Stream::new(cx.random_below(u32::MAX).into(), Purpose::Node { node: me.0, incarnation }),
+            random: Stream::new(cx.random_below(u32::MAX).into(), StreamPurpose::Node { node: me.0, incarnation }),
             wall_clock: cx.wall_clock(),
             calls: Waiters::new(),
             syncs: Waiters::new(),

@@ -46,7 +46,7 @@ impl Cluster<KVStoreSMR> {
     }
 
     fn first_server(&self) -> NodeId {
-        self.runner.config().asked_ids().next().unwrap_or(NodeId(0))
+        self.runner.config().entry_points().next().unwrap_or(NodeId(0))
     }
 
     /// Returns the notifications that a client has received since the last call.

@@ -7,7 +7,7 @@ use kvs_process::message::Call;
 use kvs_process::model::{KVSOperation as Op, KVSResponse as Answer, Key, Value};
 use kvs_sim::Input;
 
-use crate::machine::{from_answer, to_op};
+use crate::machine::{from_response, to_op};
 use crate::values::KeyValue;
 use crate::{Cluster, Error, NodeId, StateMachine};
 
@@ -78,7 +78,7 @@ impl<M: StateMachine, P> Client<'_, M, P> {
     /// Without a reply, returns [`Error::Unknown`] if the command may still take effect, and otherwise
     /// [`Error::Unavailable`]. See also the errors of [any request](Client#errors).
     pub fn call(&mut self, command: M::Command) -> Result<M::Response, Error> {
-        self.send(to_op::<M>(command)?, from_answer::<M>)
+        self.send(to_op::<M>(command)?, from_response::<M>)
     }
 
     /// Sends a command without waiting for its response. [`Cluster::check`] still checks that response. No time passes.

@@ -19,8 +19,8 @@ use kvs_process::store::guard::watch;
 use kvs_process::store::invariant::WorldEvent;
 use kvs_process::store::{Names, Node};
 use kvs_process::time::{Span, Time};
-use kvs_sim::check::{CheckedRun, RECOVERY, Violation, catching_up_time, have_caught_up, states};
-use kvs_sim::explore::{CheckTarget, Counterexample, RunCheck, first_found};
+use kvs_sim::check::{CheckedRun, RECOVERY_TIME, Violation, catching_up_time, count_distinct_states, have_caught_up};
+use kvs_sim::explore::{CheckTarget, Counterexample, RunCheck, replay_checked};
 use kvs_sim::search::{Search, check_determinism};
 use kvs_sim::story::contents;
 use kvs_sim::world::Observer;
@@ -224,7 +224,7 @@ impl<V, P> Cluster<V, P> {
     /// Returns [`Error::Invalid`] if there is no such server, or if the store has fixed shards or members.
     pub fn join(&mut self, server: NodeId) -> Result<(), Error> {
         let server = self.check_server_id(server)?;
-        let input = self.runner.sim().change_of_members(&[server], true).map_err(Error::invalid)?;
+        let input = self.runner.sim().membership_change(&[server], true).map_err(Error::invalid)?;
         self.act(input)
     }
 
@@ -236,7 +236,7 @@ impl<V, P> Cluster<V, P> {
     /// Returns [`Error::Invalid`] if the store has fixed shards or members, or if no server would be left.
     pub fn leave(&mut self, server: NodeId) -> Result<(), Error> {
         let server = self.check_server_id(server)?;
-        let input = self.runner.sim().change_of_members(&[server], false).map_err(Error::invalid)?;
+        let input = self.runner.sim().membership_change(&[server], false).map_err(Error::invalid)?;
         self.act(input)
     }
 
@@ -261,9 +261,9 @@ impl<V, P> Cluster<V, P> {
         const POLL_INTERVAL: Span = Span::from_ms(500);
 
         let config = self.runner.config();
-        let should_converge = config.has_comparable_replicas() || config.is_one_copy() || config.has_views();
+        let should_converge = config.has_comparable_replicas() || config.acts_as_one_copy() || config.has_views();
         if !should_converge {
-            return self.run_until(self.runner.now() + RECOVERY);
+            return self.run_until(self.runner.now() + RECOVERY_TIME);
         }
 
         let deadline = self.runner.now() + catching_up_time(config);
@@ -275,7 +275,7 @@ impl<V, P> Cluster<V, P> {
         }
 
         self.checks.judge(&self.runner).map_err(|violation| self.failure(violation))?;
-        let distinct_states = states(self.runner.world());
+        let distinct_states = count_distinct_states(self.runner.world());
         if distinct_states <= 1 { Ok(()) } else { Err(Error::Diverged) }
     }
 
@@ -303,7 +303,7 @@ impl<V, P> Cluster<V, P> {
             checks.judge(&self.runner).map_err(|violation| self.failure(violation))?;
             return Err(Error::invalid(why));
         }
-        if let Some(mut counterexample) = first_found(&mut checks, self.runner.recording(), self.runner.now()) {
+        if let Some(mut counterexample) = replay_checked(&mut checks, self.runner.recording(), self.runner.now()) {
             counterexample.recording.truncate(counterexample.at.into());
             return Err(report::failed_run(&counterexample, StoryForm::Recorded, &self.store));
         }
@@ -322,7 +322,7 @@ impl<V, P> Cluster<V, P> {
 
     /// Returns an [`Error::Failed`] that describes the run so far, for a check of your own that has failed.
     pub fn fail(&self, reason: impl Into<String>) -> Error {
-        with_watchdog(self.seed(), || self.failure(Violation::in_users_words("expectation", reason.into())))
+        with_watchdog(self.seed(), || self.failure(Violation::user_written("expectation", reason.into())))
     }
 
     /// Returns the simulated time since the start.
@@ -463,8 +463,8 @@ impl<M: StateMachine, P: Process<M>> Cluster<M, P> {
 struct NoticeLog(Vec<(NodeId, Notice)>);
 
 impl Observer for NoticeLog {
-    fn saw(&mut self, _now: Time, event: WorldEvent<'_>) {
-        if let WorldEvent::Told { node, message: Message::Noticed(noticed) } = event {
+    fn on_event(&mut self, _now: Time, event: WorldEvent<'_>) {
+        if let WorldEvent::ToOutside { node, message: Message::Noticed(noticed) } = event {
             self.0.push((node, noticed.notice.clone()));
         }
     }

@@ -12,7 +12,7 @@ use kvs_core::storage::engine::{
 };
 use kvs_process::disk::{Disk, Honesty, StorageFault};
 use kvs_process::model::{Generation, Key, Value, Version, Versioned};
-use kvs_process::random::{Purpose, Stream};
+use kvs_process::random::{Stream, StreamPurpose};
 
 use crate::{Error, Random};
 
@@ -39,7 +39,7 @@ pub fn check_engine<S: Storage>(
     mut open: impl FnMut(&mut dyn Files, Incarnation) -> Result<S, StorageFault>,
 ) -> Result<(), Error> {
     let mut files = Disk::new(Honesty::Honest);
-    let mut source = Stream::new(SEED, Purpose::Workload);
+    let mut source = Stream::new(SEED, StreamPurpose::Workload);
     let mut model = EngineModel::default();
 
     for incarnation in 0..INCARNATIONS {

@@ -13,7 +13,7 @@ use std::time::{Duration, Instant};
 use kvs_process::store::guard::{warn, watch};
 use kvs_process::store::{Fault, Faults};
 use kvs_sim::explore::CheckTarget;
-use kvs_sim::search::{CLIENTS, Limits, Search, SearchProgress, SearchVerdict};
+use kvs_sim::search::{CLIENTS_MIN, Limits, Search, SearchProgress, SearchVerdict};
 
 use crate::erased_store::ErasedStore;
 use crate::{Error, Guarantee, Seed, Summary, Testable};
@@ -259,9 +259,9 @@ impl Hunt {
         }
 
         let set_by_user: Vec<&str> = self.store.options.iter().map(|(name, _)| name.as_str()).collect();
-        let mut search = Search::new(self.store.config(CLIENTS)?, target, &set_by_user);
+        let mut search = Search::new(self.store.config(CLIENTS_MIN)?, target, &set_by_user);
 
-        let hunt = &mut search.hunt;
+        let hunt = &mut search.settings;
         for &(fault, is_on) in &self.faults {
             hunt.faults = if is_on { hunt.faults.with(&[fault]) } else { hunt.faults.without(&[fault]) };
         }
@@ -271,7 +271,7 @@ impl Hunt {
 
         hunt.workload.moves = self.requests.saturating_mul(STEPS_PER_REQUEST);
         hunt.checks_progress = self.checks_progress;
-        hunt.watches_inside = self.checks_invariants;
+        hunt.checks_invariants = self.checks_invariants;
         if !self.varies_options {
             hunt.varied.clear();
         }
@@ -300,7 +300,7 @@ impl Hunt {
             if !has_warned && started.elapsed() >= SHRINKING_NOTICE_DELAY {
                 has_warned = true;
                 let name = found.violation.name();
-                let reason = found.what();
+                let reason = found.summary();
                 warn(&format!("The run with seed {seed} fails ({name}): {reason}\nLooking for a smaller run…"));
             }
         });

@@ -5,7 +5,7 @@
 
 use kvs_process::store::guard::catch;
 use kvs_process::time::{Span, Time};
-use kvs_sim::explore::{Tally, first_found, stall_after};
+use kvs_sim::explore::{Tally, replay_checked, stall_after};
 use kvs_sim::search::Search;
 use kvs_sim::{Recording, Runner};
 
@@ -22,12 +22,13 @@ const EXTRA_TIME_MIN: Span = Span::from_secs(1);
 
 /// Applies the checks of `search` to the run that is saved in `text`.
 pub(super) fn check(text: &str, search: &Search, store: &ErasedStore) -> Result<Summary, Error> {
-    let saved = SavedRun::parse(text, search.hunt.config.clone()).map_err(|error| invalid_run(&error.to_string()))?;
+    let saved =
+        SavedRun::parse(text, search.settings.config.clone()).map_err(|error| invalid_run(&error.to_string()))?;
     let recording = &saved.recording;
 
     // The search that found the run may have varied some options, so the checks must use the saved values.
     let mut search = search.clone();
-    search.hunt.config = recording.config.clone();
+    search.settings.config = recording.config.clone();
     let mut tally = Tally::default();
     check_run(recording, saved.until, &search, store, &mut tally)?;
 
@@ -44,7 +45,7 @@ pub(super) fn check(text: &str, search: &Search, store: &ErasedStore) -> Result<
         }
     }
 
-    let mut summary = Summary::new(&search.hunt, &tally);
+    let mut summary = Summary::new(&search.settings, &tally);
     summary.replayed = Some(if is_exact { Replayed::AsSaved } else { Replayed::Nearby });
     Ok(summary)
 }
@@ -57,19 +58,19 @@ fn check_run(
     store: &ErasedStore,
     tally: &mut Tally,
 ) -> Result<(), Error> {
-    let mut checks = search.hunt.checks();
-    if let Some(mut found) = first_found(&mut checks, recording, until) {
+    let mut checks = search.settings.checks();
+    if let Some(mut found) = replay_checked(&mut checks, recording, until) {
         found.recording.truncate(found.at.into());
         return Err(report::failed_run(&found, StoryForm::for_search(search), store));
     }
 
-    if search.hunt.checks_progress
+    if search.settings.checks_progress
         && let Some(stall) = stall_after(recording, tally)
     {
         return Err(report::failed_run(&stall, StoryForm::Recorded, store));
     }
 
-    tally.add(&Runner::until(recording.clone(), until), &checks, &search.hunt.guarantees());
+    tally.add(&Runner::until(recording.clone(), until), &checks, &search.settings.guarantees());
     Ok(())
 }
 

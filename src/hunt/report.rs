@@ -37,10 +37,10 @@ impl StoryForm {
 pub(super) fn shrunk_run(found: &Counterexample, seed: Seed, search: &Search, store: &ErasedStore) -> Error {
     // Save the recording even if the story shows moves. Timed faults still make sense after the code has changed, but
     // deliveries of individual messages don't.
-    let saved = saved_run::to_text(found, &search.hunt.config).ok();
+    let saved = saved_run::to_text(found, &search.settings.config).ok();
     let mut failure = failure_with_steps(found, StoryForm::for_search(search), seed, store, saved);
     failure.is_shrunk = true;
-    failure.varied = search.hunt.varied_in(found);
+    failure.varied = search.settings.describe_varied_options(found);
     Error::Failed(Box::new(failure))
 }
 
@@ -143,7 +143,7 @@ fn reason(counterexample: &Counterexample) -> String {
     if counterexample.violation.property.guarantee().is_some() {
         counterexample.describe()
     } else {
-        counterexample.what()
+        counterexample.summary()
     }
 }
 
@@ -151,7 +151,7 @@ fn reason(counterexample: &Counterexample) -> String {
 fn reason_with_names(report: &Report) -> String {
     let reason = reason(&report.counterexample);
     // In a text from the user's code, a word that looks like an ID may be data, so it must stay as it is.
-    let is_from_user = report.counterexample.violation.has_users_words;
+    let is_from_user = report.counterexample.violation.is_user_written;
     match &report.story {
         Some(story) if !is_from_user => story.with_names(&reason),
         _ => reason,

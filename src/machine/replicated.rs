@@ -25,9 +25,9 @@ pub(crate) fn add_to<M: StateMachine>(mut store: ErasedStore) -> ErasedStore {
     let machine = MachineState::new(M::default());
     // The two built-in machines have configurations of their own.
     if machine.get::<KVStoreSMR>().is_some() {
-        store.config = ValueKind::Smr.put_into(store.config);
+        store.config = ValueKind::Smr.apply_to(store.config);
     } else if machine.get::<KeyValue>().is_some() {
-        store.config = ValueKind::KeyValue.put_into(store.config);
+        store.config = ValueKind::KeyValue.apply_to(store.config);
     } else {
         let initial = if takes_operations::<M>() { machine } else { MachineState::new(PerKey::<M>::default()) };
         store.config = store.config.with_values(InitialState::Machine(initial));

@@ -112,7 +112,7 @@ fn violation<const BUG: u8>() -> String {
         faults: kvs_process::store::Faults::NONE,
         ..kvs_sim::explore::RandomRuns::new(store)
     };
-    hunt.run(1).map(|found| format!("{}: {}", found.violation.name(), found.what())).unwrap_or_default()
+    hunt.run(1).map(|found| format!("{}: {}", found.violation.name(), found.summary())).unwrap_or_default()
 }
 
 #[test]

@@ -27,8 +27,8 @@ include!(concat!(env!("OUT_DIR"), "/schemata.rs"));
 /// Returns the hash of all events of a random run, and what it breaks.
 fn run(config: &ClusterConfig, seed: u64) -> (u64, Option<Violation>) {
     let (hunt, mut hash) =
-        (RandomRuns { watches_inside: true, ..RandomRuns::new(config.clone()) }, TraceHash::default());
-    let violation = RandomRun::new(&hunt, seed, &mut hash).faults().err();
+        (RandomRuns { checks_invariants: true, ..RandomRuns::new(config.clone()) }, TraceHash::default());
+    let violation = RandomRun::new(&hunt, seed, &mut hash).play_fault_phase().err();
     (hash.digest(), violation)
 }
 
@@ -134,7 +134,7 @@ fn a_step_that_would_panic_or_hang_fails_the_run_at_its_line() {
     {
         let counterexample =
             first_violation(&Recording::new(raft_with(&[change]), 1), Time::from_us(10_000_000), true).unwrap();
-        let what = counterexample.what();
+        let what = counterexample.summary();
         assert!(["timer `Heartbeat`", "messages are in flight", "floods"].iter().any(|it| what.contains(it)), "{what}");
     }
 }

@@ -40,9 +40,9 @@ impl Edit {
     /// Returns the violation of a random run, and a last step that differs.
     fn run(&self, program: &Program) -> (Option<Violation>, Option<StepRecord>) {
         let (hunt, mut observer) =
-            (RandomRuns { watches_inside: true, ..RandomRuns::new(program.install(&self.config)) }, ());
+            (RandomRuns { checks_invariants: true, ..RandomRuns::new(program.install(&self.config)) }, ());
         let mut run = RandomRun::new(&hunt, 1, &mut observer);
-        let (violation, world) = (run.faults().err(), run.runner().world());
+        let (violation, world) = (run.play_fault_phase().err(), run.runner().world());
         let mut steps = (0..self.config.servers).filter_map(|node| last_step(world.node(NodeId(node)).as_server()?));
         (violation, steps.find(|step| step.differs()).cloned())
     }
@@ -106,8 +106,8 @@ fn a_comparison_leaves_the_run_as_it_is() {
         let [compared, compiled] = [program.compared_with(&program).failing_at_difference().install(&store), store]
             .map(|store| {
                 let (hunt, mut hash) =
-                    (RandomRuns { watches_inside: true, ..RandomRuns::new(store) }, TraceHash::default());
-                RandomRun::new(&hunt, 2, &mut hash).faults().unwrap();
+                    (RandomRuns { checks_invariants: true, ..RandomRuns::new(store) }, TraceHash::default());
+                RandomRun::new(&hunt, 2, &mut hash).play_fault_phase().unwrap();
                 hash.digest()
             });
         assert_eq!(compared, compiled, "{}", listing.path);
@@ -162,7 +162,7 @@ fn each_line_shows_its_values_up_to_a_trap() {
     .unzip();
     let edit = Edit::of_vote(&lines.join("\n"));
     let step = edit.first_difference().unwrap();
-    let own = step.values(&Names::new(&edit.config)).into_iter().filter(|line| edit.own.contains(&line.line));
+    let own = step.line_values(&Names::new(&edit.config)).into_iter().filter(|line| edit.own.contains(&line.line));
     let found = own.map(|line| {
         let texts: Vec<_> = line.values.into_iter().map(|shown| shown.text).collect();
         if line.has_run { texts.join(" | ") } else { "skipped".into() }
@@ -182,7 +182,7 @@ fn the_types_of_the_zoo_have_their_compiled_debug_text() {
 #[test]
 fn long_operands_show_where_they_differ() {
     let edit = Edit::of_vote("let a = vec![1000; 50]; let mut b = a.clone(); b[20] = 7;\nif a == b {}");
-    let lines = edit.first_difference().unwrap().values(&Names::new(&edit.config));
+    let lines = edit.first_difference().unwrap().line_values(&Names::new(&edit.config));
     let values = &lines.iter().find(|line| line.line == edit.own.end - 1).unwrap().values;
     assert_eq!(values[0].text, "[…20 more, 1000, 1000, …28 more] == […20 more, 7, 1000, …28 more] is false");
 }

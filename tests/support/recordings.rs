@@ -97,8 +97,8 @@ fn recording(store: &str, seed: u64) -> Recording {
 /// In sharded stores: the last server joins, then the first one leaves.
 fn views(config: &ClusterConfig) -> Vec<Input> {
     let (first, last) = (NodeId(0), NodeId(config.servers - 1));
-    let Some(home) = config.home(last) else { return Vec::new() };
-    let joined = config.first_map().view().with(&home, last);
+    let Some(home) = config.home_shard(last) else { return Vec::new() };
+    let joined = config.initial_shard_map().view().with(&home, last);
     let left = joined.without(first);
     [joined, left].map(|view| Input::View { view, to: Vec::new() }).into()
 }

@@ -136,7 +136,7 @@ fn the_anomaly_of_each_scene_has_its_arrows_and_its_explanation() {
         let mut parts = drawing.root.children.iter().flat_map(|layer| &layer.children);
         assert!(parts.any(|part| part.text == format!("Not isolated: {name}")), "{name}");
 
-        let sentences = Report::of_anomaly(&outcome.recording, player.anomaly().unwrap()).to_string();
+        let sentences = Report::from_anomaly(&outcome.recording, player.anomaly().unwrap()).to_string();
         println!("{sentences}");
         assert!(sentences.to_lowercase().contains(name), "{sentences}");
     }
@@ -168,8 +168,10 @@ fn writing_the_other_key_back_stops_write_skew_under_snapshot_isolation() {
 
 #[test]
 fn its_page_opens_with_a_committed_value() {
-    let mut run =
-        GuidedPlayer::of(&Start::parse([("store", "database")], crate::library()).unwrap(), crate::library().catalog());
+    let mut run = GuidedPlayer::from_start(
+        &Start::parse([("store", "database")], crate::library()).unwrap(),
+        crate::library().catalog(),
+    );
     let _changes = run.warm_up().unwrap();
     run.player.finish_seek();
     assert_eq!(run.player.world().node(NodeId(0)).as_server().unwrap().lines(), ["x = 1"]);

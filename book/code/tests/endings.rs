@@ -1,7 +1,7 @@
 //! Puzzles with the line `finish`, whose last moves are made for the reader.
 
 use kvs_lesson::puzzle::{Attempt, Hint, Puzzle, Turn};
-use kvs_process::random::{Choose, Purpose, Stream};
+use kvs_process::random::{Choose, Stream, StreamPurpose};
 use kvs_sim::Fate;
 use kvs_sim::moves::{Move, MoveInput};
 use kvs_sim::schedule::Schedule;
@@ -16,7 +16,7 @@ fn open(text: &str) -> Attempt {
 }
 
 fn attack(attempt: &Attempt) -> Vec<Move> {
-    attempt.play().moves().skip(attempt.set_up()).cloned().collect()
+    attempt.play().moves().skip(attempt.setup_len()).cloned().collect()
 }
 
 /// Makes a few random moves that leave a way to win, and then follows the hints.
@@ -46,7 +46,7 @@ fn win_with_detour(attempt: &mut Attempt, random: &mut Stream) {
 #[test]
 #[ignore = "slow: the second tier runs it"]
 fn other_attacks_than_the_authors_get_an_ending_and_can_be_restored_and_undone() {
-    let mut random = Stream::new(1, Purpose::Workload);
+    let mut random = Stream::new(1, StreamPurpose::Workload);
     let (scenes, mut other_attacks) = (scenes_with("finish"), 0);
     for (name, text) in &scenes {
         for _ in 0..4 {
@@ -55,7 +55,7 @@ fn other_attacks_than_the_authors_get_an_ending_and_can_be_restored_and_undone()
             let (moves, own) = (attack(&attempt), attempt.moves_made());
             other_attacks += usize::from(moves != attempt.puzzle().solution);
             for _ in own..moves.len() {
-                assert!(attempt.is_ending() && !attempt.is_open(), "{name}");
+                assert!(attempt.is_ending() && !attempt.can_move(), "{name}");
                 attempt.take(Turn::Next);
             }
             assert!(!attempt.is_ending() && attempt.puzzle().is_won(attempt.shown()), "{name}");
@@ -63,7 +63,7 @@ fn other_attacks_than_the_authors_get_an_ending_and_can_be_restored_and_undone()
             attempt.take(Turn::Restore(moves.clone()));
             assert_eq!((&attack(&attempt), attempt.moves_made()), (&moves, own), "{name}");
             attempt.take(Turn::Undo(1));
-            assert!(attempt.is_open() && attack(&attempt) == moves[..own - 1], "{name}");
+            assert!(attempt.can_move() && attack(&attempt) == moves[..own - 1], "{name}");
         }
     }
     assert!(other_attacks >= 2 * scenes.len(), "only {other_attacks} attacks differ from the author's");
@@ -77,7 +77,7 @@ fn the_ending_goes_and_comes_with_the_switch() {
     // With the rule, there is no vote to deliver.
     for (value, moves, impossible) in [("on", 2, 1), ("off", 5, 0)] {
         store.set("compare-logs", value).unwrap();
-        attempt.switch(&store);
+        attempt.replay_with(&store);
         assert_eq!((attack(&attempt).len(), attempt.impossible_moves()), (moves, impossible));
         assert_eq!(attempt.is_repelled(), value == "on");
     }

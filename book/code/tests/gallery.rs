@@ -49,7 +49,7 @@ fn draw(name: &str, seed: u32) -> [String; 2] {
     let scene = Scene::new(&schedule, library).unwrap_or_else(|failure| unreachable!("{name}, seed {seed}: {failure}"));
     let pictures = [scene.main_picture()];
     let still = |width| Still { width, ..Still::new(&pictures) };
-    [720.0, 375.0].map(|width| still(width).of_scene(&scene, &scene.parts[0], Moments::Story))
+    [720.0, 375.0].map(|width| still(width).draw_scene(&scene, &scene.parts[0], Moments::Story))
 }
 
 #[test]

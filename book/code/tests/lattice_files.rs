@@ -22,7 +22,9 @@ fn violation_with(old: &str, new: &str, runs: u32) -> Option<(&'static str, Stri
     let store = load_store("or_set.rs", &fixed.replace(old, new), crate::library()).unwrap();
     match (Search { runs, shrinks: false, ..Search::new(store.config(), CheckTarget::Claims, &[]) }).run(&mut |_| true)
     {
-        SearchVerdict::Failed { counterexample, .. } => Some((counterexample.violation.name(), counterexample.what())),
+        SearchVerdict::Failed { counterexample, .. } => {
+            Some((counterexample.violation.name(), counterexample.summary()))
+        }
         SearchVerdict::Passed(_) => None,
         SearchVerdict::Invalid(why) => panic!("{why}"),
     }

@@ -42,7 +42,7 @@ impl Page {
         let code = self.bench.begin_test();
         self.execute(WorkerTask::Judge(code));
         let test = self.bench.test().unwrap();
-        test.judgment.clone().unwrap_or_else(|| panic!("{:?}: {}", test.verdict, self.bench.draft().code))
+        test.lattice_verdict.clone().unwrap_or_else(|| panic!("{:?}: {}", test.verdict, self.bench.draft().code))
     }
 
     /// Returns the name of the first check that fails.
@@ -52,7 +52,7 @@ impl Page {
     }
 
     fn view(&mut self) -> LatticeView {
-        self.execute(self.bench.draw((640, 380)).unwrap());
+        self.execute(self.bench.draw_task((640, 380)).unwrap());
         assert_eq!(self.bench.error(), None);
         self.bench.session().unwrap().view().unwrap().clone()
     }
@@ -62,7 +62,7 @@ impl Page {
         for &(replica, label) in buttons {
             let next =
                 self.view().replicas[replica].buttons.iter().find(|button| button.label == label).unwrap().action;
-            self.bench.session_mut().unwrap().make(next.unwrap());
+            self.bench.session_mut().unwrap().make_move(next.unwrap());
         }
         self.view()
     }
@@ -167,9 +167,9 @@ fn a_mistake_that_no_short_run_has_is_shown_as_a_run_of_the_real_gossip() {
     let right = page.bench.exercise().with_solution().code;
     page.write(&right.replace("count[me] += 1", "count[me] = (count[me] + 1).min(15)"));
     assert_eq!(page.failed(), Some("counts_each"));
-    let replay = page.bench.test().unwrap().replay().unwrap();
+    let replay = page.bench.test().unwrap().traced_run().unwrap();
     assert!(replay.headline.contains("shows 15 likes, but has heard of 16"), "{}", replay.headline);
-    assert!(matches!(page.bench.draw((640, 380)), Some(WorkerTask::Draw { .. })));
+    assert!(matches!(page.bench.draw_task((640, 380)), Some(WorkerTask::Draw { .. })));
 }
 
 #[test]

@@ -18,7 +18,7 @@ fn scene(name: &str) -> String {
 /// Returns the description of a scene's last picture.
 fn picture(text: &str) -> String {
     let scene = Scene::new(&parse(text), crate::library()).unwrap();
-    let svg = Still::new(&[scene.main_picture()]).of_scene(&scene, &scene.parts[0], Moments::End);
+    let svg = Still::new(&[scene.main_picture()]).draw_scene(&scene, &scene.parts[0], Moments::End);
     svg.split("aria-label=\"").nth(1).unwrap().split('"').next().unwrap().into()
 }
 

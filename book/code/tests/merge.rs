@@ -148,7 +148,7 @@ fn each_higher_fanout_of_the_first_scene_reaches_more_replicas() {
 fn play(text: &str) -> String {
     let schedule = Schedule::parse(text, crate::library().catalog()).unwrap();
     let scene = Scene::new(&schedule, crate::library()).unwrap();
-    Still::new(&[StillKind::Stage]).of_scene(&scene, &scene.parts[0], Moments::End)
+    Still::new(&[StillKind::Stage]).draw_scene(&scene, &scene.parts[0], Moments::End)
 }
 
 #[test]

@@ -84,7 +84,7 @@ fn each_small_change_of_an_answer_fails_unless_it_is_right() {
                 TestVerdict::Error(_) => continue,
                 TestVerdict::Fails(_) => true,
                 TestVerdict::Judged(judgment) => judgment.counterexample.is_some(),
-                TestVerdict::Differs(_) | TestVerdict::ActsAlike(_) => false,
+                TestVerdict::Differs(_) | TestVerdict::MatchesReference(_) => false,
             };
             let is_right = right.iter().any(|words| if *words == ";" { code.is_empty() } else { code.contains(words) });
             match (fails, is_right) {

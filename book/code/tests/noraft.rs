@@ -63,7 +63,8 @@ fn invariants_see_more_than_clients() {
     const RUNS: u64 = 2_000;
     let [store, _] = stores().unwrap();
     let [inside, outside] = [true, false].map(|watches_inside| {
-        let search = explore::RandomRuns { watches_inside, ..explore::RandomRuns::new(store.config()) };
+        let search =
+            explore::RandomRuns { checks_invariants: watches_inside, ..explore::RandomRuns::new(store.config()) };
         (1..=RUNS).filter_map(|seed| search.run_seen_by(seed, &mut ())).count()
     });
     assert!(inside > 10 * outside && outside > 0, "{inside}, {outside}");
@@ -90,6 +91,6 @@ fn healing_first_saves_the_booking() {
     let text =
         format!("{set_up}\nheal\nrun 3s\ncrash Tokyo\nrun 3s\nexpect Berlin seat = Bob\nexpect Lima seat = Bob\n");
     let schedule = Schedule::parse(&text, crate::library().catalog()).unwrap();
-    let failure = verify(schedule.halves().next().unwrap(), &mut ()).failure;
+    let failure = verify(schedule.parts().next().unwrap(), &mut ()).failure;
     assert_eq!(failure.map(|failure| failure.to_string()), None);
 }

@@ -30,7 +30,7 @@ fn steps_and_conclusions() {
             lines.push(format!("  {number}. {}", step.sentence));
         }
         lines.push(format!("  {}", followed.path.conclusion));
-        let (_, done) = reader.reading().foot().done.unwrap();
+        let (_, done) = reader.playthrough().text_below().done.unwrap();
         lines.push(format!("  Done: {done}"));
     }
     insta::assert_snapshot!(lines.join("\n"));

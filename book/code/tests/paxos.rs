@@ -1,7 +1,7 @@
 //! The small Paxos is right with all its rules, and the chapter shows all of it.
 
 use kvs_book::paxos::{Rule, server, store};
-use kvs_lesson::work::RUNS;
+use kvs_lesson::work::SCENE_SEARCH_RUNS;
 use kvs_process::options::SafetyRule;
 use kvs_sim::explore::{RandomRuns, first_violation};
 use kvs_zoo::prelude::*;
@@ -54,9 +54,9 @@ fn tiny_runs_find_an_acceptor_that_goes_back_to_a_lower_ballot() {
 fn the_search_passes_the_finished_store() {
     assert_says("paxos-store.md", "and then a thousand random runs");
     assert_says("paxos-proof.md", "The search tries a thousand runs");
-    assert_eq!(RUNS, 1_000);
+    assert_eq!(SCENE_SEARCH_RUNS, 1_000);
     let search = RandomRuns::new(store().unwrap().config());
-    let runs = u64::from(effort(100, RUNS));
+    let runs = u64::from(effort(100, SCENE_SEARCH_RUNS));
     assert_eq!((1..=runs).find_map(|seed| search.run(seed)).map(|found| found.violation), None);
 }
 

@@ -48,7 +48,7 @@ fn a_question_that_a_proposer_sends_to_itself_is_not_counted_as_an_answer() {
         crash S3
         links S1 | S2 latency-min=1ms latency-max=1ms
         put seat=Alice -> S1  expect ok");
-    player.set_follows(true);
+    player.set_follows_requests(true);
     let path = player.follow_last_call(player.now()).unwrap();
     assert!(path.steps.iter().any(|step| step.from == step.to));
     let counts: Vec<usize> = path.steps.iter().filter_map(|step| Some(step.answers?.got)).collect();

@@ -54,9 +54,9 @@ fn no_correct_store_stalls() {
         let (mut tally, mut observer) = (Tally::default(), ());
         for seed in 1..=runs {
             let mut run = RandomRun::new(&hunt, seed, &mut observer);
-            run.faults().unwrap();
+            run.play_fault_phase().unwrap();
             if let Some(stall) = hunt.find_stall(run.runner().clone(), &mut tally) {
-                failures.push(format!("{store}, seed {seed}: {}", stall.what()));
+                failures.push(format!("{store}, seed {seed}: {}", stall.summary()));
                 break;
             }
         }

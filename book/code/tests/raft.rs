@@ -1,7 +1,7 @@
 //! The small Raft is right with all its rules, and wrong without any one of them.
 
 use kvs_book::raft::{Rule, server, store};
-use kvs_lesson::work::RUNS;
+use kvs_lesson::work::SCENE_SEARCH_RUNS;
 use kvs_process::options::SafetyRule;
 use kvs_sim::explore;
 use kvs_zoo::prelude::*;
@@ -52,9 +52,9 @@ fn the_search_of_the_page_finds_each_missing_rule() {
 fn the_search_passes_the_finished_store() {
     assert_says("raft-repair.md", "and then a thousand random runs");
     assert_says("raft-proof.md", "it has tried a thousand short runs");
-    assert_eq!(RUNS, 1_000);
+    assert_eq!(SCENE_SEARCH_RUNS, 1_000);
     let search = explore::RandomRuns::new(store().unwrap().config());
-    let runs = u64::from(effort(200, RUNS));
+    let runs = u64::from(effort(200, SCENE_SEARCH_RUNS));
     assert_eq!((1..=runs).find_map(|seed| search.run(seed)).map(|found| found.violation), None);
 }
 

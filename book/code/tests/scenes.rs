@@ -14,7 +14,7 @@ use kvs_lesson::author::{Review, SearchEffort, SimulatedReader, link};
 use kvs_lesson::playthrough::{ExperimentStep, RuleExperiment, SceneStep, SearchState};
 use kvs_lesson::puzzle::Turn;
 use kvs_lesson::scene::{Moments, Scene, Still, StillKind};
-use kvs_lesson::work::{RUNS, SearchJob};
+use kvs_lesson::work::{SCENE_SEARCH_RUNS, SearchJob};
 use kvs_sim::schedule::Schedule;
 use kvs_web::model::start::Start;
 
@@ -92,7 +92,7 @@ fn the_last_picture_of_a_scene_has_the_state_that_it_is_about() {
     ] {
         let scene = Scene::new(&Schedule::parse(&text_of(name), crate::library().catalog()).unwrap(), crate::library())
             .unwrap();
-        let svg = Still::new(&[StillKind::Stage]).of_scene(&scene, &scene.parts[0], Moments::End);
+        let svg = Still::new(&[StillKind::Stage]).draw_scene(&scene, &scene.parts[0], Moments::End);
         assert_eq!(svg.matches(&format!(">{words}<")).count(), servers, "{name}");
     }
 }
@@ -133,25 +133,25 @@ fn without_structs(text: &str) -> String {
 }
 
 pub(crate) fn trial_of(reader: &SimulatedReader) -> &RuleExperiment {
-    reader.reading().trial().expect("a listing")
+    reader.playthrough().experiment().expect("a listing")
 }
 
 /// Returns the outcome of a search with at most this many runs.
 pub(crate) fn search(reader: &mut SimulatedReader, runs: u32) -> SearchState {
-    reader.step(SceneStep::Trial(ExperimentStep::Search)).unwrap();
+    reader.step(SceneStep::Experiment(ExperimentStep::Search)).unwrap();
     let job = SearchJob { runs, ..SearchJob::clone(trial_of(reader).job().expect("a search")) };
     job.execute(crate::library(), &mut |report| reader.report(report));
-    trial_of(reader).outcome().expect("a search").clone()
+    trial_of(reader).search_state().expect("a search").clone()
 }
 
 /// Checks that the search has passed the store, or that it shows a run which breaks it.
 fn check_verdict(reader: &SimulatedReader, what: &str, should_pass: bool) -> Checked {
     let trial = trial_of(reader);
-    match (trial.outcome(), trial.failure()) {
+    match (trial.search_state(), trial.failure()) {
         (Some(SearchState::NoViolation { .. }), None) if should_pass => Ok(()),
-        (outcome, Some((failure, _))) if should_pass => Err(format!("{what} fails, {outcome:?}: {}", failure.what)),
+        (outcome, Some((failure, _))) if should_pass => Err(format!("{what} fails, {outcome:?}: {}", failure.headline)),
         (outcome, Some((failure, sheet))) => {
-            println!("{what}: {outcome:?} breaks {}: {}", failure.name, failure.what);
+            println!("{what}: {outcome:?} breaks {}: {}", failure.name, failure.headline);
             sheet.captions().iter().for_each(|caption| println!("    {caption}"));
             if sheet.attempt().is_some_and(|attempt| !attempt.is_won()) {
                 return Err(format!("the moves of the failure of {what} break nothing"));
@@ -173,7 +173,7 @@ fn check_listing(name: &str, text: &str) -> Checked {
         return Err(format!("{} has no function `{function}`", listing.file));
     }
     let should_pass = comment(text, "# passes").is_some();
-    search(&mut reader, if should_pass { effort(30, RUNS) } else { RUNS_TO_FAIL });
+    search(&mut reader, if should_pass { effort(30, SCENE_SEARCH_RUNS) } else { RUNS_TO_FAIL });
     check_verdict(&reader, name, should_pass)?;
     match (comment(text, "# breaks:"), trial_of(&reader).failure()) {
         (Some(expected), Some((found, _))) if expected != found.name => {
@@ -262,9 +262,9 @@ fn a_failure_is_a_solved_puzzle_and_a_switch_reaches_the_scenes_own() {
     assert!(failure.status().contains("voted for a candidate whose log was behind"), "{}", failure.status());
     assert!(failure.missing_rule().is_some_and(|line| line.contains("raft.rs:")));
 
-    reader.step(SceneStep::Trial(ExperimentStep::Switch("compare-logs", true))).unwrap();
-    reader.step(SceneStep::Trial(ExperimentStep::Switch("vote-once", false))).unwrap();
-    assert_eq!(trial_of(&reader).outcome(), None);
+    reader.step(SceneStep::Experiment(ExperimentStep::Switch("compare-logs", true))).unwrap();
+    reader.step(SceneStep::Experiment(ExperimentStep::Switch("vote-once", false))).unwrap();
+    assert_eq!(trial_of(&reader).search_state(), None);
     assert_eq!(reader.attempt().unwrap().play().runner().config().option("vote-once").unwrap().to_string(), "off");
     assert!(matches!(search(&mut reader, RUNS_TO_FAIL), SearchState::Found(_)));
 }
@@ -275,7 +275,7 @@ fn the_vote_that_elects_the_old_log_is_blamed_and_no_vote_of_the_set_up() {
     reader.step(SceneStep::Turn(Turn::ShowMe)).unwrap();
     let attempt = reader.attempt().unwrap();
     // Berlin times out, and then Lima gets its request.
-    assert_eq!(attempt.culprit().map(|culprit| (culprit.step, culprit.node.0)), Some((attempt.set_up() + 1, 1)));
+    assert_eq!(attempt.culprit().map(|culprit| (culprit.step, culprit.node.0)), Some((attempt.setup_len() + 1, 1)));
 }
 
 #[test]
@@ -284,7 +284,7 @@ fn the_write_that_drops_the_milk_is_blamed_and_not_the_one_that_adds_it() {
     reader.step(SceneStep::Turn(Turn::ShowMe)).unwrap();
     let attempt = reader.attempt().unwrap();
     // Alice adds the milk, it reaches Tokyo, and then Bob writes there.
-    assert_eq!(attempt.culprit().map(|culprit| (culprit.step, culprit.node.0)), Some((attempt.set_up() + 2, 1)));
+    assert_eq!(attempt.culprit().map(|culprit| (culprit.step, culprit.node.0)), Some((attempt.setup_len() + 2, 1)));
 }
 
 #[test]
@@ -294,7 +294,7 @@ fn each_server_shows_both_siblings() {
         crate::library(),
     )
     .unwrap();
-    let stage = Still::new(&[StillKind::Stage]).of_scene(&scene, &scene.parts[0], Moments::End);
+    let stage = Still::new(&[StillKind::Stage]).draw_scene(&scene, &scene.parts[0], Moments::End);
     for cart in [">tea+milk<", ">tea+eggs<"] {
         assert_eq!(stage.matches(cart).count(), 2, "{cart}");
     }
@@ -305,7 +305,7 @@ fn only_the_second_value_that_is_chosen_in_a_slot_is_red() {
     let text = "zoo small-paxos ask-first=off clients=2\nfigure votes\nC1: put seat=Alice -> S1 expect ok\ncrash S1\n\
                 C2: put seat=Bob -> S2 expect ok";
     let scene = Scene::new(&Schedule::parse(text, crate::library().catalog()).unwrap(), crate::library()).unwrap();
-    let votes = Still::new(&[scene.main_picture()]).of_scene(&scene, &scene.parts[0], Moments::End);
+    let votes = Still::new(&[scene.main_picture()]).draw_scene(&scene, &scene.parts[0], Moments::End);
     let tag_of = |words: &str| votes.split("<text").find(|tag| tag.contains(&format!(">{words}<"))).unwrap();
     assert!(tag_of("Alice chosen").contains("f-good"));
     assert!(tag_of("Bob chosen").contains("f-bad"));

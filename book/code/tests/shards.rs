@@ -2,7 +2,7 @@
 
 use kvs_book::shards::{Ring, Rule, server, store};
 use kvs_process::options::SafetyRule;
-use kvs_process::routing::hash::{HashOf, position_of};
+use kvs_process::routing::hash::{HashInput, position_of};
 use kvs_process::routing::ring::{RingOptions, RingRouter};
 use kvs_sim::explore;
 use kvs_sim::schedule::Schedule;
@@ -90,7 +90,7 @@ fn the_ring_places_keys_as_the_built_in_store_does() {
         let options = RingOptions { virtual_nodes: places, ..RingOptions::default() };
         let (own, built_in) = (ring(4, places), RingRouter::new(options, ["S1", "S2", "S3", "S4"]));
         for key in keys().take(500) {
-            let position = position_of(&Key::new(&key).unwrap(), HashOf::Bytes);
+            let position = position_of(&Key::new(&key).unwrap(), HashInput::Bytes);
             assert_eq!(Some(own.server_of(&key).0), built_in.owner(position), "{key}");
         }
     }

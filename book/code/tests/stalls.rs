@@ -212,9 +212,13 @@ fn each_mistake_is_found_as_a_stall() {
         (Mistake::NeverSendsEarlierEntries, "× `Mismatch`"),
     ] {
         let found = search(Some(mistake)).unwrap_or_else(|| panic!("{mistake:?} passes"));
-        assert!(found.violation.name() == "Progress" && found.what().contains(words), "{mistake:?}: {}", found.what());
+        assert!(
+            found.violation.name() == "Progress" && found.summary().contains(words),
+            "{mistake:?}: {}",
+            found.summary()
+        );
     }
-    assert_eq!(search(None).map(|found| found.what()), None);
+    assert_eq!(search(None).map(|found| found.summary()), None);
 }
 
 #[test]
@@ -231,6 +235,6 @@ fn the_report_of_a_stall_is_short_and_shows_what_repeats() {
 fn a_stall_is_told_with_the_key_of_its_scene() {
     let found = explore::shrink(&search(Some(Mistake::LeaderDoesNotCountItself)).unwrap(), &mut |_| true);
     let story = [(NodeId(3), KVSOperation::Get(Key::abridged("seat")))];
-    let what = explore::with_plain_data(&found, &story).what();
+    let what = explore::with_readable_data(&found, &story).summary();
     assert!(what.contains("C1's `get seat` never succeeds"), "{what}");
 }

@@ -40,7 +40,7 @@ fn the_search_of_the_page_finds_each_missing_rule() {
             config.set(rule, "off").unwrap();
         }
         let search = explore::RandomRuns::new(config);
-        let found = (1..=50).find_map(|seed| search.run(seed)).map(|found| found.what());
+        let found = (1..=50).find_map(|seed| search.run(seed)).map(|found| found.summary());
         assert!(found.as_ref().is_some_and(|what| what.contains(words)), "{rules:?}: {found:?}");
     }
 }
@@ -49,10 +49,10 @@ fn the_search_of_the_page_finds_each_missing_rule() {
 #[test]
 fn exactly_the_writes_stay_that_no_later_writer_had_seen() {
     use kvs_process::model::Outcome;
-    use kvs_process::random::{Choose, Purpose, Stream};
+    use kvs_process::random::{Choose, Stream, StreamPurpose};
 
     for seed in 1..=20 {
-        let mut random = Stream::new(seed, Purpose::Workload);
+        let mut random = Stream::new(seed, StreamPurpose::Workload);
         let mut text = format!("zoo leaderless clients=3\nseed {seed}\n");
         for number in 0..30 {
             let (client, server) = (1 + random.choose(3), 1 + random.choose(3));
@@ -91,10 +91,10 @@ fn with_causal_delivery_clients_that_stay_see_causes_first() {
     config.set("vector-clocks", "off").unwrap();
     let roaming = explore::RandomRuns {
         target: Some(Guarantee::CausalConsistency).into(),
-        watches_inside: false,
+        checks_invariants: false,
         ..explore::RandomRuns::new(config)
     };
     let staying = explore::RandomRuns { faults: roaming.faults.without(&[Fault::Roaming]), ..roaming.clone() };
-    assert_eq!((1..=30).find_map(|seed| staying.run(seed)).map(|found| found.what()), None);
+    assert_eq!((1..=30).find_map(|seed| staying.run(seed)).map(|found| found.summary()), None);
     assert!((1..=30).any(|seed| roaming.run(seed).is_some()));
 }

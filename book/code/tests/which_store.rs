@@ -1,7 +1,7 @@
 //! The listings, the table and the links of the chapter "Which store when?".
 
 use kvs_process::store::ClusterConfig;
-use kvs_web::model::route::Route;
+use kvs_web::model::route::PageRoute;
 use kvs_zoo::backend::{Abd, Chain, Gossip, Rabia, Raft, Sharded};
 use kvs_zoo::prelude::*;
 use kvs_zoo::values::{LastWriteWins, Siblings};
@@ -149,6 +149,6 @@ fn each_link_to_the_page_opens() {
     let fragments: Vec<&str> = links.filter_map(|rest| rest.split([')', '\n']).next()).collect();
     assert!(!fragments.is_empty());
     for fragment in fragments {
-        assert!(Route::parse(fragment, crate::library()).is_ok(), "{fragment}");
+        assert!(PageRoute::parse(fragment, crate::library()).is_ok(), "{fragment}");
     }
 }

@@ -8,11 +8,11 @@ use std::rc::Rc;
 
 use kvs_lesson::author::first_different_run;
 use kvs_lesson::scene::Scene;
-use kvs_lesson::work::{Job, JobReport, RUNS, SearchJob};
+use kvs_lesson::work::{Job, JobReport, SCENE_SEARCH_RUNS, SearchJob};
 use kvs_lesson::workbench::live::{Click, FrameRequest, LiveMode};
 use kvs_lesson::workbench::{
     Answer, AnswerLink, Chapter, Draft, TaskReply, TestPhase, TestVerdict, TextOrigin, TracedRun, TracedStep,
-    Workbench, WorkerTask, name_of,
+    Workbench, WorkerTask, scene_slug,
 };
 use kvs_lesson::workshop::WorkshopFile;
 use kvs_sim::moves::Move;
@@ -66,7 +66,7 @@ impl Page {
         Job::Workbench(task).execute(crate::library(), &mut |report| self.receive(&report));
         if let TestVerdict::Differs(_) = self.verdict() {
             let search =
-                SearchJob { runs, ..SearchJob::of_scene(&self.scene, &self.bench.exercise().config, Some(code)) };
+                SearchJob { runs, ..SearchJob::for_scene(&self.scene, &self.bench.exercise().config, Some(code)) };
             search.execute(crate::library(), &mut |report| self.receive(&report));
         }
         self.verdict()
@@ -77,7 +77,7 @@ impl Page {
     }
 
     fn replay(&self) -> &TracedRun {
-        self.bench.test().unwrap().replay().expect("a run")
+        self.bench.test().unwrap().traced_run().expect("a run")
     }
 
     fn step(&self) -> &TracedStep {
@@ -86,7 +86,7 @@ impl Page {
 
     fn picture(&self) -> String {
         let mut replies = Vec::new();
-        self.bench.draw((640, 400)).unwrap().execute(crate::library(), &mut |reply| replies.push(reply)).unwrap();
+        self.bench.draw_task((640, 400)).unwrap().execute(crate::library(), &mut |reply| replies.push(reply)).unwrap();
         let [TaskReply::Drawn(picture)] = &replies[..] else { panic!("{replies:?}") };
         picture.svg.clone()
     }
@@ -103,7 +103,7 @@ impl Page {
         let (verdict, has_run) = match self.test(if expected == ["fails"] { 300 } else { effort(4, 100) }) {
             TestVerdict::Fails(_) => ("fails", true),
             TestVerdict::Differs(_) => ("differs", true),
-            TestVerdict::ActsAlike(steps) if *steps > 0 => ("alike", false),
+            TestVerdict::MatchesReference(steps) if *steps > 0 => ("alike", false),
             other => return Err(format!("{other:?}")),
         };
         let code = self.bench.draft().code.split_whitespace().collect::<Vec<_>>().join(" ");
@@ -114,7 +114,7 @@ impl Page {
         if !has_run {
             return Ok(());
         }
-        let (TracedRun { headline, steps, panic, .. }, TracedStep { place, difference, .. }) =
+        let (TracedRun { headline, steps, panic, .. }, TracedStep { when: place, difference, .. }) =
             (self.replay(), self.step());
         println!("    {headline}\n    {} steps; {place}: {difference:?}", steps.len());
         if panic.is_none()
@@ -172,8 +172,8 @@ fn each_hole_is_plain_rust_and_has_a_name_of_its_own() {
         let Page { scene, bench, .. } = Page::open(&name);
         let text = bench.draft().text();
         assert!(["cx.rule", "by_mistake", "ANCHOR"].iter().all(|word| !text.contains(word)), "{name}");
-        assert!(!names.contains(&name_of(&scene)), "{name}");
-        names.push(name_of(&scene));
+        assert!(!names.contains(&scene_slug(&scene)), "{name}");
+        names.push(scene_slug(&scene));
     }
 }
 
@@ -191,7 +191,7 @@ fn the_cursor_is_on_the_vote_for_an_old_log_and_its_values_follow_an_edit() {
     let vote = page.values_at("Message::Vote, cx").unwrap();
     page.write(&code.replace("length {", "length\n|| true {"));
     assert_eq!((page.values_at("if theirs.length"), page.values_at("Message::Vote, cx")), (None, Some(vote)));
-    page.bench.show(0);
+    page.bench.show_step(0);
     assert_eq!(page.bench.values(), []);
 }
 
@@ -312,7 +312,7 @@ fn an_error_a_panic_and_a_hostile_text_are_shown_at_the_readers_line() {
         "let mut s = String::from(\"x\"); for _ in 0..19 { s = format!(\"{s}{s}\"); } \
          loop { cx.disk().append(&s, &[0]); }",
     ] {
-        page.write(code).test(RUNS);
+        page.write(code).test(SCENE_SEARCH_RUNS);
         assert_eq!(page.bench.error().map(|error| error.line), Some(page.bench.draft().hole().start), "{code}");
     }
 }
@@ -331,13 +331,13 @@ fn a_link_carries_only_the_changes() {
     let right = &exercise.hole.suggestions[exercise.solution];
     for (suggestion, most) in [(right, 200), (&with_new_field(right), 450)] {
         let shared = AnswerLink { answer: exercise.answer(&exercise.with_suggestion(suggestion)), attack: Vec::new() };
-        let link = shared.link("raft.html#votes", &scene);
+        let link = shared.to_url("raft.html#votes", &scene);
         assert!(link.len() < most, "{link}");
-        assert_eq!(shared.link(&link, &scene), link);
-        let opened = AnswerLink::from_link(&link, &scene).unwrap().unwrap();
+        assert_eq!(shared.to_url(&link, &scene), link);
+        let opened = AnswerLink::from_url(&link, &scene).unwrap().unwrap();
         assert_eq!(exercise.with_answer(&opened.answer), exercise.with_suggestion(suggestion));
-        assert!(AnswerLink::from_link(&link[..link.len() - 4], &scene).is_err());
-        assert_eq!(AnswerLink::from_link(&link, &Page::open("raft/long_log").scene), Ok(None));
+        assert!(AnswerLink::from_url(&link[..link.len() - 4], &scene).is_err());
+        assert_eq!(AnswerLink::from_url(&link, &Page::open("raft/long_log").scene), Ok(None));
     }
 }
 
@@ -364,7 +364,7 @@ fn with_rules(name: &str, answers: &[(u32, Answer)]) -> Page {
         Scene::new(&Schedule::parse(&text_of(name), crate::library().catalog()).unwrap(), crate::library()).unwrap(),
     );
     let (scenes, answers) = (attacks_on(name), BTreeMap::from_iter(answers.to_vec()));
-    let chapter = Chapter::of(&scene, &scenes).unwrap().with_answers(|rule| answers.get(&rule.number).cloned());
+    let chapter = Chapter::from_scene(&scene, &scenes).unwrap().with_answers(|rule| answers.get(&rule.number).cloned());
     Page { bench: Workbench::in_chapter(&scene, chapter).unwrap(), scene, scenes, attack: Vec::new() }
 }
 
@@ -394,7 +394,7 @@ fn a_rule_brings_its_changes_outside_of_the_hole() {
     draft.before = draft.before.replace("type Cx", "const QUORUM: usize = 2;\ntype Cx");
     bench.edit(draft);
     let mut page = with_rules("raft/figure_8", &[(1, bench.answer()), (2, typed(VOTE_ONCE))]);
-    assert!(matches!(page.write(OWN_TERM).test(0), TestVerdict::ActsAlike(1..)));
+    assert!(matches!(page.write(OWN_TERM).test(0), TestVerdict::MatchesReference(1..)));
 }
 
 #[test]
@@ -402,7 +402,7 @@ fn an_earlier_rule_that_fails_panics_or_has_an_error_is_named() {
     for code in ["if theirs.length < self.end().length { return; }", "assert!(theirs.length < 1);", "self.gone();"] {
         let mut page = with_rules("raft/figure_8", &[(2, typed(VOTE_ONCE)), (9, typed(code))]);
         page.write(OWN_TERM).test(0);
-        let open = page.bench.culprit().expect(code);
+        let open = page.bench.blamed_rule().expect(code);
         assert_eq!(page.bench.chapter().rules[open].number, 9);
 
         page.bench.keep(page.bench.answer_to_keep());
@@ -414,7 +414,7 @@ fn an_earlier_rule_that_fails_panics_or_has_an_error_is_named() {
     }
     let mut page = with_rules("raft/figure_8", &[(2, typed(VOTE_ONCE))]);
     assert!(matches!(page.test(0), TestVerdict::Fails(_)));
-    assert_eq!(page.bench.culprit(), None);
+    assert_eq!(page.bench.blamed_rule(), None);
 }
 
 #[test]
@@ -429,9 +429,9 @@ fn a_look_at_a_suggestion_or_the_answer_keeps_a_typed_rule() {
 #[test]
 fn the_program_of_an_ending_is_one_file_with_the_readers_lines() {
     let Page { bench, .. } = with_rules("raft/your_raft", &[(2, typed(VOTE_ONCE))]);
-    let file = WorkshopFile::of_bench(&bench);
+    let file = WorkshopFile::from_workbench(&bench);
     assert!(file.text.contains(&format!("(yours)\n{VOTE_ONCE}\n")) && file.text.matches("(yours)").count() == 1);
-    for file in [file, WorkshopFile::of_bench(&with_rules("paxos/your_paxos", &[]).bench)] {
+    for file in [file, WorkshopFile::from_workbench(&with_rules("paxos/your_paxos", &[]).bench)] {
         kvs_interpreter::load(file.name(), &file.text).unwrap();
     }
 }
@@ -444,13 +444,8 @@ fn the_cluster_of_an_ending_runs_the_readers_rules() {
         let (mut clicks, mut failure) = (vec![Click::Statements(attack.into())], None);
         for _ in 0..20 {
             let clicks = std::mem::take(&mut clicks);
-            let order = FrameRequest {
-                code: code.clone(),
-                mode: LiveMode::Running,
-                clicks,
-                elapsed_ms: None,
-                size: (600, 400),
-            };
+            let order =
+                FrameRequest { code: code.clone(), mode: LiveMode::Stage, clicks, elapsed_ms: None, size: (600, 400) };
             let mut replies = Vec::new();
             WorkerTask::Play(order).execute(crate::library(), &mut |reply| replies.push(reply)).unwrap();
             let Some(TaskReply::Played(frame)) = replies.pop() else { panic!("no picture") };
@@ -479,7 +474,7 @@ fn an_ending_names_each_wrong_suggestion_among_rules_that_differ_harmlessly() {
             let mut answers = harmless.clone();
             answers[index].1 = answer.clone();
             let mut page = with_rules(name, &answers);
-            match page.test(RUNS) {
+            match page.test(SCENE_SEARCH_RUNS) {
                 TestVerdict::Fails(replay) if replay.rule == index && replay.run.mistake.is_some() => Ok(()),
                 TestVerdict::Fails(replay) => {
                     Err(format!("{} is named, and not {index}: {}", replay.rule, answer.code))

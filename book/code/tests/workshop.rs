@@ -53,9 +53,9 @@ fn ask(task: WorkerTask) -> TaskReply {
 
 /// Tests a text as the page does. The error says what a search without a failure has tested.
 fn test(text: &str, lab: Option<LabTest>) -> Result<Bench, String> {
-    let mut bench = Bench::of_file(text);
+    let mut bench = Bench::from_file(text);
     let mut dispatcher = match ask(WorkerTask::Begin(bench.begin_test(), lab.clone())) {
-        TaskReply::Begun(driver, _) => Dispatcher::of_file(bench.submission(), lab, *driver),
+        TaskReply::SearchStarted(driver, _) => Dispatcher::for_file(bench.submission(), lab, *driver),
         reply => {
             bench.receive(reply);
             return Ok(bench);
@@ -67,7 +67,7 @@ fn test(text: &str, lab: Option<LabTest>) -> Result<Bench, String> {
             match report {
                 JobReport::Simulated(new) => results = new,
                 JobReport::Workbench(reply) => bench.receive(reply),
-                JobReport::Nothing(_, tested) => return Err(tested),
+                JobReport::NoViolation(_, tested) => return Err(tested),
                 other => panic!("{other:?}"),
             }
         }
@@ -76,7 +76,7 @@ fn test(text: &str, lab: Option<LabTest>) -> Result<Bench, String> {
 }
 
 fn play(text: &str, mode: LiveMode, clicks: &[Click]) -> LiveFrame {
-    let code = Bench::of_file(text).submission();
+    let code = Bench::from_file(text).submission();
     match ask(WorkerTask::Play(FrameRequest { code, mode, clicks: clicks.into(), elapsed_ms: None, size: ROOM })) {
         TaskReply::Played(frame) => *frame,
         other => panic!("{other:?}"),
@@ -87,10 +87,10 @@ fn play(text: &str, mode: LiveMode, clicks: &[Click]) -> LiveFrame {
 fn each_template_has_its_own_address_and_runs() {
     for each @ Template { file, .. } in &templates() {
         assert_eq!(template(&each.address()), *file);
-        if let Some(figure) = Bench::of_file(&file.text).draw(ROOM) {
+        if let Some(figure) = Bench::from_file(&file.text).draw_task(ROOM) {
             assert!(matches!(ask(figure), TaskReply::Viewed(_, Ok(_))), "{}", file.name());
         }
-        for mode in [LiveMode::Running, LiveMode::Network] {
+        for mode in [LiveMode::Stage, LiveMode::Puzzle] {
             assert_eq!(play(&file.text, mode, &[]).status.failure, None, "{}", file.name());
         }
     }
@@ -105,7 +105,9 @@ fn the_page_and_cargo_find_a_bug_in_the_same_run() {
         let passed = bench.test().unwrap().runs_of(TestPhase::Search).unwrap();
         assert_eq!(failure.seed().0, u64::from(passed) + 1);
         assert!(bench.values().iter().any(|line| !line.values.is_empty()));
-        assert!(matches!(ask(bench.draw(ROOM).unwrap()), TaskReply::Drawn(picture) if picture.svg.contains("Berlin")));
+        assert!(
+            matches!(ask(bench.draw_task(ROOM).unwrap()), TaskReply::Drawn(picture) if picture.svg.contains("Berlin"))
+        );
     }
 }
 
@@ -123,7 +125,7 @@ fn the_primary_is_right_until_it_claims_too_much() {
     let text = template("primary").text.replace("Survives::TransientFaults", "Survives::AnyMinority");
     hunt(&primary::server()).runs(50).check_all().unwrap();
     let bench = test(&text, None).unwrap();
-    assert_eq!(bench.test().unwrap().replay().unwrap().run.mistake, None, "a stall has no circle");
+    assert_eq!(bench.test().unwrap().traced_run().unwrap().run.mistake, None, "a stall has no circle");
 }
 
 #[test]
@@ -131,7 +133,7 @@ fn the_primary_is_right_until_it_claims_too_much() {
 fn the_lattice_breaks_a_law_until_it_is_mended() {
     let text = template("lattice").text;
     let bench = test(&text, None).unwrap();
-    let replay = bench.test().unwrap().replay().unwrap();
+    let replay = bench.test().unwrap().traced_run().unwrap();
     assert!(replay.headline.starts_with("**Merge is not commutative.**"), "{}", replay.headline);
     let with_test =
         text.replace("other.items.len() > before", "true") + "#[test]\nfn a() {}\n#[test]\nfn b() { 1.5; }\n";
@@ -145,13 +147,11 @@ fn the_lattice_breaks_a_law_until_it_is_mended() {
 fn a_cut_link_leads_to_a_stale_read_on_the_stage() {
     let text = template("store").text;
     assert_eq!(
-        play(&text, LiveMode::Running, &[Click::Stage(StagePart::Link(NodeId(0), NodeId(1)))]).status.failure,
+        play(&text, LiveMode::Stage, &[Click::Stage(StagePart::Link(NodeId(0), NodeId(1)))]).status.failure,
         None
     );
-    assert!(
-        play(&text, LiveMode::Running, &[Click::Statements("crash Rome!".into())]).status.caption.contains("Line 1")
-    );
-    let frame = play(&text, LiveMode::Running, &[Click::Statements("Bob: get x -> Tokyo".into()), Click::Explain]);
+    assert!(play(&text, LiveMode::Stage, &[Click::Statements("crash Rome!".into())]).status.caption.contains("Line 1"));
+    let frame = play(&text, LiveMode::Stage, &[Click::Statements("Bob: get x -> Tokyo".into()), Click::Explain]);
     assert!(frame.status.failure.unwrap().contains("Bob"));
     assert!(matches!(frame.verdict, Some(TestVerdict::Fails(_))));
 }
@@ -159,19 +159,19 @@ fn a_cut_link_leads_to_a_stale_read_on_the_stage() {
 #[test]
 fn an_endless_loop_stops_the_stage() {
     let text = template("store").text.replace("let response", "while true {} let response");
-    let status = play(&text, LiveMode::Running, &[]).status;
+    let status = play(&text, LiveMode::Stage, &[]).status;
     assert!(status.failure.is_some() && !status.is_moving);
 }
 
 #[test]
 fn the_moves_of_the_network_are_repeated_after_an_edit() {
     let text = template("store").text;
-    let mut status = play(&text, LiveMode::Network, &[]).status;
+    let mut status = play(&text, LiveMode::Puzzle, &[]).status;
     for (person, button) in [(0, 0), (1, 1)] {
-        status = play(&text, LiveMode::Network, &[Click::Move(status.people[person].buttons[button].1.clone())]).status;
+        status = play(&text, LiveMode::Puzzle, &[Click::Move(status.clients[person].buttons[button].1.clone())]).status;
     }
     assert!(status.failure.is_some());
-    let status = play(&text.replace("Linearizability", "MonotonicReads"), LiveMode::Network, &[]).status;
+    let status = play(&text.replace("Linearizability", "MonotonicReads"), LiveMode::Puzzle, &[]).status;
     assert!(status.failure.is_none() && status.caption.contains("Move 2"), "{status:?}");
     assert_eq!(status.values.unwrap().0, "Tokyo");
 }
@@ -179,9 +179,9 @@ fn the_moves_of_the_network_are_repeated_after_an_edit() {
 #[test]
 fn a_skeleton_fails_its_lab_with_a_run() {
     for file in ["raft-lab", "paxos-lab"].map(template) {
-        let bench = test(&file.text, LabProgress::new(file.lab().unwrap(), 1).present()).unwrap();
-        assert!(!bench.test().unwrap().replay().unwrap().headline.contains("S1"));
-        assert!(matches!(ask(bench.draw(ROOM).unwrap()), TaskReply::Drawn(_)));
+        let bench = test(&file.text, LabProgress::new(file.lab().unwrap(), 1).current_test()).unwrap();
+        assert!(!bench.test().unwrap().traced_run().unwrap().headline.contains("S1"));
+        assert!(matches!(ask(bench.draw_task(ROOM).unwrap()), TaskReply::Drawn(_)));
     }
 }
 
@@ -282,7 +282,7 @@ fn a_link_brings_its_lab_and_no_damaged_or_huge_text() {
 
 #[test]
 fn tar_unpacks_the_crate() {
-    let file = template("store").named("../Ünder 9.rs");
+    let file = template("store").with_name("../Ünder 9.rs");
     let mut tar = Command::new("tar");
     tar.args(["xOf", "-", "my_____nder_9/src/lib.rs"]).stdin(Stdio::piped()).stdout(Stdio::piped());
     let mut tar = tar.spawn().unwrap();

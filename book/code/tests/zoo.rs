@@ -7,7 +7,7 @@ use std::path::Path;
 
 use kvs_lesson::share;
 use kvs_process::store::ClusterConfig;
-use kvs_web::model::zoo::parts::{Slot, StoreType};
+use kvs_web::model::zoo::parts::{StoreType, TypeSlot};
 
 include!("snapshots/copied_programs.rs");
 
@@ -45,7 +45,7 @@ fn on_page() -> [ClusterConfig; LINKS.len()] {
 fn the_compiled_programs_are_those_of_the_page_and_have_each_part() {
     let (mut text, mut calls) = (String::from("// `zoo.rs` has generated this file.\n"), String::new());
     let stores = on_page();
-    let types = stores.each_ref().map(|store| StoreType::of(store, crate::library().catalog()).unwrap());
+    let types = stores.each_ref().map(|store| StoreType::from_config(store, crate::library().catalog()).unwrap());
     for (index, own) in types.iter().enumerate() {
         let allow = "#[allow(dead_code, unreachable_pub, clippy::print_stdout, reason = \"it is a whole program\")]";
         writeln!(text, "\n{allow}\nmod program_{index} {{\n{}}}", own.program()).unwrap();
@@ -59,7 +59,7 @@ fn the_compiled_programs_are_those_of_the_page_and_have_each_part() {
     }
     assert!(std::fs::read_to_string(&file).unwrap() == text, "{} is out of date", file.display());
 
-    for slot in [Slot::Values, Slot::Storage, Slot::Router] {
+    for slot in [TypeSlot::Values, TypeSlot::Storage, TypeSlot::Router] {
         for choice in types[0].choices(slot) {
             assert!(types.iter().any(|own| own.name(slot) == choice.name), "no link has {}", choice.name);
         }

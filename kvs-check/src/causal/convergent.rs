@@ -6,7 +6,7 @@
 
 use alloc::vec::Vec;
 
-use super::{BadPattern, CausalHistory, OperationNumber, PatternKind};
+use super::{BadPattern, BadPatternKind, CausalHistory, OperationNumber};
 
 /// The conflict order as far as it is known, and the first cycle.
 #[derive(Clone, Debug, Default)]
@@ -63,7 +63,7 @@ impl CausalHistory {
                     operations.push(operation);
                 }
             }
-            self.conflicts.first_cycle = Some(BadPattern { pattern: PatternKind::CyclicCf, operations });
+            self.conflicts.first_cycle = Some(BadPattern { pattern: BadPatternKind::CyclicCf, operations });
             return;
         }
     }

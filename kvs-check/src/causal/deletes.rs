@@ -6,7 +6,7 @@
 
 use alloc::vec::Vec;
 
-use super::{BadPattern, CausalHistory, CausalNode, CausalOp, Notion, OperationNumber};
+use super::{BadPattern, CausalHistory, CausalNode, CausalNotion, CausalOp, OperationNumber};
 use crate::{Budget, Undecided, Verdict};
 
 /// Rebuilding a history takes quadratic time. This many pairs of operations count as one step of the budget.
@@ -25,7 +25,7 @@ impl CausalHistory {
 
     /// Searches for a matching without a bad pattern. If there is none, returns the first pattern that the backtracking
     /// ran into.
-    pub(super) fn match_deletes(&self, notion: Notion, mut budget: Budget) -> Verdict<BadPattern> {
+    pub(super) fn match_deletes(&self, notion: CausalNotion, mut budget: Budget) -> Verdict<BadPattern> {
         // First assume that each read saw the latest delete, as on a single server. Backtracking could take exponential
         // time to reach this matching.
         let mut latest = self.empty_reads().map(|read| vec![self.deletes_before(read).next_back()]).collect();
@@ -58,7 +58,7 @@ impl CausalHistory {
     /// ends at its first bad pattern.
     ///
     /// Extends or truncates `matching`, so that it has exactly one entry for each empty read in the copy.
-    fn rewrite(&self, notion: Notion, matching: &mut Vec<Guesses>) -> Self {
+    fn rewrite(&self, notion: CausalNotion, matching: &mut Vec<Guesses>) -> Self {
         let mut rewritten = Self::default();
         let mut empty_reads = 0;
         for (number, CausalNode { session, key, op, .. }) in (0..).zip(&self.nodes) {
@@ -76,7 +76,7 @@ impl CausalHistory {
             };
             rewritten.add(*session, *key, op);
 
-            let diverges = notion == Notion::Convergence && rewritten.conflicts.first_cycle().is_some();
+            let diverges = notion == CausalNotion::Convergence && rewritten.conflicts.first_cycle().is_some();
             if rewritten.first_violation.is_some() || diverges {
                 break;
             }

@@ -10,7 +10,7 @@ use alloc::vec::Vec;
 
 use fixedbitset::FixedBitSet;
 
-use super::{BadPattern, CausalHistory, OperationNumber, PatternKind};
+use super::{BadPattern, BadPatternKind, CausalHistory, OperationNumber};
 use crate::{Budget, Undecided, Verdict};
 
 impl CausalHistory {
@@ -86,7 +86,7 @@ impl<'a> HappenedBefore<'a> {
                     }
                     if self.precedes(winner, write) {
                         return Verdict::Broken(BadPattern {
-                            pattern: PatternKind::CyclicHb,
+                            pattern: BadPatternKind::CyclicHb,
                             operations: vec![write, winner, read],
                         });
                     }
@@ -124,7 +124,7 @@ impl<'a> HappenedBefore<'a> {
             return None;
         }
         let write = self.history.writes_of(node.key).iter().find(|write| self.precedes(**write, read))?;
-        Some(BadPattern { pattern: PatternKind::WriteHbInitRead, operations: vec![*write, read] })
+        Some(BadPattern { pattern: BadPatternKind::WriteHbInitRead, operations: vec![*write, read] })
     }
 
     fn precedes(&self, first: OperationNumber, second: OperationNumber) -> bool {

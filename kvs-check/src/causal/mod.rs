@@ -71,7 +71,7 @@ impl CausalOp {
 /// A pattern that violates causal consistency.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[expect(missing_docs, reason = "the table in the module documentation describes the variants")]
-pub enum PatternKind {
+pub enum BadPatternKind {
     ThinAirRead,
     WriteCoInitRead,
     WriteCoRead,
@@ -80,7 +80,7 @@ pub enum PatternKind {
     CyclicHb,
 }
 
-impl PatternKind {
+impl BadPatternKind {
     /// Describes the pattern in a clause.
     pub fn meaning(self) -> &'static str {
         match self {
@@ -104,14 +104,14 @@ impl PatternKind {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct BadPattern {
     /// The pattern.
-    pub pattern: PatternKind,
+    pub pattern: BadPatternKind,
     /// The operations. Causes come before effects, except in a cycle.
     pub operations: Vec<OperationNumber>,
 }
 
 /// The variants of causal consistency.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Notion {
+pub enum CausalNotion {
     /// CC, causal consistency: causes come before effects.
     Consistency,
     /// CCv, causal convergence: in addition, all sessions agree on one order of the writes.
@@ -172,7 +172,7 @@ impl CausalHistory {
     }
 
     /// Checks whether the history is causally consistent in the given sense.
-    pub fn judge(&self, notion: Notion, budget: Budget) -> Verdict<BadPattern> {
+    pub fn judge(&self, notion: CausalNotion, budget: Budget) -> Verdict<BadPattern> {
         match self.find_patterns(notion, budget) {
             Verdict::Holds if self.has_unmatched_reads() => self.match_deletes(notion, budget),
             verdict => verdict,
@@ -181,12 +181,12 @@ impl CausalHistory {
 
     /// Looks for violations that don't depend on which delete a read saw. This is fast enough to call after each
     /// operation, but with deletes, only [`judge`](Self::judge) can tell that the history is consistent.
-    pub fn find_patterns(&self, notion: Notion, budget: Budget) -> Verdict<BadPattern> {
+    pub fn find_patterns(&self, notion: CausalNotion, budget: Budget) -> Verdict<BadPattern> {
         let found = match notion {
-            Notion::Convergence => self.first_violation.as_ref().or(self.conflicts.first_cycle()),
-            Notion::Consistency | Notion::Memory => self.first_violation.as_ref(),
+            CausalNotion::Convergence => self.first_violation.as_ref().or(self.conflicts.first_cycle()),
+            CausalNotion::Consistency | CausalNotion::Memory => self.first_violation.as_ref(),
         };
-        if found.is_none() && notion == Notion::Memory && !self.is_too_long {
+        if found.is_none() && notion == CausalNotion::Memory && !self.is_too_long {
             match self.check_memory(budget) {
                 Verdict::Holds => {}
                 other => return other,
@@ -257,7 +257,7 @@ impl CausalHistory {
                 (Some(_), Some(_)) => self.is_ambiguous = true,
                 (None, _) => {
                     self.first_violation.get_or_insert_with(|| BadPattern {
-                        pattern: PatternKind::ThinAirRead,
+                        pattern: BadPatternKind::ThinAirRead,
                         operations: vec![read],
                     });
                 }
@@ -327,7 +327,7 @@ impl CausalHistory {
     fn stale_read_pattern(&self, read: OperationNumber, missed: OperationNumber) -> BadPattern {
         let sources = &self.node(read).sources;
         let mut operations: Vec<_> = sources.iter().copied().filter(|source| self.is_cause(*source, missed)).collect();
-        let pattern = if operations.is_empty() { PatternKind::WriteCoInitRead } else { PatternKind::WriteCoRead };
+        let pattern = if operations.is_empty() { BadPatternKind::WriteCoInitRead } else { BadPatternKind::WriteCoRead };
 
         operations.push(missed);
         if !sources.contains(&missed) {

@@ -15,7 +15,7 @@ use super::event::Function;
 use super::history::{ForeignHistory, OperationEnd};
 use super::keys::KeySource;
 use crate::linearizable::{Linearizability, NotLinearizable};
-use crate::model::{CounterOp, Model, TextOp, TextSeen, TextState};
+use crate::model::{CounterOp, Model, ObservedText, TextFingerprint, TextOp};
 use crate::{Budget, CheckProgress, Datum, Verdict};
 
 /// Marks a value that is not a string, so that the number 1 differs from `"1"`. This is a Unicode noncharacter, which
@@ -61,14 +61,14 @@ pub(super) fn judge<M: Model>(
         }
     }
 
-    let verdict = search.judge_watched(budget, watch);
+    let verdict = search.judge_with_progress(budget, watch);
     Ok(verdict.map(|proof| proof.renumbered(|search_index| to_history_index[search_index as usize])))
 }
 
 /// Translates the calls of the model `kv`.
 pub(super) struct TextTranslator {
     /// The strings that have been read. Reads of the same string share one copy.
-    seen: BTreeMap<DatumId, TextSeen>,
+    seen: BTreeMap<DatumId, ObservedText>,
     /// Whether the history has appends. If so, every written value must be a string.
     has_appends: bool,
 }
@@ -82,7 +82,7 @@ impl TextTranslator {
     pub(super) fn translate(&mut self, call: &ModelCall<'_>) -> Result<Option<TextOp>, Error> {
         if call.operation.function == Function::Get {
             let Some(answer) = call.answer else { return Ok(None) };
-            let seen = self.seen.entry(answer.id).or_insert_with(|| TextSeen::new(&to_text(answer.datum)));
+            let seen = self.seen.entry(answer.id).or_insert_with(|| ObservedText::new(&to_text(answer.datum)));
             return Ok(Some(TextOp::Get(seen.clone())));
         }
 
@@ -92,10 +92,10 @@ impl TextTranslator {
             return Err(call.wrong_argument("a text, because the history has appends"));
         }
 
-        let text = TextState::new(&to_text(argument));
+        let text = TextFingerprint::new(&to_text(argument));
         Ok(Some(match call.operation.function {
             Function::Append => TextOp::Append(text),
-            Function::Delete => TextOp::Put(TextState::EMPTY),
+            Function::Delete => TextOp::Put(TextFingerprint::EMPTY),
             _ => TextOp::Put(text),
         }))
     }

@@ -47,10 +47,10 @@ impl<'a> ModelCall<'a> {
 
     /// Splits an argument of the form `[key value]`.
     fn split_argument(&self) -> Result<[&'a Datum; 2], Error> {
-        let pair = self.argument.datum.pair();
+        let pair = self.argument.datum.as_pair();
         if self.operation.function == Function::Cas {
             return pair
-                .filter(|[_, value]| value.pair().is_some())
+                .filter(|[_, value]| value.as_pair().is_some())
                 .ok_or_else(|| self.wrong_argument("[key [from to]]"));
         }
         let shape = if self.operation.function.is_query() { "[key nil]" } else { "[key value]" };
@@ -60,7 +60,7 @@ impl<'a> ModelCall<'a> {
     /// Returns the value in an answer of the form `[key value]`.
     fn answer_without_key(&self, key: &Datum, datums: &DatumTable) -> Result<Option<InternedDatum<'a>>, Error> {
         let Some(answer) = self.answer else { return Ok(None) };
-        if let Some([answer_key, value]) = answer.datum.pair()
+        if let Some([answer_key, value]) = answer.datum.as_pair()
             && answer_key == key
         {
             return Ok(Some(datums.identify(value)));
@@ -94,7 +94,7 @@ impl<'a> ModelCall<'a> {
     fn is_acknowledgment(&self, answer: InternedDatum<'_>) -> bool {
         answer.id == self.argument.id
             || matches!(answer.datum, Datum::Nil | Datum::Bool(true))
-            || answer.datum.word().is_some_and(|word| word.eq_ignore_ascii_case("ok"))
+            || answer.datum.as_word().is_some_and(|word| word.eq_ignore_ascii_case("ok"))
     }
 
     /// Creates the error for an argument that doesn't have the `expected` shape.

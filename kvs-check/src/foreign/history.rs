@@ -14,7 +14,7 @@ use super::event::{EventType, Function, RawEvent};
 use super::model::ModelName;
 use super::transactions::{Transactions, describe_request};
 use crate::Datum;
-use crate::transactions::count;
+use crate::transactions::to_u32;
 
 /// The maximum number of operations. It keeps a history below about 500 MB of memory.
 const OPERATIONS_MAX: usize = 4_000_000;
@@ -87,8 +87,8 @@ impl ForeignHistory {
     /// Returns the name of the error that an operation ended with: `version` for both `:version` and `[:version 3]`.
     pub(super) fn error_name(&self, operation: &ForeignOperation) -> Option<&str> {
         match self.datums.get(operation.error?) {
-            Datum::List(items) => items.first()?.word(),
-            error => error.word(),
+            Datum::List(items) => items.first()?.as_word(),
+            error => error.as_word(),
         }
     }
 
@@ -146,7 +146,7 @@ impl ForeignHistory {
         if self.operations.len() >= OPERATIONS_MAX {
             return Err(Error::new(line, format!("a history can have at most {OPERATIONS_MAX} operations")));
         }
-        let index = count(self.operations.len());
+        let index = to_u32(self.operations.len());
         if let Some(pending) = self.pending_calls.insert(process, index) {
             let called = self.operations[pending as usize].called;
             let cause = format!("process {} has not returned yet from its call in line {called}", event.process);
@@ -215,7 +215,7 @@ impl ForeignHistory {
 
     /// Returns the logical time of the next event, which is its position in the history.
     fn now(&self) -> u32 {
-        count(self.events.len())
+        to_u32(self.events.len())
     }
 }
 

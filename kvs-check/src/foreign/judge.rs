@@ -192,8 +192,8 @@ impl ForeignHistory {
         let has_adds = self.has(Function::Add);
         for read in self.operations().iter().filter(|operation| operation.is_successful_read()) {
             let answer = read.answer.map_or(&Datum::Nil, |answer| self.datums.get(answer));
-            let has_key = self.datums.get(read.argument).pair().is_some();
-            let value = match answer.pair() {
+            let has_key = self.datums.get(read.argument).as_pair().is_some();
+            let value = match answer.as_pair() {
                 Some([_, value]) if has_key => value,
                 _ => answer,
             };

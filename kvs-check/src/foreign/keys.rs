@@ -124,11 +124,11 @@ impl KeyEvidence {
         }
 
         // Only a number, a string or a word can be a key.
-        let Some([Datum::Int(_) | Datum::Text(_) | Datum::Other(_), value]) = argument.pair() else {
+        let Some([Datum::Int(_) | Datum::Text(_) | Datum::Other(_), value]) = argument.as_pair() else {
             return Self::HasNoKey;
         };
         if takes_pair {
-            if value.pair().is_some() { Self::HasKey } else { Self::HasNoKey }
+            if value.as_pair().is_some() { Self::HasKey } else { Self::HasNoKey }
         } else if !function.is_query() {
             Self::Neutral
         } else if *value == Datum::Nil {

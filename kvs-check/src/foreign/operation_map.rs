@@ -70,7 +70,7 @@ impl<'a> OperationMap<'a> {
         {
             let message = syntax.parse_first(message)?;
             let logs_operations = syntax.first_word(logger).is_some_and(|logger| log::LOGGERS.contains(&logger));
-            return match message.word() {
+            return match message.as_word() {
                 Some(line) if logs_operations => Ok(log::parse_line(line, history)?.into_event()),
                 _ => Ok(None),
             };

@@ -18,7 +18,9 @@ use super::keys::KeySource;
 use super::model::ModelName;
 use super::transactions::decode_value;
 use crate::linearizable::NotLinearizable;
-use crate::transactions::{CycleStep, Dependency, Findings, IsolationAnomaly, IsolationLevel, Phenomenon, analyze};
+use crate::transactions::{
+    CycleStep, Dependency, IsolationAnomaly, IsolationFindings, IsolationLevel, Phenomenon, analyze,
+};
 use crate::{Budget, CheckProgress, Datum, Undecided, Verdict};
 
 /// The verdict on a history, with its reasons. It is displayed as the headline, followed by indented paragraphs.
@@ -200,7 +202,7 @@ impl ForeignHistory {
             return None;
         }
         let answer = self.datums.get(operation.answer?);
-        match answer.pair() {
+        match answer.as_pair() {
             Some([_, value]) if has_keys => Some(value),
             _ => Some(answer),
         }
@@ -242,7 +244,7 @@ impl ForeignHistory {
         model: ModelName,
         level: IsolationLevel,
         initial: Option<&Datum>,
-        findings: &Findings,
+        findings: &IsolationFindings,
     ) -> HistoryReport {
         let verdict = findings.verdict().map(IsolationAnomaly::transactions);
         let headline = match verdict {
@@ -275,7 +277,7 @@ impl ForeignHistory {
         };
 
         let mut shortened = anomaly.clone();
-        shortened.witnesses.truncate(IsolationAnomaly::NAMED_MAX);
+        shortened.witnesses.truncate(IsolationAnomaly::NAMED_WITNESSES_MAX);
         lines.extend(shortened.transactions().into_iter().map(|index| self.operation_line(index)));
         lines
     }
@@ -316,7 +318,7 @@ impl ForeignHistory {
 }
 
 /// Lists the verdict for each isolation level.
-fn levels_paragraph(findings: &Findings) -> Paragraph {
+fn levels_paragraph(findings: &IsolationFindings) -> Paragraph {
     let lines = findings.levels.iter().map(|(level, verdict)| match verdict {
         Verdict::Holds => format!("{}: holds", level.name()),
         Verdict::Broken(()) => format!("{}: broken", level.name()),

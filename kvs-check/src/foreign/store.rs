@@ -49,7 +49,7 @@ pub(super) fn judge(
     let mut search = StoreHistory::new(semantics);
     if semantics.is_atomic {
         for operation in history.operations() {
-            search.group(&translate(operation)?);
+            search.group_keys(&translate(operation)?);
         }
     }
 
@@ -76,7 +76,7 @@ pub(super) fn judge(
             }
         }
     }
-    Ok(search.judge_watched(budget, watch))
+    Ok(search.judge_with_progress(budget, watch))
 }
 
 /// Translates the calls of one history into [`StoreOp`]s.
@@ -169,7 +169,7 @@ impl<'a> Translator<'a> {
         // A put returns either its value with the new version, or just an acknowledgment.
         let new_version = if let Some(answer) = call.answer
             && answer.id != call.argument.id
-            && answer.datum.pair().is_some()
+            && answer.datum.as_pair().is_some()
         {
             let (returned_value, version) =
                 self.parse_versioned(answer.datum).ok_or_else(|| call.wrong_answer(VERSIONED_SHAPE, answer.datum))?;
@@ -203,7 +203,7 @@ impl<'a> Translator<'a> {
     }
 
     fn compare_and_swap(&self, key: Id, call: &ModelCall<'_>) -> Result<StoreOp, Error> {
-        let [from, to] = call.argument.datum.pair().ok_or_else(|| call.wrong_argument("[from to]"))?;
+        let [from, to] = call.argument.datum.as_pair().ok_or_else(|| call.wrong_argument("[from to]"))?;
         call.check_acknowledgment()?;
 
         let found = self.value_id(self.identify(from)).map_or(Observed::Nothing, Observed::Value);
@@ -294,7 +294,7 @@ impl<'a> Translator<'a> {
     /// place of the argument.
     fn batch_command(&self, command: &Datum, result: Option<&Datum>) -> Result<StoreOp, TranslationError> {
         let BatchItem { name, key, value } = BatchItem::new(command);
-        let name = name.word().ok_or_else(|| TranslationError::MalformedCommand(command.clone()))?;
+        let name = name.as_word().ok_or_else(|| TranslationError::MalformedCommand(command.clone()))?;
         let function: Function = name.parse().map_err(|_| TranslationError::UnknownCommand(name.into()))?;
         if function.has_key() && *key == Datum::Nil {
             return Err(TranslationError::MalformedCommand(command.clone()));
@@ -322,7 +322,7 @@ impl<'a> Translator<'a> {
         match (function, returned) {
             (Function::Read | Function::Get, _) => Ok(read_only(key, self.observed_value(answer))),
             (Function::Write | Function::Put | Function::Set, _) => Ok(write(Modification::Put)),
-            (Function::PutFor, _) => Ok(write(Modification::PutFor)),
+            (Function::PutFor, _) => Ok(write(Modification::PutExpiring)),
             (Function::Delete, _) => {
                 Ok(StoreOp::One(Access { key, found: observed_existence(returned), change: Modification::Delete }))
             }
@@ -358,7 +358,7 @@ impl<'a> Translator<'a> {
     /// Returns the ID of a key. JSON has to write the map key 1 as `"1"`, so both get the same ID if answers have maps.
     fn key_id(&self, key: &Datum) -> Id {
         if self.has_maps
-            && let Some(word) = key.word()
+            && let Some(word) = key.as_word()
             && let Ok(number) = word.parse::<i64>()
             && number.to_string() == word
             && let Some(id) = self.history.datums.find(&Datum::Int(number))
@@ -375,7 +375,7 @@ impl<'a> Translator<'a> {
 
     /// Parses `[value version]`.
     fn parse_versioned(&self, datum: &Datum) -> Option<(Id, Version)> {
-        let [value, version] = datum.pair()?;
+        let [value, version] = datum.as_pair()?;
         Some((self.identify(value).id.into(), parse_version(version)?))
     }
 
@@ -401,7 +401,7 @@ fn observed_existence(answer: Option<&Datum>) -> Observed {
 fn parse_version(datum: &Datum) -> Option<Version> {
     match datum {
         Datum::Int(number) => Some(Version::new(u64::try_from(*number).ok()?)),
-        other => Version::parse(other.word()?),
+        other => Version::parse(other.as_word()?),
     }
 }
 

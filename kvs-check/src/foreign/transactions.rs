@@ -14,7 +14,7 @@ use super::datum_table::{DatumId, DatumTable};
 use super::event::EventType;
 use super::model::ModelName;
 use crate::Datum;
-use crate::transactions::{CommitStatus, MicroOp, Transaction, count};
+use crate::transactions::{CommitStatus, MicroOp, Transaction, to_u32};
 
 /// Codes below this limit are integers that stand for themselves. The others are this limit plus a [`DatumId`].
 const FIRST_INTERNED_CODE: u32 = 1 << 31;
@@ -38,7 +38,7 @@ impl Transactions {
         // Drop the reads, because they have no results until the transaction returns.
         requests.retain(is_write);
 
-        let index = count(self.all.len());
+        let index = to_u32(self.all.len());
         self.all.push(Transaction { began: now, outcome: CommitStatus::Unknown, timestamp: None, requests });
         index
     }

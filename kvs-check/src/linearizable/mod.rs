@@ -126,11 +126,15 @@ impl<M: Model> Linearizability<M> {
     /// Checks whether the history is linearizable. If the budget runs out, another call continues where this one
     /// stopped.
     pub fn judge(&mut self, budget: Budget) -> Verdict<NotLinearizable> {
-        self.judge_watched(budget, &mut |_| {})
+        self.judge_with_progress(budget, &mut |_| {})
     }
 
     /// Like [`judge`](Self::judge), but reports progress to `watch` periodically, and once more if the search gives up.
-    pub fn judge_watched(&mut self, budget: Budget, watch: &mut dyn FnMut(CheckProgress)) -> Verdict<NotLinearizable> {
+    pub fn judge_with_progress(
+        &mut self,
+        budget: Budget,
+        watch: &mut dyn FnMut(CheckProgress),
+    ) -> Verdict<NotLinearizable> {
         if let Some(proof) = &self.proof {
             return Verdict::Broken(proof.clone());
         }

@@ -17,7 +17,7 @@ use core::hash::Hash;
 
 pub use counter::{Counter, CounterOp};
 pub use store::{Access, ModelEntry, ModelState, Modification, Observed, StoreModel, StoreOp};
-pub use text::{TextModel, TextOp, TextSeen, TextState};
+pub use text::{ObservedText, TextFingerprint, TextModel, TextOp};
 pub use version::Version;
 
 /// Identifies a key or a value. Equal keys or values have equal IDs.

@@ -78,7 +78,7 @@ pub enum Modification {
     /// The key got this value.
     Put(Id),
     /// The key got this value, which may expire.
-    PutFor(Id),
+    PutExpiring(Id),
     /// The key got this value with this version. [`Version::ABSENT`] stands for the first version of an unknown
     /// generation.
     PutAt(Id, Version),
@@ -157,14 +157,14 @@ impl StoreOp {
 
     /// Returns what the operation does to `key`. For a batch, this is its last change of the key, or its last read if
     /// it doesn't change the key.
-    pub fn on(&self, key: Id) -> Access {
+    pub fn access_to(&self, key: Id) -> Access {
         let untouched = Access { key, found: Observed::Anything, change: Modification::None };
         match self {
             Self::One(access) if access.key == key => *access,
             Self::Clear => Access { change: Modification::Delete, ..untouched },
             Self::Batch(ops) => {
                 let mut last = untouched;
-                for access in ops.iter().map(|op| op.on(key)) {
+                for access in ops.iter().map(|op| op.access_to(key)) {
                     let is_change = access.change != Modification::None;
                     let is_read = access.found != Observed::Anything;
                     if is_change || (is_read && last.change == Modification::None) {
@@ -184,7 +184,7 @@ impl Access {
         let found = match self.change {
             Modification::None => return None,
             Modification::Delete => Observed::Nothing,
-            Modification::Put(value) | Modification::PutFor(value) => Observed::Value(value),
+            Modification::Put(value) | Modification::PutExpiring(value) => Observed::Value(value),
             Modification::PutAt(value, version) => Observed::ValueAt(value, version),
         };
         Some(Self { found, change: Modification::None, ..self })
@@ -219,7 +219,7 @@ impl Modification {
         match self {
             Self::None | Self::Delete => None,
             Self::Put(value) => entry(value, Version::ABSENT, false),
-            Self::PutFor(value) => entry(value, Version::ABSENT, true),
+            Self::PutExpiring(value) => entry(value, Version::ABSENT, true),
             Self::PutAt(value, version) => entry(value, version, false),
         }
     }

@@ -16,11 +16,11 @@ pub struct TextModel;
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum TextOp {
     /// A read that returned this text.
-    Get(TextSeen),
+    Get(ObservedText),
     /// A write of this text.
-    Put(TextState),
+    Put(TextFingerprint),
     /// An append of this text.
-    Append(TextState),
+    Append(TextFingerprint),
 }
 
 /// The fingerprint of a text. Appending takes the same time for long and short texts.
@@ -28,7 +28,7 @@ pub enum TextOp {
 /// Consists of the length and of two polynomial hashes modulo 2⁶¹ − 1, which have different bases. In a history of n
 /// texts of length l, the probability that two different texts have equal fingerprints is below n²·l²/2¹²².
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub struct TextState {
+pub struct TextFingerprint {
     length: u32,
     digests: [u64; 2],
     /// The bases to the power of the length.
@@ -59,7 +59,7 @@ fn extend_digests(digests: [u64; 2], byte: u8) -> [u64; 2] {
     [lane(0), lane(1)]
 }
 
-impl TextState {
+impl TextFingerprint {
     pub(crate) const EMPTY: Self = Self { length: 0, digests: [0; 2], powers: [1; 2] };
 
     /// Stands for any text that no operation reads. It differs from the fingerprint of every text.
@@ -102,12 +102,12 @@ impl TextState {
 
 /// A text that was read: its fingerprint, and those of its prefixes.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub struct TextSeen(Arc<ReadText>);
+pub struct ObservedText(Arc<ReadText>);
 
 #[derive(Debug, PartialEq, Eq, Hash)]
 struct ReadText {
     text: Arc<str>,
-    state: TextState,
+    state: TextFingerprint,
     /// The digests of the prefixes whose lengths are positive multiples of [`STRIDE`].
     prefix_digests: Vec<[u64; 2]>,
 }
@@ -115,10 +115,10 @@ struct ReadText {
 /// The distance in bytes between stored prefixes. Testing any other prefix hashes fewer than this many bytes.
 const STRIDE: usize = 16;
 
-impl TextSeen {
+impl ObservedText {
     /// Computes the fingerprints of a text.
     pub fn new(text: &str) -> Self {
-        let mut state = TextState::EMPTY;
+        let mut state = TextFingerprint::EMPTY;
         let mut prefix_digests = Vec::new();
         for (length, byte) in (1..).zip(text.bytes()) {
             state.push(byte);
@@ -129,7 +129,7 @@ impl TextSeen {
         Self(Arc::new(ReadText { text: text.into(), state, prefix_digests }))
     }
 
-    fn begins_with(&self, state: &TextState) -> bool {
+    fn begins_with(&self, state: &TextFingerprint) -> bool {
         let length = state.length as usize;
         let Some(bytes) = self.0.text.as_bytes().get(..length) else { return false };
         let strides = length / STRIDE;
@@ -142,14 +142,14 @@ impl TextSeen {
 }
 
 impl Model for TextModel {
-    type State = TextState;
+    type State = TextFingerprint;
     type Op = TextOp;
 
-    fn initial(&self) -> TextState {
-        TextState::EMPTY
+    fn initial(&self) -> TextFingerprint {
+        TextFingerprint::EMPTY
     }
 
-    fn step(&self, state: &TextState, op: &TextOp) -> Option<TextState> {
+    fn step(&self, state: &TextFingerprint, op: &TextOp) -> Option<TextFingerprint> {
         match op {
             TextOp::Get(seen) => (*state == seen.0.state).then_some(*state),
             TextOp::Put(text) => Some(*text),
@@ -169,13 +169,13 @@ impl Model for TextModel {
     /// that was called before the read returned.
     fn look_ahead<'a>(
         &self,
-        state: TextState,
+        state: TextFingerprint,
         remaining: impl Iterator<Item = FutureEvent<'a, TextOp>>,
-    ) -> Lookahead<TextState> {
+    ) -> Lookahead<TextFingerprint> {
         /// The number of upcoming reads to examine. A wrong state is usually exposed by one of the first few.
         const READS_MAX: usize = 16;
 
-        let mut puts: Vec<&TextState> = Vec::new();
+        let mut puts: Vec<&TextFingerprint> = Vec::new();
         let mut may_be_seen = false;
         let mut reads = 0;
         for event in remaining {
@@ -196,7 +196,7 @@ impl Model for TextModel {
                         return Lookahead::DeadEnd;
                     }
                     if !may_be_seen {
-                        return Lookahead::Unseen(TextState::ERASED);
+                        return Lookahead::Unseen(TextFingerprint::ERASED);
                     }
                 }
                 FutureEvent::Called(_) | FutureEvent::Open(_) | FutureEvent::Returned(_) => {}
@@ -224,24 +224,24 @@ mod tests {
 
     #[test]
     fn concatenated_parts_equal_the_whole_text() {
-        let whole = TextState::new("x 0 0 yx 1 0 y\0");
+        let whole = TextFingerprint::new("x 0 0 yx 1 0 y\0");
         for cut in 0..15 {
             let (left, right) = "x 0 0 yx 1 0 y\0".split_at(cut);
-            assert_eq!(TextState::new(left).followed_by(&TextState::new(right)), whole);
+            assert_eq!(TextFingerprint::new(left).followed_by(&TextFingerprint::new(right)), whole);
         }
-        assert_ne!(TextState::new("\0"), TextState::new("\0\0"));
-        assert_ne!(TextState::new("ab"), TextState::new("ba"));
-        assert_eq!(TextState::new(""), TextState::EMPTY);
+        assert_ne!(TextFingerprint::new("\0"), TextFingerprint::new("\0\0"));
+        assert_ne!(TextFingerprint::new("ab"), TextFingerprint::new("ba"));
+        assert_eq!(TextFingerprint::new(""), TextFingerprint::EMPTY);
     }
 
     #[test]
     fn text_begins_with_each_of_its_prefixes() {
         let text: alloc::string::String = (b'a'..=b'z').cycle().take(1_000).map(char::from).collect();
-        let seen = TextSeen::new(&text);
+        let seen = ObservedText::new(&text);
         for end in [0, 1, STRIDE - 1, STRIDE, STRIDE + 1, 2 * STRIDE, 999, 1_000] {
-            assert!(seen.begins_with(&TextState::new(&text[..end])), "{end}");
+            assert!(seen.begins_with(&TextFingerprint::new(&text[..end])), "{end}");
         }
-        assert!(!seen.begins_with(&TextState::new("b")));
-        assert!(!seen.begins_with(&TextState::new(&(text + "m"))));
+        assert!(!seen.begins_with(&TextFingerprint::new("b")));
+        assert!(!seen.begins_with(&TextFingerprint::new(&(text + "m"))));
     }
 }

@@ -155,7 +155,7 @@ pub(super) fn report_cycle(anomalies: &mut Vec<IsolationAnomaly>, kind: Phenomen
 
 impl IsolationAnomaly {
     /// The maximum number of witnesses that a description lists by name.
-    pub(crate) const NAMED_MAX: usize = 12;
+    pub(crate) const NAMED_WITNESSES_MAX: usize = 12;
 
     /// Creates the anomaly that a cycle shows.
     pub(super) fn from_cycle(steps: Vec<CycleStep>, level: IsolationLevel) -> Self {
@@ -198,10 +198,14 @@ impl IsolationAnomaly {
         let mut sentences: Vec<String> =
             self.steps.iter().map(|step| self.describe_step(step, &transaction_name, &key_name)).collect();
         if !self.witnesses.is_empty() {
-            let mut names: Vec<String> =
-                self.witnesses.iter().take(Self::NAMED_MAX).map(|witness| transaction_name(*witness)).collect();
-            if self.witnesses.len() > Self::NAMED_MAX {
-                names.push(format!("and {} more", self.witnesses.len() - Self::NAMED_MAX));
+            let mut names: Vec<String> = self
+                .witnesses
+                .iter()
+                .take(Self::NAMED_WITNESSES_MAX)
+                .map(|witness| transaction_name(*witness))
+                .collect();
+            if self.witnesses.len() > Self::NAMED_WITNESSES_MAX {
+                names.push(format!("and {} more", self.witnesses.len() - Self::NAMED_WITNESSES_MAX));
             }
             let other = if self.steps.is_empty() { "" } else { " other" };
             sentences.push(format!("Every{other} order of the writes contradicts {}.", names.join(", ")));

@@ -20,7 +20,7 @@ const FOLLOW_UP_STEPS_PER_TRANSACTION: u64 = 200;
 
 /// What [`analyze`] found.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Findings {
+pub struct IsolationFindings {
     /// One example of each kind of anomaly that was found, including kinds that the requested level allows. Sorted by
     /// the weakest level that forbids them.
     pub anomalies: Vec<IsolationAnomaly>,
@@ -28,7 +28,7 @@ pub struct Findings {
     pub levels: Vec<(IsolationLevel, Verdict<()>)>,
 }
 
-impl Findings {
+impl IsolationFindings {
     /// Returns the verdict on the requested level, with the first anomaly that it forbids.
     pub fn verdict(&self) -> Verdict<&IsolationAnomaly> {
         let Some((level, verdict)) = self.levels.last() else { return Verdict::Undecided(Undecided::Unknown) };
@@ -64,7 +64,7 @@ pub fn analyze(
     level: IsolationLevel,
     budget: Budget,
     watch: &mut dyn FnMut(CheckProgress),
-) -> Findings {
+) -> IsolationFindings {
     use IsolationLevel::{ReadUncommitted, StrictSerializable};
 
     let mut checker = IsolationChecker::new(transactions, StrictSerializable);
@@ -106,7 +106,7 @@ pub fn analyze(
             *verdict = Verdict::Broken(());
         }
     }
-    Findings { anomalies, levels }
+    IsolationFindings { anomalies, levels }
 }
 
 fn follow_up_budget(budget: Budget, transactions: usize) -> Budget {

@@ -8,7 +8,7 @@ use alloc::vec::Vec;
 use super::anomaly::{Dependency, IsolationAnomaly};
 use super::cycle_finder::{CycleFinder, EdgePriority};
 use super::graph::{Edge, Edges, Graph};
-use super::{IsolationLevel, NONE, count};
+use super::{IsolationLevel, NONE, to_u32};
 
 /// The number of edges that the searches may examine in any component, however small.
 const BASE_EFFORT: u64 = 20_000;
@@ -87,7 +87,7 @@ fn strongly_connected_components(graph: &Graph) -> Vec<u32> {
     let mut stack = Vec::new();
     let mut path = Vec::new();
 
-    for root in 0..count(graph.nodes()) {
+    for root in 0..to_u32(graph.nodes()) {
         if discovered_at[root as usize] == UNDISCOVERED {
             path.push(new_frame(root));
         }

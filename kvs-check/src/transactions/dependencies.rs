@@ -12,7 +12,7 @@ use alloc::vec::Vec;
 use super::anomaly::{CycleStep, Dependency, IsolationAnomaly, Phenomenon, report_cycle, report_lost_update};
 use super::groups::Groups;
 use super::versions::{CommitEvidence, ListOrder, VersionTable, WriteVisibility};
-use super::{NONE, count};
+use super::{NONE, to_u32};
 
 /// A version gets a junction if it has at least this many readers and this many successors. With fewer on either side,
 /// the number of direct dependencies is still linear.
@@ -41,7 +41,7 @@ impl KnownDependencies {
     /// Derives the dependencies. Lost updates and stale reads that involve only two transactions are noticed along the
     /// way, and added to `anomalies`.
     pub(super) fn new(versions: &VersionTable<'_>, anomalies: &mut Vec<IsolationAnomaly>) -> Self {
-        let transactions = count(versions.transactions.len());
+        let transactions = to_u32(versions.transactions.len());
         let dependencies =
             Self { transactions, points: transactions, from_data: Vec::new(), from_real_time: Vec::new() };
         let mut builder = DependencyBuilder { versions, dependencies, anomalies, successors: Vec::new() };
@@ -56,7 +56,7 @@ impl KnownDependencies {
         let version_count = versions.writes.len() + versions.key_count();
         let readers = Groups::new(version_count, &builder.add_reads());
         let successors = Groups::new(version_count, &core::mem::take(&mut builder.successors));
-        for version in 0..count(version_count) {
+        for version in 0..to_u32(version_count) {
             builder.add_anti_dependencies(versions.key(version), readers.get(version), successors.get(version));
         }
         builder.add_real_time(&readers);

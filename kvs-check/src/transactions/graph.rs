@@ -15,7 +15,7 @@ use core::cmp::Reverse;
 use super::anomaly::{CycleStep, Dependency};
 use super::dependencies::KnownDependencies;
 use super::versions::{CommitEvidence, VersionTable};
-use super::{IsolationLevel, NONE, count};
+use super::{IsolationLevel, NONE, to_u32};
 
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Edge {
@@ -90,7 +90,7 @@ impl Graph {
     }
 
     pub(super) fn push(&mut self, from: u32, to: u32, why: Option<Dependency>) {
-        let previous = core::mem::replace(&mut self.last_edge[from as usize], count(self.edges.len()));
+        let previous = core::mem::replace(&mut self.last_edge[from as usize], to_u32(self.edges.len()));
         self.edges.push(Edge { from, to, why, previous });
     }
 

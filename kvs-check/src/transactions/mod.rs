@@ -48,7 +48,7 @@ mod versions;
 use alloc::vec::Vec;
 
 pub use anomaly::{CycleStep, Dependency, IsolationAnomaly, Phenomenon};
-pub use checker::{Findings, analyze, check};
+pub use checker::{IsolationFindings, analyze, check};
 pub use level::{IsolationLevel, ParseLevelError};
 
 /// A transaction as its client saw it.
@@ -139,6 +139,6 @@ const NONE: u32 = u32::MAX;
 
 /// Narrows a length or an index to 32 bits. A history that fits into memory has fewer than 2³¹ transactions, writes and
 /// dependencies.
-pub(crate) fn count(length: usize) -> u32 {
+pub(crate) fn to_u32(length: usize) -> u32 {
     u32::try_from(length).unwrap_or(NONE)
 }

@@ -16,7 +16,7 @@ use super::anomaly::{CycleStep, Dependency, IsolationAnomaly};
 use super::cycle_finder::{CycleFinder, EdgePriority};
 use super::graph::{Edge, Graph};
 use super::versions::{CommitEvidence, ExternalRead, VersionTable};
-use super::{IsolationLevel, NONE, count};
+use super::{IsolationLevel, NONE, to_u32};
 use crate::{Budget, CheckProgress, Undecided, Verdict};
 
 /// Shifting nodes within the order is cheap, so this many positions count as one step of the budget.
@@ -125,7 +125,7 @@ impl<'a> ExecutionSearch<'a> {
     fn new(versions: &'a VersionTable<'a>, level: IsolationLevel, mut graph: Graph, order: Vec<u32>) -> Self {
         // The search aborts a transaction by moving it past the horizon. That must not drag committed ones along.
         if versions.evidence.contains(&CommitEvidence::Possible) {
-            for transaction in 0..count(versions.transactions.len()) {
+            for transaction in 0..to_u32(versions.transactions.len()) {
                 if versions.has_committed(transaction) {
                     graph.push(graph.commit(transaction), graph.horizon, None);
                 }
@@ -140,7 +140,7 @@ impl<'a> ExecutionSearch<'a> {
         Self {
             versions,
             level,
-            fixed_edges: count(graph.edges.len()),
+            fixed_edges: to_u32(graph.edges.len()),
             cycle_finder: CycleFinder::new(&graph),
             graph,
             order,
@@ -262,7 +262,7 @@ impl<'a> ExecutionSearch<'a> {
                 ]
             }
         };
-        let edges = count(self.graph.edges.len());
+        let edges = to_u32(self.graph.edges.len());
         self.cycle.clear();
         self.choices.push(ChoicePoint { mismatch, constraints, edges, blamed: Vec::new(), witnesses: Vec::new() });
     }
@@ -339,7 +339,7 @@ impl<'a> ExecutionSearch<'a> {
 
     /// Adds an edge, and repairs the order if the edge leads backward. Returns false if the edge closes a cycle.
     fn try_add_edge(&mut self, from: u32, to: u32, why: Option<Dependency>) -> bool {
-        let edge = count(self.graph.edges.len());
+        let edge = to_u32(self.graph.edges.len());
         self.graph.push(from, to, why);
         let first = self.positions[to as usize];
         let last = self.positions[from as usize];
@@ -403,7 +403,7 @@ impl<'a> ExecutionSearch<'a> {
             if index < choice.edges
                 && let Some(owner) = earlier.partition_point(|other| other.edges <= index).checked_sub(1)
             {
-                choice.blamed.push(count(owner));
+                choice.blamed.push(to_u32(owner));
             }
         }
     }

@@ -4,7 +4,7 @@ mod brute_force;
 mod comparison;
 
 use kvs_check::transactions::{
-    CommitStatus, Findings, IsolationLevel, MicroOp, Phenomenon, Transaction, analyze, check,
+    CommitStatus, IsolationFindings, IsolationLevel, MicroOp, Phenomenon, Transaction, analyze, check,
 };
 use kvs_check::{Budget, Undecided, Verdict};
 
@@ -45,7 +45,7 @@ fn parse(data: Data, text: &str) -> Vec<Transaction> {
     text.lines().map(str::trim).filter(|line| !line.is_empty()).map(transaction).collect()
 }
 
-fn findings(all: &[Transaction]) -> Findings {
+fn findings(all: &[Transaction]) -> IsolationFindings {
     analyze(all, IsolationLevel::StrictSerializable, Budget::LIVE, &mut |_| {})
 }
 

@@ -1,6 +1,6 @@
 //! `kvs draw`: writes the picture of a schedule as SVG.
 
-use kvs_lesson::author::check_opening;
+use kvs_lesson::author::check_on_open;
 use kvs_lesson::library::Library;
 use kvs_lesson::scene::{Moments, Scene, Still, StillKind};
 use kvs_process::options::parse_span;
@@ -47,7 +47,7 @@ pub(super) struct Arguments {
 
 fn parse_moment(text: &str) -> Result<Moments> {
     match parse_span(text).map(|span| Time::ZERO + span) {
-        Some(time) if time <= RunLimits::PAGE.time => Ok(Moments::At(time)),
+        Some(time) if time <= RunLimits::BROWSER.time => Ok(Moments::At(time)),
         None if text == "end" => Ok(Moments::End),
         _ => Err(error("expected a time of at most an hour, such as 1.5s, or `end`")),
     }
@@ -67,7 +67,7 @@ impl Arguments {
                 return Ok(Status::Failure);
             }
         };
-        check_opening(&schedule, &scene, &text)
+        check_on_open(&schedule, &scene, &text)
             .map_err(|why| error(format!("{name}:{}:{}: {}", why.line, why.column, why.message)))?;
 
         let part = scene
@@ -81,7 +81,7 @@ impl Arguments {
             height: self.height.into(),
         };
         let moments = if self.steps { Moments::Steps } else { self.at.unwrap_or(Moments::Story) };
-        let svg = still.of_scene(&scene, part, moments);
+        let svg = still.draw_scene(&scene, part, moments);
 
         match format {
             OutputFormat::Text => say!("{svg}")?,

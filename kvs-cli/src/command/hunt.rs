@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::value_parser;
-use kvs_lesson::author::is_rust;
+use kvs_lesson::author::is_rust_file;
 use kvs_lesson::library::Library;
 use kvs_process::message::{Call, Traffic};
 use kvs_process::process::NodeId;
@@ -18,7 +18,7 @@ use kvs_process::store::{Claim, ClusterConfig, Fault, Faults, Guarantee};
 use kvs_sim::explore::exhaustive::{Bounds, Exploration, explore};
 use kvs_sim::explore::{CheckTarget, Counterexample, RequestMix, shrink};
 use kvs_sim::schedule::{Schedule, Statement};
-use kvs_sim::search::{Limits, Search, SearchProgress, SearchVerdict, Summary, parse_time, setting};
+use kvs_sim::search::{Limits, Search, SearchProgress, SearchVerdict, Summary, describe_setting, parse_time};
 use kvs_sim::story::Report;
 use serde_json::{Value, json};
 
@@ -204,13 +204,13 @@ impl Arguments {
 
     fn report(&self, found: &Counterexample, search: &Search) -> Report {
         let mut report = if self.keep {
-            Report::of_run(found)
+            Report::from_run(found)
         } else if search.allows_moves() {
             Report::reduced(found)
         } else {
             Report::in_full(found)
         };
-        if let Some(varied_options) = search.hunt.varied_in(found) {
+        if let Some(varied_options) = search.settings.describe_varied_options(found) {
             report.conclusion.push(varied_options);
         }
         report
@@ -218,7 +218,7 @@ impl Arguments {
 
     /// Whether the first argument is a schedule, rather than the name or the source file of a store.
     fn names_schedule(&self) -> bool {
-        self.store == "-" || (self.store.contains(['.', '/']) && !is_rust(&self.store))
+        self.store == "-" || (self.store.contains(['.', '/']) && !is_rust_file(&self.store))
     }
 
     fn random_search(&self, config: ClusterConfig, library: &Library) -> Search {
@@ -226,7 +226,7 @@ impl Arguments {
         let set_by_user: Vec<&str> = self.options.iter().filter_map(|option| option.split('=').next()).collect();
         let mut search = Search::new(config, guarantee.into(), &set_by_user);
 
-        let hunt = &mut search.hunt;
+        let hunt = &mut search.settings;
         if let Some(names) = &self.random.faults {
             hunt.faults =
                 Faults::INJECTABLE.iter().filter(|fault| names.iter().any(|name| name == fault.name())).collect();
@@ -234,7 +234,7 @@ impl Arguments {
         let deletes_percent = deletes.unwrap_or(hunt.workload.deletes_percent);
         let keys = keys.unwrap_or(hunt.workload.keys);
         hunt.workload = RequestMix { moves, keys, reads_percent: reads, deletes_percent };
-        hunt.watches_inside = !self.random.claims_only;
+        hunt.checks_invariants = !self.random.claims_only;
         hunt.checks_progress = !self.random.safety_only;
 
         // An interpreted store is slow, so it keeps the smaller number of runs that `cargo test` would use.
@@ -293,7 +293,7 @@ impl RandomOptions {
             }
             SearchVerdict::Passed(summary) => {
                 if self.faults.is_some() {
-                    check_faults(&summary, search.hunt.faults)?;
+                    check_faults(&summary, search.settings.faults)?;
                 }
                 Ok(report_pass(&summary, elapsed))
             }
@@ -364,8 +364,8 @@ impl ExhaustiveOptions {
             return Err(error(format!("no request was answered in any state, so nothing was tested: {hint}")));
         }
 
-        let setting = setting(config.servers, &self.describe_faults());
-        let mut checked: Vec<String> = config.own_claims().iter().map(Claim::title).collect();
+        let setting = describe_setting(config.servers, &self.describe_faults());
+        let mut checked: Vec<String> = config.strongest_claims().iter().map(Claim::title).collect();
         checked.push("invariants".into());
         let checked = checked.join(", ");
         log_exploration(&explored);
@@ -403,7 +403,7 @@ fn log_exploration(explored: &Exploration<Counterexample>) {
         None if explored.is_complete => "explored all reachable states, no violation found",
         None => "reached the --states limit, no violation found so far",
     };
-    let Exploration { states, steps, deepest, .. } = explored;
+    let Exploration { states, steps, max_depth: deepest, .. } = explored;
     log(format_args!("{states} distinct states, {steps} transitions, at most {deepest} steps deep: {result}"));
 }
 

@@ -177,7 +177,9 @@ impl Arguments {
             };
             for (_, test) in tests {
                 let verdict = match lab.grade(test, &config, seed, runs) {
-                    Ok(summary) => GraderVerdict::Passed { tested: summary.as_ref().map(kvs_lesson::lab::tested) },
+                    Ok(summary) => {
+                        GraderVerdict::Passed { tested: summary.as_ref().map(kvs_lesson::lab::describe_runs) }
+                    }
                     Err(failure) => GraderVerdict::Failed { report: failure.to_string() },
                 };
                 sender.send(Ok(verdict))?;
@@ -219,7 +221,7 @@ impl Arguments {
 }
 
 impl TestGrade {
-    fn new((part, &Test { name, demands, section, .. }): NumberedTest, verdict: GraderVerdict) -> Self {
+    fn new((part, &Test { name, requirement: demands, section, .. }): NumberedTest, verdict: GraderVerdict) -> Self {
         let (tested, report) = match verdict {
             GraderVerdict::Passed { tested } => (tested, None),
             GraderVerdict::Failed { report } => {

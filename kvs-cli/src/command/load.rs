@@ -12,7 +12,7 @@ use serde_json::json;
 
 use super::output::{OutputFormat, Status, progress, say};
 use super::request::ConnectionOptions;
-use crate::client::{Client, connect, discover};
+use crate::client::{BlockingClient, connect, discover};
 use crate::load::{Load, LoadMeasurement};
 use crate::{Result, error, log, print};
 
@@ -82,7 +82,13 @@ fn wait(duration: Duration) {
 }
 
 /// Sends `rate` requests per second, and prints the throughput and the latency.
-fn measure(load: &Load, clients: Vec<Client>, rate: u32, duration: Duration, format: OutputFormat) -> Result<Status> {
+fn measure(
+    load: &Load,
+    clients: Vec<BlockingClient>,
+    rate: u32,
+    duration: Duration,
+    format: OutputFormat,
+) -> Result<Status> {
     let LoadMeasurement { replies_per_second: replies, latency } = load.measure(clients, rate, || wait(duration));
     match (format, latency) {
         (OutputFormat::Json, _) => {
@@ -100,7 +106,7 @@ fn measure(load: &Load, clients: Vec<Client>, rate: u32, duration: Duration, for
 }
 
 /// Runs bank transfers. Succeeds if every transaction that read all accounts saw the same total.
-fn transfer(load: &Load, clients: Vec<Client>, duration: Duration, format: OutputFormat) -> Result<Status> {
+fn transfer(load: &Load, clients: Vec<BlockingClient>, duration: Duration, format: OutputFormat) -> Result<Status> {
     let transfers: Vec<_> = clients.into_iter().map(Load::transfer).collect();
     wait(duration);
     drop(transfers);
@@ -120,7 +126,7 @@ fn transfer(load: &Load, clients: Vec<Client>, duration: Duration, format: Outpu
 }
 
 /// Runs puts and gets, reads every key once more, and prints the history.
-fn record(load: &Load, clients: &mut [Client], duration: Duration, format: OutputFormat) -> Result<Status> {
+fn record(load: &Load, clients: &mut [BlockingClient], duration: Duration, format: OutputFormat) -> Result<Status> {
     thread::scope(|scope| {
         for (number, client) in clients.iter_mut().enumerate() {
             scope.spawn(move || load.send(client, number));

@@ -14,7 +14,7 @@ use kvs_process::store::ClusterConfig;
 use kvs_process::time::Time;
 use kvs_sim::check::explain::Experiment;
 use kvs_sim::check::{Anomaly, LiveCheck, play};
-use kvs_sim::explore::{CheckTarget, Counterexample, RunCheck, first_found, shrink_anomaly, verify};
+use kvs_sim::explore::{CheckTarget, Counterexample, RunCheck, replay_checked, shrink_anomaly, verify};
 use kvs_sim::schedule::{Narration, Schedule, ScheduleOutcome};
 use kvs_sim::story::Report;
 use kvs_sim::{Runner, Trace, describe, export};
@@ -97,7 +97,7 @@ impl Arguments {
             match schedules::load(name, &options, library) {
                 Ok(schedule) => {
                     // A schedule may have a second part, which shows a fix.
-                    for part in schedule.halves() {
+                    for part in schedule.parts() {
                         worst = worst.max(self.replay(name, part, format, library)?);
                     }
                 }
@@ -154,7 +154,7 @@ impl Arguments {
     fn steps(&self, schedule: &Schedule, trace: &Trace, outcome: &ScheduleOutcome) -> Vec<PrintedStep> {
         let names = schedule.names();
         let mut steps = Vec::new();
-        for (at, narration) in &outcome.words {
+        for (at, narration) in &outcome.narration {
             steps.push(PrintedStep { at_us: at.as_us(), is_caption: true, text: caption(narration) });
         }
         for entry in trace.entries().iter().filter(|entry| self.all || entry.is_key_event()) {
@@ -221,7 +221,7 @@ struct SmallRun {
 impl RunFinding {
     fn new(kind: FindingKind, report: &Report, library: &Library) -> Self {
         let lines = |report: &Report| report.to_string().lines().map(String::from).collect();
-        let fixed = report.remedy.as_ref().map(|fix| &fix.experiment);
+        let fixed = report.fix.as_ref().map(|fix| &fix.experiment);
         let small = match (&report.story, report.counterexample.anomaly()) {
             (None, Some(anomaly)) => shrink_anomaly(&report.counterexample.recording, &anomaly),
             _ => None,
@@ -235,7 +235,7 @@ impl RunFinding {
                 .map(|Experiment { recording, at, .. }| format!("{}at {at}\n", Schedule::from_recording(recording))),
             small_run: small.map(|small| SmallRun {
                 schedule: small.schedule().to_string(),
-                sentences: lines(&Report::of_run(&small)),
+                sentences: lines(&Report::from_run(&small)),
             }),
         }
     }
@@ -274,17 +274,17 @@ impl RunFinding {
 fn findings(outcome: &ScheduleOutcome, library: &Library) -> Vec<RunFinding> {
     let _spinner = progress(0, "{spinner} checking the guarantees, {elapsed}");
     let mut check = RunCheck::new(CheckTarget::Claims, &outcome.recording.config).with_invariants(true);
-    let violation = first_found(&mut check, &outcome.recording, outcome.end);
+    let violation = replay_checked(&mut check, &outcome.recording, outcome.end);
     let violation_subject = violation.as_ref().and_then(Counterexample::anomaly).map(|anomaly| anomaly.subject);
 
     let mut findings = Vec::new();
     if let Some(violation) = &violation {
-        findings.push(RunFinding::new(FindingKind::Violation, &Report::of_run(violation), library));
+        findings.push(RunFinding::new(FindingKind::Violation, &Report::from_run(violation), library));
     }
     if let Some(anomaly) = first_anomaly(outcome)
         && Some(anomaly.subject) != violation_subject
     {
-        let report = Report::of_anomaly(&outcome.recording, &anomaly);
+        let report = Report::from_anomaly(&outcome.recording, &anomaly);
         findings.push(RunFinding::new(FindingKind::Anomaly, &report, library));
     }
     if violation.is_none() && !check.out_of_budget().is_empty() {
@@ -302,7 +302,7 @@ fn findings(outcome: &ScheduleOutcome, library: &Library) -> Vec<RunFinding> {
 /// one for long runs.
 fn first_anomaly(ScheduleOutcome { recording, history, end, .. }: &ScheduleOutcome) -> Option<Anomaly> {
     if history.operations().len() <= SHORT_RUN_OPERATIONS_MAX {
-        return Anomaly::first(recording, *end, Budget::GLANCE);
+        return Anomaly::first(recording, *end, Budget::QUICK);
     }
 
     let mut check = LiveCheck::new(&recording.config);

@@ -5,7 +5,7 @@
 
 use std::path::{Path, PathBuf};
 
-use kvs_lesson::author::is_rust;
+use kvs_lesson::author::is_rust_file;
 use kvs_lesson::library::Library;
 use kvs_process::data::quotes::in_quotes;
 use kvs_process::store::Store;
@@ -54,7 +54,7 @@ fn is_file(name: &str) -> bool {
 
 /// Returns the text of the schedule that an argument names.
 pub(super) fn read(name: &str, library: &Library) -> Result<String> {
-    if is_rust(name) {
+    if is_rust_file(name) {
         // Fail right away if the store can't be loaded.
         source::store(name, library)?;
         return Ok(format!("zoo {}\n{PUT_AND_GET}", in_quotes(name)));
@@ -91,7 +91,7 @@ fn for_terminal(opening: &str) -> String {
 /// Like [`read`], but also loads the files that the schedule refers to, so that the result can be parsed.
 pub(super) fn read_and_link(name: &str, library: &Library) -> Result<String> {
     let mut source = ScheduleSource::new(Path::new(name), read(name, library)?);
-    if is_rust(name) {
+    if is_rust_file(name) {
         // The generated schedule contains the whole path, which must not be resolved against the file's own folder.
         source.folders.clear();
     }

@@ -15,7 +15,7 @@ use kvs_process::store::{Catalog, ClusterConfig, Names};
 use serde_json::json;
 
 use super::output::{BOLD, OutputFormat, Status, paint, say, warn};
-use crate::cluster::{Cluster, Settings};
+use crate::cluster::{ClusterSettings, LocalCluster};
 use crate::encryption::Secret;
 use crate::maelstrom::{self, MaelstromWorkload};
 use crate::network::{Addresses, Deployment};
@@ -152,8 +152,8 @@ impl Arguments {
     fn run_cluster(&self, words: &[String], data: &Path, format: OutputFormat, catalog: &Catalog) -> Result<Status> {
         let program = std::env::current_exe().map_err(|why| error(why.to_string()))?;
         let settings =
-            Settings { secret: self.secret.clone(), prints_events: self.events, first_port: self.local.port };
-        let mut cluster = Cluster::spawn(&program, words, self.local.cluster.into(), data, settings, catalog)?;
+            ClusterSettings { secret: self.secret.clone(), prints_events: self.events, first_port: self.local.port };
+        let mut cluster = LocalCluster::spawn(&program, words, self.local.cluster.into(), data, settings, catalog)?;
         wait_for_start(&mut cluster)?;
         self.announce(&cluster, data, format)?;
 
@@ -171,7 +171,7 @@ impl Arguments {
     }
 
     /// Prints where the processes run, which of them must not die, and how to send a request.
-    fn announce(&self, cluster: &Cluster, data: &Path, format: OutputFormat) -> Result<()> {
+    fn announce(&self, cluster: &LocalCluster, data: &Path, format: OutputFormat) -> Result<()> {
         let config = cluster.config();
         let addresses = cluster.addresses();
         for (member, address) in addresses.iter().enumerate() {
@@ -222,7 +222,7 @@ fn check_restart(config: &ClusterConfig, data: &Path) -> Result<()> {
 }
 
 /// Waits for all processes to start. If some don't, warns about them, or fails if the store can't run without them.
-fn wait_for_start(cluster: &mut Cluster) -> Result<()> {
+fn wait_for_start(cluster: &mut LocalCluster) -> Result<()> {
     let failures: Vec<_> = (0..cluster.size()).filter_map(|member| cluster.wait_for(member).err()).collect();
     if failures.is_empty() {
         return Ok(());

@@ -78,7 +78,7 @@ impl ScheduleSource {
 
 /// Looks up a store by name, or loads it with the interpreter if `name` is the path of a Rust file.
 pub(super) fn store(name: &str, library: &Library) -> Result<Store> {
-    if !author::is_rust(name) {
+    if !author::is_rust_file(name) {
         return find_store(name, library.catalog());
     }
     author::load_store(name, &input::read(name)?, library).map_err(|mistake| error(mistake.to_string()))

@@ -10,7 +10,7 @@ use kvs_process::options::{OptionKind, OptionSpec};
 use kvs_process::random::Probability;
 use kvs_process::time::Span;
 use kvs_sim::explore::shrink;
-use kvs_sim::search::setting;
+use kvs_sim::search::describe_setting;
 use serde_json::{Value, json};
 
 use super::input;
@@ -118,7 +118,7 @@ fn describe(config: &StressConfig, report: &StressReport) -> String {
     if config.server_packet_loss != Probability::NEVER {
         faults.push("lost replies");
     }
-    setting(report.recording.config.servers, &faults)
+    describe_setting(report.recording.config.servers, &faults)
 }
 
 fn mean_latency(client: &ClientReport) -> Span {

@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use kvs_lesson::library::Library;
 use kvs_process::store::Store;
-use kvs_sim::explore::survey::{SURVEYED, ScenarioRun, ServedTime, cost, worst};
+use kvs_sim::explore::survey::{SURVEYED_SCENARIOS, ScenarioRun, ServedTime, measure_cost, worst_run};
 use kvs_sim::explore::{FaultScenario, Measurements};
 use serde_json::{Value, json};
 
@@ -63,9 +63,9 @@ impl Arguments {
 fn survey(store: &Store, seeds: &Range<u64>) -> Vec<SurveyRow> {
     let config = store.config();
     let mut rows = Vec::new();
-    for scenario in SURVEYED {
-        if let Some(run) = worst(&config, scenario, seeds.clone()) {
-            rows.push(SurveyRow { scenario, run, cost: cost(&config, scenario, seeds.start) });
+    for scenario in SURVEYED_SCENARIOS {
+        if let Some(run) = worst_run(&config, scenario, seeds.clone()) {
+            rows.push(SurveyRow { scenario, run, cost: measure_cost(&config, scenario, seeds.start) });
         }
     }
     rows
@@ -125,6 +125,6 @@ impl SurveyRow {
     }
 
     fn messages_per_operation(&self) -> Option<f64> {
-        self.cost.tenths_of_messages_an_operation().map(|tenths| tenths as f64 / 10.0)
+        self.cost.messages_per_ten_operations().map(|tenths| tenths as f64 / 10.0)
     }
 }

@@ -11,7 +11,7 @@ use kvs_process::client::ClientOptions;
 use kvs_process::message::Call;
 use kvs_process::model::{KVSOperation, KVSResponse, Key, Outcome, Value};
 use kvs_process::process::NodeId;
-use kvs_process::random::{Choose, Purpose, Stream};
+use kvs_process::random::{Choose, Stream, StreamPurpose};
 use kvs_process::store::{AnyProtocol, ClusterConfig, Guarantee, LinkOptions, OptionError};
 use kvs_process::time::{Span, Time};
 use kvs_sim::check::{CheckedRun, Judge, Proof};
@@ -131,7 +131,7 @@ impl<'a> ServerRunner<'a> {
                 report: ClientReport { name: client.name.clone(), ..ClientReport::default() },
             })
             .collect();
-        let random = Stream::new(seed, Purpose::Workload);
+        let random = Stream::new(seed, StreamPurpose::Workload);
         Self { stress, random, runner, counted: 0, clients }
     }
 

@@ -32,7 +32,7 @@ macro_rules! backends {
             $(
                 #[doc = $about]
                 pub const $NAME: Self = Self {
-                    menu: MenuEntry { type_name: $type_name, about: $about },
+                    menu: MenuEntry { type_name: $type_name, description: $about },
                     store: stores::$store::store,
                     selected_by: $selected_by,
                 };
@@ -75,7 +75,7 @@ impl BackendKind {
         match values {
             ValueKind::KeyValue => config.is_ordered() || ValueKind::from_config(&config) == Some(ValueKind::KeyValue),
             ValueKind::Smr => config.is_ordered(),
-            ValueKind::Versioned => config.takes(OperationKind::ConditionalPut),
+            ValueKind::Versioned => config.supports(OperationKind::ConditionalPut),
             ValueKind::Crdt(_) => config.replication().gossips(),
         }
     }
@@ -124,11 +124,11 @@ impl ValueKind {
     /// Returns the name of the Rust type, and a one-sentence description.
     pub fn menu(self) -> MenuEntry {
         match self {
-            Self::KeyValue => MenuEntry { type_name: "KeyValue", about: "A write replaces the value." },
+            Self::KeyValue => MenuEntry { type_name: "KeyValue", description: "A write replaces the value." },
             Self::Crdt(crdt) => crdt.menu,
-            Self::Smr => MenuEntry { type_name: "KVStoreSMR", about: "Adds batches and subscriptions." },
+            Self::Smr => MenuEntry { type_name: "KVStoreSMR", description: "Adds batches and subscriptions." },
             Self::Versioned => {
-                MenuEntry { type_name: "Versioned", about: "A write names the version that it replaces." }
+                MenuEntry { type_name: "Versioned", description: "A write names the version that it replaces." }
             }
         }
     }
@@ -142,11 +142,11 @@ impl ValueKind {
             return Some(Self::Smr);
         }
         config.values.downcast_ref::<KeyValue>()?;
-        Some(if config.takes(OperationKind::ConditionalPut) { Self::Versioned } else { Self::KeyValue })
+        Some(if config.supports(OperationKind::ConditionalPut) { Self::Versioned } else { Self::KeyValue })
     }
 
     /// Replaces the value type of `config` with this one. The options of the values get their defaults.
-    pub fn put_into(self, config: ClusterConfig) -> ClusterConfig {
+    pub fn apply_to(self, config: ClusterConfig) -> ClusterConfig {
         match self {
             Self::KeyValue | Self::Versioned => config.with_values(KeyValue::default()),
             Self::Crdt(crdt) => config.with_values(crdt),
@@ -168,7 +168,7 @@ pub struct Composition {
 
 impl Composition {
     /// Returns the parts of a store. None if one of them isn't built in.
-    pub fn of(config: &ClusterConfig) -> Option<Self> {
+    pub fn from_config(config: &ClusterConfig) -> Option<Self> {
         if config.custom.has_own_storage || config.custom.router.is_some() {
             return None;
         }
@@ -179,7 +179,7 @@ impl Composition {
 
     /// Returns the store that `KVSServer::new` builds from these parts. It may not be [valid](ClusterConfig::validate).
     pub fn config(self) -> ClusterConfig {
-        let unsharded = self.values.put_into(self.backend.config());
+        let unsharded = self.values.apply_to(self.backend.config());
         match self.shards {
             Some(shards) => unsharded.in_shards(shards),
             None => unsharded,
@@ -199,13 +199,13 @@ impl Composition {
         if matches!(self.values, ValueKind::Crdt(_))
             && matches!(ValueKind::from_config(&config), Some(ValueKind::Crdt(_)))
         {
-            config = self.values.put_into(config);
+            config = self.values.apply_to(config);
         }
         if let Some(shards) = self.shards {
             config.set("shards", &format!("{shards}")).ok()?;
         }
 
-        (Self::of(&config) == Some(self)).then_some(config)
+        (Self::from_config(&config) == Some(self)).then_some(config)
     }
 
     /// Finds the store in `catalog` that needs the fewest changed options to consist of these parts, and returns it

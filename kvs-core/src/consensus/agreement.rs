@@ -72,7 +72,7 @@ pub trait AgreementProgress: Send + Sync + 'static {
     }
 
     /// Returns where to send the reply to a request that the client sent to a different server.
-    fn unasked(&self) -> ReplyRoute<'_> {
+    fn reply_route(&self) -> ReplyRoute<'_> {
         ReplyRoute::Discarded
     }
 }

@@ -7,7 +7,7 @@ use kvs_process::disk::{Disk, Honesty};
 use kvs_process::message::{Message, PeerMessage, Timer};
 use kvs_process::model::{ClientId, KVSOperation, Key, MachineState, Request, RequestId, Seen, Value, VectorClock};
 use kvs_process::options::{OptionSpec, Options, switched_off};
-use kvs_process::process::{ClockReadings, Detached, Effect, Host, NodeId, SendWhen};
+use kvs_process::process::{ClockReadings, DetachedNode, Effect, Host, NodeId, SendWhen};
 use kvs_process::random::Choose;
 use kvs_process::time::{Instant, Time};
 
@@ -56,7 +56,7 @@ impl Default for TestHost {
 
 impl TestHost {
     /// Creates a host that skips the safety rules that are switched off in `options`.
-    pub(crate) fn following(options: &dyn Options) -> Self {
+    pub(crate) fn with_options(options: &dyn Options) -> Self {
         Self { rules_off: switched_off(options), ..Self::default() }
     }
 
@@ -69,7 +69,7 @@ impl TestHost {
         let mut choices = AlwaysZero;
         let clocks = ClockReadings { now: self.now, ..ClockReadings::default() };
         let disk = &mut self.disk;
-        let mut detached = Detached::new(self.rules_off.clone());
+        let mut detached = DetachedNode::new(self.rules_off.clone());
         let cx = detached.context(
             Host { me: ME, incarnation: 0, clocks, effects: &mut effects, disk, choices: &mut choices },
             |message, _| Message::Peer(PeerMessage::new(message, A::describe)),

@@ -18,7 +18,7 @@ mod set;
 
 use alloc::vec::Vec;
 
-use kvs_process::model::{Crdt, Stored, Value, VectorClock, Workload};
+use kvs_process::model::{Crdt, StoredCrdt, Value, VectorClock, Workload};
 use kvs_process::options::{CLUSTER, OptionSpec, OptionValue, Options};
 use kvs_process::store::{
     CausalityTracking, ClusterConfig, ConflictResolution, InitialState, MenuEntry, Merging, OptionError, ValueType,
@@ -33,50 +33,50 @@ pub const CRDTS: &[CrdtType] = &[
     CrdtType {
         name: "mv-register",
         label: "Conflicting versions (siblings)",
-        menu: MenuEntry { type_name: "Siblings", about: "Keeps all concurrent writes." },
+        menu: MenuEntry { type_name: "Siblings", description: "Keeps all concurrent writes." },
         module: "values",
         is_lattice: true,
-        initial: || Stored::new(Siblings::default()),
+        initial: || StoredCrdt::new(Siblings::default()),
         merging: Merging { resolution: Some(ConflictResolution::Siblings), causality: Some(CausalityTracking::Dots) },
         workload: Workload::Map,
     },
     CrdtType {
         name: "lww",
         label: "Last write wins",
-        menu: MenuEntry { type_name: "LastWriteWins", about: "Keeps the write with the latest timestamp." },
+        menu: MenuEntry { type_name: "LastWriteWins", description: "Keeps the write with the latest timestamp." },
         module: "values",
         is_lattice: true,
-        initial: || Stored::new(LastWriteWins::default()),
+        initial: || StoredCrdt::new(LastWriteWins::default()),
         merging: Merging { resolution: Some(ConflictResolution::Timestamp), causality: None },
         workload: Workload::Map,
     },
     CrdtType {
         name: "lww-wrapper",
         label: "Last arrival wins",
-        menu: MenuEntry { type_name: "LwwWrapper", about: "Keeps the write that arrives last." },
+        menu: MenuEntry { type_name: "LwwWrapper", description: "Keeps the write that arrives last." },
         module: "lattice",
         is_lattice: false,
-        initial: || Stored::new(LwwWrapper::<Option<Value>>::default()),
+        initial: || StoredCrdt::new(LwwWrapper::<Option<Value>>::default()),
         merging: Merging::UNSTATED,
         workload: Workload::Map,
     },
     CrdtType {
         name: "dom-pair",
         label: "Broken merge: clock and value",
-        menu: MenuEntry { type_name: "DomPair", about: "Keeps the values with the greater clock." },
+        menu: MenuEntry { type_name: "DomPair", description: "Keeps the values with the greater clock." },
         module: "lattice",
         is_lattice: false,
-        initial: || Stored::new(DomPair::<VectorClock, SetUnion<Value>>::default()),
+        initial: || StoredCrdt::new(DomPair::<VectorClock, SetUnion<Value>>::default()),
         merging: Merging { resolution: Some(ConflictResolution::Siblings), causality: None },
         workload: Workload::Map,
     },
     CrdtType {
         name: "causal",
         label: "Versions with dependencies",
-        menu: MenuEntry { type_name: "Causal", about: "A value names the writes that it depends on." },
+        menu: MenuEntry { type_name: "Causal", description: "A value names the writes that it depends on." },
         module: "values",
         is_lattice: true,
-        initial: || Stored::new(Causal::default()),
+        initial: || StoredCrdt::new(Causal::default()),
         merging: Merging {
             resolution: Some(ConflictResolution::LogicalOrder),
             causality: Some(CausalityTracking::Dependencies),
@@ -86,30 +86,30 @@ pub const CRDTS: &[CrdtType] = &[
     CrdtType {
         name: "joined-clock",
         label: "Broken merge: joined clocks",
-        menu: MenuEntry { type_name: "JoinedClock", about: "Keeps one value, and joins the clocks." },
+        menu: MenuEntry { type_name: "JoinedClock", description: "Keeps one value, and joins the clocks." },
         module: "lattice",
         is_lattice: false,
-        initial: || Stored::new(JoinedClock::<Option<Value>>::default()),
+        initial: || StoredCrdt::new(JoinedClock::<Option<Value>>::default()),
         merging: Merging { resolution: Some(ConflictResolution::LogicalOrder), causality: None },
         workload: Workload::Map,
     },
     CrdtType {
         name: "set",
         label: "A set that merges",
-        menu: MenuEntry { type_name: "SetUnion<Value>", about: "A set that only grows." },
+        menu: MenuEntry { type_name: "SetUnion<Value>", description: "A set that only grows." },
         module: "lattice",
         is_lattice: true,
-        initial: || Stored::new(SetUnion::<Value>::default()),
+        initial: || StoredCrdt::new(SetUnion::<Value>::default()),
         merging: Merging::UNSTATED,
         workload: Workload::Object(&set::OBJECT),
     },
     CrdtType {
         name: "counter",
         label: "A counter that merges",
-        menu: MenuEntry { type_name: "UpDownCounter", about: "A sum of what each replica has added." },
+        menu: MenuEntry { type_name: "UpDownCounter", description: "A sum of what each replica has added." },
         module: "lattice",
         is_lattice: true,
-        initial: || Stored::new(UpDownCounter::default()),
+        initial: || StoredCrdt::new(UpDownCounter::default()),
         merging: Merging::UNSTATED,
         workload: Workload::Object(&counter::OBJECT),
     },
@@ -129,7 +129,7 @@ pub struct CrdtType {
     /// Whether its merge obeys the laws of lattices. The playground's menu offers only such types.
     pub is_lattice: bool,
     /// Returns the value before the first write.
-    pub initial: fn() -> Stored,
+    pub initial: fn() -> StoredCrdt,
     /// The properties of its merge on which the checks may rely.
     pub merging: Merging,
     /// Whether the store is a map with a register under each key, or a single object.
@@ -138,7 +138,7 @@ pub struct CrdtType {
 
 impl CrdtType {
     /// Returns the type that keeps a `V` under each key, if there is one.
-    pub fn of<V: Crdt>() -> Option<Self> {
+    pub fn for_register<V: Crdt>() -> Option<Self> {
         CRDTS.iter().copied().find(|crdt| crdt.workload.has_keys() && (crdt.initial)().get::<V>().is_some())
     }
 

@@ -9,8 +9,8 @@ use alloc::vec::Vec;
 
 use kvs_process::data::SortedSet;
 use kvs_process::model::{
-    CausalVersion, Crdt, Dependencies, HybridTimestamp, KVSOperation, KVStoreError, Merge, Replica, ReplicaId, Stored,
-    Value, VectorClock,
+    CausalVersion, Crdt, Dependencies, HybridTimestamp, KVSOperation, KVStoreError, Merge, Replica, ReplicaId,
+    StoredCrdt, Value, VectorClock,
 };
 use kvs_process::process::NodeId;
 use kvs_process::random::Random;
@@ -97,7 +97,7 @@ impl Default for LwwContent {
 }
 
 /// Returns the death certificate of a key, if it was deleted and its values are [`LastWriteWins`].
-pub fn certificate_of(stored: &Stored) -> Option<&DeathCertificate> {
+pub fn certificate_of(stored: &StoredCrdt) -> Option<&DeathCertificate> {
     stored.get::<LastWriteWins>()?.certificate()
 }
 

@@ -15,7 +15,7 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use kvs_process::data::SortedMap;
-use kvs_process::model::{Dot, Key, Merge, ReplicaId, Stored, VectorClock};
+use kvs_process::model::{Dot, Key, Merge, ReplicaId, StoredCrdt, VectorClock};
 use kvs_process::process::{Context, Protocol};
 use serde::Serialize;
 
@@ -70,7 +70,7 @@ impl Updates {
     }
 
     /// Records a write of this replica as an update.
-    pub(super) fn record(&mut self, me: ReplicaId, key: &Key, value: Stored) -> Item {
+    pub(super) fn record(&mut self, me: ReplicaId, key: &Key, value: StoredCrdt) -> Item {
         let deps = Arc::new(self.applied.clone());
         let count = self.applied.bump(me);
         let dot = Dot { replica: me, count };

@@ -10,7 +10,7 @@
 use alloc::vec::Vec;
 
 use kvs_process::data::SortedMap;
-use kvs_process::model::{Key, Stored};
+use kvs_process::model::{Key, StoredCrdt};
 use kvs_process::options::{Condition, GOSSIP, SAFETY, choices, options};
 use kvs_process::process::{Context, Mark, NodeId, Protocol, StoreContext};
 use kvs_process::time::{Span, Time};
@@ -138,7 +138,7 @@ impl EpidemicGossip {
                 *activated = cx.wall_clock();
             }
             self.dormant.0.remove(key);
-            store.merge(key, &Stored::new(certificate));
+            store.merge(key, &StoredCrdt::new(certificate));
             cx.mark(AWAKENED, 0);
             self.start_rumor(&item.id);
             return false;
@@ -154,7 +154,7 @@ impl EpidemicGossip {
         self.dormant.0.retain(|key, certificate| {
             let stays = !is_wanted(key);
             if !stays {
-                store.merge(key, &Stored::new(certificate.clone()));
+                store.merge(key, &StoredCrdt::new(certificate.clone()));
             }
             stays
         });
@@ -162,7 +162,7 @@ impl EpidemicGossip {
 
     /// Adapts a value that another shard has handed over. If it is a death certificate that can expire, its lifetime
     /// restarts, and the replicas of this shard become its retention sites. Other values are returned unchanged.
-    pub(crate) fn renew_certificate<R: Protocol>(&self, stored: Stored, cx: &Context<'_, R>) -> Stored {
+    pub(crate) fn renew_certificate<R: Protocol>(&self, stored: StoredCrdt, cx: &Context<'_, R>) -> StoredCrdt {
         let Some(lww) = stored.get::<LastWriteWins>() else { return stored };
         if lww.certificate().is_none_or(|certificate| certificate.retained_by.is_none()) {
             return stored;
@@ -171,7 +171,7 @@ impl EpidemicGossip {
         let mut sites: Vec<NodeId> = self.peers.iter().chain([cx.me()]).collect();
         sites.sort_unstable();
         let certificate = DeathCertificate { activated: cx.wall_clock(), retained_by: Some(sites.into()) };
-        Stored::new(LastWriteWins { value: LwwContent::Deleted(certificate), ..*lww })
+        StoredCrdt::new(LastWriteWins { value: LwwContent::Deleted(certificate), ..*lww })
     }
 
     /// Whether a certificate has expired. Its activation time comes from the wall clock of the replica that deleted the

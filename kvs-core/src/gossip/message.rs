@@ -9,7 +9,7 @@ use alloc::sync::Arc;
 use core::fmt;
 
 use kvs_process::message::{Color, Label, MessageKind, Payload, Routine};
-use kvs_process::model::{Dot, Key, ShownValues, Stored, Value, VectorClock, Write};
+use kvs_process::model::{DisplayValues, Dot, Key, StoredCrdt, Value, VectorClock, Write};
 use serde::{Deserialize, Serialize};
 use strum::{IntoStaticStr, VariantNames};
 
@@ -95,7 +95,7 @@ pub(crate) const KINDS: &[MessageKind] = &[
 
 impl Payload for Message {
     fn carries(&self, write: &Write) -> bool {
-        self.items().iter().any(|item| item.id.key == write.key && write.is_in(&item.value.values()))
+        self.items().iter().any(|item| item.id.key == write.key && write.is_reflected_in(&item.value.values()))
     }
 
     fn replaces(&self, key: &Key, value: &Value) -> bool {
@@ -153,7 +153,7 @@ fn write_items(f: &mut fmt::Formatter<'_>, items: &[Item]) -> fmt::Result {
 
     for (index, item) in items.iter().take(SHOWN_MAX).enumerate() {
         let separator = if index == 0 { "" } else { ", " };
-        write!(f, "{separator}{} = {}", item.id.key, ShownValues(&item.value.values()))?;
+        write!(f, "{separator}{} = {}", item.id.key, DisplayValues(&item.value.values()))?;
     }
     if items.len() > SHOWN_MAX {
         write!(f, " and {} more", items.len() - SHOWN_MAX)?;
@@ -167,14 +167,14 @@ pub struct Item {
     /// The rumor that carries the value. Direct mail and anti-entropy use version 0.
     pub id: RumorId,
     /// The sender's value for the key. With causal delivery, the value at the replica that took the write.
-    pub value: Stored,
+    pub value: StoredCrdt,
     /// With causal delivery: the updates that must be applied before this one.
     pub deps: Option<Arc<VectorClock>>,
 }
 
 impl Item {
     /// Creates an item that isn't part of a rumor.
-    pub fn new(key: &Key, value: &Stored) -> Self {
+    pub fn new(key: &Key, value: &StoredCrdt) -> Self {
         Self { id: RumorId { key: key.clone(), dot: None, version: 0 }, value: value.clone(), deps: None }
     }
 

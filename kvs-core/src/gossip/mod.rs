@@ -27,7 +27,7 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use kvs_process::data::SortedSet;
-use kvs_process::model::{Key, ReplicaId, Stored};
+use kvs_process::model::{Key, ReplicaId, StoredCrdt};
 use kvs_process::process::{Context, Event, Mark, NodeId, Protocol, StoreContext};
 use kvs_process::status::Field;
 use kvs_process::time::Span;
@@ -192,7 +192,7 @@ impl EpidemicGossip {
     /// new.
     fn apply_item<R: Protocol>(&mut self, item: &Item, store: &mut LatticeKVSCore, cx: &mut Context<'_, R>) -> bool {
         // A value from a real network arrives as bytes, and only the store knows its type.
-        if let Stored::Encoded(_) = item.value {
+        if let StoredCrdt::Encoded(_) = item.value {
             let Some(value) = store.decoded(&item.value) else { return false };
             return self.apply_item(&Item { value, ..item.clone() }, store, cx);
         }

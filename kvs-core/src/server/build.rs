@@ -16,7 +16,7 @@ use crate::storage::{Entries, Group, KVSCore, LatticeKVSCore, Machine};
 
 /// Creates servers that execute requests as they arrive, and their proxy if they have one.
 pub fn direct_servers(config: &ClusterConfig, gossip: Option<&GossipConfig>) -> Vec<Server> {
-    let map = Arc::new(config.first_map());
+    let map = Arc::new(config.initial_shard_map());
     let entries = match config.values.initial_state() {
         InitialState::Crdt(initial) => {
             Entries::Lattice(LatticeKVSCore::new(initial, config.workload(), config.server.timestamps))
@@ -81,6 +81,6 @@ pub fn first_group(config: &ClusterConfig, server: NodeId) -> Option<Group> {
 
     // The timestamp server belongs to no group.
     let servers_in_groups = if config.timestamp_server().is_some() { config.servers - 1 } else { config.servers };
-    let shard = config.home(server)?;
-    Some(Group::new(shards.moves.clone(), servers_in_groups, shard, Arc::new(config.first_map())))
+    let shard = config.home_shard(server)?;
+    Some(Group::new(shards.moves.clone(), servers_in_groups, shard, Arc::new(config.initial_shard_map())))
 }

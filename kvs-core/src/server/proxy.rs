@@ -13,7 +13,7 @@ use kvs_process::data::SortedMap;
 use kvs_process::message::{Message, sharding};
 use kvs_process::model::{ClientId, Request, RequestId};
 use kvs_process::process::{Context, Inspect, NodeId, Process, StoreContext};
-use kvs_process::routing::hash::HashOf;
+use kvs_process::routing::hash::HashInput;
 use kvs_process::routing::map::ShardMap;
 use kvs_process::routing::view::ShardView;
 use kvs_process::status::{ServerRole, ServerStatus};
@@ -25,7 +25,7 @@ use serde::Serialize;
 pub(super) struct ShardProxy {
     /// What is hashed to find the shard of a key.
     #[serde(skip)]
-    hashed: HashOf,
+    hashed: HashInput,
     /// The number of sites. Each shard starts with one replica at each site.
     #[serde(skip)]
     sites: u32,
@@ -100,7 +100,7 @@ impl ShardProxy {
 
     fn learn_view(&mut self, view: &Arc<ShardView>) {
         if self.map_of(view.epoch).is_none() {
-            self.maps.push(self.maps[0].of(view.clone()).into());
+            self.maps.push(self.maps[0].with_view(view.clone()).into());
         }
     }
 

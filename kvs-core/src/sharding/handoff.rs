@@ -8,7 +8,7 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use kvs_process::data::to_bytes;
-use kvs_process::message::sharding::{Message, Parcel, RESEND, Timer};
+use kvs_process::message::sharding::{Message, Parcel, RESEND_INTERVAL, Timer};
 use kvs_process::model::Key;
 use kvs_process::process::{NodeId, StoreContext};
 use kvs_process::routing::view::ShardName;
@@ -57,7 +57,7 @@ impl Sharding {
         let is_done =
             self.waiting_for.is_empty() && self.unacknowledged.keys().all(|node| self.is_in_lost_shard(*node));
         if !is_done {
-            cx.set_timer(Timer::Handoff, RESEND);
+            cx.set_timer(Timer::Handoff, RESEND_INTERVAL);
         }
         if has_given_up {
             let has_dropped = self.drop_handed_over();

@@ -55,7 +55,7 @@ pub const WRONG_SHARD: Mark = Mark("wrong shard: request rejected");
 /// A request was forwarded to the shard that owns its key.
 pub const FORWARDED: Mark = Mark("wrong shard: request forwarded");
 /// A request waits for a key that has not been handed over yet.
-pub const COMING: Mark = Mark("request waits: its key has not arrived yet");
+pub const AWAITS_HANDOFF: Mark = Mark("request waits: its key has not arrived yet");
 /// A server has entered a new view.
 pub const INSTALLED: Mark = Mark("installs a new shard map");
 /// A server has deleted keys after handing them over.
@@ -71,7 +71,7 @@ pub enum Ownership {
     /// This server owns the key and has it.
     Here,
     /// This server owns the key but still waits for the handoff.
-    Coming,
+    Incoming,
     /// Another shard owns the key.
     Elsewhere,
 }
@@ -254,7 +254,7 @@ impl Sharding {
             let old_owner = before.shard_of(key);
             !old_owner.nodes.contains(&self.me) && self.waiting_for.contains(&old_owner.name)
         });
-        if is_coming || self.is_in_lost_shard(self.me) { Ownership::Coming } else { Ownership::Here }
+        if is_coming || self.is_in_lost_shard(self.me) { Ownership::Incoming } else { Ownership::Here }
     }
 
     /// Returns the servers of this server's shard, or only this server if it belongs to no shard.

@@ -13,7 +13,7 @@ use kvs_process::process::{NodeId, StoreContext, SyncContext};
 use kvs_process::routing::view::ShardView;
 use kvs_process::store::component::sharding::{Misrouted, UNFENCED};
 
-use super::{COMING, Cx, FORWARDED, Forwarded, HostState, Ownership, Sharding, WRONG_SHARD};
+use super::{AWAITS_HANDOFF, Cx, FORWARDED, Forwarded, HostState, Ownership, Sharding, WRONG_SHARD};
 
 /// Who has sent a request to this server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -57,8 +57,8 @@ impl Sharding {
                 }
                 ShardAdmission::Execute
             }
-            Ownership::Coming => {
-                cx.mark(COMING, u64::from(request.id.sequence));
+            Ownership::Incoming => {
+                cx.mark(AWAITS_HANDOFF, u64::from(request.id.sequence));
                 ShardAdmission::Wait
             }
             Ownership::Elsewhere if !self.may_forward(request, source) => {
@@ -102,7 +102,7 @@ impl Sharding {
 
     /// Whether a request must wait for keys that have not been handed over yet.
     pub(crate) fn awaits_handoff(&self, request: &Request, source: RequestSource) -> bool {
-        self.request_ownership(request, source) == Ownership::Coming
+        self.request_ownership(request, source) == Ownership::Incoming
     }
 
     /// Handles a refusal from a server to which a request was forwarded. Returns the request if the refusal is final.
@@ -159,9 +159,9 @@ impl Sharding {
             // Values that can be merged may be written before the handoff arrives. They are merged with it later.
             false
         } else {
-            any_key_is(Ownership::Coming)
+            any_key_is(Ownership::Incoming)
         };
-        if waits { Ownership::Coming } else { Ownership::Here }
+        if waits { Ownership::Incoming } else { Ownership::Here }
     }
 
     /// Whether this server has owned a key without interruption since an epoch. If the key has moved away and back,

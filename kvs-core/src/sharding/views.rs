@@ -55,7 +55,7 @@ impl Sharding {
         let count = self.known.len();
         for view in views {
             if view.epoch == self.newest_map().view().epoch + 1 {
-                self.known.push(self.map.of(view.clone()).into());
+                self.known.push(self.map.with_view(view.clone()).into());
             }
         }
         self.known.len() > count
@@ -83,7 +83,7 @@ impl Sharding {
         self.unacknowledged.clear();
         if let Some(old_shard) = before.view().shard_of(self.me) {
             for node in self.map.view().nodes() {
-                if node != self.me && self.map.sources(&before, node).contains(&old_shard.name) {
+                if node != self.me && self.map.handoff_sources(&before, node).contains(&old_shard.name) {
                     self.unacknowledged.insert(node, 0);
                 }
             }
@@ -118,7 +118,7 @@ impl Sharding {
     /// Returns the shards that hand over keys to this server in the current view.
     pub(super) fn sources(&self) -> SortedSet<ShardName> {
         let Some(before) = self.previous_map() else { return SortedSet::new() };
-        let mut sources = self.map.sources(before, self.me);
+        let mut sources = self.map.handoff_sources(before, self.me);
         sources.retain(|shard| !self.is_lost(shard, before.view().epoch));
         sources
     }

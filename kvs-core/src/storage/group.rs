@@ -125,7 +125,7 @@ impl Group {
 
     /// Switches to the next shard map, and works out which groups it must exchange keys with.
     pub(super) fn enter(&mut self, view: Arc<ShardView>) {
-        let next = Arc::new(self.map.of(view));
+        let next = Arc::new(self.map.with_view(view));
         self.before = core::mem::replace(&mut self.map, next);
 
         let view = self.map.view();
@@ -141,7 +141,7 @@ impl Group {
     /// Returns the shards of the previous map from which `shard` receives keys.
     fn sources_of(&self, shard: &Shard) -> SortedSet<ShardName> {
         match shard.nodes.first() {
-            Some(node) => self.map.sources(&self.before, *node),
+            Some(node) => self.map.handoff_sources(&self.before, *node),
             None => SortedSet::new(),
         }
     }
@@ -153,8 +153,8 @@ impl Group {
 
     pub(super) fn install(&mut self, snapshot: &GroupSnapshot) {
         let GroupSnapshot { view, before, waiting_for, leaving } = snapshot.clone();
-        self.before = self.map.of(before).into();
-        self.map = self.map.of(view).into();
+        self.before = self.map.with_view(before).into();
+        self.map = self.map.with_view(view).into();
         self.waiting_for = waiting_for;
         self.leaving = leaving;
     }

@@ -1,6 +1,6 @@
 //! The store of a replica that merges values instead of ordering writes.
 //!
-//! Each key has a mergeable state ([`Stored`]). A client's write produces a new state, which is then merged in just
+//! Each key has a mergeable state ([`StoredCrdt`]). A client's write produces a new state, which is then merged in just
 //! like a state from another replica. The store also maintains the logical clocks that new writes are stamped with.
 //!
 //! Most stores are maps. Some hold a single *object*, such as a counter or a set, whose requests name no key. The
@@ -13,7 +13,7 @@ use core::sync::atomic::Ordering::Relaxed;
 
 use kvs_process::data::{SortedMap, SortedSet};
 use kvs_process::model::{
-    Clocks, HybridTimestamp, KVSOperation, KVStoreError, Key, Merge, ObjectType, Replica, Stored, Value, Workload,
+    Clocks, HybridTimestamp, KVSOperation, KVStoreError, Key, Merge, ObjectType, Replica, StoredCrdt, Value, Workload,
 };
 use kvs_process::status::MergedValues;
 use kvs_process::store::component::server::Timestamps;
@@ -29,7 +29,7 @@ pub struct LatticeKVSCore {
     only_key: Option<Key>,
     /// The value of a key before its first write. All values have its type.
     #[serde(skip)]
-    initial: Stored,
+    initial: StoredCrdt,
     entries: SortedMap<Key, Digested>,
     #[serde(skip)]
     timestamps: Timestamps,
@@ -42,7 +42,7 @@ pub struct LatticeKVSCore {
 
 impl LatticeKVSCore {
     /// Creates an empty store, in which each key has the `initial` value before its first write.
-    pub fn new(initial: Stored, workload: Workload, timestamps: Timestamps) -> Self {
+    pub fn new(initial: StoredCrdt, workload: Workload, timestamps: Timestamps) -> Self {
         let only_key = workload.object().map(ObjectType::key);
         Self { only_key, initial, entries: SortedMap::new(), timestamps, clocks: Clocks::default(), changed: None }
     }
@@ -90,12 +90,12 @@ impl LatticeKVSCore {
 
     /// Converts a state to this store's value type. States from a disk or a real network arrive as bytes, and are
     /// decoded here. Returns None if the state has a different type.
-    pub(crate) fn decoded(&self, stored: &Stored) -> Option<Stored> {
+    pub(crate) fn decoded(&self, stored: &StoredCrdt) -> Option<StoredCrdt> {
         self.initial.decoded(stored)
     }
 
     /// Advances the clock, so that later writes get a later timestamp than this value.
-    pub(crate) fn observe(&mut self, other: &Stored) {
+    pub(crate) fn observe(&mut self, other: &StoredCrdt) {
         if let Some(timestamp) = other.timestamp() {
             self.advance_clock(timestamp);
         }
@@ -121,7 +121,7 @@ impl LatticeKVSCore {
     }
 
     /// Merges a state from another replica. Returns whether the stored state changed.
-    pub fn merge(&mut self, key: &Key, other: &Stored) -> bool {
+    pub fn merge(&mut self, key: &Key, other: &StoredCrdt) -> bool {
         let mine = self.get(key);
         if mine.is_some_and(|mine| mine.is_same(other)) {
             return false;
@@ -158,13 +158,13 @@ impl LatticeKVSCore {
     }
 
     /// Removes a key without leaving a tombstone.
-    pub(crate) fn forget(&mut self, key: &Key) -> Option<Stored> {
+    pub(crate) fn forget(&mut self, key: &Key) -> Option<StoredCrdt> {
         self.record_change(key);
         self.entries.remove(key).map(|entry| entry.stored)
     }
 
     /// Returns the state of a key.
-    pub fn get(&self, key: &Key) -> Option<&Stored> {
+    pub fn get(&self, key: &Key) -> Option<&StoredCrdt> {
         self.entries.get(key).map(|entry| &entry.stored)
     }
 
@@ -178,21 +178,21 @@ impl LatticeKVSCore {
     }
 
     /// Iterates over all entries in key order, deleted keys included.
-    pub fn iter(&self) -> impl Iterator<Item = (&Key, &Stored)> {
+    pub fn iter(&self) -> impl Iterator<Item = (&Key, &StoredCrdt)> {
         self.entries.iter().map(|(key, entry)| (key, &entry.stored))
     }
 }
 
 impl MergedValues for LatticeKVSCore {
-    fn get(&self, key: &Key) -> Option<&Stored> {
+    fn get(&self, key: &Key) -> Option<&StoredCrdt> {
         self.get(key)
     }
 
-    fn iter(&self) -> Box<dyn Iterator<Item = (&Key, &Stored)> + '_> {
+    fn iter(&self) -> Box<dyn Iterator<Item = (&Key, &StoredCrdt)> + '_> {
         Box::new(self.iter())
     }
 
-    fn visible(&self) -> Box<dyn Iterator<Item = (&Key, &Stored)> + '_> {
+    fn visible(&self) -> Box<dyn Iterator<Item = (&Key, &StoredCrdt)> + '_> {
         let expires = |stored| crdt::certificate_of(stored).is_some_and(|deleted| deleted.retained_by.is_some());
         Box::new(self.iter().filter(move |(_, stored)| !expires(stored)))
     }
@@ -205,7 +205,7 @@ impl MergedValues for LatticeKVSCore {
 #[derive(Debug, Serialize)]
 #[serde(transparent)]
 struct Digested {
-    stored: Stored,
+    stored: StoredCrdt,
     /// [`Self::NOT_COMPUTED`] until the first use.
     #[serde(skip)]
     digest: AtomicU64,
@@ -214,7 +214,7 @@ struct Digested {
 impl Digested {
     const NOT_COMPUTED: u64 = 0;
 
-    fn new(stored: Stored) -> Self {
+    fn new(stored: StoredCrdt) -> Self {
         Self { stored, digest: AtomicU64::new(Self::NOT_COMPUTED) }
     }
 

@@ -57,13 +57,15 @@ impl TransactionClient {
                 }
                 NextAction::Report(id, outcome) => {
                     let next = self.coordinator.next_action(cx.now());
-                    self.bank.continue_transfer(&outcome, connection.waiting());
+                    self.bank.continue_transfer(&outcome, connection.waiting_calls_mut());
                     connection.report(id, outcome, cx);
                     next
                 }
                 NextAction::Idle => {
                     let refuses_begin = self.coordinator.refuses_begin();
-                    let Some(next_call) = self.bank.next_call(connection.waiting(), refuses_begin) else { return };
+                    let Some(next_call) = self.bank.next_call(connection.waiting_calls_mut(), refuses_begin) else {
+                        return;
+                    };
                     call = next_call;
                     let request = connection.announce(call.op.clone(), cx);
                     self.coordinator.start_operation(request.id, request.op.clone());
@@ -76,7 +78,7 @@ impl TransactionClient {
 
 impl ClientLibrary for TransactionClient {
     fn start(&mut self, connection: &mut Connection, cx: &mut Context<'_, ClientNode>) {
-        if let Some(call) = connection.waiting().front().cloned() {
+        if let Some(call) = connection.waiting_calls_mut().front().cloned() {
             self.drive(NextAction::Idle, call, connection, cx);
         }
     }

@@ -79,7 +79,7 @@ mod tests {
     use kvs_process::message::Message;
     use kvs_process::model::{ClientId, RequestId};
     use kvs_process::process::{ClockReadings, Event, Host, Server};
-    use kvs_process::random::{Purpose, Stream};
+    use kvs_process::random::{Stream, StreamPurpose};
     use kvs_process::time::{Instant, Time};
 
     use super::*;
@@ -88,7 +88,7 @@ mod tests {
     #[test]
     fn no_timestamp_is_given_out_twice_whenever_the_server_crashes() {
         let mut disk = Arc::new(Disk::new(Honesty::Honest));
-        let mut random = Stream::new(1, Purpose::Workload);
+        let mut random = Stream::new(1, StreamPurpose::Workload);
         let clocks = ClockReadings { now: Instant::START, wall: Time::ZERO };
         let mut last = 0;
         for between_crashes in 0..=2 * RESERVATION_SIZE + 1 {

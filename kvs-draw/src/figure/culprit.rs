@@ -91,7 +91,7 @@ pub(super) fn missed_write(run: RunView<'_>) -> Option<(usize, &Operation)> {
         .take(SEARCH_LIMIT)
         .find(|(_, operation)| operation.op().writes(key) && was_confirmed(operation))?;
 
-    let is_missed = !Write::of(write.op(), key)?.is_in(found);
+    let is_missed = !Write::from_op(write.op(), key)?.is_reflected_in(found);
     is_missed.then_some((number, write))
 }
 

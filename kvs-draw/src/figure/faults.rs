@@ -7,7 +7,7 @@ use kvs_process::process::NodeId;
 use kvs_process::time::Span;
 use kvs_sim::{Input, Links};
 
-use super::{RunView, duration};
+use super::{RunView, format_duration};
 use crate::player::Stamp;
 
 /// How many of the latest inputs are searched for faults.
@@ -72,7 +72,7 @@ fn fault_begun_by(run: RunView<'_>, index: usize) -> Option<FaultSpan<'_>> {
         Input::Pause(node) => (FaultTarget::Node(*node), "paused".into()),
         // A delay or an offset of zero only ends an earlier fault.
         Input::Slow { node, by } if *by > Span::ZERO => {
-            (FaultTarget::Node(*node), format!("slow: +{} a message", duration(by.as_us())))
+            (FaultTarget::Node(*node), format!("slow: +{} a message", format_duration(by.as_us())))
         }
         Input::Clock { node, offset_us } if *offset_us != 0 => (FaultTarget::Node(*node), describe_clock(*offset_us)),
         _ => return None,
@@ -106,7 +106,7 @@ fn is_ended_by(fault: &Input, later: &Input) -> bool {
 /// Describes the offset of a clock, as in `clock 35 ms behind`.
 pub(super) fn describe_clock(offset_us: i64) -> String {
     let direction = if offset_us < 0 { "behind" } else { "ahead" };
-    format!("clock {} {direction}", duration(offset_us.unsigned_abs()))
+    format!("clock {} {direction}", format_duration(offset_us.unsigned_abs()))
 }
 
 fn describe_cut(run: RunView<'_>, links: &Links) -> String {

@@ -8,7 +8,7 @@ use kvs_process::process::NodeId;
 
 use super::canvas::{Canvas, MARGIN, START};
 use super::versions::{latest_key, writes_at};
-use super::{RunView, count};
+use super::{RunView, floor_to_usize};
 use crate::geometry::point;
 use crate::player::{RecordedState, StoredValue};
 
@@ -41,7 +41,7 @@ pub(super) fn draw(run: RunView<'_>, canvas: &mut Canvas) -> f64 {
     };
 
     let room = run.options.height - TITLE_HEIGHT;
-    let rows = generations.min(count(room / ROW_HEIGHT_MIN).max(ROWS_MIN));
+    let rows = generations.min(floor_to_usize(room / ROW_HEIGHT_MIN).max(ROWS_MIN));
     let row_height = (room / rows as f64).clamp(ROW_HEIGHT_MIN, ROW_HEIGHT_MAX);
     let figure = LineageFigure { run, versions, first_generation: generations - rows, row_height, width: canvas.width };
 

@@ -32,7 +32,7 @@ use kvs_process::time::Time;
 
 use self::canvas::{Canvas, MARGIN, NOTE_HEIGHT};
 pub use self::diagram::{
-    Axis, Circle, Controls, MoveOptions, StepCursor, Stop, Tone, TurnedPages, draw_margins, is_plain,
+    Axis, Circle, CircleTone, Controls, CursorStop, MoveOptions, StepCursor, TurnedPages, draw_margins, is_plain_mark,
 };
 pub use self::offer::{Offer, WaitingMessage};
 use self::run_view::{OutcomeLabel, RunView, SEARCH_LIMIT, restarted};
@@ -57,7 +57,7 @@ pub struct FigureOptions<'a> {
     pub notes: &'a [FigureNote<'a>],
     /// How far the reader has dragged a spare server toward the hash ring, in pixels to the right and down. None if
     /// the reader may not add servers.
-    pub spare: Option<(f64, f64)>,
+    pub spare_drag: Option<(f64, f64)>,
     /// Whether the figure is exported to a file, in which case it needn't fit a screen, and has no animations.
     pub is_file: bool,
     /// The names of the fields that the space-time diagram shows for each server. If empty, it picks them itself.
@@ -78,7 +78,7 @@ impl FigureOptions<'_> {
             height,
             hidden: &[],
             notes: &[],
-            spare: None,
+            spare_drag: None,
             is_file: false,
             card: &[],
             circle: None,
@@ -181,12 +181,12 @@ pub fn to_svg(figure: Figure, player: &Player, options: &FigureOptions<'_>) -> S
 
 /// Rounds down to an integer. Negative numbers and NaN become 0.
 #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "the cast saturates")]
-pub fn count(number: f64) -> usize {
+pub fn floor_to_usize(number: f64) -> usize {
     number as usize
 }
 
 /// Formats microseconds for a label: `35 ms`, `2.45 s`.
-pub fn duration(us: u64) -> String {
+pub fn format_duration(us: u64) -> String {
     let ms = us / 1_000;
     if ms < 1_000 {
         return format!("{ms} ms");

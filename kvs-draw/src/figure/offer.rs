@@ -27,7 +27,7 @@ pub struct WaitingMessage {
     /// The name by which a move refers to the message.
     pub name: MessageName,
     /// The text that the figure shows for the message.
-    pub words: String,
+    pub label: String,
     /// The ballot of the message, or the term in which it was sent.
     pub term: Option<Term>,
     /// Whether the receiver would neither change its state nor send anything.

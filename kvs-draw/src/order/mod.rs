@@ -36,7 +36,7 @@ pub enum OrderStatus {
     /// The reader has found an order, or has correctly claimed that there is none.
     Solved,
     /// The reader has asked for the solution.
-    Shown,
+    SolutionShown,
 }
 
 /// An action of the reader. Bars are identified by the index of their operation in the history.
@@ -51,11 +51,11 @@ pub enum OrderMove {
     /// Moves a bar's point to the right, past the nearest point that it may pass.
     Later(usize),
     /// Switches to the [`ClientOrder`] with this index.
-    Turn(usize),
+    SelectClient(usize),
     /// Claims that no order exists.
-    Deny,
+    ClaimNoOrder,
     /// Asks for the solution.
-    Show,
+    ShowSolution,
 }
 
 /// The state of one client's order, under a guarantee that lets each client see a different order.
@@ -86,13 +86,13 @@ impl OrderGame {
     }
 
     /// Returns how far the reader has come.
-    pub fn outcome(&self) -> OrderStatus {
+    pub fn status(&self) -> OrderStatus {
         self.status
     }
 
     /// Whether the reader has solved the puzzle, or has seen its solution.
     pub fn is_over(&self) -> bool {
-        matches!(self.status, OrderStatus::Solved | OrderStatus::Shown)
+        matches!(self.status, OrderStatus::Solved | OrderStatus::SolutionShown)
     }
 
     /// Whether a valid order exists, according to the consistency checker.
@@ -101,12 +101,12 @@ impl OrderGame {
     }
 
     /// Whether the points, as they are now, explain every read.
-    pub fn is_legal(&self) -> bool {
+    pub fn is_valid(&self) -> bool {
         self.arrangements.iter().all(|arrangement| arrangement.is_valid(&self.puzzle))
     }
 
     /// Lists the clients that have an order of their own. The list is empty if all clients share one order.
-    pub fn readers(&self) -> Vec<ClientOrder<'_>> {
+    pub fn client_orders(&self) -> Vec<ClientOrder<'_>> {
         let mut orders = Vec::new();
         for arrangement in &self.arrangements {
             if let Some(lane) = arrangement.owner {
@@ -118,7 +118,7 @@ impl OrderGame {
     }
 
     /// Returns the index of the selected [`ClientOrder`].
-    pub fn shown(&self) -> usize {
+    pub fn selected(&self) -> usize {
         self.selected
     }
 
@@ -128,7 +128,7 @@ impl OrderGame {
     }
 
     /// Describes the first read that the selected order doesn't explain.
-    pub fn complaint(&self) -> Option<String> {
+    pub fn describe_wrong_read(&self) -> Option<String> {
         let position = self.arrangement().first_wrong_read(&self.puzzle)?;
         let read = &self.puzzle.bars[self.order()[position]];
         let name = &self.puzzle.lanes[read.lane].name;
@@ -148,11 +148,11 @@ impl OrderGame {
             OrderMove::Drag(bar, fraction) => arrangement.drag(bar, fraction, &self.puzzle),
             OrderMove::Earlier(bar) => arrangement.move_earlier(bar, &self.puzzle),
             OrderMove::Later(bar) => arrangement.move_later(bar, &self.puzzle),
-            OrderMove::Turn(index) => self.selected = index.min(self.arrangements.len() - 1),
-            OrderMove::Deny => self.claim_no_order(),
-            OrderMove::Show => self.show_solution(),
+            OrderMove::SelectClient(index) => self.selected = index.min(self.arrangements.len() - 1),
+            OrderMove::ClaimNoOrder => self.claim_no_order(),
+            OrderMove::ShowSolution => self.show_solution(),
         }
-        if !self.is_over() && action != OrderMove::Deny && self.is_legal() {
+        if !self.is_over() && action != OrderMove::ClaimNoOrder && self.is_valid() {
             self.status = OrderStatus::Solved;
         }
     }
@@ -171,6 +171,6 @@ impl OrderGame {
                 self.selected = index;
             }
         }
-        self.status = OrderStatus::Shown;
+        self.status = OrderStatus::SolutionShown;
     }
 }

@@ -77,7 +77,7 @@ impl OrderPuzzle {
     /// must also lead to the same verdict as the consistency checker. They may not if a value is written twice, or if
     /// a client continues after a write that got no reply.
     pub fn new(task: &OrderTask, player: &Player) -> Option<Self> {
-        let run = player.run()?;
+        let run = player.checked_run()?;
         let operations = run.history.operations();
         if !(2..=BARS_MAX).contains(&operations.len()) {
             return None;
@@ -104,8 +104,8 @@ impl OrderPuzzle {
 
         // Solve the puzzle once, to see whether the game agrees with the checker.
         let mut game = OrderGame::new(puzzle);
-        game.play(OrderMove::Show);
-        (game.is_legal() == game.has_order()).then_some(game.puzzle)
+        game.play(OrderMove::ShowSolution);
+        (game.is_valid() == game.has_order()).then_some(game.puzzle)
     }
 
     /// Adds a bar that has no place yet. Returns None if the game can't show this kind of operation.

@@ -51,17 +51,17 @@ pub(super) struct ClaimCheck {
 
 impl Player {
     /// Sets which anomalies count as violations. The default is [`Criterion::SingleCopy`].
-    pub fn set_standard(&mut self, criterion: Criterion) {
+    pub fn set_criterion(&mut self, criterion: Criterion) {
         self.settings.criterion = criterion;
     }
 
     /// Sets whether the run pauses at violations, such as a wrong answer or a lost write. By default, it doesn't.
-    pub fn set_stops(&mut self, pauses: bool) {
+    pub fn set_pauses_at_violations(&mut self, pauses: bool) {
         self.settings.pauses_at_violations = pauses;
     }
 
     /// The violation at which the run is paused, if any.
-    pub fn broken(&self) -> Option<&ViolationStop> {
+    pub fn violation_stop(&self) -> Option<&ViolationStop> {
         self.violation_stop.as_ref()
     }
 
@@ -77,8 +77,8 @@ impl Player {
 
     /// Returns a time shortly before the violation at which the run is paused: before the client sent the request that
     /// got a wrong answer, or before the write was lost.
-    pub fn before_broken(&self) -> Option<Time> {
-        let Anomaly { kind, subject, at, .. } = self.broken()?.anomaly;
+    pub fn time_before_violation(&self) -> Option<Time> {
+        let Anomaly { kind, subject, at, .. } = self.violation_stop()?.anomaly;
         let began = match self.history().operation(subject) {
             Some(operation) if kind == AnomalyKind::WrongAnswer => operation.called,
             _ => at,
@@ -97,7 +97,7 @@ impl Player {
         self.timeline.step();
 
         let has_paused = self.pause_at_anomaly();
-        Changes { broken: has_paused, ..Changes::TIME_AND_PLAYBACK }
+        Changes { violation: has_paused, ..Changes::TIME_AND_PLAYBACK }
     }
 
     /// Pauses if the last step caused a violation that the reader hasn't played past yet. Returns whether it paused.
@@ -155,8 +155,9 @@ impl Player {
 
         // A very long run no longer has its whole history, but its inputs still show which faults there were.
         let no_history = History::default();
-        let run =
-            self.run().unwrap_or_else(|| CheckedRun::new(config, self.world(), &no_history, 0, self.past_inputs()));
+        let run = self
+            .checked_run()
+            .unwrap_or_else(|| CheckedRun::new(config, self.world(), &no_history, 0, self.past_inputs()));
         if !judge.is_claimed(anomaly.guarantee, &run) {
             return false;
         }
@@ -166,7 +167,7 @@ impl Player {
         if !(1..=RECHECKED_OPERATIONS_MAX).contains(&run.operations().len()) {
             return true;
         }
-        let result = judge.judge_only(anomaly.guarantee, &run, Budget::GLANCE);
+        let result = judge.judge_only(anomaly.guarantee, &run, Budget::QUICK);
         result.is_none_or(|result| !matches!(result.verdict, Verdict::Holds))
     }
 }

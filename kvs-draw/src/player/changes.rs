@@ -13,11 +13,11 @@ pub struct Changes {
     /// The run was replaced; the new one may have different nodes.
     pub run: bool,
     /// The player paused because a guarantee was violated.
-    pub broken: bool,
+    pub violation: bool,
 }
 
 impl Changes {
-    const NONE: Self = Self { time: false, playback: false, recording: false, run: false, broken: false };
+    const NONE: Self = Self { time: false, playback: false, recording: false, run: false, violation: false };
     /// Playback started or stopped, or its speed changed, and nothing else did.
     pub const PLAYBACK: Self = Self { playback: true, ..Self::NONE };
     pub(super) const TIME: Self = Self { time: true, ..Self::NONE };
@@ -34,7 +34,7 @@ impl Changes {
             playback: self.playback | next.playback,
             recording: self.recording | next.recording,
             run: self.run | next.run,
-            broken: self.broken | next.broken,
+            violation: self.violation | next.violation,
         }
     }
 

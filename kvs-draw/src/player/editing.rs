@@ -90,7 +90,7 @@ impl Player {
         self.violation_stop = None;
         self.dismissed.retain(|violation| violation.inputs <= index);
         let hit_violation = self.pause_at_violation();
-        Ok(Changes { playback: hit_violation, broken: hit_violation, ..Changes::BRANCH })
+        Ok(Changes { playback: hit_violation, violation: hit_violation, ..Changes::BRANCH })
     }
 
     /// Switches to a recording with different inputs, which may include past ones, and seeks to `time` in it.

@@ -39,14 +39,14 @@ pub(super) struct FollowState {
 
 /// The request that the player follows, as of the current moment.
 #[derive(Clone, Copy)]
-pub struct Followed<'a> {
+pub struct FollowedRequest<'a> {
     /// The whole path, including the steps that are still to come.
     pub path: &'a RequestPath,
     /// The index of the step that is shown, or the number of steps if the conclusion is shown.
     pub position: usize,
 }
 
-impl<'a> Followed<'a> {
+impl<'a> FollowedRequest<'a> {
     /// Returns the step that is shown. None after the last one.
     pub fn step(self) -> Option<&'a PathStep> {
         self.path.steps.get(self.position)
@@ -86,7 +86,7 @@ fn beginning_of(path: &RequestPath, position: usize) -> Time {
 
 impl Player {
     /// Sets whether the player follows each new request that it gets as an input. By default, it doesn't.
-    pub fn set_follows(&mut self, follows: bool) {
+    pub fn set_follows_requests(&mut self, follows: bool) {
         self.settings.follows_requests = follows;
         if !follows {
             self.following = None;
@@ -94,12 +94,12 @@ impl Player {
     }
 
     /// Whether the player follows each new request.
-    pub fn follows(&self) -> bool {
+    pub fn follows_requests(&self) -> bool {
         self.settings.follows_requests
     }
 
     /// Returns the request that the player follows. Returns None before its call, and after its client has given up.
-    pub fn followed(&self) -> Option<Followed<'_>> {
+    pub fn followed(&self) -> Option<FollowedRequest<'_>> {
         let FollowState { input, path, .. } = self.following.as_ref()?;
         let now = self.now();
         let is_called = self.inputs_done() > *input;
@@ -108,7 +108,7 @@ impl Player {
             return None;
         }
         let position = (0..path.steps.len()).take_while(|index| end_of(path, *index) < now).count();
-        Some(Followed { path, position })
+        Some(FollowedRequest { path, position })
     }
 
     /// Follows the last request that was called by `until`, and returns its path. Returns None if following is off.
@@ -191,7 +191,7 @@ impl Player {
         let Some(following) = &self.following else { return false };
         // Pausing where a request gets stuck gives the reader a chance to help it along.
         let gets_stuck = following.path.latency().is_none();
-        following.chosen.is_some() || (gets_stuck && self.speed() < Speed::REAL)
+        following.chosen.is_some() || (gets_stuck && self.speed() < Speed::REAL_TIME)
     }
 
     /// Returns the simulated time that should pass in `elapsed_ms` of real time, if the path sets the pace. That is the
@@ -199,12 +199,12 @@ impl Player {
     pub(super) fn simulated_time_on_path(&mut self, elapsed_ms: f64) -> Option<Span> {
         let followed = self.followed()?;
         let step = followed.step()?;
-        if self.speed() >= Speed::REAL || !self.is_playing {
+        if self.speed() >= Speed::REAL_TIME || !self.is_playing {
             return None;
         }
 
         // The durations of a step's parts are meant for the default speed, so convert the elapsed time to that speed.
-        let simulated_ms = self.speed().passes(elapsed_ms).as_us() as f64 / 1_000.0;
+        let simulated_ms = self.speed().simulated_time(elapsed_ms).as_us() as f64 / 1_000.0;
         let scaled_ms = simulated_ms / Speed::default().factor();
 
         let now = self.now();

@@ -100,6 +100,6 @@ impl Keyframes {
 fn spacing_at(state: &ReplayState) -> u64 {
     let for_long_run = state.progress() / STEPS_PER_SPACING_INCREASE * SPACING_MIN;
     // A keyframe copies all pending events, which must not cost more than replaying the steps between two keyframes.
-    let pending_events = state.replay.sim().world().waiting() as u64;
+    let pending_events = state.replay.sim().world().pending_event_count() as u64;
     SPACING_MIN.max(for_long_run).max(pending_events)
 }

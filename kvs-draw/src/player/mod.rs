@@ -47,7 +47,7 @@ pub use self::anomalies::{Criterion, ViolationStop, violations};
 pub use self::changes::Changes;
 use self::editing::{RecordingTail, ReplacedRun, UndoStacks};
 use self::follow::FollowState;
-pub use self::follow::Followed;
+pub use self::follow::FollowedRequest;
 use self::routine::DeliveryPreviews;
 pub(crate) use self::routine::{LOSS_SHOWN, RecentWrites, RoutedMessage, is_open_traffic};
 pub(crate) use self::server_states::{RecordedState, term_or_activity};
@@ -270,7 +270,7 @@ impl Player {
     }
 
     /// The number of trace entries up to the current moment, including those no longer kept.
-    pub fn entries(&self) -> usize {
+    pub fn entry_count(&self) -> usize {
         self.first_entry() + self.trace().len()
     }
 
@@ -306,7 +306,7 @@ impl Player {
 
     /// The run so far, as input for the consistency checkers. None if the run is so long that the beginning of its
     /// history was dropped.
-    pub fn run(&self) -> Option<CheckedRun<'_>> {
+    pub fn checked_run(&self) -> Option<CheckedRun<'_>> {
         let history = self.history().whole()?;
         Some(CheckedRun::new(self.config(), self.world(), history, self.timeline.history_events(), self.past_inputs()))
     }

@@ -64,13 +64,13 @@ impl Player {
     /// The chosen speed applies while an interesting message is in flight. Acknowledgments and routine messages fly
     /// faster, and an idle network plays in real time. If the player follows a request, each step of that request takes
     /// about the same real time.
-    pub fn passes(&mut self, elapsed_ms: f64) -> Span {
+    pub fn simulated_time(&mut self, elapsed_ms: f64) -> Span {
         if let Some(span) = self.simulated_time_on_path(elapsed_ms) {
             return span;
         }
 
-        let normal = self.speed().passes(elapsed_ms);
-        let real_time = Speed::REAL.passes(elapsed_ms);
+        let normal = self.speed().simulated_time(elapsed_ms);
+        let real_time = Speed::REAL_TIME.simulated_time(elapsed_ms);
         if normal >= real_time || self.is_seeking() {
             return normal;
         }
@@ -88,7 +88,7 @@ impl Player {
 
     /// Returns for how many real milliseconds the picture of a playing run will stand still, so that the caller can
     /// skip frames. Returns None if something is moving now.
-    pub fn rest_ms(&mut self) -> Option<f64> {
+    pub fn idle_ms(&mut self) -> Option<f64> {
         let shows_countdown = |server| self.world().node(server).status().timer.is_some();
         let is_moving = self.is_seeking()
             || self.end_of_path_playback().is_some()
@@ -111,12 +111,12 @@ impl Player {
     /// Finishes the current seek. If there is none and the run is playing, advances it at exactly the chosen speed.
     /// `elapsed_ms` is the real time since the last frame.
     pub fn advance(&mut self, elapsed_ms: f64) -> Changes {
-        self.pass_while(self.speed().passes(elapsed_ms), || true)
+        self.advance_by(self.speed().simulated_time(elapsed_ms), || true)
     }
 
     /// Continues the current seek. If there is none and the run is playing, advances it by `span` of simulated time.
     /// Stops early when `has_time` returns false.
-    pub fn pass_while(&mut self, span: Span, has_time: impl FnMut() -> bool) -> Changes {
+    pub fn advance_by(&mut self, span: Span, has_time: impl FnMut() -> bool) -> Changes {
         if self.is_seeking() {
             self.run_seek(u64::MAX, OnViolation::Continue, has_time);
             return Changes::TIME;
@@ -135,7 +135,7 @@ impl Player {
         if pause_at == Some(self.now()) {
             self.is_playing = false;
         }
-        Changes { playback: !self.is_playing, broken: hit_violation, ..Changes::TIME }
+        Changes { playback: !self.is_playing, violation: hit_violation, ..Changes::TIME }
     }
 
     pub(super) fn set_playing(&mut self, is_playing: bool) -> Changes {
@@ -148,7 +148,7 @@ impl Player {
         self.is_playing = false;
         let has_stepped = self.timeline.step();
         let hit_violation = has_stepped && self.pause_at_violation();
-        Changes { broken: hit_violation, ..Changes::TIME_AND_PLAYBACK }
+        Changes { violation: hit_violation, ..Changes::TIME_AND_PLAYBACK }
     }
 
     pub(super) fn step_back(&mut self) -> Changes {
@@ -168,7 +168,7 @@ impl Player {
         if let Some(end) = self.end_of_path_playback() {
             self.timeline.start_seek(SeekTarget::Time(end));
             let hit_violation = self.run_seek(u64::MAX, OnViolation::Pause, || true);
-            return Changes { broken: hit_violation, ..Changes::TIME_AND_PLAYBACK };
+            return Changes { violation: hit_violation, ..Changes::TIME_AND_PLAYBACK };
         }
 
         let deadline = self.now() + SKIP_MAX;
@@ -180,7 +180,7 @@ impl Player {
                 break;
             }
             if self.pause_at_violation() {
-                return Changes { broken: true, ..Changes::TIME_AND_PLAYBACK };
+                return Changes { violation: true, ..Changes::TIME_AND_PLAYBACK };
             }
         }
         Changes::TIME_AND_PLAYBACK

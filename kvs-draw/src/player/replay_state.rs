@@ -125,21 +125,21 @@ impl ReplayObserver<'_> {
 }
 
 impl Observer for ReplayObserver<'_> {
-    fn saw(&mut self, now: Time, event: WorldEvent<'_>) {
+    fn on_event(&mut self, now: Time, event: WorldEvent<'_>) {
         self.totals.entries += 1;
-        if let WorldEvent::Told { message: Message::Called(_), .. } = event {
+        if let WorldEvent::ToOutside { message: Message::Called(_), .. } = event {
             self.totals.operations += 1;
         }
-        self.totals.requests.saw(now, event);
-        self.totals.check.saw(now, event);
+        self.totals.requests.on_event(now, event);
+        self.totals.check.on_event(now, event);
         if let Some(window) = &mut self.window {
-            window.saw(now, event);
+            window.on_event(now, event);
         }
     }
 
-    fn saw_line(&mut self, line: SourceLine) {
+    fn on_source_line(&mut self, line: SourceLine) {
         if let Some(window) = &mut self.window {
-            window.saw_line(line);
+            window.on_source_line(line);
         }
     }
 }

@@ -107,7 +107,7 @@ impl<'a> RecentWrites<'a> {
             // An operation without puts can still write, as a deletion does.
             if puts.is_empty()
                 && let Some(key) = op.written()
-                && let Some(write) = Write::of(op, key)
+                && let Some(write) = Write::from_op(op, key)
             {
                 writes.push((write, operation.client()));
             }
@@ -146,7 +146,7 @@ impl<'a> RecentWrites<'a> {
 
     fn has_write(&self, node: NodeId, write: &Write) -> bool {
         let server = self.player.world().node(node).as_server();
-        server.is_some_and(|server| write.is_in(server.read(&write.key).values().unwrap_or_default()))
+        server.is_some_and(|server| write.is_reflected_in(server.read(&write.key).values().unwrap_or_default()))
     }
 
     /// Whether a message only says that its sender is up, repeats what its receiver already has, or is yet another
@@ -205,8 +205,8 @@ impl<'a> RecentWrites<'a> {
 
     /// Whether an earlier message of the same kind was lost on the same link since the last input.
     fn repeats_lost_message(&self, routed: RoutedMessage<'_>) -> bool {
-        self.recent_entries().take_while(|entry| !matches!(entry.what, TraceEvent::Did(_))).any(|entry| {
-            let TraceEvent::Lost { from, to, message: lost, .. } = &entry.what else { return false };
+        self.recent_entries().take_while(|entry| !matches!(entry.event, TraceEvent::Input(_))).any(|entry| {
+            let TraceEvent::Lost { from, to, message: lost, .. } = &entry.event else { return false };
             let is_same_link = *from == routed.from && *to == routed.to;
             is_same_link
                 && entry.time < routed.at
@@ -223,7 +223,7 @@ impl<'a> RecentWrites<'a> {
     }
 
     fn last_delivered(&self, sender: NodeId, receiver: NodeId, until: Time) -> Option<&'a Message> {
-        self.recent_entries().filter(|entry| entry.time <= until).find_map(|entry| match &entry.what {
+        self.recent_entries().filter(|entry| entry.time <= until).find_map(|entry| match &entry.event {
             TraceEvent::Delivered { from, to, message, .. } if *from == sender && *to == receiver => Some(message),
             _ => None,
         })
@@ -248,7 +248,7 @@ impl<'a> RecentWrites<'a> {
             }
             let activity = self.activity_of(RoutedMessage::from_envelope(id, envelope));
             match status {
-                MessageStatus::Travelling(_) => highest = highest.max(activity),
+                MessageStatus::Traveling(_) => highest = highest.max(activity),
                 MessageStatus::Parked => highest = highest.max(activity.min(NetworkActivity::Minor)),
                 MessageStatus::Held => {}
             }
@@ -257,7 +257,7 @@ impl<'a> RecentWrites<'a> {
         // Lost messages count for as long as they stay visible.
         let now = self.player.now();
         for entry in self.player.trace().iter().rev().take_while(|entry| now.since(entry.time) < LOSS_SHOWN) {
-            if let TraceEvent::Lost { id, from, to, ref message, .. } = entry.what
+            if let TraceEvent::Lost { id, from, to, ref message, .. } = entry.event
                 && highest < NetworkActivity::Busy
             {
                 highest = highest.max(self.activity_of(RoutedMessage { id, from, to, message, at: entry.time }));

@@ -164,7 +164,7 @@ struct StepActor {
 }
 
 impl Observer for StepActor {
-    fn saw(&mut self, _now: Time, event: WorldEvent<'_>) {
+    fn on_event(&mut self, _now: Time, event: WorldEvent<'_>) {
         match event {
             WorldEvent::Delivered { from, to, .. } => {
                 self.node = Some(to);

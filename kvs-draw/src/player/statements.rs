@@ -8,7 +8,7 @@ use kvs_process::client::ClientNode;
 use kvs_process::process::NodeId;
 use kvs_process::time::Time;
 use kvs_sim::check::play_within;
-use kvs_sim::schedule::{Line, LineError, ParseError, Problem, RunLimits, Schedule, Statement};
+use kvs_sim::schedule::{Line, LineError, LineProblem, ParseError, RunLimits, Schedule, Statement};
 use kvs_sim::{Pattern, Recording};
 
 use super::Player;
@@ -30,14 +30,14 @@ pub enum StatementError {
     Line(LineError),
     /// Replaying the run failed before it reached the text's statements.
     #[error("this run cannot go on: {0}")]
-    Replay(Problem),
+    Replay(LineProblem),
     /// The text doesn't name anything that can be highlighted.
     #[error("`{0}` is no node, link or message of this store")]
     UnknownName(String),
 }
 
 /// Converts statements, separated by line breaks or `;`, into a command that continues the run with them.
-pub fn command(player: &Player, text: &str) -> Result<Command, StatementError> {
+pub fn parse_command(player: &Player, text: &str) -> Result<Command, StatementError> {
     let (recording, end) = continue_run(player, &semicolons_to_newlines(text))?;
     let has_new_inputs = recording.inputs().len() > player.inputs_done();
     Ok(if has_new_inputs { Command::Continue(Box::new(recording), end) } else { Command::Seek(end) })
@@ -50,7 +50,7 @@ fn continue_run(player: &Player, text: &str) -> Result<(Recording, Time), Statem
     schedule.lines.extend(lines);
 
     // The limits should apply only to the new statements, so raise them by what the run has already used.
-    let RunLimits { time, events } = RunLimits::PAGE;
+    let RunLimits { time, events } = RunLimits::BROWSER;
     let limits = RunLimits {
         time: player.world().moment().time + time.since(Time::ZERO),
         events: player.world().events().saturating_add(events),
@@ -93,7 +93,7 @@ fn parse(player: &Player, text: &str) -> Result<ParsedStatements, StatementError
 
     // The parser refuses `txn` inside a transaction, so it has to know which clients are in one.
     for client in config.client_ids() {
-        if player.world().node(client).as_client().is_some_and(ClientNode::has_begun) {
+        if player.world().node(client).as_client().is_some_and(ClientNode::is_in_transaction) {
             preamble.push_str(&format!("{}: begin\n", player.names().name(client)));
             preamble_statements += 1;
         }
@@ -140,7 +140,7 @@ pub enum Highlight {
 }
 
 /// Finds the node, link or messages that a text names.
-pub fn lit(player: &Player, text: &str) -> Result<Highlight, StatementError> {
+pub fn parse_highlight(player: &Player, text: &str) -> Result<Highlight, StatementError> {
     let names = player.names();
     let text = text.trim();
     if text.is_empty() {
@@ -177,7 +177,7 @@ mod tests {
     }
 
     fn run(player: &mut Player, text: &str) {
-        let command = command(player, text).expect("it is valid");
+        let command = parse_command(player, text).expect("it is valid");
         let _changes = player.apply(command).expect("it is done");
     }
 
@@ -217,7 +217,7 @@ mod tests {
     #[test]
     fn letting_time_pass_does_not_change_the_recording() {
         let mut player = player();
-        assert_eq!(command(&player, "run 2s"), Ok(Command::Seek(Time::from_us(2_000_000))));
+        assert_eq!(parse_command(&player, "run 2s"), Ok(Command::Seek(Time::from_us(2_000_000))));
         run(&mut player, "");
         assert_eq!(player.now(), Time::ZERO);
     }
@@ -233,7 +233,7 @@ mod tests {
             ("get k -> R1 expect z", "line 1: expected z, found none"),
         ];
         for (text, words) in cases {
-            let sentence = command(&player, text).expect_err(text).to_string();
+            let sentence = parse_command(&player, text).expect_err(text).to_string();
             assert!(sentence.contains(words), "{text}: {sentence}");
         }
     }
@@ -241,14 +241,14 @@ mod tests {
     #[test]
     fn names_are_resolved_to_nodes_links_and_messages() {
         let player = player();
-        assert_eq!(lit(&player, " r2 "), Ok(Highlight::Node(NodeId(1))));
-        assert_eq!(lit(&player, "R3-R1"), Ok(Highlight::Link(NodeId(0), NodeId(2))));
-        let Ok(Highlight::Messages(pattern)) = lit(&player, "Rumor R1->R2") else { panic!("a pattern") };
+        assert_eq!(parse_highlight(&player, " r2 "), Ok(Highlight::Node(NodeId(1))));
+        assert_eq!(parse_highlight(&player, "R3-R1"), Ok(Highlight::Link(NodeId(0), NodeId(2))));
+        let Ok(Highlight::Messages(pattern)) = parse_highlight(&player, "Rumor R1->R2") else { panic!("a pattern") };
         assert_eq!(pattern.from, Some(NodeId(0)));
         assert_eq!(pattern.to, Some(NodeId(1)));
-        assert_eq!(lit(&player, ""), Ok(Highlight::Nothing));
+        assert_eq!(parse_highlight(&player, ""), Ok(Highlight::Nothing));
         for wrong in ["R9", "elephant", "R1-R9", "Rumor; crash R1", "Rumor #1"] {
-            assert!(lit(&player, wrong).expect_err(wrong).to_string().contains(wrong));
+            assert!(parse_highlight(&player, wrong).expect_err(wrong).to_string().contains(wrong));
         }
     }
 }

@@ -125,10 +125,10 @@ pub(crate) struct RequestCounts {
 }
 
 impl Observer for RequestCounts {
-    fn saw(&mut self, _now: Time, event: WorldEvent<'_>) {
+    fn on_event(&mut self, _now: Time, event: WorldEvent<'_>) {
         match event {
-            WorldEvent::Told { message: Message::Called(_), .. } => self.called += 1,
-            WorldEvent::Told { message: Message::Returned(returned), .. } if returned.outcome.is_success() => {
+            WorldEvent::ToOutside { message: Message::Called(_), .. } => self.called += 1,
+            WorldEvent::ToOutside { message: Message::Returned(returned), .. } if returned.outcome.is_success() => {
                 self.answered += 1;
             }
             WorldEvent::Marked { mark, .. } if mark == RETRIED => self.retried += 1,

@@ -1,6 +1,6 @@
 //! A server's keys and values as text, so that figures can show and compare them whatever the store's value type is.
 
-use kvs_process::model::{Key, Stored, VectorClock};
+use kvs_process::model::{Key, StoredCrdt, VectorClock};
 use kvs_process::process::Server;
 use kvs_process::status::StorageRef;
 use kvs_process::store::Node;
@@ -42,9 +42,9 @@ impl StoredValue {
     }
 
     fn read(server: &Server, key: &Key) -> Self {
-        let clock = server.storage().kept(key).context;
+        let clock = server.storage().entry(key).context;
         let timestamp = match server.storage() {
-            StorageRef::Lattice(entries) => entries.get(key).and_then(Stored::timestamp),
+            StorageRef::Lattice(entries) => entries.get(key).and_then(StoredCrdt::timestamp),
             _ => None,
         };
         let response = server.read(key);

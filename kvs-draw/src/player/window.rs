@@ -76,13 +76,13 @@ impl TraceWindow {
     }
 
     pub(super) fn record_input(&mut self, time: Time, input: Input) {
-        self.trace.did(time, input);
+        self.trace.record_input(time, input);
     }
 
     /// Records the lengths at the end of a step, and drops old entries if there are too many.
     pub(super) fn finish_step(&mut self) {
         let entries = self.first_entry + self.trace.entries().len();
-        self.steps.push(TraceLengths { entries, events: self.history.events() });
+        self.steps.push(TraceLengths { entries, events: self.history.event_count() });
         if self.trace.entries().len() > self.capacity {
             self.drop_oldest(self.capacity / 4);
         }
@@ -120,12 +120,12 @@ impl TraceWindow {
 }
 
 impl Observer for TraceWindow {
-    fn saw(&mut self, now: Time, event: WorldEvent<'_>) {
-        self.trace.saw(now, event);
-        self.history.saw(now, event);
+    fn on_event(&mut self, now: Time, event: WorldEvent<'_>) {
+        self.trace.on_event(now, event);
+        self.history.on_event(now, event);
     }
 
-    fn saw_line(&mut self, line: SourceLine) {
-        self.trace.saw_line(line);
+    fn on_source_line(&mut self, line: SourceLine) {
+        self.trace.on_source_line(line);
     }
 }

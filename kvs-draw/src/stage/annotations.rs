@@ -153,7 +153,7 @@ impl Stage<'_> {
     }
 
     fn has_unsynced_values(&self, node: NodeId) -> bool {
-        disk_view::unsynced(self.world.disk(node)).is_some()
+        disk_view::describe_unsynced(self.world.disk(node)).is_some()
             && self.world.node(node).as_server().is_some_and(|server| !server.storage().keys().is_empty())
     }
 

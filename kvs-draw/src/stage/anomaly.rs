@@ -58,7 +58,7 @@ impl AnomalyHighlight {
 impl Stage<'_> {
     /// Draws a numbered arrow for each message of the highlighted anomaly, if there is one.
     pub(super) fn draw_anomaly(&self, interaction: &Interaction) -> Vec<Element> {
-        let Some(anomaly) = &interaction.spotlight else { return Vec::new() };
+        let Some(anomaly) = &interaction.anomaly else { return Vec::new() };
         let mut badges = Vec::new();
         anomaly.legs.iter().enumerate().filter_map(|(index, hop)| self.draw_hop(index, hop, &mut badges)).collect()
     }

@@ -25,7 +25,7 @@ impl Stage<'_> {
 
         let view = self.player.sim().newest_view();
         for &(first_server, area) in &self.layout.shards {
-            let Some(name) = self.config.home(first_server) else { continue };
+            let Some(name) = self.config.home_shard(first_server) else { continue };
             let is_spare = view.is_some_and(|view| view.shards.iter().all(|shard| shard.name != name));
             let class = if is_spare { "shard spare" } else { "shard" };
             let title = if is_spare { format!("Shard {name}: spare") } else { format!("Shard {name}") };

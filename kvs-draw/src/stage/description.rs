@@ -32,7 +32,7 @@ fn describe_resharding(config: &ClusterConfig, server: NodeId, shards: ShardStat
 
     let view = shards.map.view();
     // For a consensus group, the map lists only the servers that clients talk to, so look the shard up by name.
-    let shard = if config.has_groups() { view.shard(&config.home(server)?) } else { view.shard_of(server) };
+    let shard = if config.has_groups() { view.shard(&config.home_shard(server)?) } else { view.shard_of(server) };
     shard.is_none().then(|| "spare".into())
 }
 
@@ -52,7 +52,7 @@ pub(super) fn describe_server(player: &Player, server: NodeId) -> String {
     if let Some(status) = node.status().snapshot() {
         words += &describe_protocol(&status);
     }
-    if let Some(unsynced) = disk_view::unsynced(world.disk(server)) {
+    if let Some(unsynced) = disk_view::describe_unsynced(world.disk(server)) {
         words += &format!(" On its disk: {unsynced}.");
     }
     if world.queue_length(server) > 0 {

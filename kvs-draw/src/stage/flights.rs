@@ -9,7 +9,7 @@ use std::borrow::Cow;
 use kvs_process::data::SortedMap;
 use kvs_process::message::Message;
 use kvs_process::process::NodeId;
-use kvs_process::store::invariant::{Loss, Sequence};
+use kvs_process::store::invariant::{LossReason, Sequence};
 use kvs_process::time::{Span, Time};
 use kvs_sim::TraceEvent;
 use kvs_sim::world::MessageStatus;
@@ -17,7 +17,7 @@ use kvs_sim::world::MessageStatus;
 use super::Stage;
 use crate::Selection;
 use crate::geometry::{Curve, Point};
-use crate::player::{Followed, LOSS_SHOWN, RoutedMessage};
+use crate::player::{FollowedRequest, LOSS_SHOWN, RoutedMessage};
 
 /// With more messages in flight than this, only a sample of about this size is drawn.
 pub const MESSAGES_MAX: usize = 400;
@@ -88,7 +88,7 @@ impl<'a> Stage<'a> {
             };
             let MessageFlight { from, to, curve, .. } = flight;
             let progress = match status {
-                MessageStatus::Travelling(due) => fraction(now.since(envelope.sent), due.since(envelope.sent)),
+                MessageStatus::Traveling(due) => fraction(now.since(envelope.sent), due.since(envelope.sent)),
                 MessageStatus::Parked => 0.0,
                 MessageStatus::Held => {
                     let held = held_per_link.entry((from, to)).or_default();
@@ -104,7 +104,7 @@ impl<'a> Stage<'a> {
 
         let recent = self.player.trace().iter().rev().take_while(|entry| now.since(entry.time) < LOSS_SHOWN);
         let lost = recent.filter_map(|entry| {
-            let TraceEvent::Lost { id, from, to, ref message, why } = entry.what else { return None };
+            let TraceEvent::Lost { id, from, to, ref message, why } = entry.event else { return None };
             let flight = self.start_flight(RoutedMessage { id, from, to, message, at: entry.time }, are_specks)?;
             Some(self.place_lost(flight, why, entry.time))
         });
@@ -124,7 +124,7 @@ impl<'a> Stage<'a> {
         let offset = if self.layout.has_dots() { 0.0 } else { LANE_OFFSET };
         let mut curve = self.link_curve(from, to, offset)?;
         let emphasis;
-        if let Some(step) = self.followed.and_then(Followed::step)
+        if let Some(step) = self.followed.and_then(FollowedRequest::step)
             && let Some(arrow) = self.arrow_of(id)
         {
             // The steps of a followed request fly along their numbered arrows instead of their links.
@@ -142,9 +142,9 @@ impl<'a> Stage<'a> {
     }
 
     /// Moves a lost message toward the place where it bursts.
-    fn place_lost(&self, flight: MessageFlight<'a>, loss: Loss, lost_at: Time) -> MessageFlight<'a> {
+    fn place_lost(&self, flight: MessageFlight<'a>, loss: LossReason, lost_at: Time) -> MessageFlight<'a> {
         let progress_at_loss = self.progress_at(flight.id, lost_at).filter(|progress| *progress > 0.0);
-        let burst_position = if loss == Loss::Cut {
+        let burst_position = if loss == LossReason::Cut {
             self.cut_position(flight.from, flight.to, flight.curve)
         } else {
             progress_at_loss.unwrap_or(0.5)
@@ -160,7 +160,7 @@ impl<'a> Stage<'a> {
 
     /// Returns the progress that a message had at `time`, or None if the recent trace doesn't say when it was sent.
     fn progress_at(&self, message: Sequence, time: Time) -> Option<f64> {
-        self.player.trace().iter().rev().take(ENTRIES_MAX).find_map(|entry| match entry.what {
+        self.player.trace().iter().rev().take(ENTRIES_MAX).find_map(|entry| match entry.event {
             TraceEvent::Sent { id, due, .. } if id == message => {
                 Some(fraction(time.since(entry.time), due.since(entry.time)))
             }

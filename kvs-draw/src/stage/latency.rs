@@ -8,7 +8,7 @@ use kvs_sim::path::RequestPath;
 
 use super::Stage;
 use super::shapes::{rect, text, text_width};
-use crate::figure::duration;
+use crate::figure::format_duration;
 use crate::geometry::{Area, point};
 use crate::markup::{Element, element};
 
@@ -82,8 +82,10 @@ fn time_spans(path: &RequestPath) -> Vec<TimeSpan> {
 fn describe_total(path: &RequestPath) -> String {
     let disk_us: u64 = path.steps_before_reply().map(|step| step.disk_wait().as_us()).sum();
     match path.latency() {
-        Some(latency) if disk_us > 0 => format!("{}, {} on disks", duration(latency.as_us()), duration(disk_us)),
-        Some(latency) => duration(latency.as_us()),
+        Some(latency) if disk_us > 0 => {
+            format!("{}, {} on disks", format_duration(latency.as_us()), format_duration(disk_us))
+        }
+        Some(latency) => format_duration(latency.as_us()),
         None => "no reply".into(),
     }
 }

@@ -46,7 +46,7 @@ enum LinkState {
 impl Stage<'_> {
     pub(super) fn draw_links(&self, interaction: &Interaction) -> Vec<Element> {
         let links = self.visible_links();
-        let tab_stop = interaction.link_stop.filter(|link| links.contains(link)).or(links.first().copied());
+        let tab_stop = interaction.link_tab_stop.filter(|link| links.contains(link)).or(links.first().copied());
         links.into_iter().filter_map(|link| self.draw_link(link, tab_stop == Some(link), interaction)).collect()
     }
 
@@ -64,7 +64,7 @@ impl Stage<'_> {
             return Some(only);
         }
 
-        let last_to_answer = self.player.trace().iter().rev().take(ENTRIES_MAX).find_map(|entry| match entry.what {
+        let last_to_answer = self.player.trace().iter().rev().take(ENTRIES_MAX).find_map(|entry| match entry.event {
             TraceEvent::Delivered { from, to, .. } if to == person && self.servers.contains(&from) => Some(from),
             _ => None,
         });
@@ -251,9 +251,9 @@ impl Stage<'_> {
             LinkState::Cut => "cut",
             LinkState::CutForward | LinkState::CutBackward => "cut one-way",
         };
-        let is_in_anomaly = interaction.spotlight.as_ref().is_some_and(|anomaly| anomaly.involves_link(a, b));
+        let is_in_anomaly = interaction.anomaly.as_ref().is_some_and(|anomaly| anomaly.involves_link(a, b));
         let kind = if self.config.is_server(b) { String::new() } else { format!(" client f-{}", self.hue_of(b)) };
-        let lit = if interaction.lit == Highlight::Link(a, b) { " lit" } else { "" };
+        let lit = if interaction.highlight == Highlight::Link(a, b) { " lit" } else { "" };
         let bright = if is_in_anomaly { " bright" } else { "" };
         format!("link {state}{kind}{lit}{bright}")
     }

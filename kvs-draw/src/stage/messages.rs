@@ -104,7 +104,7 @@ impl Stage<'_> {
         // A lost message can't be selected.
         let Some(status) = flight.status else { return element };
         let state = match status {
-            MessageStatus::Travelling(_) => "on its way",
+            MessageStatus::Traveling(_) => "on its way",
             MessageStatus::Held => "held",
             MessageStatus::Parked => "waiting for the sender's disk",
         };
@@ -125,7 +125,7 @@ impl Stage<'_> {
     fn message_class(&self, flight: &MessageFlight<'_>, interaction: &Interaction) -> String {
         let MessageFlight { id, from, to, message, .. } = *flight;
         let state = match flight.status {
-            Some(MessageStatus::Travelling(_)) | None => "flying",
+            Some(MessageStatus::Traveling(_)) | None => "flying",
             Some(MessageStatus::Held) => "held",
             Some(MessageStatus::Parked) => "parked",
         };
@@ -143,7 +143,7 @@ impl Stage<'_> {
             _ => self.hue_of_message(message, to),
         };
         let picked = if interaction.selection == Selection::Message(id) { " picked" } else { "" };
-        let lit = match &interaction.lit {
+        let lit = match &interaction.highlight {
             Highlight::Messages(pattern) if pattern.matches(from, to, message) => " lit",
             _ => "",
         };

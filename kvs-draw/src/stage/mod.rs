@@ -57,7 +57,7 @@ use crate::geometry::{Area, Curve};
 pub use crate::geometry::{Point, Segment};
 use crate::markup::{Element, element, number};
 use crate::player::statements::Highlight;
-use crate::player::{Followed, Player, RecentWrites};
+use crate::player::{FollowedRequest, Player, RecentWrites};
 
 /// The style sheets for exported pictures, without CSS variables. `tests/scripts/styles.test.mjs` generates them.
 pub const STYLES: [&str; 2] =
@@ -73,17 +73,17 @@ pub struct Interaction {
     /// The part that the reader has selected.
     pub selection: Selection,
     /// The part to highlight because the accompanying text refers to it.
-    pub lit: Highlight,
+    pub highlight: Highlight,
     /// The node that the Tab key stops at. Defaults to the first server.
-    pub node_stop: Option<NodeId>,
+    pub node_tab_stop: Option<NodeId>,
     /// The link that the Tab key stops at. Defaults to the first link.
-    pub link_stop: Option<(NodeId, NodeId)>,
+    pub link_tab_stop: Option<(NodeId, NodeId)>,
     /// Whether a click on a server selects it instead of crashing it.
     pub inspects: bool,
     /// The line that the reader is dragging to create a partition.
     pub stroke: Option<Segment>,
     /// The explanation of an anomaly. Everything else is dimmed.
-    pub spotlight: Option<AnomalyHighlight>,
+    pub anomaly: Option<AnomalyHighlight>,
 }
 
 /// The current moment of a run, laid out in a rectangle.
@@ -98,7 +98,7 @@ pub struct Stage<'a> {
     servers: Vec<NodeId>,
     wall: Wall,
     /// The request that the reader follows step by step, if any.
-    followed: Option<Followed<'a>>,
+    followed: Option<FollowedRequest<'a>>,
     /// The arrow for each step of the followed request. None for a step that has no arrow.
     arrows: Vec<Option<Curve>>,
 }
@@ -195,7 +195,7 @@ impl<'a> Stage<'a> {
     }
 
     /// Returns a short label for each step of the followed request, such as `put x=1`. Empty if no request is followed.
-    pub fn words_of_steps(&self) -> Vec<String> {
+    pub fn step_labels(&self) -> Vec<String> {
         let Some(followed) = self.followed else { return Vec::new() };
         followed
             .path

@@ -43,9 +43,9 @@ impl Stage<'_> {
         label: String,
         interaction: &Interaction,
     ) -> Element {
-        let is_in_anomaly = interaction.spotlight.as_ref().is_some_and(|anomaly| anomaly.involves_node(node));
+        let is_in_anomaly = interaction.anomaly.as_ref().is_some_and(|anomaly| anomaly.involves_node(node));
         let picked = if interaction.selection == Selection::Node(node) { " picked" } else { "" };
-        let lit = if interaction.lit == Highlight::Node(node) { " lit" } else { "" };
+        let lit = if interaction.highlight == Highlight::Node(node) { " lit" } else { "" };
         let bright = if is_in_anomaly { " bright" } else { "" };
 
         let element = group(format!("node {class}{picked}{lit}{bright}"), at)
@@ -58,6 +58,9 @@ impl Stage<'_> {
 
     /// Returns the only node that the Tab key stops at. Falls back to the first server if no visible node is chosen.
     fn node_tab_stop(&self, interaction: &Interaction) -> Option<NodeId> {
-        interaction.node_stop.filter(|node| self.layout.position_of(*node).is_some()).or(self.servers.first().copied())
+        interaction
+            .node_tab_stop
+            .filter(|node| self.layout.position_of(*node).is_some())
+            .or(self.servers.first().copied())
     }
 }

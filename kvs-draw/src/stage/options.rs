@@ -57,7 +57,7 @@ pub struct RequestButton {
 
 impl StageOptions {
     /// Returns the options for experimenting freely with a store: the first two people can write and read.
-    pub fn for_play(player: &Player) -> Self {
+    pub fn for_free_play(player: &Player) -> Self {
         let requests = default_requests(player);
         let mut buttons = Vec::new();
         for client in player.config().client_ids().take(PEOPLE_WITH_BUTTONS) {

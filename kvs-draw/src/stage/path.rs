@@ -11,7 +11,7 @@ use std::f64::consts::TAU;
 
 use kvs_process::data::SortedSet;
 use kvs_process::process::NodeId;
-use kvs_process::store::invariant::{Loss, Sequence};
+use kvs_process::store::invariant::{LossReason, Sequence};
 use kvs_process::time::Span;
 use kvs_sim::path::{PathStep, RequestPath, Urgency};
 
@@ -20,10 +20,10 @@ use super::layout::StageLayout;
 use super::shapes::{self, circle, group, line, path, rotated, text};
 use super::tokens::StageToken;
 use crate::colors::{GOOD_HUE, MUTED_HUE};
-use crate::figure::duration;
+use crate::figure::format_duration;
 use crate::geometry::{Area, Curve, Point, point};
 use crate::markup::{Element, element};
-use crate::player::Followed;
+use crate::player::FollowedRequest;
 
 /// How far the middle of an arrow may bend to the right of the straight line, in order of preference. Because arrows
 /// prefer the right, a message and its reply pass each other.
@@ -149,9 +149,9 @@ impl Stage<'_> {
     fn visible_part(&self, index: usize, step: &PathStep) -> Option<Curve> {
         let curve = self.arrows[index]?;
         Some(match step.loss {
-            None | Some(Loss::Down | Loss::Overload) => curve,
-            Some(Loss::Cut) => curve.until(self.cut_position(step.from, step.to, curve)),
-            Some(Loss::Random | Loss::Dropped) => curve.until(0.5),
+            None | Some(LossReason::Down | LossReason::Overload) => curve,
+            Some(LossReason::Cut) => curve.until(self.cut_position(step.from, step.to, curve)),
+            Some(LossReason::Random | LossReason::Dropped) => curve.until(0.5),
         })
     }
 
@@ -227,9 +227,9 @@ impl Stage<'_> {
     /// Draws a note next to a step's sender if it has to wait for a timer or its disk.
     fn draw_wait_label(&self, step: &PathStep, taken: &mut Vec<Area>) -> Option<Element> {
         let words = if step.has_timer {
-            format!("timer: {}", duration(step.wait().as_us()))
+            format!("timer: {}", format_duration(step.wait().as_us()))
         } else if step.disk_wait() > Span::ZERO {
-            format!("disk: {}", duration(step.disk_wait().as_us()))
+            format!("disk: {}", format_duration(step.disk_wait().as_us()))
         } else {
             return None;
         };
@@ -241,7 +241,7 @@ impl Stage<'_> {
     fn draw_answer_count(&self, path: &RequestPath, taken: &mut Vec<Area>) -> Option<Element> {
         let step = path.steps.iter().rfind(|step| step.end <= self.player.now() && step.answers.is_some())?;
         let answers = step.answers?;
-        let token = StageToken::hollow(format!("heard {} of {}", answers.got, answers.of), GOOD_HUE);
+        let token = StageToken::hollow(format!("heard {} of {}", answers.got, answers.total), GOOD_HUE);
         self.draw_note(step.to, &token, "answers", taken)
     }
 
@@ -286,7 +286,7 @@ impl Stage<'_> {
 
 /// Returns the sender and receiver of each side message up to the current step, except where a step's own arrow already
 /// connects them.
-fn side_messages(followed: Followed<'_>) -> SortedSet<(NodeId, NodeId)> {
+fn side_messages(followed: FollowedRequest<'_>) -> SortedSet<(NodeId, NodeId)> {
     let steps = || followed.path.steps.iter().take(followed.position + 1);
     let is_on_path = |ends: &(NodeId, NodeId)| steps().any(|step| (step.from, step.to) == *ends);
     steps().flat_map(|step| &step.side_messages).copied().filter(|ends| !is_on_path(ends)).collect()

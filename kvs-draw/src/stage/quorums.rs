@@ -72,7 +72,7 @@ impl Stage<'_> {
         if let Some(&coordinator) = members.first()
             && self.world.is_up(coordinator)
             && let Some(key) = operation.op().written()
-            && !self.world.node(coordinator).as_server().is_some_and(|server| server.storage().holds(key))
+            && !self.world.node(coordinator).as_server().is_some_and(|server| server.storage().contains_key(key))
         {
             members.remove(0);
         }
@@ -91,7 +91,7 @@ impl Stage<'_> {
 
         let mut members = Vec::new();
         for entry in trace[first..].iter().take(ENTRIES_MAX) {
-            match &entry.what {
+            match &entry.event {
                 TraceEvent::Delivered { to, message, .. }
                     if message.as_request().is_some_and(|request| request.id == operation.id) =>
                 {

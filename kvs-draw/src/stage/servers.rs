@@ -13,7 +13,7 @@ use super::shapes::{FONT_SIZE_MIN, circle, fitting_size, hit_circle, path, path_
 use super::tokens::StageToken;
 use super::{Interaction, Stage, description};
 use crate::colors::{QUEUE_HUE, hue_of_term};
-use crate::figure::count;
+use crate::figure::floor_to_usize;
 use crate::geometry::{Area, Point, point};
 use crate::markup::{Element, element};
 use crate::player::queue_length;
@@ -201,7 +201,7 @@ fn draw_queue(mut queued: usize, radius: f64) -> Element {
     let mut dots = String::new();
     let mut y = radius - PILE_SPACING;
     while queued > 0 && y > -inner_radius {
-        let row_capacity = count(circle_width_at(inner_radius, y) / PILE_SPACING) + 1;
+        let row_capacity = floor_to_usize(circle_width_at(inner_radius, y) / PILE_SPACING) + 1;
         let row_length = queued.min(row_capacity);
         for column in 0..row_length {
             let x = (column as f64 - (row_length - 1) as f64 / 2.0) * PILE_SPACING;

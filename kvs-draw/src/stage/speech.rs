@@ -96,7 +96,7 @@ impl Stage<'_> {
         }
 
         let op = operation.op();
-        let is_in_transaction = self.world.node(seat.client).as_client().is_some_and(ClientNode::has_begun);
+        let is_in_transaction = self.world.node(seat.client).as_client().is_some_and(ClientNode::is_in_transaction);
         if is_in_transaction && !op.puts().is_empty() {
             return Speech::neutral(format!("{request}, not committed"));
         }

@@ -105,7 +105,7 @@ impl Stage<'_> {
     /// Returns a suffix such as ` v2` if the store has conditional puts, for which clients need the version. Other
     /// stores get no suffix, because their versions are internal, such as the timestamps of transactions.
     pub(super) fn version_suffix(&self, version: Version) -> String {
-        if self.config.takes(OperationKind::ConditionalPut) { format!(" v{version}") } else { String::new() }
+        if self.config.supports(OperationKind::ConditionalPut) { format!(" v{version}") } else { String::new() }
     }
 
     /// Describes a request briefly, such as `x=1` for a put and `read x` for a get.

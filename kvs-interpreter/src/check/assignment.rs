@@ -10,7 +10,7 @@ use super::TypeChecker;
 use super::moves::{PlaceId, UseKind};
 use super::place::{MutationKind, PlaceBase, TypedExpr};
 use super::types::{Type, TypeHead};
-use crate::error::{Position, Result};
+use crate::error::{Result, SourcePosition};
 use crate::operator::Arithmetic;
 use crate::program::Expr;
 use crate::syntax::{self, ExprKind, Mutability};
@@ -98,7 +98,7 @@ impl<'a> TypeChecker<'a> {
         operator: Arithmetic,
         place: &'a syntax::Expr,
         operand_syntax: &'a syntax::Expr,
-        at: Position,
+        at: SourcePosition,
     ) -> Result<TypedExpr<'a>> {
         let start = self.body.moves.snapshot(self.body.slots);
         let place = self.check_assignee(place)?;

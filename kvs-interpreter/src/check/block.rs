@@ -10,7 +10,7 @@ use super::pattern::has_ref_mut;
 use super::place::TypedExpr;
 use super::types::Type;
 use super::{TypeChecker, Variable};
-use crate::error::{Error, Position, Result, Span};
+use crate::error::{Error, Result, SourcePosition, SourceSpan};
 use crate::program::{Expr, Pattern, Slot};
 use crate::suggestion::QuickFix;
 use crate::syntax::{self, BlockLines, PatternKind, Statement, TypeKind};
@@ -23,7 +23,7 @@ impl<'a> TypeChecker<'a> {
         tail: Option<&'a syntax::Expr>,
         lines: &BlockLines,
         expected: &Type,
-        at: Position,
+        at: SourcePosition,
     ) -> Result<Expr> {
         let outer_variables = self.body.variables.len();
         self.expect_no_shadowing_item(at)?;
@@ -49,8 +49,8 @@ impl<'a> TypeChecker<'a> {
 
     /// Refuses an item in the block at `at` that has the name of an outer variable. In Rust the item would shadow the
     /// variable, but this checker always looks at variables first.
-    fn expect_no_shadowing_item(&self, at: Position) -> Result<()> {
-        let has_items = at != Position::HIDDEN && self.items.modules.iter().any(|module| module.id == at);
+    fn expect_no_shadowing_item(&self, at: SourcePosition) -> Result<()> {
+        let has_items = at != SourcePosition::HIDDEN && self.items.modules.iter().any(|module| module.id == at);
         if !has_items {
             return Ok(());
         }
@@ -61,9 +61,9 @@ impl<'a> TypeChecker<'a> {
     }
 
     /// Returns the error for a block that needs a value but has no final expression.
-    fn missing_value_error(&mut self, last: Option<&Statement>, expected: &Type, mut at: Position) -> Error {
+    fn missing_value_error(&mut self, last: Option<&Statement>, expected: &Type, mut at: SourcePosition) -> Error {
         if let Some(Statement::Expr { expr, .. }) = last {
-            let semicolon = Span { start: expr.span.end, end: syntax::position_after(expr.span.end, ";") };
+            let semicolon = SourceSpan { start: expr.span.end, end: syntax::position_after(expr.span.end, ";") };
             self.suggest(QuickFix { advice: "; remove the `;`", ..QuickFix::new(semicolon, "") });
             at = expr.at;
         }

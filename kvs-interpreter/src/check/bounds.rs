@@ -11,8 +11,8 @@ use super::TypeChecker;
 use super::items::Trait;
 use super::scope::TypeScope;
 use super::types::{Parameter, Type, TypeHead};
-use crate::error::{Position, Result};
-use crate::operator::Comparison;
+use crate::error::{Result, SourcePosition};
+use crate::operator::ComparisonOp;
 use crate::syntax::{self, Generics, TypeKind};
 
 /// A bound that has to be proved, such as `T: Add<u8, Output = U>`.
@@ -27,12 +27,12 @@ pub(super) struct Obligation<'a> {
     /// The required associated types, such as `Output = U`.
     pub(super) bindings: Vec<(&'a str, Type)>,
     /// The comparison operator that caused the obligation, for the error message.
-    pub(super) operator: Option<Comparison>,
-    pub(super) at: Position,
+    pub(super) operator: Option<ComparisonOp>,
+    pub(super) at: SourcePosition,
 }
 
 impl<'a> Obligation<'a> {
-    pub(super) fn new(ty: &Type, trait_ref: Option<Trait<'a>>, at: Position) -> Self {
+    pub(super) fn new(ty: &Type, trait_ref: Option<Trait<'a>>, at: SourcePosition) -> Self {
         Self { ty: ty.clone(), trait_ref, arguments: Vec::new(), bindings: Vec::new(), operator: None, at }
     }
 
@@ -60,8 +60,8 @@ impl<'a> TypeChecker<'a> {
         &mut self,
         ty: &Type,
         name: &str,
-        operator: Option<Comparison>,
-        at: Position,
+        operator: Option<ComparisonOp>,
+        at: SourcePosition,
     ) -> Result<()> {
         let obligation = Obligation::new(ty, Some(self.library_trait(name)?), at);
         self.body.obligations.push(Obligation { operator, ..obligation });
@@ -69,7 +69,12 @@ impl<'a> TypeChecker<'a> {
     }
 
     /// Registers the bounds of a called function, or of a selected `impl`, as obligations.
-    pub(super) fn require_bounds(&mut self, generics: &'a Generics, scope: &TypeScope<'a>, at: Position) -> Result<()> {
+    pub(super) fn require_bounds(
+        &mut self,
+        generics: &'a Generics,
+        scope: &TypeScope<'a>,
+        at: SourcePosition,
+    ) -> Result<()> {
         for (subject, bound) in &generics.bounds {
             let ty = self.lower_type(subject, scope, 0)?;
             let Some(mut obligation) = self.lower_bound(&ty, bound, scope, at, 0)? else {
@@ -95,7 +100,7 @@ impl<'a> TypeChecker<'a> {
         ty: &Type,
         bound: &'a syntax::Type,
         scope: &TypeScope<'a>,
-        at: Position,
+        at: SourcePosition,
         depth: u32,
     ) -> Result<Option<Obligation<'a>>> {
         let Some(trait_ref) = self.bound_trait(bound, scope.is_library)? else { return Ok(None) };
@@ -135,7 +140,7 @@ impl<'a> TypeChecker<'a> {
         &mut self,
         generics: &'a Generics,
         mut scope: TypeScope<'a>,
-        at: Position,
+        at: SourcePosition,
     ) -> Result<TypeScope<'a>> {
         self.require_bounds(generics, &scope, at)?;
         self.body.assumptions = take(&mut self.body.obligations);

@@ -12,7 +12,7 @@ use super::moves::PlaceId;
 use super::pattern::{has_binding_alternatives, has_ref_mut};
 use super::place::TypedExpr;
 use super::types::{BOOL, MUT_REF, Type};
-use crate::error::{Error, Position, Result};
+use crate::error::{Error, Result, SourcePosition};
 use crate::program::{Arm, Expr, Pattern};
 use crate::syntax::{self, Mutability, PatternKind};
 
@@ -50,7 +50,7 @@ impl<'a> TypeChecker<'a> {
         then: &'a syntax::Expr,
         otherwise: Option<&'a syntax::Expr>,
         expected: &Type,
-        at: Position,
+        at: SourcePosition,
     ) -> Result<Expr> {
         if otherwise.is_none() && !self.is_completing() && !self.types.unify(expected, &Type::unit()) {
             return Err(self.missing_else_error(expected, at));
@@ -73,7 +73,7 @@ impl<'a> TypeChecker<'a> {
         Ok(Expr::branch(condition, then.code, otherwise.code))
     }
 
-    fn missing_else_error(&self, expected: &Type, at: Position) -> Error {
+    fn missing_else_error(&self, expected: &Type, at: SourcePosition) -> Error {
         at.error(format!("`if` may be missing an `else` clause with a value of `{}`", self.type_name(expected)))
     }
 
@@ -82,7 +82,7 @@ impl<'a> TypeChecker<'a> {
         scrutinee: &'a syntax::Expr,
         arms: &'a [syntax::Arm],
         expected: &Type,
-        at: Position,
+        at: SourcePosition,
     ) -> Result<Expr> {
         let mut scrutinee = self.infer_expr(scrutinee)?;
         let ty = self.types.shallow_resolve(&scrutinee.ty);
@@ -110,7 +110,7 @@ impl<'a> TypeChecker<'a> {
         }
         self.body.diverges |= all_diverge;
 
-        if self.items.is_standalone && at != Position::HIDDEN && !self.is_completing() {
+        if self.items.is_standalone && at != SourcePosition::HIDDEN && !self.is_completing() {
             self.expect_all_variants(&ty, &checked, at)?;
         }
         Ok(Expr::Match(scrutinee.expr.into(), checked, at))
@@ -156,7 +156,7 @@ impl<'a> TypeChecker<'a> {
 
     /// Reports an enum variant that no arm covers. This is only a partial exhaustiveness check: a gap in a nested
     /// pattern is found at run time, when a value matches no arm.
-    fn expect_all_variants(&self, ty: &Type, arms: &[Arm], at: Position) -> Result<()> {
+    fn expect_all_variants(&self, ty: &Type, arms: &[Arm], at: SourcePosition) -> Result<()> {
         let head = self.types.peel_refs(ty).head;
         let Some(definition) = self.items.definition(head) else { return Ok(()) };
         if !definition.is_enum {

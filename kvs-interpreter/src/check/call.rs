@@ -12,7 +12,7 @@ use super::lowering::Signature;
 use super::place::TypedExpr;
 use super::types::{ITERATOR, Type, TypeHead};
 use super::{FnInstance, TypeChecker};
-use crate::error::{Position, Result};
+use crate::error::{Result, SourcePosition};
 use crate::program::Expr;
 use crate::syntax::{self, ExprKind, Function, FunctionKind, Variant};
 
@@ -77,7 +77,7 @@ impl<'a> TypeChecker<'a> {
     }
 
     /// Returns an instance of a function with fresh inference variables as its type arguments.
-    pub(super) fn fresh_instance(&mut self, function: ItemRef<'a, Function>, at: Position) -> FnInstance<'a> {
+    pub(super) fn fresh_instance(&mut self, function: ItemRef<'a, Function>, at: SourcePosition) -> FnInstance<'a> {
         FnInstance { function, arguments: self.types.fresh_many(function.syntax.generics.names.len()), at }
     }
 
@@ -94,7 +94,7 @@ impl<'a> TypeChecker<'a> {
         &mut self,
         result: Type,
         variant: &'a Variant,
-        at: Position,
+        at: SourcePosition,
     ) -> Result<Callee<'a>> {
         if self.items.is_user_type(result.head) && !result.arguments.is_empty() {
             self.body.writeback.constructed.push((result.clone(), at));
@@ -116,7 +116,7 @@ impl<'a> TypeChecker<'a> {
         &mut self,
         given: &'a [syntax::Expr],
         types: &[Type],
-        at: Position,
+        at: SourcePosition,
     ) -> Result<Vec<Expr>> {
         if given.len() != types.len() && !self.is_completing() {
             return Err(self.argument_count_error(given, types, at));
@@ -132,7 +132,7 @@ impl<'a> TypeChecker<'a> {
         &mut self,
         callee: Callee<'a>,
         arguments: Vec<Expr>,
-        at: Position,
+        at: SourcePosition,
     ) -> Result<TypedExpr<'a>> {
         let expr = match callee.kind {
             CalleeKind::Function(instance) => self.emit_call(instance, arguments),
@@ -145,7 +145,7 @@ impl<'a> TypeChecker<'a> {
     }
 
     /// Checks that the current code may write a variant in tuple form, as `Name(…)`.
-    pub(super) fn expect_tuple(&self, variant: &Variant, at: Position) -> Result<()> {
+    pub(super) fn expect_tuple(&self, variant: &Variant, at: SourcePosition) -> Result<()> {
         let Variant { name, fields, .. } = variant;
         match fields.first() {
             Some(field) if !field.is_public && !self.body.scope.is_library => {
@@ -163,7 +163,7 @@ impl<'a> TypeChecker<'a> {
         &mut self,
         function: ItemRef<'a, Function>,
         values: Vec<TypedExpr<'a>>,
-        at: Position,
+        at: SourcePosition,
     ) -> Result<TypedExpr<'a>> {
         let instance = self.fresh_instance(function, at);
         let callee = self.instantiate(instance)?;
@@ -177,7 +177,7 @@ impl<'a> TypeChecker<'a> {
     }
 
     /// Returns a function that one of the library's traits declares.
-    pub(super) fn trait_function(&self, name: &str, at: Position) -> Result<ItemRef<'a, Function>> {
+    pub(super) fn trait_function(&self, name: &str, at: SourcePosition) -> Result<ItemRef<'a, Function>> {
         let is_declared = |function: &ItemRef<'a, Function>| {
             Trait::declaring(*function).is_some_and(|trait_ref| trait_ref.is_library)
         };

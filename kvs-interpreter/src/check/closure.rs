@@ -9,7 +9,7 @@ use alloc::vec::Vec;
 use super::TypeChecker;
 use super::place::TypedExpr;
 use super::types::{Type, TypeHead};
-use crate::error::{Position, Result};
+use crate::error::{Result, SourcePosition};
 use crate::program::{Closure, Expr, ProbeRole, Slot};
 use crate::syntax;
 
@@ -27,7 +27,7 @@ impl<'a> TypeChecker<'a> {
         &mut self,
         closure: &'a syntax::Closure,
         expected: &Type,
-        at: Position,
+        at: SourcePosition,
     ) -> Result<TypedExpr<'a>> {
         let mut types =
             closure.parameters.iter().map(|(_, ty)| self.lower_body_type(ty)).collect::<Result<Vec<_>>>()?;
@@ -62,7 +62,7 @@ impl<'a> TypeChecker<'a> {
     }
 
     /// Records a mutation of a variable in the enclosing closures that capture it.
-    pub(super) fn capture_mutably(&mut self, slot: Slot, at: Position) -> Result<()> {
+    pub(super) fn capture_mutably(&mut self, slot: Slot, at: SourcePosition) -> Result<()> {
         for closure in self.body.closures.iter_mut().rev().take_while(|closure| slot < closure.first_slot) {
             if !closure.is_move {
                 closure.captures = None;

@@ -15,7 +15,7 @@ use super::method::is_blanket;
 use super::place::TypedExpr;
 use super::types::{Type, TypeHead};
 use super::{FnInstance, TypeChecker};
-use crate::error::Position;
+use crate::error::SourcePosition;
 use crate::program::Expr;
 use crate::suggestion::{Completion, CompletionKind};
 use crate::syntax::{Function, FunctionKind, ImplKind, PatternKind, Variant};
@@ -54,7 +54,8 @@ impl<'a> TypeChecker<'a> {
                     && definition.is_enum
                 {
                     for variant in &definition.variants {
-                        if let Ok(callee) = self.instantiate_constructor(owner.clone(), variant, Position::HIDDEN) {
+                        if let Ok(callee) = self.instantiate_constructor(owner.clone(), variant, SourcePosition::HIDDEN)
+                        {
                             self.offer_callee(&mut names, &callee);
                         }
                     }
@@ -145,7 +146,7 @@ impl<'a> TypeChecker<'a> {
     /// Looks up the name of `function` as a call would. The result may be another function with the same name.
     fn try_lookup(&mut self, function: ItemRef<'a, Function>, namespace: Namespace<'_, 'a>) -> Option<Callee<'a>> {
         let name = &function.syntax.name;
-        let at = Position::HIDDEN;
+        let at = SourcePosition::HIDDEN;
         match namespace {
             Namespace::Scope if !function.is_library && function.syntax.owner.is_none() => {
                 let instance = self.fresh_instance(function, at);

@@ -10,8 +10,8 @@ use super::TypeChecker;
 use super::items::{ItemRef, Trait};
 use super::traits::{CARGO_ONLY_DERIVES, DERIVES};
 use super::types::{ARRAY, ITERATOR, MUT_REF, SHARED_REF, SLICE, Type, TypeHead};
-use crate::error::{Error, Position, counted};
-use crate::operator::Comparison;
+use crate::error::{Error, SourcePosition, counted};
+use crate::operator::ComparisonOp;
 use crate::syntax::{self, ExprKind};
 
 /// The maximum number of nodes that are printed of one type. The rest is abbreviated to `…`.
@@ -58,7 +58,7 @@ impl<'a> TypeChecker<'a> {
     }
 
     /// Returns the error for a type that has no item called `name`. `kind` describes the item, such as "method".
-    pub(super) fn missing_item_error(&self, owner: &Type, kind: &str, name: &str, at: Position) -> Error {
+    pub(super) fn missing_item_error(&self, owner: &Type, kind: &str, name: &str, at: SourcePosition) -> Error {
         if self.items.is_library_type(owner.head, "Instant") && matches!(name, "now" | "elapsed") {
             return at.not_covered("the machine's clock; a server has `cx.now()`");
         }
@@ -70,7 +70,7 @@ impl<'a> TypeChecker<'a> {
     }
 
     /// Returns the error for a call with the wrong number of arguments.
-    pub(super) fn argument_count_error(&self, given: &[syntax::Expr], types: &[Type], at: Position) -> Error {
+    pub(super) fn argument_count_error(&self, given: &[syntax::Expr], types: &[Type], at: SourcePosition) -> Error {
         let takes_cx =
             types.last().is_some_and(|ty| self.items.is_library_type(self.types.peel_refs(ty).head, "Context"));
         let has_cx = given
@@ -98,7 +98,7 @@ impl<'a> TypeChecker<'a> {
         ty: &Type,
         trait_ref: Trait<'a>,
         arguments: &[Type],
-        at: Position,
+        at: SourcePosition,
     ) -> Error {
         let type_name = self.type_name(ty);
         let mut bound = trait_ref.name.replace('_', "::");
@@ -118,9 +118,9 @@ impl<'a> TypeChecker<'a> {
     pub(super) fn comparison_error(
         &self,
         ty: &Type,
-        operator: Comparison,
+        operator: ComparisonOp,
         trait_ref: Trait<'a>,
-        at: Position,
+        at: SourcePosition,
     ) -> Error {
         let head = self.types.peel_shared_refs(ty).head;
         let is_struct = self.items.definition(head).is_some_and(|definition| !definition.is_enum);

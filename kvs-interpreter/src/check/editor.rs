@@ -10,7 +10,7 @@ use super::TypeChecker;
 use super::items::ItemRef;
 use super::lookup::Namespace;
 use super::lowering::Signature;
-use crate::error::{Error, Position, Result};
+use crate::error::{Error, Result, SourcePosition};
 use crate::suggestion::{Completion, QuickFix};
 use crate::syntax::{self, CURSOR, File};
 
@@ -89,7 +89,7 @@ impl<'a> TypeChecker<'a> {
     }
 
     /// Handles a failed lookup: lists completions if the name is the cursor, or suggests fixes if it may be a typo.
-    pub(super) fn note_unknown_name(&mut self, name: &str, at: Position, namespace: Namespace<'_, 'a>) {
+    pub(super) fn note_unknown_name(&mut self, name: &str, at: SourcePosition, namespace: Namespace<'_, 'a>) {
         match self.mode {
             CheckMode::Complete if name == CURSOR => self.analysis.completions = self.completions(namespace),
             // A one-letter name is a single edit away from every other letter, so suggestions would be noise.

@@ -14,7 +14,7 @@ use super::moves::UseKind;
 use super::place::TypedExpr;
 use super::types::{ARRAY, BOOL, CHAR, SHARED_REF, STR, Type, TypeHead};
 use super::writeback::IntegerLiteral;
-use crate::error::{Position, Result};
+use crate::error::{Result, SourcePosition};
 use crate::program::Expr;
 use crate::syntax::{self, ExprKind, Operator, Path};
 use crate::value::Value;
@@ -127,14 +127,14 @@ impl<'a> TypeChecker<'a> {
         }
     }
 
-    fn check_tuple(&mut self, parts: &'a [syntax::Expr], hint: &Type, at: Position) -> Result<TypedExpr<'a>> {
+    fn check_tuple(&mut self, parts: &'a [syntax::Expr], hint: &Type, at: SourcePosition) -> Result<TypedExpr<'a>> {
         let ty = TypeHead::Tuple.with_arguments(&self.types.fresh_many(parts.len()));
         self.apply_hint(&ty, hint);
         let parts = self.check_arguments(parts, &ty.arguments, at)?;
         Ok(TypedExpr::temporary(Expr::Data { tag: 0, fields: parts.into_iter().enumerate().collect(), base: None }, ty))
     }
 
-    fn check_array(&mut self, items: &'a [syntax::Expr], hint: &Type, at: Position) -> Result<TypedExpr<'a>> {
+    fn check_array(&mut self, items: &'a [syntax::Expr], hint: &Type, at: SourcePosition) -> Result<TypedExpr<'a>> {
         let ty = ARRAY.with_arguments(&[self.types.fresh(), length_type(items.len() as i128, at)?]);
         self.apply_hint(&ty, hint);
         let item_types = vec![ty.inner().clone(); items.len()];
@@ -148,7 +148,7 @@ impl<'a> TypeChecker<'a> {
         item: &'a syntax::Expr,
         length: &'a syntax::Expr,
         hint: &Type,
-        at: Position,
+        at: SourcePosition,
     ) -> Result<TypedExpr<'a>> {
         let ty = ARRAY.with_arguments(&[self.types.fresh(), self.lower_length(length, &self.body.scope.clone())?]);
         self.apply_hint(&ty, hint);
@@ -166,7 +166,7 @@ impl<'a> TypeChecker<'a> {
         given: &'a [(String, syntax::Expr)],
         base: Option<&'a syntax::Expr>,
         hint: &Type,
-        at: Position,
+        at: SourcePosition,
     ) -> Result<TypedExpr<'a>> {
         let (variant, ty) = self.resolve_variant(path, NameKind::Braced, at)?;
         self.apply_hint(&ty, hint);

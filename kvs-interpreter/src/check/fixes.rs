@@ -8,14 +8,14 @@ use super::editor::CheckMode;
 use super::items::ItemRef;
 use super::lookup::Namespace;
 use super::types::{MUT_REF, OPTION, SHARED_REF, STR, STRING, Type, TypeHead, VEC};
-use crate::error::{Error, Position, Span};
+use crate::error::{Error, SourcePosition, SourceSpan};
 use crate::suggestion::{Completion, CompletionKind, QuickFix};
 use crate::syntax::{self, ExprKind, Operator, PathSegment, position_after};
 
 /// Fixes for unknown names.
 impl<'a> TypeChecker<'a> {
     /// Suggests replacements for a name that wasn't found in `namespace`.
-    pub(super) fn suggest_name(&mut self, name: &str, at: Position, namespace: Namespace<'_, 'a>) {
+    pub(super) fn suggest_name(&mut self, name: &str, at: SourcePosition, namespace: Namespace<'_, 'a>) {
         let span = span_of(name, at);
         match namespace {
             Namespace::Scope => {
@@ -50,7 +50,7 @@ impl<'a> TypeChecker<'a> {
     }
 
     /// Suggests a missing prefix: `self.`, `cx.`, or the enum of a variant.
-    fn suggest_prefix(&mut self, name: &str, span: Span) {
+    fn suggest_prefix(&mut self, name: &str, span: SourceSpan) {
         for owner in ["self", "cx"] {
             let Some(variable) = self.use_variable(owner, span.start) else { continue };
             if self.completions(Namespace::Members(&variable.ty)).iter().any(|member| member.label == name) {
@@ -67,7 +67,7 @@ impl<'a> TypeChecker<'a> {
     }
 
     /// Suggests `outer.name` if `name` is a field of the field `outer` of `owner`.
-    fn suggest_nested_field(&mut self, name: &str, span: Span, prefix: &str, owner: &Type) {
+    fn suggest_nested_field(&mut self, name: &str, span: SourceSpan, prefix: &str, owner: &Type) {
         for (outer, ty) in self.visible_fields(owner) {
             if self.has_field(&ty, name) {
                 self.suggest(QuickFix::likely(span, &format!("{prefix}{outer}.…")));
@@ -84,11 +84,11 @@ impl<'a> TypeChecker<'a> {
         let PathSegment { name, at, .. } = method;
         let span = span_of(name, *at);
         if self.visible_fields(owner).iter().any(|(field, _)| field == name) {
-            let fix = QuickFix::new(Span { end: position_after(span.end, "()"), ..span }, name);
+            let fix = QuickFix::new(SourceSpan { end: position_after(span.end, "()"), ..span }, name);
             self.suggest(QuickFix { advice: "; write the field `…` without parentheses", ..fix });
         }
         if self.items.functions_named(name).any(|function| !function.is_library && function.syntax.owner.is_none()) {
-            let fix = QuickFix::new(Span { start: receiver.span.start, ..span }, name);
+            let fix = QuickFix::new(SourceSpan { start: receiver.span.start, ..span }, name);
             self.suggest(QuickFix { advice: "; call `…` as a plain function", ..fix });
         }
         if self.items.functions_named(name).any(|function| function.syntax.owner_name() == Some("Iterator")) {
@@ -193,7 +193,7 @@ impl TypeChecker<'_> {
     }
 
     /// Returns the error for an assignment that is used as a condition, and suggests `==` or `let`.
-    pub(super) fn assignment_in_condition_error(&mut self, mut left: &syntax::Expr, mut at: Position) -> Error {
+    pub(super) fn assignment_in_condition_error(&mut self, mut left: &syntax::Expr, mut at: SourcePosition) -> Error {
         // If there are several `=`, report the leftmost.
         while let ExprKind::Binary(Operator::Assign, first, _) = &*left.kind {
             at = left.at;
@@ -207,8 +207,8 @@ impl TypeChecker<'_> {
     }
 }
 
-fn span_of(text: &str, start: Position) -> Span {
-    Span { start, end: position_after(start, text) }
+fn span_of(text: &str, start: SourcePosition) -> SourceSpan {
+    SourceSpan { start, end: position_after(start, text) }
 }
 
 /// Counts the references anywhere in a type.

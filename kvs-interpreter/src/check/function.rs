@@ -13,7 +13,7 @@ use super::moves::MoveTracker;
 use super::types::{Parameter, Type};
 use super::{Body, FnInstance, TypeChecker};
 use crate::builtin::Native;
-use crate::error::{Position, Result};
+use crate::error::{Result, SourcePosition};
 use crate::layout::Layout;
 use crate::program::{Expr, Function};
 use crate::syntax;
@@ -55,7 +55,7 @@ impl<'a> TypeChecker<'a> {
     pub(super) fn begin_function(&mut self, mut instance: FnInstance<'a>) -> Result<Signature> {
         let ItemRef { syntax, is_library } = instance.function;
         let is_entry = is_library && syntax.name.starts_with("entry_");
-        let tracks_moves = syntax.at != Position::HIDDEN;
+        let tracks_moves = syntax.at != SourcePosition::HIDDEN;
         self.body = Body { is_entry, moves: MoveTracker::new(tracks_moves), ..Body::default() };
         self.instrumentation.begin_function();
 

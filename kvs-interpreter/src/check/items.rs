@@ -7,16 +7,16 @@ use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 
 use super::types::{BOOL, DefinitionId, OPTION, RESULT, TypeHead};
-use crate::error::{Position, Result, Span};
+use crate::error::{Result, SourcePosition, SourceSpan};
 use crate::syntax::{
-    self, Alias, Definition, File, FileOrigin, Function, Impl, ImplKind, Import, Module, ModuleId, ROOT, Variant,
+    self, Alias, Definition, File, Function, Impl, ImplKind, Import, Module, ModuleId, ROOT, SourceOrigin, Variant,
 };
 
 /// The maximum number of types, modules and `impl` blocks in a file. Some lookups scan all of them.
 const TYPES_MAX: usize = 400;
 
 /// The module that has all items of the library.
-pub(super) const LIBRARY: ModuleId = Position::HIDDEN;
+pub(super) const LIBRARY: ModuleId = SourcePosition::HIDDEN;
 
 /// The syntax of an item, and whether it comes from the library or from user code.
 pub(super) struct ItemRef<'a, T> {
@@ -103,7 +103,7 @@ pub(super) struct Items<'a> {
     /// The imports of the file that the reader edits.
     pub(super) imports: &'a [Import],
     /// The `pub` items of the file that the reader edits, each with its module.
-    public_items: &'a [(ModuleId, Span)],
+    public_items: &'a [(ModuleId, SourceSpan)],
     /// Whether the reader's file is all that cargo would compile, and so must have every import and derive it needs.
     pub(super) is_standalone: bool,
     names: BTreeMap<(ModuleId, &'a str), Resolution<'a>>,
@@ -127,12 +127,12 @@ impl<'a> Items<'a> {
     }
 
     fn add(&mut self, file: &'a File) -> Result<()> {
-        let is_library = file.origin == FileOrigin::Library;
+        let is_library = file.origin == SourceOrigin::Library;
         if !is_library {
             expect_few_types(file)?;
             expect_distinct_methods(file)?;
         }
-        if file.origin == FileOrigin::Reader {
+        if file.origin == SourceOrigin::Reader {
             self.imports = &file.imports;
             self.public_items = &file.public_items;
             self.is_standalone = file.is_standalone;
@@ -167,7 +167,13 @@ impl<'a> Items<'a> {
         Ok(())
     }
 
-    fn define(&mut self, module: ModuleId, name: &'a str, resolution: Resolution<'a>, at: Position) -> Result<()> {
+    fn define(
+        &mut self,
+        module: ModuleId,
+        name: &'a str,
+        resolution: Resolution<'a>,
+        at: SourcePosition,
+    ) -> Result<()> {
         match self.names.insert((module, name), resolution) {
             Some(_) => Err(at.not_covered(&format!("two items with the name `{name}`"))),
             None => Ok(()),
@@ -182,12 +188,12 @@ impl<'a> Items<'a> {
     }
 
     /// Returns the modules that enclose a position, innermost first. A block with items counts as a module.
-    pub(super) fn modules_around(&self, at: Position) -> impl Iterator<Item = &'a Module> {
+    pub(super) fn modules_around(&self, at: SourcePosition) -> impl Iterator<Item = &'a Module> {
         self.modules.iter().copied().filter(move |module| module.span.contains(at))
     }
 
     /// Whether code at `use_site` may use the item that `module` defines at `item`.
-    pub(super) fn is_visible(&self, module: ModuleId, item: Position, use_site: Position) -> bool {
+    pub(super) fn is_visible(&self, module: ModuleId, item: SourcePosition, use_site: SourcePosition) -> bool {
         module == ROOT
             || self.modules_around(use_site).any(|around| around.id == module)
             || self.public_items.iter().any(|(parent, span)| *parent == module && span.contains(item))
@@ -202,7 +208,7 @@ impl<'a> Items<'a> {
     pub(super) fn library_function(&self, name: &str) -> Result<ItemRef<'a, Function>> {
         match self.get(LIBRARY, name) {
             Some(Resolution::Function(function)) => Ok(function),
-            _ => Err(Position::HIDDEN.error(format!("the library has no function `{name}`"))),
+            _ => Err(SourcePosition::HIDDEN.error(format!("the library has no function `{name}`"))),
         }
     }
 
@@ -235,18 +241,18 @@ impl<'a> Items<'a> {
     }
 
     /// Returns the position of the type that implements `Process` or `Crdt`, or else the start of the file.
-    pub(super) fn process_position(&self) -> Position {
+    pub(super) fn process_position(&self) -> SourcePosition {
         ["Process::Self", "Crdt::Self"]
             .into_iter()
             .filter_map(|name| self.exported_alias(name))
             .find(|alias| !alias.is_library)
-            .map_or(Position::START, |alias| alias.syntax.at)
+            .map_or(SourcePosition::START, |alias| alias.syntax.at)
     }
 }
 
 fn expect_few_types(file: &File) -> Result<()> {
     if file.types.len() + file.aliases.len() + file.impls.len() + file.modules.len() > TYPES_MAX {
-        return Err(Position::START.not_covered("so many types, modules and `impl` blocks"));
+        return Err(SourcePosition::START.not_covered("so many types, modules and `impl` blocks"));
     }
     Ok(())
 }

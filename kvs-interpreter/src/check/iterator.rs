@@ -8,12 +8,12 @@ use super::TypeChecker;
 use super::place::TypedExpr;
 use super::traits::ITERATOR_TRAIT;
 use super::types::{ITERATOR, MUT_REF, SHARED_REF, SLICE, Type};
-use crate::error::{Position, Result};
+use crate::error::{Result, SourcePosition};
 use crate::syntax::Mutability;
 
 impl<'a> TypeChecker<'a> {
     /// Consumes `items`, and returns a built-in iterator over them.
-    pub(super) fn iterator_over(&mut self, mut items: TypedExpr<'a>, at: Position) -> Result<TypedExpr<'a>> {
+    pub(super) fn iterator_over(&mut self, mut items: TypedExpr<'a>, at: SourcePosition) -> Result<TypedExpr<'a>> {
         if self.resolve_type(&items.ty, at)?.head == SLICE {
             items = self.borrow(items, Mutability::Shared, at)?;
         }
@@ -48,7 +48,7 @@ impl<'a> TypeChecker<'a> {
     }
 
     /// Converts a value through an `impl IntoIterator` or an `impl Iterator` in user code.
-    fn iterator_over_user_type(&mut self, mut items: TypedExpr<'a>, at: Position) -> Result<TypedExpr<'a>> {
+    fn iterator_over_user_type(&mut self, mut items: TypedExpr<'a>, at: SourcePosition) -> Result<TypedExpr<'a>> {
         if self.has_impl_named(&items.ty, "IntoIterator") {
             items = self.call_library(self.trait_function("into_iter", at)?, vec![items], at)?;
         }

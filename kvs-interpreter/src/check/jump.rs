@@ -11,16 +11,16 @@ use super::TypeChecker;
 use super::moves::MoveSet;
 use super::place::TypedExpr;
 use super::types::{ITERATOR, OPTION, RESULT, Type};
-use crate::error::{Position, Result};
+use crate::error::{Result, SourcePosition};
 use crate::program::{Arm, Expr, Pattern, ProbeRole, RETURN, Slot};
 use crate::suggestion::QuickFix;
 use crate::syntax;
-use crate::value::Tag;
+use crate::value::Discriminant;
 
 // The tags of these variants follow their order in `library/std/types.rs`.
-const SOME_TAG: Tag = 1;
-const OK_TAG: Tag = 0;
-const ERR_TAG: Tag = 1;
+const SOME_TAG: Discriminant = 1;
+const OK_TAG: Discriminant = 0;
+const ERR_TAG: Discriminant = 1;
 
 /// An expression that `return`, `break` or `continue` can leave.
 pub(super) struct JumpTarget<'a> {
@@ -63,7 +63,7 @@ impl<'a> TypeChecker<'a> {
         name: Option<&'a str>,
         items: Option<&'a (syntax::Pattern, syntax::Expr)>,
         body: &'a syntax::Expr,
-        at: Position,
+        at: SourcePosition,
     ) -> Result<TypedExpr<'a>> {
         let outer_variables = self.body.variables.len();
         let label = self.body.targets.len();
@@ -113,7 +113,7 @@ impl<'a> TypeChecker<'a> {
         &mut self,
         name: Option<&str>,
         value: Option<&'a syntax::Expr>,
-        at: Position,
+        at: SourcePosition,
     ) -> Result<Expr> {
         let is_match = |target: &JumpTarget<'_>| match name {
             Some(_) => target.name == name && (target.is_loop || value.is_some()),
@@ -162,7 +162,7 @@ impl<'a> TypeChecker<'a> {
     }
 
     /// Checks `operand?`, and expands it to a `match` that returns early on `None` or `Err`.
-    pub(super) fn check_try(&mut self, operand: &'a syntax::Expr, at: Position) -> Result<TypedExpr<'a>> {
+    pub(super) fn check_try(&mut self, operand: &'a syntax::Expr, at: SourcePosition) -> Result<TypedExpr<'a>> {
         let value = self.infer_expr(operand)?;
         let ty = self.resolve_type(&value.ty, at)?;
         self.consume(&value);
@@ -199,7 +199,7 @@ impl<'a> TypeChecker<'a> {
     }
 
     /// Returns code that converts the `Err` in `slot` from the error type `error` to `wanted`, with `From` if needed.
-    fn convert_error(&mut self, slot: Slot, error: &Type, wanted: &Type, at: Position) -> Result<Expr> {
+    fn convert_error(&mut self, slot: Slot, error: &Type, wanted: &Type, at: SourcePosition) -> Result<Expr> {
         // Don't assume that an unknown error type is `wanted`. After `text.parse()?`, a later line may determine it.
         let may_differ = self.try_resolve_type(error)?.head.is_unknown() && !self.types.head(wanted).is_unknown();
         if !may_differ && self.types.unify(error, wanted) {

@@ -11,7 +11,7 @@ use super::items::{ItemRef, LIBRARY, Resolution, Trait};
 use super::types::{ARRAY, BOX, CHAR, DEQUE, ITERATOR, MUT_REF, SHARED_REF, SLICE, STR, STRING, Type, TypeHead, VEC};
 use super::{FnInstance, TypeChecker};
 use crate::builtin::Overridable;
-use crate::error::{Position, Result};
+use crate::error::{Result, SourcePosition};
 use crate::layout::{self, Layout};
 use crate::syntax::{Function, Variant};
 
@@ -25,7 +25,7 @@ struct Overrides<'a> {
     /// The generic library function that calls the `impl` for one type.
     adapter: ItemRef<'a, Function>,
     /// Where errors in the adapter are reported.
-    at: Position,
+    at: SourcePosition,
 }
 
 impl<'a> TypeChecker<'a> {
@@ -50,7 +50,7 @@ impl<'a> TypeChecker<'a> {
         &mut self,
         ty: &Type,
         overridable: Overridable,
-        at: Position,
+        at: SourcePosition,
     ) -> Result<Layout> {
         let trait_ref = self.library_trait(overridable.of_trait)?;
         let adapter = self.items.library_function(overridable.adapter)?;
@@ -60,7 +60,7 @@ impl<'a> TypeChecker<'a> {
     fn layout_at_depth(&mut self, ty: &Type, overrides: Option<Overrides<'a>>, depth: u32) -> Result<Layout> {
         self.types.charge(WORK_PER_PART);
         if !self.types.may_visit(depth) {
-            return Err(Position::HIDDEN.not_covered("a type that is so large, or contains itself"));
+            return Err(SourcePosition::HIDDEN.not_covered("a type that is so large, or contains itself"));
         }
 
         let ty = &self.types.shallow_resolve(ty);
@@ -89,10 +89,10 @@ impl<'a> TypeChecker<'a> {
             MUT_REF => Ok(Layout::Mutable(self.layout_at_depth(ty.inner(), overrides, depth + 1)?.into())),
             ITERATOR | TypeHead::Function => Ok(Layout::Opaque),
             TypeHead::Variable(_) | TypeHead::IntegerVariable(_) => {
-                Err(Position::HIDDEN.error("missing generics for a type here, as in `Option<u32>`"))
+                Err(SourcePosition::HIDDEN.error("missing generics for a type here, as in `Option<u32>`"))
             }
             TypeHead::Tuple => {
-                let tuple = Variant::for_struct(Position::HIDDEN, "", Vec::new());
+                let tuple = Variant::for_struct(SourcePosition::HIDDEN, "", Vec::new());
                 Ok(Layout::Struct(self.variant_layout(&tuple, &ty.arguments, overrides, depth)?))
             }
             TypeHead::Named(id) => {

@@ -10,7 +10,7 @@ use alloc::vec::Vec;
 use super::TypeChecker;
 use super::items::{Items, LIBRARY, Resolution};
 use super::types::{Type, Unifier};
-use crate::error::{Position, Result};
+use crate::error::{Result, SourcePosition};
 use crate::syntax::{Import, ModuleId, Path, PathRoot, ROOT, Variant};
 
 /// The library's names that a standalone file has to import, grouped by the module to import them from.
@@ -107,7 +107,7 @@ impl<'a> TypeChecker<'a> {
         name: &'a str,
         kind: NameKind,
         is_in_library: bool,
-        at: Position,
+        at: SourcePosition,
     ) -> Result<Option<Resolution<'a>>> {
         if path.root == PathRoot::Expansion || (is_in_library && path.modules.is_empty()) {
             return Ok(self.items.get(LIBRARY, name));
@@ -172,7 +172,7 @@ impl<'a> NameResolver<'_, 'a> {
         prefix: &'a [String],
         name: &'a str,
         kind: NameKind,
-        at: Position,
+        at: SourcePosition,
     ) -> Option<Resolution<'a>> {
         let Some((last, before)) = prefix.split_last() else { return self.resolve_first_segment(name, kind, at) };
         let owner = self.resolve_owner(before, last, at)?;
@@ -180,7 +180,7 @@ impl<'a> NameResolver<'_, 'a> {
     }
 
     /// Resolves `prefix::name` as the module or enum before another `::`. An unknown module is assumed to be foreign.
-    fn resolve_owner(&mut self, prefix: &'a [String], name: &'a str, at: Position) -> Option<Resolution<'a>> {
+    fn resolve_owner(&mut self, prefix: &'a [String], name: &'a str, at: SourcePosition) -> Option<Resolution<'a>> {
         let kind = NameKind::before_colons(name);
         match (self.resolve_path(prefix, name, kind, at), kind) {
             (None, NameKind::Module) => Some(Resolution::ForeignModule(name)),
@@ -190,7 +190,7 @@ impl<'a> NameResolver<'_, 'a> {
     }
 
     /// Resolves the first segment of a path: in the blocks around `at`, and then in the enclosing module.
-    fn resolve_first_segment(&mut self, name: &'a str, kind: NameKind, at: Position) -> Option<Resolution<'a>> {
+    fn resolve_first_segment(&mut self, name: &'a str, kind: NameKind, at: SourcePosition) -> Option<Resolution<'a>> {
         match (name, kind) {
             ("crate", _) => return Some(Resolution::Module(ROOT)),
             ("self", NameKind::Module) => return Some(Resolution::Module(self.enclosing_module(at, 0))),
@@ -210,7 +210,7 @@ impl<'a> NameResolver<'_, 'a> {
     }
 
     /// Returns the `mod` around a position, after going up `levels` times as `super` does.
-    fn enclosing_module(&self, at: Position, levels: usize) -> ModuleId {
+    fn enclosing_module(&self, at: SourcePosition, levels: usize) -> ModuleId {
         self.items
             .modules_around(at)
             .filter(|module| module.name.is_some())
@@ -270,7 +270,7 @@ impl<'a> NameResolver<'_, 'a> {
     }
 
     /// Returns an item that the module itself defines, and its position.
-    fn find_item(&self, id: ModuleId, name: &str, kind: NameKind) -> Option<(Resolution<'a>, Position)> {
+    fn find_item(&self, id: ModuleId, name: &str, kind: NameKind) -> Option<(Resolution<'a>, SourcePosition)> {
         if kind == NameKind::Module {
             let module =
                 self.items.modules.iter().find(|module| module.parent == id && module.name.as_deref() == Some(name))?;
@@ -316,7 +316,7 @@ impl<'a> NameResolver<'_, 'a> {
         last: &'a str,
         name: &'a str,
         kind: NameKind,
-        at: Position,
+        at: SourcePosition,
     ) -> Option<Resolution<'a>> {
         // An enum contains no modules or types. Skipping its import keeps the search short.
         if NameKind::before_colons(last) == NameKind::Type && matches!(kind, NameKind::Module | NameKind::Type) {

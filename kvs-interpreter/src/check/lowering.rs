@@ -11,7 +11,7 @@ use super::items::{ItemRef, Resolution};
 use super::lookup::{NameKind, Namespace};
 use super::scope::TypeScope;
 use super::types::{Type, TypeHead};
-use crate::error::{Position, Result};
+use crate::error::{Result, SourcePosition};
 use crate::integer::Integer;
 use crate::syntax::{
     self, Alias, ExprKind, Function, FunctionKind, Generics, ImplKind, Operator, Path, PathRoot, PathSegment, TypeKind,
@@ -67,7 +67,7 @@ impl<'a> TypeChecker<'a> {
         path: &'a Path,
         segment: &'a PathSegment,
         scope: &TypeScope<'a>,
-        at: Position,
+        at: SourcePosition,
         depth: u32,
     ) -> Result<Type> {
         let name = &segment.name;
@@ -111,7 +111,7 @@ impl<'a> TypeChecker<'a> {
         segment: &'a PathSegment,
         generics: &'a Generics,
         scope: &TypeScope<'a>,
-        at: Position,
+        at: SourcePosition,
         depth: u32,
     ) -> Result<Vec<Type>> {
         let Generics { names, defaults, .. } = generics;
@@ -149,7 +149,7 @@ impl<'a> TypeChecker<'a> {
         path: &'a Path,
         owner: &'a PathSegment,
         scope: &TypeScope<'a>,
-        at: Position,
+        at: SourcePosition,
         depth: u32,
     ) -> Result<Type> {
         let name = &path.last.name;
@@ -179,7 +179,7 @@ impl<'a> TypeChecker<'a> {
     }
 
     /// Lowers a path such as `Process::Message`, by which the library names a type of the user's `impl Process`.
-    fn lower_exported_type(&mut self, trait_name: &str, name: &'a str, at: Position, depth: u32) -> Result<Type> {
+    fn lower_exported_type(&mut self, trait_name: &str, name: &'a str, at: SourcePosition, depth: u32) -> Result<Type> {
         if let Some(alias) = self.items.exported_alias(&format!("{trait_name}::{name}")) {
             return self.expand_alias(alias, &[], depth);
         }
@@ -225,7 +225,13 @@ impl<'a> TypeChecker<'a> {
         }
     }
 
-    fn eval_named_constant(&mut self, path: &'a Path, scope: &TypeScope<'a>, at: Position, depth: u32) -> Result<i128> {
+    fn eval_named_constant(
+        &mut self,
+        path: &'a Path,
+        scope: &TypeScope<'a>,
+        at: SourcePosition,
+        depth: u32,
+    ) -> Result<i128> {
         if path.owner.is_none()
             && let Some(Resolution::Function(constant)) =
                 self.lookup_name(path, &path.last.name, NameKind::Value, scope.is_library, at)?
@@ -255,7 +261,7 @@ impl<'a> TypeChecker<'a> {
 }
 
 /// Returns the type that stands for the `N` of `[T; N]`.
-pub(super) fn length_type(length: i128, at: Position) -> Result<Type> {
+pub(super) fn length_type(length: i128, at: SourcePosition) -> Result<Type> {
     let length = length.try_into().map_err(|_| at.not_covered("an array that is so long"))?;
     Ok(TypeHead::Length(length).to_type())
 }

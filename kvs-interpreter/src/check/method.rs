@@ -14,7 +14,7 @@ use super::lookup::Namespace;
 use super::place::{PlaceBase, TypedExpr};
 use super::types::{ITERATOR, MUT_REF, RANGE, SLICE, STR, Type, TypeHead};
 use super::{FnInstance, TypeChecker};
-use crate::error::{Position, Result};
+use crate::error::{Result, SourcePosition};
 use crate::program::Expr;
 use crate::syntax::{self, ExprKind, Function, FunctionKind, ImplKind, Mutability, PathSegment};
 
@@ -56,7 +56,7 @@ impl<'a> TypeChecker<'a> {
         method: &'a PathSegment,
         given: &'a [syntax::Expr],
         hint: &Type,
-        at: Position,
+        at: SourcePosition,
     ) -> Result<TypedExpr<'a>> {
         let receiver = self.infer_expr(receiver_syntax)?;
         let owner = self.resolve_type(&self.types.peel_shared_refs(&receiver.ty), at)?;
@@ -96,7 +96,7 @@ impl<'a> TypeChecker<'a> {
         receiver: TypedExpr<'a>,
         name: &str,
         operand: Option<TypedExpr<'a>>,
-        at: Position,
+        at: SourcePosition,
     ) -> Result<TypedExpr<'a>> {
         let (callee, receiver) = self.lookup_method(receiver, name, at)?;
         self.solve_pending()?;
@@ -113,7 +113,7 @@ impl<'a> TypeChecker<'a> {
         &mut self,
         owner: &Type,
         name: &str,
-        at: Position,
+        at: SourcePosition,
     ) -> Result<Option<Callee<'a>>> {
         let candidates = self.collect_candidates(owner, name, LookupMode::Path, at)?;
         let instance = self.pick_candidate(&candidates, &self.types.shallow_resolve(owner), LookupMode::Path)?;
@@ -127,7 +127,7 @@ impl<'a> TypeChecker<'a> {
         &mut self,
         mut receiver: TypedExpr<'a>,
         name: &str,
-        at: Position,
+        at: SourcePosition,
     ) -> Result<(Callee<'a>, Expr)> {
         let candidates = self.collect_candidates(&receiver.ty, name, LookupMode::MethodCall, at)?;
         // An error names the first type on the way that isn't a reference.
@@ -185,7 +185,7 @@ impl<'a> TypeChecker<'a> {
         owner: &Type,
         name: &str,
         mode: LookupMode,
-        at: Position,
+        at: SourcePosition,
     ) -> Result<Vec<MethodCandidate<'a>>> {
         self.types.charge_for_search(self.items.functions.len());
         let is_generic = self.is_generic(owner);

@@ -61,10 +61,10 @@ use self::probe::Instrumentation;
 use self::scope::TypeScope;
 use self::types::{Type, Unifier};
 use self::writeback::Writeback;
-use crate::error::{Error, Position, Result};
+use crate::error::{Error, Result, SourcePosition};
 use crate::layout::Layout;
 use crate::program::{CheckedProgram, Function, FunctionId, Slot};
-use crate::syntax::{self, File, FileOrigin};
+use crate::syntax::{self, File, SourceOrigin};
 
 /// The maximum number of function instances in a program. A recursive generic function can require infinitely many.
 const INSTANCES_MAX: usize = 4_000;
@@ -82,7 +82,7 @@ pub(crate) fn library() -> Result<Vec<File>> {
         include_str!("../../library/std/map.rs"),
         include_str!("../../library/zoo.rs"),
     ];
-    texts.into_iter().map(|text| File::parse(text, FileOrigin::Library)).collect()
+    texts.into_iter().map(|text| File::parse(text, SourceOrigin::Library)).collect()
 }
 
 /// Checks a set of files, and builds the [`CheckedProgram`] that runs them.
@@ -109,7 +109,7 @@ struct FnInstance<'a> {
     function: ItemRef<'a, syntax::Function>,
     arguments: Vec<Type>,
     /// The first position that needs this instance. Errors inside library code are reported there.
-    at: Position,
+    at: SourcePosition,
 }
 
 /// The state of the function that is being checked.
@@ -123,7 +123,7 @@ struct Body<'a> {
     /// The number of frame slots allocated so far.
     slots: usize,
     /// The position of the most recently checked expression.
-    at: Position,
+    at: SourcePosition,
     /// The number of expressions around the current one.
     depth: u32,
     /// The innermost function or closure, then the loops and labeled blocks in it that enclose the current expression.
@@ -173,7 +173,7 @@ impl<'a> TypeChecker<'a> {
         checker.check_definitions()?;
 
         // Queue the non-generic user functions in source order, so that they are checked even if nothing calls them.
-        for file in files.iter().rev().filter(|file| file.origin != FileOrigin::Library) {
+        for file in files.iter().rev().filter(|file| file.origin != SourceOrigin::Library) {
             for syntax in &file.functions {
                 if !syntax.generics.names.is_empty() || syntax.describes {
                     continue;
@@ -191,13 +191,13 @@ impl<'a> TypeChecker<'a> {
     }
 
     /// Like [`entry`](Self::entry), but reports errors at `at` if the entry point doesn't fit the user code it calls.
-    pub(crate) fn entry_at(&mut self, name: &str, at: Position) -> Result<FunctionId> {
+    pub(crate) fn entry_at(&mut self, name: &str, at: SourcePosition) -> Result<FunctionId> {
         let function = self.items.library_function(name).map_err(|error| error.or_at(at))?;
         self.require_instance(FnInstance { function, arguments: Vec::new(), at })
     }
 
     /// Returns the non-generic user function whose name is at this position.
-    pub(crate) fn function_named_at(&self, at: Position) -> Option<FunctionId> {
+    pub(crate) fn function_named_at(&self, at: SourcePosition) -> Option<FunctionId> {
         self.instances.iter().position(|instance| instance.function.syntax.at == at)
     }
 
@@ -269,7 +269,7 @@ impl<'a> TypeChecker<'a> {
     }
 
     /// Unifies two types, or reports a mismatch at `at`.
-    fn expect_type(&mut self, found: &Type, expected: &Type, at: Position) -> Result<()> {
+    fn expect_type(&mut self, found: &Type, expected: &Type, at: SourcePosition) -> Result<()> {
         if self.types.unify(found, expected) {
             return Ok(());
         }
@@ -287,7 +287,7 @@ impl<'a> TypeChecker<'a> {
     }
 
     /// Resolves the outermost part of a type, and asks for a type annotation if that part is still unknown.
-    fn resolve_type(&mut self, ty: &Type, at: Position) -> Result<Type> {
+    fn resolve_type(&mut self, ty: &Type, at: SourcePosition) -> Result<Type> {
         let ty = self.try_resolve_type(ty)?;
         if ty.head.is_unknown() {
             return Err(at.annotations_needed());

@@ -13,7 +13,7 @@ use core::mem::{replace, take};
 
 use super::TypeChecker;
 use super::types::{BOOL, ITERATOR, RANGE, Type, TypeHead};
-use crate::error::{Error, Position};
+use crate::error::{Error, SourcePosition};
 use crate::program::Slot;
 use crate::syntax::Mutability;
 
@@ -36,7 +36,7 @@ struct TrackedPlace {
     /// A path such as `entry.op`. Empty if it doesn't begin with a variable.
     name: String,
     root: PlaceRoot,
-    at: Position,
+    at: SourcePosition,
     /// The index in [`MoveTracker::uses`], if this mention may be a use after a move.
     use_index: Option<usize>,
 }
@@ -155,7 +155,7 @@ impl MoveTracker {
     }
 
     /// Records a use of a variable, and returns its place.
-    pub(super) fn use_variable(&mut self, slot: Slot, name: &str, at: Position) -> Option<PlaceId> {
+    pub(super) fn use_variable(&mut self, slot: Slot, name: &str, at: SourcePosition) -> Option<PlaceId> {
         if !self.is_enabled {
             return None;
         }
@@ -195,7 +195,7 @@ impl MoveTracker {
         &mut self,
         reference: Option<PlaceId>,
         mutability: Mutability,
-        at: Position,
+        at: SourcePosition,
     ) -> Option<PlaceId> {
         if !self.is_enabled {
             return None;
@@ -217,7 +217,7 @@ impl MoveTracker {
     }
 
     /// Returns the place `collection[…]`.
-    pub(super) fn index_place(&mut self, collection: &Type, at: Position) -> Option<PlaceId> {
+    pub(super) fn index_place(&mut self, collection: &Type, at: SourcePosition) -> Option<PlaceId> {
         if !self.is_enabled {
             return None;
         }

@@ -10,9 +10,9 @@ use super::items::Trait;
 use super::moves::UseKind;
 use super::place::TypedExpr;
 use super::types::{ARRAY, BOOL, CHAR, DEQUE, ORDERING, SLICE, STR, STRING, Type, TypeHead, VEC};
-use crate::error::{Position, Result};
+use crate::error::{Result, SourcePosition};
 use crate::integer::Integer;
-use crate::operator::{Arithmetic, Comparison};
+use crate::operator::{Arithmetic, ComparisonOp};
 use crate::program::Expr;
 use crate::syntax::{self, ExprKind, Operator};
 use crate::value::Value;
@@ -22,7 +22,7 @@ const FALSE: Expr = Expr::Constant(Value::Number(0));
 
 impl<'a> TypeChecker<'a> {
     /// Checks `*reference`.
-    pub(super) fn check_deref(&mut self, reference: &'a syntax::Expr, at: Position) -> Result<TypedExpr<'a>> {
+    pub(super) fn check_deref(&mut self, reference: &'a syntax::Expr, at: SourcePosition) -> Result<TypedExpr<'a>> {
         let mut value = self.infer_expr(reference)?;
         self.resolve_type(&value.ty, at)?;
         if !self.dereference(&mut value) {
@@ -48,7 +48,7 @@ impl<'a> TypeChecker<'a> {
         &mut self,
         operand: &'a syntax::Expr,
         ty: &'a syntax::Type,
-        at: Position,
+        at: SourcePosition,
     ) -> Result<TypedExpr<'a>> {
         let value = self.infer_expr(operand)?;
         let target = self.lower_body_type(ty)?;
@@ -88,7 +88,7 @@ impl<'a> TypeChecker<'a> {
         operator: Operator,
         left: &'a syntax::Expr,
         right: &'a syntax::Expr,
-        at: Position,
+        at: SourcePosition,
     ) -> Result<TypedExpr<'a>> {
         match operator {
             Operator::Arithmetic(operator) => {
@@ -117,7 +117,7 @@ impl<'a> TypeChecker<'a> {
         operator: Arithmetic,
         mut left: TypedExpr<'a>,
         mut right: TypedExpr<'a>,
-        at: Position,
+        at: SourcePosition,
     ) -> Result<TypedExpr<'a>> {
         if !self.is_primitive(operator, &left.ty)? || !self.is_primitive(operator, &right.ty)? {
             return self.call_overloaded(&operator.to_string(), &left.ty.clone(), left, right, at);
@@ -151,7 +151,7 @@ impl<'a> TypeChecker<'a> {
         ty: &Type,
         left: TypedExpr<'a>,
         right: TypedExpr<'a>,
-        at: Position,
+        at: SourcePosition,
     ) -> Result<TypedExpr<'a>> {
         let function = self.trait_function(name, at)?;
         let trait_ref = Trait::declaring(function);
@@ -180,7 +180,7 @@ impl<'a> TypeChecker<'a> {
     }
 
     /// Unifies the types of two operands, or reports both in an error.
-    fn expect_same(&mut self, left: &Type, right: &Type, at: Position) -> Result<()> {
+    fn expect_same(&mut self, left: &Type, right: &Type, at: SourcePosition) -> Result<()> {
         if self.types.unify(left, right) {
             return Ok(());
         }
@@ -199,10 +199,10 @@ impl<'a> TypeChecker<'a> {
 
     fn check_comparison(
         &mut self,
-        comparison: Comparison,
+        comparison: ComparisonOp,
         left_syntax: &'a syntax::Expr,
         right_syntax: &'a syntax::Expr,
-        at: Position,
+        at: SourcePosition,
     ) -> Result<TypedExpr<'a>> {
         let mut left = self.infer_expr(left_syntax)?;
         // Most types can be compared only with themselves, so the left type is a good hint for the right side.
@@ -226,7 +226,7 @@ impl<'a> TypeChecker<'a> {
         self.body.moves.set_use_kind(left.place, UseKind::Borrow);
         self.body.moves.set_use_kind(right.place, UseKind::Borrow);
 
-        let trait_name = if let Comparison::Eq | Comparison::Ne = comparison { "PartialEq" } else { "PartialOrd" };
+        let trait_name = if let ComparisonOp::Eq | ComparisonOp::Ne = comparison { "PartialEq" } else { "PartialOrd" };
         self.require_trait(&left.ty, trait_name, Some(comparison), at)?;
         let function = self.reserve_comparison(comparison, left.ty, at);
         let operands = [left.expr, right.expr].into();

@@ -11,14 +11,14 @@ use super::lookup::{NameKind, Namespace};
 use super::place::TypedExpr;
 use super::types::{Type, TypeHead, USIZE};
 use super::{FnInstance, TypeChecker};
-use crate::error::{Position, Result};
+use crate::error::{Result, SourcePosition};
 use crate::program::{Closure, Expr};
 use crate::syntax::{Path, PathSegment, TypeKind, Variant};
 use crate::value::Value;
 
 impl<'a> TypeChecker<'a> {
     /// Checks a path that is used as a value, and not called.
-    pub(super) fn check_path(&mut self, path: &'a Path, at: Position) -> Result<TypedExpr<'a>> {
+    pub(super) fn check_path(&mut self, path: &'a Path, at: SourcePosition) -> Result<TypedExpr<'a>> {
         if let Some(name) = path.as_name() {
             if let Some(variable) = self.use_variable(name, at) {
                 return Ok(variable);
@@ -49,7 +49,7 @@ impl<'a> TypeChecker<'a> {
         &mut self,
         path: &'a Path,
         name_kind: NameKind,
-        at: Position,
+        at: SourcePosition,
     ) -> Result<(&'a Variant, Type)> {
         match self.resolve_path(path, name_kind, at)? {
             Callee { kind: CalleeKind::Constructor(variant), result, .. } => Ok((variant, result)),
@@ -58,7 +58,12 @@ impl<'a> TypeChecker<'a> {
     }
 
     /// Resolves a path to a function, a constant, a struct or a variant.
-    pub(super) fn resolve_path(&mut self, path: &'a Path, name_kind: NameKind, at: Position) -> Result<Callee<'a>> {
+    pub(super) fn resolve_path(
+        &mut self,
+        path: &'a Path,
+        name_kind: NameKind,
+        at: SourcePosition,
+    ) -> Result<Callee<'a>> {
         let Some(owner) = &path.owner else { return self.resolve_name(path, name_kind, at) };
         let name = path.last.name.as_str();
         let scope = self.body.scope.clone();
@@ -106,7 +111,7 @@ impl<'a> TypeChecker<'a> {
         trait_ref: Trait<'a>,
         owner: &'a PathSegment,
         last: &'a PathSegment,
-        at: Position,
+        at: SourcePosition,
     ) -> Result<Callee<'a>> {
         let Some(function) =
             self.items.functions_named(&last.name).find(|function| function.syntax.is_in(trait_ref.block))
@@ -123,7 +128,7 @@ impl<'a> TypeChecker<'a> {
     }
 
     /// Resolves a path that has no type or trait before its last segment.
-    fn resolve_name(&mut self, path: &'a Path, name_kind: NameKind, at: Position) -> Result<Callee<'a>> {
+    fn resolve_name(&mut self, path: &'a Path, name_kind: NameKind, at: SourcePosition) -> Result<Callee<'a>> {
         let name = path.last.name.as_str();
         let scope = self.body.scope.clone();
         let mut resolution = self.lookup_name(path, name, name_kind, scope.is_library, at)?;

@@ -14,7 +14,7 @@ use super::moves::{PlaceId, UseKind};
 use super::place::TypedExpr;
 use super::types::{ARRAY, CHAR, MUT_REF, SHARED_REF, SLICE, Type, TypeHead};
 use super::{TypeChecker, Variable};
-use crate::error::{Position, Result, counted};
+use crate::error::{Result, SourcePosition, counted};
 use crate::program::{Expr, Pattern};
 use crate::syntax::{self, Mutability, Path, PatternKind, Variant};
 
@@ -160,7 +160,7 @@ impl<'a> TypeChecker<'a> {
         is_mutable: bool,
         ty: &Type,
         context: PatternContext,
-        at: Position,
+        at: SourcePosition,
     ) -> Result<Pattern> {
         if let Some(place) = context.place {
             let kind = if context.by_reference.is_some() { UseKind::Borrow } else { UseKind::Value };
@@ -210,7 +210,7 @@ impl<'a> TypeChecker<'a> {
     }
 
     /// Checks a pattern that names a unit variant, a unit struct or a constant.
-    fn check_path_pattern(&mut self, path: &'a Path, ty: &Type, at: Position) -> Result<Pattern> {
+    fn check_path_pattern(&mut self, path: &'a Path, ty: &Type, at: SourcePosition) -> Result<Pattern> {
         let name = &path.last.name;
         let callee = self.resolve_path(path, NameKind::Value, at);
         if name == syntax::CURSOR {
@@ -238,7 +238,7 @@ impl<'a> TypeChecker<'a> {
         variant: Option<&'a Variant>,
         parts: &'a [syntax::Pattern],
         context: PatternContext,
-        at: Position,
+        at: SourcePosition,
     ) -> Result<Pattern> {
         let types = match variant {
             Some(variant) => self.field_types(owner, variant)?,
@@ -275,7 +275,7 @@ impl<'a> TypeChecker<'a> {
         has_rest: bool,
         ty: &Type,
         context: PatternContext,
-        at: Position,
+        at: SourcePosition,
     ) -> Result<Pattern> {
         let (variant, found) = self.resolve_variant(path, NameKind::Braced, at)?;
         self.expect_type(&found, ty, at)?;
@@ -299,7 +299,7 @@ impl<'a> TypeChecker<'a> {
         parts: &'a [syntax::Pattern],
         ty: &Type,
         context: PatternContext,
-        at: Position,
+        at: SourcePosition,
     ) -> Result<Pattern> {
         let rest = parts.iter().position(is_rest);
         if ty.head == ARRAY && rest.is_none() {

@@ -14,7 +14,7 @@ use super::moves::{PlaceId, UseKind};
 use super::types::{
     ARRAY, BOX, DEQUE, ITERATOR, MUT_REF, OPTION, RANGE, SHARED_REF, SLICE, STR, STRING, Type, TypeHead, USIZE, VEC,
 };
-use crate::error::{Error, Position, Result, Span};
+use crate::error::{Error, Result, SourcePosition, SourceSpan};
 use crate::program::{Expr, Slot};
 use crate::suggestion::QuickFix;
 use crate::syntax::{self, ExprKind, Mutability, Variant};
@@ -115,7 +115,12 @@ impl<'a> TypeChecker<'a> {
     }
 
     /// Checks that a place may be mutated, and records the mutation in any closure that captures it.
-    pub(super) fn expect_mutable(&mut self, place: &TypedExpr<'a>, mutation: MutationKind, at: Position) -> Result<()> {
+    pub(super) fn expect_mutable(
+        &mut self,
+        place: &TypedExpr<'a>,
+        mutation: MutationKind,
+        at: SourcePosition,
+    ) -> Result<()> {
         let message = match (place.base, mutation) {
             (PlaceBase::Temporary | PlaceBase::Deref(Mutability::Mutable), _) => return Ok(()),
             (PlaceBase::Variable { slot, is_mutable: true, .. }, _) => return self.capture_mutably(slot, at),
@@ -147,7 +152,7 @@ impl<'a> TypeChecker<'a> {
         &mut self,
         place: TypedExpr<'a>,
         mutability: Mutability,
-        at: Position,
+        at: SourcePosition,
     ) -> Result<TypedExpr<'a>> {
         self.body.moves.set_use_kind(place.place, UseKind::Borrow);
         let ty = TypeHead::Reference(mutability).wrap(&place.ty);
@@ -166,7 +171,7 @@ impl<'a> TypeChecker<'a> {
     }
 
     /// Consumes a value, and coerces it to `expected` as Rust does with an argument: `&mut Vec<T>` becomes `&[T]`.
-    pub(super) fn coerce(&mut self, mut value: TypedExpr<'a>, expected: &Type, at: Position) -> Result<Expr> {
+    pub(super) fn coerce(&mut self, mut value: TypedExpr<'a>, expected: &Type, at: SourcePosition) -> Result<Expr> {
         let found = self.types.shallow_resolve(&value.ty);
         let expected = self.types.shallow_resolve(expected);
         match (found.head, expected.head) {
@@ -220,7 +225,7 @@ impl<'a> TypeChecker<'a> {
 /// Variables, fields and indexing.
 impl<'a> TypeChecker<'a> {
     /// Looks up the innermost variable called `name`, and records its use.
-    pub(super) fn use_variable(&mut self, name: &str, at: Position) -> Option<TypedExpr<'a>> {
+    pub(super) fn use_variable(&mut self, name: &str, at: SourcePosition) -> Option<TypedExpr<'a>> {
         let variable = self.body.variables.iter().rfind(|variable| variable.name == name)?.clone();
         self.capture(variable.slot);
         let base = PlaceBase::Variable { name: variable.name, slot: variable.slot, is_mutable: variable.is_mutable };
@@ -229,12 +234,19 @@ impl<'a> TypeChecker<'a> {
     }
 
     /// Checks `owner.name`.
-    pub(super) fn check_field(&mut self, owner: &'a syntax::Expr, name: &str, at: Position) -> Result<TypedExpr<'a>> {
+    pub(super) fn check_field(
+        &mut self,
+        owner: &'a syntax::Expr,
+        name: &str,
+        at: SourcePosition,
+    ) -> Result<TypedExpr<'a>> {
         let value = self.infer_expr(owner).inspect_err(|_| {
             // The reader may have written `Role.Leader` for `Role::Leader`.
             if let ExprKind::Path(_) = *owner.kind {
-                let fix =
-                    QuickFix::new(Span { end: syntax::position_after(at, name), ..owner.span }, &format!("…::{name}"));
+                let fix = QuickFix::new(
+                    SourceSpan { end: syntax::position_after(at, name), ..owner.span },
+                    &format!("…::{name}"),
+                );
                 self.suggest(QuickFix { kept: owner.span, ..fix });
             }
         })?;
@@ -249,7 +261,7 @@ impl<'a> TypeChecker<'a> {
     }
 
     /// Accesses a field of a value, through any references and boxes around it.
-    fn access_field(&mut self, mut owner: TypedExpr<'a>, name: &str, at: Position) -> Result<TypedExpr<'a>> {
+    fn access_field(&mut self, mut owner: TypedExpr<'a>, name: &str, at: SourcePosition) -> Result<TypedExpr<'a>> {
         self.follow_pointers(&mut owner)?;
         let ty = self.resolve_type(&owner.ty, at)?;
         let is_range_limit = ty.head == RANGE && matches!(name, "start" | "end");
@@ -267,7 +279,7 @@ impl<'a> TypeChecker<'a> {
     }
 
     /// Returns the index and the type of a field of a struct or a tuple.
-    fn lookup_field(&mut self, ty: &Type, name: &str, at: Position) -> Result<(usize, Type)> {
+    fn lookup_field(&mut self, ty: &Type, name: &str, at: SourcePosition) -> Result<(usize, Type)> {
         if let Some(definition) = self.items.definition(ty.head)
             && !definition.is_enum
         {
@@ -293,7 +305,7 @@ impl<'a> TypeChecker<'a> {
         ty: &Type,
         variant: &'a Variant,
         name: &str,
-        at: Position,
+        at: SourcePosition,
     ) -> Result<(usize, Type)> {
         let is_library = self.body.scope.is_library;
         let visible = || variant.fields.iter().enumerate().filter(|(_, field)| field.is_public || is_library);
@@ -313,7 +325,7 @@ impl<'a> TypeChecker<'a> {
     }
 
     /// Returns the error for an unknown field. `others` lists the fields that do exist, and may be empty.
-    fn unknown_field_error(&self, ty: &Type, name: &str, others: &str, at: Position) -> Error {
+    fn unknown_field_error(&self, ty: &Type, name: &str, others: &str, at: SourcePosition) -> Error {
         let only = if others.is_empty() { "" } else { ", only " };
         // The library omits some fields of the `Server…` types of `kvs-zoo`.
         let may_be_partial =
@@ -328,7 +340,7 @@ impl<'a> TypeChecker<'a> {
         &mut self,
         list: &'a syntax::Expr,
         index_syntax: &'a syntax::Expr,
-        at: Position,
+        at: SourcePosition,
     ) -> Result<TypedExpr<'a>> {
         let mut list = self.infer_expr(list)?;
         let index = self.infer_expr(index_syntax)?;

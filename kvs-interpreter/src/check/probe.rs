@@ -12,7 +12,7 @@ use core::ops::RangeInclusive;
 use super::place::TypedExpr;
 use super::types::Type;
 use super::{TypeChecker, Variable};
-use crate::error::{Position, Result};
+use crate::error::{Result, SourcePosition};
 use crate::layout::Layout;
 use crate::program::{Expr, OwnLines, Probe, ProbeRole};
 use crate::syntax::{self, BlockLines, ExprKind, Operator, PathRoot};
@@ -49,7 +49,7 @@ impl<'a> TypeChecker<'a> {
     }
 
     fn is_line_traced(&self, line: u32) -> bool {
-        self.instrumentation.is_traced && line != Position::HIDDEN.line
+        self.instrumentation.is_traced && line != SourcePosition::HIDDEN.line
     }
 
     /// Wraps an expression in a probe if its line is traced.
@@ -78,7 +78,7 @@ impl<'a> TypeChecker<'a> {
     }
 
     /// Records that the newest variable is declared at `at`, so that it gets a probe once it has a value.
-    pub(super) fn note_declaration(&mut self, at: Position) {
+    pub(super) fn note_declaration(&mut self, at: SourcePosition) {
         if self.is_line_traced(at.line)
             && let Some(variable) = self.body.variables.last()
         {
@@ -108,7 +108,7 @@ impl<'a> TypeChecker<'a> {
 
     /// Adds line markers and probes to the steps of a block. The last step is the block's value, of the type `ty`.
     pub(super) fn instrument_block(&mut self, steps: Vec<Expr>, lines: &BlockLines, ty: &Type) -> Vec<Expr> {
-        if lines.inside.end == Position::HIDDEN.line {
+        if lines.inside.end == SourcePosition::HIDDEN.line {
             return steps;
         }
 

@@ -16,7 +16,7 @@ use super::place::TypedExpr;
 use super::types::{
     ARRAY, BOOL, BOX, DEQUE, ITERATOR, RANGE, SHARED_REF, SLICE, STR, STRING, Type, TypeHead, USIZE, VEC,
 };
-use crate::error::{Position, Result};
+use crate::error::{Result, SourcePosition};
 use crate::program::Expr;
 
 /// The charge to the work budget for selecting an `impl`. It stops an `impl` whose bounds select it again forever.
@@ -66,7 +66,7 @@ impl<'a> TypeChecker<'a> {
     }
 
     /// Checks right away that a type may implement a trait, without registering an obligation.
-    pub(super) fn expect_trait(&mut self, ty: &Type, trait_ref: Trait<'a>, at: Position) -> Result<()> {
+    pub(super) fn expect_trait(&mut self, ty: &Type, trait_ref: Trait<'a>, at: SourcePosition) -> Result<()> {
         if self.implements(ty, trait_ref) { Ok(()) } else { Err(self.unsatisfied_bound_error(ty, trait_ref, &[], at)) }
     }
 
@@ -214,7 +214,7 @@ impl<'a> TypeChecker<'a> {
 /// Built-in rules.
 impl TypeChecker<'_> {
     /// Proves `ty: FromIterator<item>` for a library type, from the signature of its `from_iter`.
-    fn expect_collection(&mut self, ty: &Type, item: &Type, at: Position) -> Result<()> {
+    fn expect_collection(&mut self, ty: &Type, item: &Type, at: SourcePosition) -> Result<()> {
         let callee = self.lookup_associated_function(ty, "from_iter", at)?;
         let Some(items) = callee.as_ref().and_then(|callee| callee.parameters.first()) else {
             return Err(at.not_covered(&format!("collecting into `{}`", self.type_name(ty))));
@@ -224,7 +224,7 @@ impl TypeChecker<'_> {
 
     /// Proves `key: Borrow<borrowed>`, which allows looking up a `String` key by a `&str`, for example. Returns false
     /// if `borrowed` has to be inferred first.
-    fn expect_borrowed_form(&mut self, key: &Type, borrowed: &Type, at: Position) -> Result<bool> {
+    fn expect_borrowed_form(&mut self, key: &Type, borrowed: &Type, at: SourcePosition) -> Result<bool> {
         let has_other_forms = matches!(key.head, STRING | VEC | ARRAY | BOX | SHARED_REF);
         if has_other_forms && self.types.head(borrowed).is_unknown() {
             return Ok(false);
@@ -247,7 +247,7 @@ impl TypeChecker<'_> {
     }
 
     /// Tries to prove `target: From<source>`. Returns false if the obligation has to stay pending.
-    fn try_solve_conversion(&mut self, source: &Type, target: &Type, at: Position) -> Result<bool> {
+    fn try_solve_conversion(&mut self, source: &Type, target: &Type, at: SourcePosition) -> Result<bool> {
         if self.types.peel_shared_refs(source).head.is_unknown() || self.types.head(target).is_unknown() {
             return Ok(false);
         }
@@ -267,7 +267,7 @@ impl TypeChecker<'_> {
     }
 
     /// Accepts the conversions that need no `impl` because the interpreter represents both values in the same way.
-    fn expect_conversion(&mut self, from: &Type, to: &Type, at: Position) -> Result<()> {
+    fn expect_conversion(&mut self, from: &Type, to: &Type, at: SourcePosition) -> Result<()> {
         let source = self.types.peel_shared_refs(from);
         let target = self.resolve_type(to, at)?;
         let is_covered = match (source.head, target.head) {

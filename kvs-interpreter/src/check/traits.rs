@@ -12,8 +12,8 @@ use super::lookup::NameKind;
 use super::scope::TypeScope;
 use super::types::{BOOL, BOX, CHAR, ITERATOR, MUT_REF, SHARED_REF, SLICE, STR, STRING, Type, TypeHead};
 use super::{FnInstance, TypeChecker};
-use crate::error::{Position, Result};
-use crate::syntax::{self, File, FileOrigin, Function, Generics, ImplKind, Path, TypeKind};
+use crate::error::{Result, SourcePosition};
+use crate::syntax::{self, File, Function, Generics, ImplKind, Path, SourceOrigin, TypeKind};
 
 /// The derivable traits that affect what a program may do, and so are always enforced.
 pub(super) const DERIVES: [&str; 8] = ["Clone", "Copy", "Default", "PartialEq", "Eq", "PartialOrd", "Ord", "Hash"];
@@ -40,7 +40,7 @@ impl<'a> TypeChecker<'a> {
     pub(super) fn library_trait(&self, name: &str) -> Result<Trait<'a>> {
         match self.items.get(LIBRARY, name) {
             Some(Resolution::Trait(found)) => Ok(found),
-            _ => Err(Position::HIDDEN.not_covered(&format!("the trait `{name}`"))),
+            _ => Err(SourcePosition::HIDDEN.not_covered(&format!("the trait `{name}`"))),
         }
     }
 
@@ -56,7 +56,7 @@ impl<'a> TypeChecker<'a> {
 
     /// Registers the trait `impl` blocks of a file. In user code, also checks each block against its trait.
     pub(super) fn add_impls(&mut self, file: &'a File) -> Result<()> {
-        let is_library = file.origin == FileOrigin::Library;
+        let is_library = file.origin == SourceOrigin::Library;
         for block in &file.impls {
             let (trait_ref, arguments) = match &block.kind {
                 ImplKind::Inherent | ImplKind::Trait { .. } => continue,
@@ -82,7 +82,7 @@ impl<'a> TypeChecker<'a> {
         &self,
         path: &'a Path,
         is_in_library: bool,
-        at: Position,
+        at: SourcePosition,
     ) -> Result<(Trait<'a>, &'a [syntax::Type])> {
         let name = &path.last.name;
         match self.lookup_name(path, name, NameKind::Type, is_in_library, at)? {

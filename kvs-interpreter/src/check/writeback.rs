@@ -11,9 +11,9 @@ use core::mem::take;
 use super::types::{BOOL, Type, TypeHead};
 use super::{FnInstance, TypeChecker};
 use crate::builtin::Native;
-use crate::error::{Position, Result};
+use crate::error::{Result, SourcePosition};
 use crate::integer::Integer;
-use crate::operator::Comparison;
+use crate::operator::ComparisonOp;
 use crate::program::{Expr, FunctionId};
 
 /// The table entries and checks that wait for the final types of the current function.
@@ -21,25 +21,25 @@ use crate::program::{Expr, FunctionId};
 pub(super) struct Writeback<'a> {
     callees: Vec<FnInstance<'a>>,
     /// The type of each arithmetic operation and cast.
-    integers: Vec<(Type, Position)>,
+    integers: Vec<(Type, SourcePosition)>,
     comparisons: Vec<PendingComparison>,
     pub(super) literals: Vec<IntegerLiteral>,
     /// The generic user types that the function constructs. They must not contain themselves.
-    pub(super) constructed: Vec<(Type, Position)>,
+    pub(super) constructed: Vec<(Type, SourcePosition)>,
 }
 
 /// A literal whose value has to fit into its type.
 pub(super) struct IntegerLiteral {
     pub(super) value: i128,
     pub(super) ty: Type,
-    pub(super) at: Position,
+    pub(super) at: SourcePosition,
 }
 
 /// A comparison of two values of the type `ty`.
 struct PendingComparison {
-    comparison: Comparison,
+    comparison: ComparisonOp,
     ty: Type,
-    at: Position,
+    at: SourcePosition,
 }
 
 impl<'a> TypeChecker<'a> {
@@ -52,19 +52,19 @@ impl<'a> TypeChecker<'a> {
     }
 
     /// Reserves an entry in the program's table of integer types, and returns its index.
-    pub(super) fn reserve_integer(&mut self, ty: &Type, at: Position) -> usize {
+    pub(super) fn reserve_integer(&mut self, ty: &Type, at: SourcePosition) -> usize {
         self.body.writeback.integers.push((ty.clone(), at));
         self.program.integers.len() + self.body.writeback.integers.len() - 1
     }
 
     /// Reserves an entry in the program's table of comparisons, and returns its index.
-    pub(super) fn reserve_comparison(&mut self, comparison: Comparison, ty: Type, at: Position) -> usize {
+    pub(super) fn reserve_comparison(&mut self, comparison: ComparisonOp, ty: Type, at: SourcePosition) -> usize {
         self.body.writeback.comparisons.push(PendingComparison { comparison, ty, at });
         self.program.comparisons.len() + self.body.writeback.comparisons.len() - 1
     }
 
     /// Runs the waiting checks, and fills in the reserved entries. `caller` is where the current function is called.
-    pub(super) fn write_back(&mut self, caller: Position) -> Result<()> {
+    pub(super) fn write_back(&mut self, caller: SourcePosition) -> Result<()> {
         for IntegerLiteral { value, ty, at } in &self.body.writeback.literals {
             if let TypeHead::Integer(integer) = self.types.finalize(ty).head
                 && !integer.contains(*value)
@@ -105,7 +105,7 @@ impl<'a> TypeChecker<'a> {
     fn comparison_method(&mut self, pending: PendingComparison) -> Result<Option<FnInstance<'a>>> {
         let PendingComparison { comparison, ty, at } = pending;
         let ty = self.types.finalize(&ty);
-        let native = if let Comparison::Eq | Comparison::Ne = comparison { Native::Eq } else { Native::PartialCmp };
+        let native = if let ComparisonOp::Eq | ComparisonOp::Ne = comparison { Native::Eq } else { Native::PartialCmp };
         let Some(overridable) = native.overridable() else { return Ok(None) };
         if ty.head.is_integer() || self.layout_with_overrides(&ty, overridable, at)?.is_plain() {
             return Ok(None);
@@ -116,9 +116,9 @@ impl<'a> TypeChecker<'a> {
     }
 
     /// Adds the function that a call runs to the program, and returns its ID.
-    fn require_call(&mut self, mut callee: FnInstance<'a>, caller: Position) -> Result<FunctionId> {
+    fn require_call(&mut self, mut callee: FnInstance<'a>, caller: SourcePosition) -> Result<FunctionId> {
         // The reader can't see this call, so errors in the callee are reported further up the call chain.
-        if callee.at == Position::HIDDEN {
+        if callee.at == SourcePosition::HIDDEN {
             callee.at = caller;
         }
         let callee = self.dispatch(self.finalize_instance(&callee))?;

@@ -15,7 +15,7 @@ use crate::check::{TypeChecker, library};
 use crate::error::Result;
 use crate::layout::Layout;
 use crate::program::{CheckedProgram, FunctionId, OwnLines, Tracing};
-use crate::syntax::{File, FileOrigin};
+use crate::syntax::{File, SourceOrigin};
 
 /// A placeholder server. The library refers to the types of an `impl Process`, so every program needs one.
 const NO_SERVER: &str =
@@ -101,7 +101,7 @@ impl LatticeCode {
             text.extend(["fn ", &name, &source]);
             names.push(name);
         }
-        let wrappers = File::parse(&text, FileOrigin::Library)?;
+        let wrappers = File::parse(&text, SourceOrigin::Library)?;
 
         let files: Vec<_> = library_files()?.iter().chain([&wrappers, file]).collect();
         let mut checker = TypeChecker::new(&files)?;
@@ -124,7 +124,7 @@ pub(crate) fn library_files() -> Result<&'static [File]> {
     FILES
         .get_or_try_init(|| {
             let mut files = library()?;
-            files.push(File::parse(NO_SERVER, FileOrigin::Library)?);
+            files.push(File::parse(NO_SERVER, SourceOrigin::Library)?);
             Ok(Box::new(files))
         })
         .map(Vec::as_slice)

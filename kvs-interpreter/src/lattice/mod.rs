@@ -20,13 +20,13 @@ use once_cell::race::OnceBox;
 pub(crate) use self::entry::library_files;
 use self::entry::{LatticeCode, LatticeEntry};
 use crate::assist;
-use crate::error::{Error, Position, Result, Trap};
+use crate::error::{Error, Result, SourcePosition, Trap};
 use crate::file_tests::file_notes;
 use crate::fuel::Fuel;
 use crate::machine::{self, MachineOutcome, NoHost};
 use crate::program::{FunctionId, OwnLines, Tracing};
 use crate::suggestion::Completion;
-use crate::syntax::{File, FileOrigin};
+use crate::syntax::{File, SourceOrigin};
 use crate::trace::{ExprTrace, LineValues};
 use crate::value::Value;
 use crate::view::{Printer, View, shortened};
@@ -111,7 +111,7 @@ pub struct Lattice {
     updates: Vec<(String, Value)>,
     work: AtomicUsize,
     /// The first error that was caused by a resource limit.
-    limit: OnceBox<Error>,
+    limit_error: OnceBox<Error>,
 }
 
 impl Lattice {
@@ -124,7 +124,7 @@ impl Lattice {
     ///
     /// Fails if `text` is invalid, uses Rust that the interpreter doesn't cover, or has a failing test.
     pub fn new(listing: LatticeListing, text: &str, own_lines: &[Range<u32>], checks: Vec<String>) -> Result<Self> {
-        let original = File::parse(listing.text, FileOrigin::Reader)?;
+        let original = File::parse(listing.text, SourceOrigin::Reader)?;
         Self::build(Some(&original), text, own_lines, checks)
     }
 
@@ -133,13 +133,13 @@ impl Lattice {
     /// # Errors
     ///
     /// As for [`new`](Self::new).
-    pub fn of_file(text: &str, own_lines: &[Range<u32>]) -> Result<Self> {
+    pub fn from_file(text: &str, own_lines: &[Range<u32>]) -> Result<Self> {
         Self::build(None, text, own_lines, Vec::new())
     }
 
     fn build(original: Option<&File>, text: &str, own_lines: &[Range<u32>], checks: Vec<String>) -> Result<Self> {
         let files = library_files()?;
-        let checked = File::parse(text, FileOrigin::Reader).and_then(|mut edited| {
+        let checked = File::parse(text, SourceOrigin::Reader).and_then(|mut edited| {
             match original {
                 Some(original) => edited.expect_fixed(&original.fixed)?,
                 None => expect_whole_lattice(&edited)?,
@@ -159,7 +159,7 @@ impl Lattice {
             checks,
             updates: Vec::new(),
             work: AtomicUsize::new(0),
-            limit: OnceBox::new(),
+            limit_error: OnceBox::new(),
         };
         let updates = lattice.call(LatticeEntry::Updates, Vec::new())?;
         for pair in updates.parts().iter().take(UPDATES_MAX) {
@@ -187,8 +187,8 @@ impl Lattice {
 
     /// Returns the first error caused by a resource limit, as in an endless loop. After such an error, more calls may
     /// be slow.
-    pub fn limit(&self) -> Option<&Error> {
-        self.limit.get()
+    pub fn limit_error(&self) -> Option<&Error> {
+        self.limit_error.get()
     }
 
     /// Returns the default value.
@@ -245,7 +245,7 @@ impl Lattice {
 
     /// Runs the method named `check`, and returns its error message if it fails. `all` and `latest` are indexes into
     /// [`Self::updates`]; see [`LatticeListing`] for their meaning.
-    pub fn complaint(
+    pub fn run_check(
         &self,
         check: &str,
         state: &LatticeValue,
@@ -253,7 +253,7 @@ impl Lattice {
         latest: &[usize],
     ) -> Result<Option<String>> {
         let index = self.checks.iter().position(|name| name == check);
-        let index = index.ok_or_else(|| Position::START.error(format!("there is no check `{check}`")))?;
+        let index = index.ok_or_else(|| SourcePosition::START.error(format!("there is no check `{check}`")))?;
         let arguments = vec![state.value.clone(), self.update_list(all), self.update_list(latest)];
         let message = self.run(self.code.checks[index], arguments)?.to_option();
         Ok(message.as_ref().map(shortened_text))
@@ -271,14 +271,14 @@ impl Lattice {
 
     /// Traces `operation`, and the methods `answer` and `label` on the state `read`. Returns the values to show beside
     /// each source line.
-    pub fn values(
+    pub fn line_values(
         &self,
         operation: Option<LatticeOp<&LatticeValue>>,
         read: Option<&LatticeValue>,
         names: &Names,
     ) -> Vec<LineValues> {
         let own_lines = self.code.program.own_lines.clone();
-        let traced = File::parse(&self.text, FileOrigin::Reader)
+        let traced = File::parse(&self.text, SourceOrigin::Reader)
             .and_then(|file| LatticeCode::new(&file, &[], own_lines, Tracing::On));
         // The text has been checked before, but the extra code for tracing can push it over the checker's limits.
         let Ok(code) = traced else { return Vec::new() };
@@ -310,7 +310,7 @@ impl Lattice {
     }
 
     /// Returns the error to report when the caller finds that the code has done too much [work](Self::work).
-    pub fn too_slow(&self) -> Error {
+    pub fn too_slow_error(&self) -> Error {
         self.report_trap(Trap::limit_exceeded("code that takes so long"))
     }
 
@@ -376,9 +376,9 @@ impl Lattice {
     /// Converts a trap to an error at a visible line, and remembers the error if a resource limit caused it.
     fn report_trap(&self, trap: Trap) -> Error {
         let line = self.code.program.own_lines.0.first().map_or(1, |lines| lines.start);
-        let error = trap.error.or_at(Position { line, column: 1 });
+        let error = trap.error.or_at(SourcePosition { line, column: 1 });
         if trap.is_limit {
-            self.limit.get_or_init(|| error.clone().into());
+            self.limit_error.get_or_init(|| error.clone().into());
         }
         error
     }
@@ -391,11 +391,13 @@ fn expect_whole_lattice(file: &File) -> Result<()> {
         ("label", "`fn label(&self) -> String`, which shows a value in a few words"),
     ];
     if !file.implements("Crdt") {
-        return Err(Position::START.error("a value that merges needs an `impl Crdt`, beside its `impl Merge`"));
+        return Err(SourcePosition::START.error("a value that merges needs an `impl Crdt`, beside its `impl Merge`"));
     }
     for (name, what) in needed {
         if file.functions.iter().all(|function| function.name != name) {
-            return Err(Position::START.error(format!("without a compiler, the type of `impl Crdt` also needs {what}")));
+            return Err(
+                SourcePosition::START.error(format!("without a compiler, the type of `impl Crdt` also needs {what}"))
+            );
         }
     }
     file.skipped.clone().map_or(Ok(()), Err)

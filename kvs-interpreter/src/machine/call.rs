@@ -10,7 +10,7 @@ use core::mem::replace;
 use super::native::ARGUMENTS_MAX;
 use super::{Exit, Flow, Machine, StackFrame};
 use crate::builtin::Native;
-use crate::error::{Position, Trap, TrapResult};
+use crate::error::{SourcePosition, Trap, TrapResult};
 use crate::program::{Closure, Expr, Function, FunctionId};
 use crate::value::Value;
 
@@ -30,7 +30,7 @@ pub(super) struct ClosureInstance<'a> {
 
 impl<'a> Machine<'a> {
     /// Evaluates the arguments, and calls a function with them. `at` is the position of the call.
-    pub(super) fn evaluate_call(&mut self, function: FunctionId, arguments: &'a [Expr], at: Position) -> Flow {
+    pub(super) fn evaluate_call(&mut self, function: FunctionId, arguments: &'a [Expr], at: SourcePosition) -> Flow {
         // A fast path for `clone`, the most frequent of all calls.
         if let Function::Native(Native::Identity, _) = self.program.functions[function]
             && let [argument] = arguments
@@ -45,7 +45,7 @@ impl<'a> Machine<'a> {
             self.stack.push(value);
         }
 
-        if at.line != Position::HIDDEN.line {
+        if at.line != SourcePosition::HIDDEN.line {
             self.calling_line = at.line;
         }
         Ok(self.call(function, start).map_err(|trap| self.blame(trap, at))?)
@@ -58,7 +58,7 @@ impl<'a> Machine<'a> {
     }
 
     /// If the reader wrote the call but not the code that trapped, reports the trap at the call.
-    fn blame(&self, trap: Trap, caller: Position) -> Trap {
+    fn blame(&self, trap: Trap, caller: SourcePosition) -> Trap {
         let own = &self.program.own_lines;
         if own.contains(caller.line) && !own.contains(trap.error.line) {
             trap.moved_to(caller)

@@ -10,11 +10,11 @@ use core::mem::replace;
 
 use super::place::checked_index;
 use super::{Exit, Flow, LoopCost, Machine};
-use crate::error::{Position, Trap, TrapResult};
+use crate::error::{SourcePosition, Trap, TrapResult};
 use crate::integer::Integer;
 use crate::operator::Arithmetic;
 use crate::program::Expr;
-use crate::value::{Tag, Value};
+use crate::value::{Discriminant, Value};
 
 impl<'a> Machine<'a> {
     pub(super) fn evaluate(&mut self, expr: &'a Expr) -> Flow {
@@ -55,7 +55,7 @@ impl<'a> Machine<'a> {
                 Value::Number(self.program.integers[*integer].wrap(number).ok_or_else(Trap::large_u128)?)
             }
             Expr::Compare { comparison, operands, function } => match self.program.comparisons[*function] {
-                Some(function) => self.evaluate_call(function, &operands[..], Position::HIDDEN)?,
+                Some(function) => self.evaluate_call(function, &operands[..], SourcePosition::HIDDEN)?,
                 None => {
                     let (left, right) = self.evaluate_pair(operands)?;
                     comparison.holds(left.compare(&right, &mut self.fuel)?).into()
@@ -117,7 +117,7 @@ impl<'a> Machine<'a> {
     }
 
     /// Evaluates `body` until it jumps out of the loop or traps, and keeps track of the costliest loop.
-    fn evaluate_loop(&mut self, body: &'a Expr, at: Position) -> Exit {
+    fn evaluate_loop(&mut self, body: &'a Expr, at: SourcePosition) -> Exit {
         let before = self.fuel.left();
         let exit = loop {
             match self.evaluate(body) {
@@ -138,7 +138,7 @@ impl<'a> Machine<'a> {
     }
 
     /// Builds a struct, a tuple or an enum variant. Fields that aren't listed come from `base`.
-    fn evaluate_data(&mut self, tag: Tag, fields: &'a [(usize, Expr)], base: Option<&'a Expr>) -> Flow {
+    fn evaluate_data(&mut self, tag: Discriminant, fields: &'a [(usize, Expr)], base: Option<&'a Expr>) -> Flow {
         self.fuel.burn(fields.len())?;
         if fields.is_empty() && base.is_none() {
             return Ok(Value::Number(tag.into()));
@@ -170,7 +170,7 @@ fn apply_arithmetic(
     operator: Arithmetic,
     left: i128,
     right: i128,
-    at: Position,
+    at: SourcePosition,
 ) -> TrapResult<Value> {
     let message = match (integer.apply(operator, left, right), operator) {
         (Some(result), _) => return Ok(Value::Number(result)),

@@ -26,7 +26,7 @@ use self::call::ClosureInstance;
 use self::iterator::IterState;
 use self::place::PlaceAddress;
 use crate::builtin::HostCall;
-use crate::error::{Position, Trap, TrapResult};
+use crate::error::{SourcePosition, Trap, TrapResult};
 use crate::fuel::Fuel;
 use crate::layout::Layout;
 use crate::program::{CheckedProgram, FunctionId, LabelId};
@@ -66,7 +66,7 @@ pub(crate) struct MachineOutcome {
     pub(crate) fuel: Fuel,
     /// The position to blame if code that the reader didn't write hits a limit: the loop that burned most of the fuel,
     /// or else the last of the reader's lines that ran. `None` if none of the reader's lines ran.
-    pub(crate) suspect_position: Option<Position>,
+    pub(crate) suspect_position: Option<SourcePosition>,
     /// The recorded values of expressions. Empty unless the program is traced.
     pub(crate) visits: Vec<ProbeVisit>,
 }
@@ -104,9 +104,9 @@ pub(crate) fn run_with(
         closures: Vec::new(),
         iterators: Vec::new(),
         last_own_line: None,
-        costliest_loop: LoopCost { at: Position::HIDDEN, fuel: 0 },
+        costliest_loop: LoopCost { at: SourcePosition::HIDDEN, fuel: 0 },
         host_calls: 0,
-        calling_line: Position::HIDDEN.line,
+        calling_line: SourcePosition::HIDDEN.line,
         visits: Vec::new(),
     };
     let result = machine.call(function, 0);
@@ -169,15 +169,15 @@ impl Machine<'_> {
             Err(trap) if trap.is_limit && is_loop_to_blame => Err(trap.moved_to(costliest_loop.at)),
             result => result,
         };
-        let suspect_position =
-            last_own_line.map(|line| if is_loop_to_blame { costliest_loop.at } else { Position { line, column: 1 } });
+        let suspect_position = last_own_line
+            .map(|line| if is_loop_to_blame { costliest_loop.at } else { SourcePosition { line, column: 1 } });
         MachineOutcome { result, fuel, suspect_position, visits }
     }
 }
 
 /// The fuel that one execution of a loop has burned, over all of its iterations.
 struct LoopCost {
-    at: Position,
+    at: SourcePosition,
     fuel: usize,
 }
 

@@ -5,7 +5,7 @@
 
 use super::place::PlaceAddress;
 use super::{Flow, Machine};
-use crate::error::{Position, Trap};
+use crate::error::{SourcePosition, Trap};
 use crate::program::{Arm, Expr, Pattern};
 use crate::value::Value;
 
@@ -17,7 +17,7 @@ impl<'a> Machine<'a> {
     }
 
     /// Runs `let pattern = value;`.
-    pub(super) fn evaluate_let(&mut self, value: &'a Expr, pattern: &'a Pattern, at: Position) -> Flow {
+    pub(super) fn evaluate_let(&mut self, value: &'a Expr, pattern: &'a Pattern, at: SourcePosition) -> Flow {
         if self.evaluate_matches(value, pattern)? {
             return Ok(Value::UNIT);
         }
@@ -25,7 +25,7 @@ impl<'a> Machine<'a> {
     }
 
     /// Returns the body of the first arm that matches.
-    pub(super) fn select_arm(&mut self, value: &'a Expr, arms: &'a [Arm], at: Position) -> Flow<&'a Expr> {
+    pub(super) fn select_arm(&mut self, value: &'a Expr, arms: &'a [Arm], at: SourcePosition) -> Flow<&'a Expr> {
         let value = self.evaluate(value)?;
         for Arm { alternatives, guard, body } in arms {
             for pattern in alternatives {

@@ -5,10 +5,10 @@
 //! path again, starting from the variable.
 
 use super::{Flow, Machine, StackFrame};
-use crate::error::{Position, Trap, TrapResult};
+use crate::error::{SourcePosition, Trap, TrapResult};
 use crate::fuel::Fuel;
 use crate::program::{Expr, Slot};
-use crate::value::{Tag, Value};
+use crate::value::{Discriminant, Value};
 
 /// The target of a `&mut`.
 ///
@@ -26,7 +26,7 @@ pub(super) enum PlaceAddress {
     /// The value at another address, as long as it has this tag.
     Variant {
         owner: usize,
-        tag: Tag,
+        tag: Discriminant,
     },
 }
 
@@ -86,7 +86,7 @@ impl<'a> Machine<'a> {
             PlaceAddress::Part { owner, index } => self.load(owner)?.part(index),
             PlaceAddress::Variant { owner, tag } => {
                 let value = self.load(owner)?;
-                if value.to::<Tag>()? == tag { Ok(value) } else { Err(Trap::invalid()) }
+                if value.to::<Discriminant>()? == tag { Ok(value) } else { Err(Trap::invalid()) }
             }
         }
     }
@@ -106,7 +106,7 @@ impl<'a> Machine<'a> {
             }
             PlaceAddress::Variant { owner, tag } => {
                 let (value, fuel) = self.load_mut(owner)?;
-                if value.to::<Tag>()? == tag { Ok((value, fuel)) } else { Err(Trap::invalid()) }
+                if value.to::<Discriminant>()? == tag { Ok((value, fuel)) } else { Err(Trap::invalid()) }
             }
         }
     }
@@ -125,7 +125,7 @@ impl<'a> Machine<'a> {
 }
 
 /// Converts `index` to a `usize`. Traps if it is out of bounds for `list`.
-pub(super) fn checked_index(list: &Value, index: &Value, at: Position) -> TrapResult<usize> {
+pub(super) fn checked_index(list: &Value, index: &Value, at: SourcePosition) -> TrapResult<usize> {
     let length = list.parts().len();
     if index.index()? >= length {
         let message = format!("the index {} is out of bounds: the length is {length}", index.number()?);

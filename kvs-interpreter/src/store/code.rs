@@ -27,7 +27,7 @@ use crate::fuel::Fuel;
 use crate::layout::{Layout, Projection};
 use crate::program::{CheckedProgram, FunctionId, OwnLines, Tracing};
 use crate::suggestion::Completion;
-use crate::syntax::{File, FileOrigin, FixedItem};
+use crate::syntax::{File, FixedItem, SourceOrigin};
 use crate::value::Value;
 
 /// The source code of a [`Process`].
@@ -107,13 +107,13 @@ struct CompiledSource {
 impl ParsedListing {
     fn new(listing: &Listing) -> Result<Self> {
         if listing.compiled.is_none() {
-            return Ok(Self { fixed: File::parse(listing.text, FileOrigin::Reader)?.fixed, compiled: None });
+            return Ok(Self { fixed: File::parse(listing.text, SourceOrigin::Reader)?.fixed, compiled: None });
         }
 
         let mut files = library()?;
-        let main = File::parse(listing.text, FileOrigin::Module)?;
+        let main = File::parse(listing.text, SourceOrigin::Module)?;
         for module in listing.modules {
-            files.push(File::parse(module, FileOrigin::Module)?);
+            files.push(File::parse(module, SourceOrigin::Module)?);
         }
         let layouts = ProcessLayouts::new(&mut new_checker(&files, &main)?)?;
         Ok(Self { fixed: main.fixed, compiled: Some(CompiledSource { dependencies: files, layouts }) })
@@ -145,7 +145,7 @@ pub(super) fn standalone_library() -> Result<&'static [File]> {
     static FILES: OnceBox<Vec<File>> = OnceBox::new();
     let parse = || {
         let mut files = library()?;
-        files.push(File::parse(include_str!("../../library/file.rs"), FileOrigin::Library)?);
+        files.push(File::parse(include_str!("../../library/file.rs"), SourceOrigin::Library)?);
         Ok(Box::new(files))
     };
     FILES.get_or_try_init(parse).map(Vec::as_slice)
@@ -227,7 +227,7 @@ impl StoreCode {
     }
 
     fn type_check(listing: &'static Listing, text: &str, own_lines: OwnLines, tracing: Tracing) -> Result<Self> {
-        let mut file = File::parse(text, FileOrigin::Reader)?;
+        let mut file = File::parse(text, SourceOrigin::Reader)?;
         file.is_standalone = listing.compiled.is_none();
         let original = listing.original()?;
         file.expect_fixed(&original.fixed)?;

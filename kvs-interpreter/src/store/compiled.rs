@@ -15,7 +15,7 @@ use kvs_process::message::{PeerMessage, Timer};
 use kvs_process::options::{OptionSpec, Options, SafetyRule};
 use kvs_process::process::Process;
 use kvs_process::status::{ServerStatus, ServerValues};
-use kvs_process::store::invariant::Checked;
+use kvs_process::store::invariant::InvariantResult;
 use kvs_process::store::{AnyProtocol, ProcessOptions, ProcessProtocol};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -30,7 +30,7 @@ pub(super) trait CompiledProcess: Sync {
     /// Returns the switch of each safety rule, in declaration order.
     fn rules(&self) -> &'static [OptionSpec];
     /// Checks the invariants of `protocol` on states that [`Self::decode_state`] has returned.
-    fn check_invariants(&self, protocol: &AnyProtocol, servers: &[&dyn InspectState]) -> Checked;
+    fn check_invariants(&self, protocol: &AnyProtocol, servers: &[&dyn InspectState]) -> InvariantResult;
 }
 
 /// A server's state in a form that figures and checkers can inspect.
@@ -93,7 +93,7 @@ where
         R::OPTIONS
     }
 
-    fn check_invariants(&self, protocol: &AnyProtocol, servers: &[&dyn InspectState]) -> Checked {
+    fn check_invariants(&self, protocol: &AnyProtocol, servers: &[&dyn InspectState]) -> InvariantResult {
         let Some(protocol) = protocol.downcast_ref::<ProcessProtocol<P>>() else { return Ok(()) };
         let servers: Vec<&P> = servers.iter().filter_map(|&server| (server as &dyn Any).downcast_ref()).collect();
         protocol.invariants.iter().try_for_each(|invariant| invariant.check(&servers))

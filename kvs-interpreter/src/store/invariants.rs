@@ -9,11 +9,13 @@ use core::ops::Range;
 
 use kvs_process::process::{NodeId, Server};
 use kvs_process::store::AnyProtocol;
-use kvs_process::store::invariant::{self, Checked, ClusterView, Facts, Invariant, Violated, violated_at};
+use kvs_process::store::invariant::{
+    self, ClusterView, Invariant, InvariantResult, InvariantViolation, RunFacts, violated_at,
+};
 
 use super::compiled::CompiledProcess;
 use super::process::InterpretedServer;
-use crate::error::{Position, Trap};
+use crate::error::{SourcePosition, Trap};
 
 /// The name of the invariant that is violated when the code would panic or hang if it were compiled.
 pub const PANIC: &str = "no panic";
@@ -36,13 +38,13 @@ pub fn has_differed(server: &Server) -> bool {
 pub(super) struct StepInvariant;
 
 impl Invariant for StepInvariant {
-    fn on_step(&mut self, step: &invariant::Step<'_>) -> Checked {
+    fn on_step(&mut self, step: &invariant::ObservedStep<'_>) -> InvariantResult {
         match step.state.get::<InterpretedServer>() {
             Some(InterpretedServer { code: Err(Trap { is_panic, error, .. }), .. }) => {
-                let has_line = error.line != Position::HIDDEN.line;
+                let has_line = error.line != SourcePosition::HIDDEN.line;
                 let what = if has_line { format!("it stops in {error}") } else { error.message.clone() };
                 let name = if *is_panic { PANIC } else { ERROR };
-                Err(Violated { name, node: Some(step.node), what, has_users_words: true })
+                Err(InvariantViolation { name, node: Some(step.node), description: what, is_user_written: true })
             }
             Some(InterpretedServer { has_differed: true, .. }) => {
                 violated_at(DIFFERENCE, step.node, "its step differs from that of the reference".into())
@@ -61,7 +63,7 @@ pub(super) struct CompiledInvariant {
 }
 
 impl Invariant for CompiledInvariant {
-    fn after_step(&mut self, cluster: &dyn ClusterView, _facts: &Facts) -> Checked {
+    fn after_step(&mut self, cluster: &dyn ClusterView, _facts: &RunFacts) -> InvariantResult {
         let states: Vec<_> = self
             .servers
             .clone()

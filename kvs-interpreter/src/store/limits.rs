@@ -8,7 +8,7 @@ use alloc::vec::Vec;
 use kvs_process::disk::Disk;
 use kvs_process::time::{Instant, Span};
 
-use crate::error::{Position, Trap, TrapResult};
+use crate::error::{SourcePosition, Trap, TrapResult};
 use crate::fuel::Fuel;
 use crate::layout::Layout;
 use crate::value::Value;
@@ -54,8 +54,8 @@ impl ResourceUsage {
     pub(super) fn count_step(&mut self, burned: usize) -> TrapResult<()> {
         self.debt = (self.debt + burned).saturating_sub(FUEL_PER_STEP);
         if self.debt > DEBT_MAX {
-            let error =
-                Position::HIDDEN.error("this is too slow for the interpreter: it does so much work in so many steps");
+            let error = SourcePosition::HIDDEN
+                .error("this is too slow for the interpreter: it does so much work in so many steps");
             return Err(Trap::from(error).at_limit());
         }
         Ok(())

@@ -26,7 +26,7 @@ use super::limits::{self, ResourceUsage, SIZE_MAX};
 use super::payload::InterpretedPayload;
 use super::program::Program;
 use super::record::{StepId, StepRecord};
-use crate::error::{Position, Trap, TrapResult};
+use crate::error::{SourcePosition, Trap, TrapResult};
 use crate::fuel::Fuel;
 use crate::machine::{self, MachineOutcome};
 use crate::value::Value;
@@ -81,7 +81,7 @@ pub(super) struct InterpretedServer {
     /// The number of steps in this incarnation.
     steps: u32,
     /// The position in the reader's own lines to blame if other code hits a resource limit.
-    suspect_position: Option<Position>,
+    suspect_position: Option<SourcePosition>,
     /// Whether a step has violated [`DIFFERENCE`](super::DIFFERENCE).
     pub(super) has_differed: bool,
     last_step: Option<StepRecord>,
@@ -182,7 +182,12 @@ impl Process for InterpretedServer {
     fn boot(cx: &mut Context<'_, Self>) -> Self {
         let code = cx.options().program.code.clone();
         let mut server = Self {
-            suspect_position: code.program.own_lines.0.first().map(|lines| Position { line: lines.start, column: 1 }),
+            suspect_position: code
+                .program
+                .own_lines
+                .0
+                .first()
+                .map(|lines| SourcePosition { line: lines.start, column: 1 }),
             code: Ok(code),
             state: Value::UNSET,
             inspectable: None,

@@ -61,7 +61,7 @@ impl StepRecord {
     ///
     /// If the reader's function ran several times, the values come from the first call whose result or messages differ
     /// from the reference, or else from the last call. A [corrected](super::Program::corrected_at) step has no values.
-    pub fn values(&self, names: &Names) -> Vec<LineValues> {
+    pub fn line_values(&self, names: &Names) -> Vec<LineValues> {
         let Some(own) = &self.own else { return Vec::new() };
         let Some(trace) = own.trace() else { return Vec::new() };
 

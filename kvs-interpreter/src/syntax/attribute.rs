@@ -6,7 +6,7 @@
 use alloc::string::String;
 use alloc::vec::Vec;
 
-use super::FileOrigin;
+use super::SourceOrigin;
 use super::lexer::TokenKind;
 use super::parser::Parser;
 use super::types::PathStyle;
@@ -72,7 +72,7 @@ impl Parser<'_> {
         if attributes.has_pub && matches!(self.look_ahead(1).text, "crate" | "super" | "self" | "in") && self.eat("(") {
             self.skip_past(")");
         }
-        attributes.is_public = attributes.has_pub || self.file.origin != FileOrigin::Library;
+        attributes.is_public = attributes.has_pub || self.file.origin != SourceOrigin::Library;
         Ok(attributes)
     }
 
@@ -148,7 +148,7 @@ impl Parser<'_> {
     fn parse_derive(&mut self) -> Result<String> {
         let at = self.position();
         let name = self.parse_path(PathStyle::Expr)?.last.name;
-        if self.file.origin == FileOrigin::Reader && !DERIVES.contains(&name.as_str()) {
+        if self.file.origin == SourceOrigin::Reader && !DERIVES.contains(&name.as_str()) {
             return Err(at.not_covered(&format!("deriving `{name}`")));
         }
         Ok(name)

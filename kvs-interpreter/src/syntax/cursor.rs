@@ -6,7 +6,7 @@
 
 use super::lexer::{Token, TokenKind, tokenize_unbalanced};
 use super::parser::Parser;
-use super::{File, FileOrigin};
+use super::{File, SourceOrigin};
 
 /// The placeholder for the word being typed. It is capitalized so that a pattern treats it as a path, not as a binding.
 pub(crate) const CURSOR: &str = "Cursor__";
@@ -20,13 +20,13 @@ impl File {
     /// syntax error.
     pub(crate) fn parse_around_cursor(before: &str, rest: &str) -> Option<Self> {
         let text = [before, CURSOR, " ", rest].concat();
-        let mut tokens = tokenize_unbalanced(&text, FileOrigin::Reader).ok()?;
+        let mut tokens = tokenize_unbalanced(&text, SourceOrigin::Reader).ok()?;
         let cursor = tokens.iter().position(|token| token.text == CURSOR)?;
         let end = function_end(&tokens, cursor)?;
         tokens[end] = Token { kind: TokenKind::Eof, text: GAP, ..tokens[end] };
         tokens.drain(cursor + 1..end);
 
-        let mut parser = Parser::new(tokens, FileOrigin::Reader);
+        let mut parser = Parser::new(tokens, SourceOrigin::Reader);
         parser.has_cursor = true;
         parser.parse_file().ok()
     }

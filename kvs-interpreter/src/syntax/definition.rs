@@ -6,9 +6,9 @@ use alloc::vec::Vec;
 
 use super::attribute::Attributes;
 use super::parser::Parser;
-use super::{Alias, Definition, ExprKind, Field, FileOrigin, Generics, Impl, TypeKind, Variant};
+use super::{Alias, Definition, ExprKind, Field, Generics, Impl, SourceOrigin, TypeKind, Variant};
 use crate::error::Result;
-use crate::value::Tag;
+use crate::value::Discriminant;
 
 /// The maximum number of generic parameters and bounds of an item. It is limited because each method copies the
 /// generics of its `impl`.
@@ -70,8 +70,8 @@ impl Parser<'_> {
     fn parse_variants(&mut self) -> Result<Vec<Variant>> {
         self.expect("{")?;
         let mut variants: Vec<Variant> = Vec::new();
-        let mut tag: Tag = 0;
-        let mut encoded_tag: Tag = 0;
+        let mut tag: Discriminant = 0;
+        let mut encoded_tag: Discriminant = 0;
         while !self.eat("}") {
             let is_default = self.parse_non_item_attributes()?.is_default;
             let at = self.position();
@@ -87,7 +87,7 @@ impl Parser<'_> {
             }
             // `postcard` encodes a variant's index, not its discriminant. But the library's enums omit some variants of
             // the compiled enums, and use discriminants to state the real indexes.
-            if self.file.origin == FileOrigin::Library {
+            if self.file.origin == SourceOrigin::Library {
                 encoded_tag = tag;
             }
             if variants.len() == VARIANTS_MAX {
@@ -105,7 +105,7 @@ impl Parser<'_> {
         Ok(variants)
     }
 
-    fn parse_discriminant(&mut self) -> Result<Tag> {
+    fn parse_discriminant(&mut self) -> Result<Discriminant> {
         let at = self.position();
         if let ExprKind::Integer(number, _) = *self.parse_expr()?.kind
             && let Ok(number) = i32::try_from(number)

@@ -10,8 +10,8 @@ use super::lexer::{Token, TokenKind};
 use super::parser::Parser;
 use super::types::PathStyle;
 use super::{Closure, Expr, ExprKind, Operator, TypeKind};
-use crate::error::{Position, Result};
-use crate::operator::{Arithmetic, Comparison};
+use crate::error::{Result, SourcePosition};
+use crate::operator::{Arithmetic, ComparisonOp};
 
 /// How tightly an operator binds (The Rust Reference, "Expression precedence").
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -55,12 +55,12 @@ fn binary_operator(text: &str) -> Option<(Operator, Precedence)> {
         "&" => arithmetic(Arithmetic::BitAnd, Precedence::BitAnd),
         "^" => arithmetic(Arithmetic::BitXor, Precedence::BitXor),
         "|" => arithmetic(Arithmetic::BitOr, Precedence::BitOr),
-        "==" => compare(Comparison::Eq),
-        "!=" => compare(Comparison::Ne),
-        "<" => compare(Comparison::Lt),
-        "<=" => compare(Comparison::Le),
-        ">" => compare(Comparison::Gt),
-        ">=" => compare(Comparison::Ge),
+        "==" => compare(ComparisonOp::Eq),
+        "!=" => compare(ComparisonOp::Ne),
+        "<" => compare(ComparisonOp::Lt),
+        "<=" => compare(ComparisonOp::Le),
+        ">" => compare(ComparisonOp::Gt),
+        ">=" => compare(ComparisonOp::Ge),
         "&&" => Some((Operator::And, Precedence::And)),
         "||" => Some((Operator::Or, Precedence::Or)),
         "=" => Some((Operator::Assign, Precedence::Assign)),
@@ -239,12 +239,12 @@ impl Parser<'_> {
         }
     }
 
-    fn parse_operand_or_unit(&mut self, at: Position, brace: Brace) -> Result<Expr> {
+    fn parse_operand_or_unit(&mut self, at: SourcePosition, brace: Brace) -> Result<Expr> {
         if self.has_operand(brace) { self.parse_expr_above(Precedence::Lowest, brace) } else { Ok(Expr::unit(at)) }
     }
 
     /// Parses the contents of an array or a `vec!`, either `a, b, c` or `item; length`, and the `closing` bracket.
-    pub(super) fn parse_array(&mut self, at: Position, closing: char) -> Result<Expr> {
+    pub(super) fn parse_array(&mut self, at: SourcePosition, closing: char) -> Result<Expr> {
         let mut items = Vec::new();
         while !self.eat_punct(closing) {
             let item = self.parse_expr()?;

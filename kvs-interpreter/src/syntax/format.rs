@@ -9,7 +9,7 @@ use alloc::vec::Vec;
 
 use super::parser::Parser;
 use super::{Arm, Expr, ExprKind, Mutability, Pattern};
-use crate::error::{Position, Result};
+use crate::error::{Result, SourcePosition};
 use crate::integer::Integer;
 
 /// The generated variable that holds the macro's arguments. The space keeps it from clashing with a user's variable.
@@ -32,7 +32,7 @@ enum ArgumentRef {
 
 /// A parsed format string, and the arguments after it.
 struct FormatArgs {
-    at: Position,
+    at: SourcePosition,
     pieces: Vec<Piece>,
     arguments: Vec<Expr>,
 }
@@ -40,7 +40,7 @@ struct FormatArgs {
 impl Parser<'_> {
     /// Expands the arguments of `format!` to an expression of type `String`. `line_end` is appended to the format
     /// string.
-    pub(super) fn expand_format(&mut self, at: Position, closing: char, line_end: &str) -> Result<Expr> {
+    pub(super) fn expand_format(&mut self, at: SourcePosition, closing: char, line_end: &str) -> Result<Expr> {
         self.parse_format_args(at, closing, line_end)?.expand(format_value, |texts| {
             Expr::library_call(at, "concat", vec![Expr::new(at, ExprKind::Array(texts)).borrowed()])
         })
@@ -48,7 +48,7 @@ impl Parser<'_> {
 
     /// Expands `println!` or a similar macro. The output only appears in traces, so nothing is formatted at run time.
     /// Instead, each value is paired with the name of its formatter, for the trace to apply.
-    pub(super) fn expand_print(&mut self, at: Position, closing: char) -> Result<Expr> {
+    pub(super) fn expand_print(&mut self, at: SourcePosition, closing: char) -> Result<Expr> {
         let pair = |value, spec: &str| {
             let format = Expr::new(at, ExprKind::Text(formatter(spec).into()));
             Ok(Expr::new(at, ExprKind::Tuple(vec![format, value])))
@@ -57,7 +57,7 @@ impl Parser<'_> {
         self.parse_format_args(at, closing, "")?.expand(pair, print)
     }
 
-    fn parse_format_args(&mut self, at: Position, closing: char, line_end: &str) -> Result<FormatArgs> {
+    fn parse_format_args(&mut self, at: SourcePosition, closing: char, line_end: &str) -> Result<FormatArgs> {
         let mut text = String::new();
         if !self.peek().text.starts_with(closing) {
             if self.look_ahead(1).text == "!" {
@@ -91,7 +91,7 @@ impl Parser<'_> {
 }
 
 /// Splits a format string into pieces. `names` has an entry for each macro argument: its name, if it has one.
-fn split_format_string(mut rest: &str, names: &[Option<String>], at: Position) -> Result<Vec<Piece>> {
+fn split_format_string(mut rest: &str, names: &[Option<String>], at: SourcePosition) -> Result<Vec<Piece>> {
     let mut pieces = Vec::new();
     let mut unnamed = 0..;
     while let Some(brace) = rest.find(['{', '}']) {
@@ -151,7 +151,7 @@ impl FormatArgs {
                 Piece::Argument(ArgumentRef::Variable(name), spec) => (Expr::variable(at, &name).borrowed(), spec),
                 Piece::Argument(_, spec) if is_in_order && let Some(argument) = arguments.next() => (argument, spec),
                 Piece::Argument(ArgumentRef::Given(index), spec) => {
-                    let all = Expr::variable(Position::HIDDEN, ARGUMENTS);
+                    let all = Expr::variable(SourcePosition::HIDDEN, ARGUMENTS);
                     (Expr::new(at, ExprKind::Field(all, index.to_string())), spec)
                 }
             };
@@ -163,7 +163,7 @@ impl FormatArgs {
         }
 
         // Evaluate the arguments up front: `match (&a, &b) { arguments => body }`.
-        let pattern = Pattern::variable(Position::HIDDEN, ARGUMENTS, Mutability::Shared);
+        let pattern = Pattern::variable(SourcePosition::HIDDEN, ARGUMENTS, Mutability::Shared);
         let arm = Arm { lines: None, pattern, guard: None, body };
         let tuple = Expr::new(at, ExprKind::Tuple(arguments.collect()));
         Ok(Expr::new(at, ExprKind::Match(tuple, vec![arm])))

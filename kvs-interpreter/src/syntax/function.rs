@@ -6,7 +6,7 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use super::parser::Parser;
-use super::{FileOrigin, Function, FunctionKind, Impl, ImplKind, Pattern, Type, TypeKind};
+use super::{Function, FunctionKind, Impl, ImplKind, Pattern, SourceOrigin, Type, TypeKind};
 use crate::error::Result;
 
 impl Parser<'_> {
@@ -65,7 +65,7 @@ impl Parser<'_> {
     fn parse_function_body(&mut self, function: &mut Function) -> Result<()> {
         let is_in_trait = function.owner.as_ref().is_some_and(|owner| matches!(owner.kind, ImplKind::Trait { .. }));
         // The library declares its built-in functions without a body.
-        let is_body_optional = is_in_trait || self.file.origin == FileOrigin::Library;
+        let is_body_optional = is_in_trait || self.file.origin == SourceOrigin::Library;
         if is_body_optional && self.eat(";") {
             return Ok(());
         }

@@ -8,7 +8,7 @@ use alloc::sync::Arc;
 
 use super::lexer::TokenKind;
 use super::parser::Parser;
-use super::{Alias, FileOrigin, Generics, Impl, ImplKind, Path, PathRoot, Type, TypeKind};
+use super::{Alias, Generics, Impl, ImplKind, Path, PathRoot, SourceOrigin, Type, TypeKind};
 use crate::error::Result;
 
 /// The traits of `kvs-zoo` that only compiled code can implement.
@@ -84,7 +84,7 @@ impl Parser<'_> {
         }
 
         // The library can share a block among several types, as in `impl A | B`. The members are parsed once per type.
-        while self.file.origin == FileOrigin::Library && self.eat("|") {
+        while self.file.origin == SourceOrigin::Library && self.eat("|") {
             types.push(self.parse_type()?);
         }
         self.parse_where_clause(&mut generics)?;

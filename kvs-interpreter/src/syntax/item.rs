@@ -10,8 +10,8 @@ use core::mem::replace;
 use super::attribute::Attributes;
 use super::lexer::TokenKind;
 use super::parser::Parser;
-use super::{File, FileOrigin, FixedItem, Import, Module, ROOT, TestFn};
-use crate::error::{Error, Position, Result, Span};
+use super::{File, FixedItem, Import, Module, ROOT, SourceOrigin, TestFn};
+use crate::error::{Error, Result, SourcePosition, SourceSpan};
 
 /// The maximum number of imports in a file. It is limited because name lookup searches them linearly.
 const IMPORTS_MAX: usize = 200;
@@ -107,7 +107,7 @@ impl Parser<'_> {
         let at = self.advance().at;
         let name = self.parse_name()?;
         if self.is_at(";") {
-            let span = Span { start: at, end: at };
+            let span = SourceSpan { start: at, end: at };
             self.file.modules.push(Module { id: ROOT, name: Some(name), parent: self.module, span });
             self.skip_item(start, at.not_covered("a store in several files"));
             return Ok(());
@@ -122,7 +122,7 @@ impl Parser<'_> {
     /// Runs `parse` in the scope of a new module, or of a block if `name` is `None`.
     pub(super) fn in_module<T>(&mut self, name: Option<String>, parse: impl Fn(&mut Self) -> Result<T>) -> Result<T> {
         // Modules are identified by position, and only the reader's file has positions. Other files are flattened.
-        if self.file.origin != FileOrigin::Reader {
+        if self.file.origin != SourceOrigin::Reader {
             return parse(self);
         }
 
@@ -174,7 +174,7 @@ impl Parser<'_> {
         }
     }
 
-    fn add_import(&mut self, at: Position, path: Vec<String>, name: Option<String>) -> Result<()> {
+    fn add_import(&mut self, at: SourcePosition, path: Vec<String>, name: Option<String>) -> Result<()> {
         if self.file.imports.len() >= IMPORTS_MAX {
             return Err(at.not_covered("so many imports"));
         }

@@ -6,8 +6,8 @@
 
 use alloc::vec::Vec;
 
-use super::FileOrigin;
-use crate::error::{Error, Position, Result};
+use super::SourceOrigin;
+use crate::error::{Error, Result, SourcePosition};
 
 /// The maximum size of a file in bytes, about four times the size of the book's longest listing.
 const LENGTH_MAX: usize = 64 * 1024;
@@ -38,25 +38,25 @@ pub(super) enum TokenKind {
 pub(super) struct Token<'a> {
     pub(super) kind: TokenKind,
     pub(super) text: &'a str,
-    pub(super) at: Position,
+    pub(super) at: SourcePosition,
 }
 
 /// Splits `text` into tokens, ending with [`TokenKind::Eof`]. Fails on an invalid token or an unmatched bracket.
-pub(super) fn tokenize(text: &str, origin: FileOrigin) -> Result<Vec<Token<'_>>> {
+pub(super) fn tokenize(text: &str, origin: SourceOrigin) -> Result<Vec<Token<'_>>> {
     let tokens = tokenize_unbalanced(text, origin)?;
     check_brackets(&tokens)?;
     Ok(tokens)
 }
 
 /// Like [`tokenize`], but accepts unmatched brackets.
-pub(super) fn tokenize_unbalanced(text: &str, origin: FileOrigin) -> Result<Vec<Token<'_>>> {
+pub(super) fn tokenize_unbalanced(text: &str, origin: SourceOrigin) -> Result<Vec<Token<'_>>> {
     if text.len() > LENGTH_MAX {
-        return Err(Position::START.not_covered("a file of more than 64 KB"));
+        return Err(SourcePosition::START.not_covered("a file of more than 64 KB"));
     }
 
     let mut tokens = Vec::new();
     let mut rest = text;
-    let mut at = if origin == FileOrigin::Reader { Position::START } else { Position::HIDDEN };
+    let mut at = if origin == SourceOrigin::Reader { SourcePosition::START } else { SourcePosition::HIDDEN };
     while let Some(first) = rest.chars().next() {
         let length = if first.is_whitespace() {
             first.len_utf8()
@@ -69,7 +69,7 @@ pub(super) fn tokenize_unbalanced(text: &str, origin: FileOrigin) -> Result<Vec<
             tokens.push(Token { kind, text: &rest[..length], at });
             if kind == TokenKind::Punct { 1 } else { length }
         };
-        if origin == FileOrigin::Reader {
+        if origin == SourceOrigin::Reader {
             at = position_after(at, &rest[..length]);
         }
         rest = &rest[length..];
@@ -79,18 +79,18 @@ pub(super) fn tokenize_unbalanced(text: &str, origin: FileOrigin) -> Result<Vec<
 }
 
 /// Returns the position just past `text`, if `text` starts at `at`.
-pub(crate) fn position_after(mut at: Position, text: &str) -> Position {
+pub(crate) fn position_after(mut at: SourcePosition, text: &str) -> SourcePosition {
     for character in text.chars() {
         at.column += 1;
         if character == '\n' {
-            at = Position { line: at.line + 1, column: 1 };
+            at = SourcePosition { line: at.line + 1, column: 1 };
         }
     }
     at
 }
 
 /// Returns the kind and the length in bytes of the token at the start of `text`, whose first character is `first`.
-fn scan_token(first: char, text: &str, at: Position) -> Result<(TokenKind, usize)> {
+fn scan_token(first: char, text: &str, at: SourcePosition) -> Result<(TokenKind, usize)> {
     let word = word_length(text);
     if word > WORD_MAX {
         return Err(at.not_covered("a name that is so long"));
@@ -186,7 +186,7 @@ struct OpenBracket<'a> {
 fn check_brackets(tokens: &[Token<'_>]) -> Result<()> {
     let mut open = Vec::new();
     let mut misaligned_pair = None;
-    let mut line_start = Position::HIDDEN;
+    let mut line_start = SourcePosition::HIDDEN;
     let mut statement_indent = 1;
     let mut starts_statement = true;
     for token in tokens {

@@ -9,7 +9,7 @@ use core::str::Chars;
 use super::lexer::{Token, TokenKind};
 use super::parser::Parser;
 use super::{Expr, ExprKind};
-use crate::error::{Position, Result};
+use crate::error::{Result, SourcePosition};
 use crate::integer::Integer;
 
 impl Parser<'_> {
@@ -39,7 +39,7 @@ impl Parser<'_> {
     }
 
     /// Evaluates the number token `text`, which has just been consumed. `sign` is 1 or -1.
-    fn parse_integer(&self, text: &str, sign: i128, at: Position) -> Result<Expr> {
+    fn parse_integer(&self, text: &str, sign: i128, at: SourcePosition) -> Result<Expr> {
         // A dot before a word starts a method call, as in `1.max(2)`.
         let has_fraction = self.is_at(".") && self.look_ahead(1).kind != TokenKind::Word;
         let text = text.replace('_', "");
@@ -76,7 +76,7 @@ impl Parser<'_> {
 }
 
 /// Strips the quotes from a literal, and resolves its escapes. In a byte string, `\xFF` becomes the character U+00FF.
-fn unescape(literal: &str, at: Position) -> Result<String> {
+fn unescape(literal: &str, at: SourcePosition) -> Result<String> {
     let literal = literal.strip_prefix('b').unwrap_or(literal);
     let quoted = literal.trim_start_matches('r').trim_matches('#');
     let content = &quoted[1..quoted.len() - 1];

@@ -9,8 +9,8 @@ use alloc::vec::Vec;
 
 use super::parser::Parser;
 use super::{Arm, Expr, ExprKind, Mutability, Operator, PathSegment, Pattern, PatternKind};
-use crate::error::{Position, Result};
-use crate::operator::Comparison;
+use crate::error::{Result, SourcePosition};
+use crate::operator::ComparisonOp;
 
 /// The generated variable that holds both sides of an `assert_eq!`. The space keeps it from clashing with a user's
 /// variable.
@@ -18,7 +18,7 @@ const SIDES: &str = "compared values";
 
 impl Parser<'_> {
     /// Parses the bracketed arguments after `name!`, and returns the expansion.
-    pub(super) fn expand_macro(&mut self, name: &str, at: Position) -> Result<Expr> {
+    pub(super) fn expand_macro(&mut self, name: &str, at: SourcePosition) -> Result<Expr> {
         let closing = match self.peek().text {
             "(" => ')',
             "[" => ']',
@@ -38,8 +38,8 @@ impl Parser<'_> {
                 self.expand_panic(vec![Expr::string(at, &format!("it reaches `{name}!`"))], at, closing)
             }
             "assert" => self.expand_assert(at, closing),
-            "assert_eq" => self.expand_assert_cmp(Comparison::Eq, at, closing),
-            "assert_ne" => self.expand_assert_cmp(Comparison::Ne, at, closing),
+            "assert_eq" => self.expand_assert_cmp(ComparisonOp::Eq, at, closing),
+            "assert_ne" => self.expand_assert_cmp(ComparisonOp::Ne, at, closing),
             // The output of these macros only appears beside the code in the editor.
             "dbg" => self.expand_dbg(at, closing),
             "print" | "println" | "eprint" | "eprintln" | "note" => self.expand_print(at, closing),
@@ -47,7 +47,7 @@ impl Parser<'_> {
         }
     }
 
-    fn expand_vec(&mut self, at: Position, closing: char) -> Result<Expr> {
+    fn expand_vec(&mut self, at: SourcePosition, closing: char) -> Result<Expr> {
         let array = self.parse_array(at, closing)?;
         Ok(match *array.kind {
             ExprKind::Repeat(item, count) => Expr::library_call(at, "repeated", vec![item, count]),
@@ -56,7 +56,7 @@ impl Parser<'_> {
     }
 
     /// Expands `write!(output, …)` to `output.write_str(&format!(…))`.
-    fn expand_write(&mut self, at: Position, closing: char, line_end: &str) -> Result<Expr> {
+    fn expand_write(&mut self, at: SourcePosition, closing: char, line_end: &str) -> Result<Expr> {
         let output = self.parse_expr()?;
         self.expect_comma(closing)?;
         let text = self.expand_format(at, closing, line_end)?.borrowed();
@@ -64,7 +64,7 @@ impl Parser<'_> {
     }
 
     /// Expands `matches!(value, pattern)` to `match value { pattern => true, _ => false }`.
-    fn expand_matches(&mut self, at: Position, closing: char) -> Result<Expr> {
+    fn expand_matches(&mut self, at: SourcePosition, closing: char) -> Result<Expr> {
         let value = self.parse_expr()?;
         self.expect(",")?;
         let yes = Arm {
@@ -85,7 +85,7 @@ impl Parser<'_> {
     }
 
     /// Expands `assert!(condition)` to `if condition {} else { panic!(…) }`.
-    fn expand_assert(&mut self, at: Position, closing: char) -> Result<Expr> {
+    fn expand_assert(&mut self, at: SourcePosition, closing: char) -> Result<Expr> {
         let condition = self.parse_expr()?;
         self.expect_comma(closing)?;
         let failure = self.expand_panic(vec![Expr::string(at, "the assertion fails")], at, closing)?;
@@ -94,13 +94,14 @@ impl Parser<'_> {
 
     /// Expands `assert_eq!` or `assert_ne!` to `match (&left, &right) { sides => … }`, so that each side is evaluated
     /// only once, but can appear in both the comparison and the message.
-    fn expand_assert_cmp(&mut self, comparison: Comparison, at: Position, closing: char) -> Result<Expr> {
+    fn expand_assert_cmp(&mut self, comparison: ComparisonOp, at: SourcePosition, closing: char) -> Result<Expr> {
         let left = self.parse_expr()?;
         self.expect(",")?;
         let sides = Expr::new(at, ExprKind::Tuple(vec![left.borrowed(), self.parse_expr()?.borrowed()]));
         self.expect_comma(closing)?;
 
-        let side = |index: &str| Expr::new(at, ExprKind::Field(Expr::variable(Position::HIDDEN, SIDES), index.into()));
+        let side =
+            |index: &str| Expr::new(at, ExprKind::Field(Expr::variable(SourcePosition::HIDDEN, SIDES), index.into()));
         let left = Expr::new(at, ExprKind::Deref(side("0")));
         let right = Expr::new(at, ExprKind::Deref(side("1")));
         let condition = Expr::new(at, ExprKind::Binary(Operator::Compare(comparison), left, right));
@@ -108,19 +109,19 @@ impl Parser<'_> {
         let failure = self.expand_panic(vec![words], at, closing)?;
         let body = Expr::new(at, ExprKind::If(condition, Expr::unit(at), Some(failure)));
 
-        let pattern = Pattern::variable(Position::HIDDEN, SIDES, Mutability::Shared);
+        let pattern = Pattern::variable(SourcePosition::HIDDEN, SIDES, Mutability::Shared);
         let arm = Arm { lines: None, pattern, guard: None, body };
         Ok(Expr::new(at, ExprKind::Match(sides, vec![arm])))
     }
 
     /// Parses a macro's optional message, and returns code that panics with the strings in `words` followed by that
     /// message.
-    fn expand_panic(&mut self, mut words: Vec<Expr>, at: Position, closing: char) -> Result<Expr> {
+    fn expand_panic(&mut self, mut words: Vec<Expr>, at: SourcePosition, closing: char) -> Result<Expr> {
         if !self.eat_punct(closing) {
             words.push(Expr::string(at, ": "));
             // A prefix such as "the assertion fails" would be confusing if the macro is in code that the reader can't
             // see.
-            if at == Position::HIDDEN {
+            if at == SourcePosition::HIDDEN {
                 words.clear();
             }
             words.push(self.expand_format(at, closing, "")?);
@@ -130,7 +131,7 @@ impl Parser<'_> {
         Ok(Expr::new(at, ExprKind::Return(Expr::library_call(at, "panic", vec![message.borrowed()]))))
     }
 
-    fn expand_dbg(&mut self, at: Position, closing: char) -> Result<Expr> {
+    fn expand_dbg(&mut self, at: SourcePosition, closing: char) -> Result<Expr> {
         let mut values = self.parse_list(closing, Self::parse_expr)?;
         if values.len() != 1 {
             values = vec![Expr::new(at, ExprKind::Tuple(values))];

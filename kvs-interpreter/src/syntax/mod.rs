@@ -35,15 +35,15 @@ use crate::error::Result;
 
 impl File {
     /// Parses the items that `cargo build` compiles.
-    pub(crate) fn parse(text: &str, origin: FileOrigin) -> Result<Self> {
+    pub(crate) fn parse(text: &str, origin: SourceOrigin) -> Result<Self> {
         let tokens = lexer::tokenize(text, origin)?;
         Parser::new(tokens, origin).parse_file()
     }
 
     /// Parses the items that `cargo test` compiles.
     pub(crate) fn parse_with_tests(text: &str) -> Result<Self> {
-        let tokens = lexer::tokenize(text, FileOrigin::Reader)?;
-        let mut parser = Parser::new(tokens, FileOrigin::Reader);
+        let tokens = lexer::tokenize(text, SourceOrigin::Reader)?;
+        let mut parser = Parser::new(tokens, SourceOrigin::Reader);
         parser.has_tests = true;
         parser.parse_file()
     }

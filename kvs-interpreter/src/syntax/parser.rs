@@ -8,8 +8,8 @@ use alloc::string::String;
 use alloc::vec::Vec;
 
 use super::lexer::{Token, TokenKind, position_after};
-use super::{Expr, File, FileOrigin, Generics, ModuleId, Mutability, ROOT};
-use crate::error::{Error, Position, Result, Span};
+use super::{Expr, File, Generics, ModuleId, Mutability, ROOT, SourceOrigin};
+use crate::error::{Error, Result, SourcePosition, SourceSpan};
 
 /// The maximum depth of the syntax tree, which keeps recursion from overflowing the stack.
 const DEPTH_MAX: u32 = 80;
@@ -41,7 +41,7 @@ pub(super) struct Parser<'a> {
 }
 
 impl<'a> Parser<'a> {
-    pub(super) fn new(tokens: Vec<Token<'a>>, origin: FileOrigin) -> Self {
+    pub(super) fn new(tokens: Vec<Token<'a>>, origin: SourceOrigin) -> Self {
         Self {
             tokens,
             index: 0,
@@ -69,7 +69,7 @@ impl<'a> Parser<'a> {
         self.look_ahead(0)
     }
 
-    pub(super) fn position(&self) -> Position {
+    pub(super) fn position(&self) -> SourcePosition {
         self.peek().at
     }
 
@@ -78,15 +78,15 @@ impl<'a> Parser<'a> {
     }
 
     /// Returns the span from `start` to the end of the last consumed token.
-    pub(super) fn span_since(&self, start: Position) -> Span {
+    pub(super) fn span_since(&self, start: SourcePosition) -> SourceSpan {
         let last = self.look_behind(1);
         // A punctuation token covers a single character, even if its text is a longer operator.
         let text = if last.kind == TokenKind::Punct { &last.text[..1] } else { last.text };
-        Span { start, end: position_after(last.at, text) }
+        SourceSpan { start, end: position_after(last.at, text) }
     }
 
     /// Sets the span of an expression that began at `start` and has just been parsed.
-    pub(super) fn with_span(&self, start: Position, expr: Expr) -> Expr {
+    pub(super) fn with_span(&self, start: SourcePosition, expr: Expr) -> Expr {
         Expr { span: self.span_since(start), ..expr }
     }
 

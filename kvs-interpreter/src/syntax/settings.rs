@@ -14,10 +14,10 @@ use super::lexer::TokenKind;
 use super::parser::Parser;
 use super::{Alias, Definition, ExprKind, Field, Generics, SettingDecl, Type, Variant};
 use crate::error::Result;
-use crate::value::Tag;
+use crate::value::Discriminant;
 
 /// The maximum number of rules in a [`RuleSet`](kvs_process::options::RuleSet).
-const RULES_MAX: Tag = 64;
+const RULES_MAX: Discriminant = 64;
 /// The number of strings that declare an option: its name and its label.
 const OPTION_STRINGS: usize = 2;
 /// The number of strings that declare a rule: its name, its label, and what a server did without the rule.

@@ -4,13 +4,13 @@
 //! most common of those omissions. Missing imports of types are found by the type checker.
 
 use super::lexer::{Token, tokenize};
-use super::{Definition, File, FileOrigin};
+use super::{Definition, File, SourceOrigin};
 use crate::error::{Error, Result};
 
 impl File {
     /// Checks that `text` imports the traits `Process` and `SyncContext` if it uses them.
     pub(crate) fn expect_imports(text: &str) -> Result<()> {
-        let tokens = tokenize(text, FileOrigin::Reader)?;
+        let tokens = tokenize(text, SourceOrigin::Reader)?;
         let is_imported =
             |module, name| tokens.split(|token| token.text == ";").any(|statement| imports(statement, module, name));
 

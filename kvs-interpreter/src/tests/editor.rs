@@ -6,7 +6,7 @@ use alloc::vec::Vec;
 use crate::assist::{complete, with_advice};
 use crate::check::{TypeChecker, library};
 use crate::error::Error;
-use crate::syntax::{File, FileOrigin};
+use crate::syntax::{File, SourceOrigin};
 use crate::{Completion, without_switches};
 
 fn read(file: &str) -> String {
@@ -23,7 +23,7 @@ impl Store {
         let mut files = library().unwrap();
         for module in [&format!("{name}/rules"), "lsm/files", "shards/ring"] {
             if module.starts_with(name) {
-                files.push(File::parse(&read(module), FileOrigin::Module).unwrap());
+                files.push(File::parse(&read(module), SourceOrigin::Module).unwrap());
             }
         }
         Self { files, text: without_switches(&read(name)) }
@@ -40,7 +40,7 @@ impl Store {
 
     fn error(&self, text: &str) -> Option<Error> {
         let check = |file| TypeChecker::new(&self.files.iter().chain([&file]).collect::<Vec<_>>())?.finish();
-        let error = File::parse(text, FileOrigin::Reader).and_then(check).err()?;
+        let error = File::parse(text, SourceOrigin::Reader).and_then(check).err()?;
         Some(with_advice(&self.files, text, error))
     }
 

@@ -17,12 +17,12 @@ use crate::check::TypeChecker;
 use crate::error::{Trap, TrapResult};
 use crate::lattice::library_files;
 use crate::machine::{NoHost, run};
-use crate::syntax::{File, FileOrigin};
+use crate::syntax::{File, SourceOrigin};
 
 /// Returns the encoded value of the statements of a block.
 fn interpret(statements: &str) -> TrapResult<Vec<u8>> {
     let text = format!("fn main() -> Vec<u8> {{ let it = {{ {statements} }}; postcard::to_allocvec(&it).unwrap() }}");
-    let file = File::parse(&text, FileOrigin::Reader)?;
+    let file = File::parse(&text, SourceOrigin::Reader)?;
     // A function is added to its file after those inside it, and the reader's plain functions are checked first.
     let main = file.functions.iter().filter(|it| it.generics.names.is_empty()).count() - 1;
     let program = TypeChecker::new(&library_files()?.iter().chain([&file]).collect::<Vec<_>>())?.finish()?;

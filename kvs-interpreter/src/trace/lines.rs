@@ -1,7 +1,7 @@
 //! Chooses which parts of a trace to show beside the code.
 //!
 //! A line can run many times in one step, but its margin only has room for a few values. [`TraceWalker`] therefore
-//! picks one call of each function and one pass of each loop, by their [`Relevance`]. It hands the expressions in them
+//! picks one call of each function and one pass of each loop, by their [`PassRank`]. It hands the expressions in them
 //! to an [`Annotator`], and marks the lines that they skipped.
 
 use alloc::vec::Vec;
@@ -54,7 +54,7 @@ impl ExprTrace<'_> {
 
 /// Ranks the calls of a function, or the passes of a loop. The greatest is shown, and earlier fields take priority.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-struct Relevance {
+struct PassRank {
     contains_focus: bool,
     is_inside_focus: bool,
     /// Whether it runs a line that the reader has written.
@@ -74,10 +74,10 @@ struct TraceWalker<'a> {
 }
 
 impl<'a> TraceWalker<'a> {
-    fn relevance(&self, visit: usize) -> Relevance {
+    fn relevance(&self, visit: usize) -> PassRank {
         let trace = self.trace;
         let function = trace.probe(visit).function;
-        Relevance {
+        PassRank {
             contains_focus: self.focus.is_some_and(|focus| trace.subtree(visit).contains(&focus)),
             is_inside_focus: self.focus.is_some_and(|focus| trace.subtree(focus).contains(&visit)),
             runs_own_lines: trace.subtree(visit).any(|inner| matches!(trace.role(inner), ProbeRole::OwnLines)),

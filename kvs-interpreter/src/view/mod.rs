@@ -14,7 +14,7 @@ mod debug;
 use serde::de::DeserializeOwned;
 
 pub(crate) use self::brief::{Printer, WIDTH, format_duration, shortened};
-use crate::error::{Position, TrapResult};
+use crate::error::{SourcePosition, TrapResult};
 use crate::fuel::Fuel;
 use crate::layout::{Layout, Variant};
 use crate::value::Value;
@@ -59,7 +59,7 @@ impl<'a> View<'a> {
     /// string. This keeps a reader's own `Key`, for example, from being mistaken for the library's.
     pub(crate) fn library_struct(self) -> &'a str {
         match self.layout {
-            Layout::Struct(variant) if variant.at == Position::HIDDEN => &variant.name,
+            Layout::Struct(variant) if variant.at == SourcePosition::HIDDEN => &variant.name,
             _ => "",
         }
     }
@@ -67,7 +67,7 @@ impl<'a> View<'a> {
     /// Recognizes an enum of the library by its first variant, because layouts don't record the names of enums.
     fn is_library_enum(self, first_variant: &str) -> bool {
         let Layout::Enum(variants) = self.layout else { return false };
-        variants.first().is_some_and(|variant| variant.at == Position::HIDDEN && variant.name == first_variant)
+        variants.first().is_some_and(|variant| variant.at == SourcePosition::HIDDEN && variant.name == first_variant)
     }
 
     pub(crate) fn is_bool(self) -> bool {
@@ -145,7 +145,7 @@ impl<'a> View<'a> {
     /// Searches the value and its fields for an enum that the reader's file defines, and returns its variant's name.
     pub(crate) fn own_variant(self) -> Option<&'a str> {
         match (self.layout, self.variant()?) {
-            (Layout::Enum(_), variant) if variant.at != Position::HIDDEN => Some(&variant.name),
+            (Layout::Enum(_), variant) if variant.at != SourcePosition::HIDDEN => Some(&variant.name),
             _ => self.parts().find_map(Self::own_variant),
         }
     }

@@ -41,7 +41,7 @@ pub fn first_different_run(
         let mut observer = ();
         let mut run = RandomRun::new(&random_runs, seed, &mut observer);
         // The store may be broken on purpose. A run that ends in a violation can be compared like any other.
-        let _verdict = run.faults();
+        let _verdict = run.play_fault_phase();
         let mut recording = run.runner().recording().clone();
         let end = run.runner().now();
 

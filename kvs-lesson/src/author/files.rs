@@ -30,7 +30,7 @@ pub fn no_files(path: &str) -> Result<String, Box<dyn Error>> {
 }
 
 /// Whether the name of a store is the path of a Rust file.
-pub fn is_rust(name: &str) -> bool {
+pub fn is_rust_file(name: &str) -> bool {
     name.ends_with(".rs")
 }
 
@@ -154,7 +154,7 @@ impl<'a> FileReference<'a> {
 
     /// Finds the file of the scene's store. Returns `None` if the store is compiled in.
     fn store(scene: &'a str) -> Option<Self> {
-        Self::all("zoo", scene).next().filter(|store| is_rust(store.path))
+        Self::all("zoo", scene).next().filter(|store| is_rust_file(store.path))
     }
 
     /// Finds the file of the scene's lattice. Returns `None` if there is no lattice, or if it is compiled in.

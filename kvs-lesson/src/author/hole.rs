@@ -13,7 +13,7 @@ use super::lines::{keyword_lines, line_number};
 use super::listing::mistake_in_draft;
 use super::{Mistake, Review};
 use crate::workbench::lattice::{Help, LatticeView};
-use crate::workbench::{Draft, Exercise, SourceFile, SourceKind, TaskError, Workbench, WorkerTask, name_of};
+use crate::workbench::{Draft, Exercise, SourceFile, SourceKind, TaskError, Workbench, WorkerTask, scene_slug};
 
 /// The width and height at which a lattice is drawn, in pixels. The figure is never displayed.
 const FIGURE_SIZE: (u32, u32) = (640, 380);
@@ -38,7 +38,7 @@ impl Review {
     pub(super) fn check_hole(&self) -> Result<(), Mistake> {
         let Ok(mut workbench) = Workbench::new(&self.scene) else { return Ok(()) };
         let Some(source) = SourceFile::from_scene(&self.scene) else { return Ok(()) };
-        if name_of(&self.scene).is_empty() {
+        if scene_slug(&self.scene).is_empty() {
             let message =
                 "a reader's code is saved under the scene's `title`, so it needs one with a Latin letter or a digit";
             return Err(self.mistake_at("hole", message));
@@ -85,7 +85,7 @@ fn type_check(source: SourceFile, text: &str) -> Result<(), kvs_interpreter::Err
 }
 
 fn draw_lattice(workbench: &mut Workbench) -> Result<&LatticeView, HoleError> {
-    if let Some(task) = workbench.draw(FIGURE_SIZE) {
+    if let Some(task) = workbench.draw_task(FIGURE_SIZE) {
         execute_task(task, workbench)?;
     }
     if let Some(error) = workbench.error() {
@@ -100,7 +100,7 @@ fn win_with_hints(workbench: &mut Workbench) -> Result<(), HoleError> {
     let solution_len = workbench.session().map_or(0, |session| session.moves().len());
 
     // Go back to the start. Each hint then makes one move.
-    workbench.show(0);
+    workbench.show_step(0);
     for _ in 0..solution_len {
         ask_for_help(Help::Hint, workbench)?;
     }
@@ -110,7 +110,7 @@ fn win_with_hints(workbench: &mut Workbench) -> Result<(), HoleError> {
 }
 
 fn ask_for_help(help: Help, workbench: &mut Workbench) -> Result<(), TaskError> {
-    let Some(task) = workbench.solve(help) else { return Ok(()) };
+    let Some(task) = workbench.solve_task(help) else { return Ok(()) };
     execute_task(task, workbench)
 }
 

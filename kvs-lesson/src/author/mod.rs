@@ -36,9 +36,9 @@ use kvs_sim::schedule::Schedule;
 
 pub use self::compare::{DraftError, first_different_run};
 pub use self::error::Mistake;
-pub use self::files::{ReadFile, is_rust, link, load_store, named_files, no_files};
+pub use self::files::{ReadFile, is_rust_file, link, load_store, named_files, no_files};
 use self::lines::line_number;
-pub use self::on_open::check_opening;
+pub use self::on_open::check_on_open;
 pub use self::reader::{FRAME_MS, SimulatedReader};
 pub use self::suggestions::SearchEffort;
 use crate::library::Library;
@@ -61,7 +61,7 @@ impl Review {
     pub fn new(text: &str, library: &Library) -> Result<Self, Mistake> {
         let schedule = Schedule::parse(text, library.catalog())?;
         let scene = Scene::new(&schedule, library)?;
-        check_opening(&schedule, &scene, text)?;
+        check_on_open(&schedule, &scene, text)?;
         Ok(Self { text: text.into(), schedule, scene: scene.into() })
     }
 

@@ -21,7 +21,7 @@ use crate::scene::Scene;
 /// # Errors
 ///
 /// Fails if a line would have no effect, or if the author's code panics or has an error at run time.
-pub fn check_opening(schedule: &Schedule, scene: &Scene, text: &str) -> Result<(), Mistake> {
+pub fn check_on_open(schedule: &Schedule, scene: &Scene, text: &str) -> Result<(), Mistake> {
     check_listing(scene, text)?;
     check_layout(schedule, scene, text)?;
 
@@ -98,7 +98,7 @@ fn check_names(schedule: &Schedule, file: &AuthorFile, text: &str) -> Result<(),
     for name in &header.hidden {
         check_name("hide", name)?;
     }
-    for allowed in &header.allowed {
+    for allowed in &header.allowed_moves {
         if let Some(timer) = &allowed.timer {
             check_name("allow", &timer.name)?;
         }
@@ -131,7 +131,7 @@ fn check_hole_is_testable(scene: &Scene, file: &AuthorFile, text: &str) -> Resul
 
 /// Replays each part of the scene, and reports a panic or a run-time error in the author's code.
 fn check_code_runs(schedule: &Schedule, scene: &Scene, file: &AuthorFile, text: &str) -> Result<(), Mistake> {
-    for (part_schedule, part) in zip(schedule.halves(), &scene.parts) {
+    for (part_schedule, part) in zip(schedule.parts(), &scene.parts) {
         // A part that expects a violation may be showing the panic on purpose.
         if part_schedule.lines.iter().any(|line| matches!(line.statement, Statement::ExpectViolation(_))) {
             continue;
@@ -142,7 +142,10 @@ fn check_code_runs(schedule: &Schedule, scene: &Scene, file: &AuthorFile, text: 
         if let Some(counterexample) = first_violation(&last_passage.recording, last_passage.to, checks_invariants)
             && [ERROR, PANIC].contains(&counterexample.violation.name())
         {
-            return Err(Mistake::new(line_number("zoo", text), format!("in {}, {}", file.path, counterexample.what())));
+            return Err(Mistake::new(
+                line_number("zoo", text),
+                format!("in {}, {}", file.path, counterexample.summary()),
+            ));
         }
     }
     Ok(())

@@ -25,7 +25,7 @@ impl Review {
     /// Returns the first mistake.
     pub fn play(&self) -> Result<(), Mistake> {
         self.check_hole()?;
-        for (index, part) in self.schedule.halves().enumerate() {
+        for (index, part) in self.schedule.parts().enumerate() {
             if let Some(failure) = verify(part, &mut ()).failure {
                 return Err(failure.into());
             }
@@ -63,8 +63,8 @@ fn play_until_task(scene: &Rc<Scene>, part_index: usize) -> Result<SimulatedRead
     let mut reader = SimulatedReader::new(scene.clone())?;
 
     // Skip the games in which the reader puts operations in order, but make sure that none of them starts out solved.
-    while let Some(game) = reader.reading().game() {
-        if game.is_legal() {
+    while let Some(game) = reader.playthrough().game() {
+        if game.is_valid() {
             return Err(PlayError::GameAlreadySolved { task: game.task().text.clone() });
         }
         reader.step(SceneStep::Next)?;
@@ -75,8 +75,8 @@ fn play_until_task(scene: &Rc<Scene>, part_index: usize) -> Result<SimulatedRead
             PassageState::Playing => return Err(PlayError::PassageTooLong),
             PassageState::Asking => answer_question(&mut reader)?,
             PassageState::Waiting => reader.step(SceneStep::Next)?,
-            PassageState::Turn | PassageState::End => {
-                let current_part = usize::from(reader.reading().head().is_fixed);
+            PassageState::ReadersTurn | PassageState::End => {
+                let current_part = usize::from(reader.playthrough().text_above().is_second_part);
                 if current_part == part_index {
                     return Ok(reader);
                 }
@@ -91,7 +91,7 @@ fn answer_question(reader: &mut SimulatedReader) -> Result<(), PlayError> {
     reader.step(SceneStep::Answer(0))?;
     reader.watch_passages()?;
 
-    let text_below = reader.reading().foot();
+    let text_below = reader.playthrough().text_below();
     if !text_below.has_reasons {
         let question = text_below.question.map(|question| question.text.clone()).unwrap_or_default();
         return Err(PlayError::QuestionWithoutOutcome { question });
@@ -107,13 +107,13 @@ fn check_show_me(mut reader: SimulatedReader, task: &Task) -> Result<(), PlayErr
     let mut has_met_goals = false;
     reader.watch(MAX_WAIT_MS, &mut |reader| {
         has_met_goals |= checker.unmet_goal(&task.goals, &reader.player).is_none();
-        reader.reading().phase() != PassageState::Playing
+        reader.playthrough().state() != PassageState::Playing
     })?;
     if !has_met_goals {
         return Err(PlayError::GoalsNeverMet { unmet_goal: describe_unmet_goal(task, &reader.player) });
     }
 
-    if reader.reading().foot().question.is_some() {
+    if reader.playthrough().text_below().question.is_some() {
         answer_question(&mut reader)?;
     }
     Ok(())

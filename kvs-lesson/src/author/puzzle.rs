@@ -21,7 +21,7 @@ impl Review {
 
 fn win_puzzle(reader: &mut SimulatedReader) -> Result<(), PuzzleError> {
     // Click through the captions that explain the setup.
-    while reader.reading().phase() == PassageState::Waiting {
+    while reader.playthrough().state() == PassageState::Waiting {
         reader.step(SceneStep::Turn(Turn::Next))?;
     }
     if attempt(reader)?.is_won() {
@@ -60,7 +60,7 @@ fn win_with_solution(reader: &mut SimulatedReader, puzzle: &Puzzle) -> Result<()
         if attempt.is_won() {
             return Err(PuzzleError::MoveAfterWin(number));
         }
-        let offered = attempt.offered_like(&wanted.action).ok_or(PuzzleError::MoveNotOffered(number))?;
+        let offered = attempt.closest_move(&wanted.action).ok_or(PuzzleError::MoveNotOffered(number))?;
         reader.step(SceneStep::Turn(Turn::Move(offered)))?;
     }
 
@@ -68,7 +68,7 @@ fn win_with_solution(reader: &mut SimulatedReader, puzzle: &Puzzle) -> Result<()
     if !attempt.is_won() {
         return Err(PuzzleError::SolutionLoses);
     }
-    let moves_made = attempt.play().moves().len() - attempt.set_up();
+    let moves_made = attempt.play().moves().len() - attempt.setup_len();
     if moves_made != puzzle.solution.len() {
         return Err(PuzzleError::WrongMoveCount { expected: moves_made });
     }
@@ -79,9 +79,9 @@ fn win_with_solution(reader: &mut SimulatedReader, puzzle: &Puzzle) -> Result<()
 fn check_fix(reader: &mut SimulatedReader) -> Result<(), PuzzleError> {
     if let Some(Control::Setting(setting)) = reader.scene().header.controls.first()
         && setting.values.len() == 2
-        && let Some(position) = reader.reading().position(0, &reader.player)
+        && let Some(position) = reader.playthrough().control_position(0, &reader.player)
     {
-        reader.step(SceneStep::Move { control: 0, position: 1 - position })?;
+        reader.step(SceneStep::SetControl { control: 0, position: 1 - position })?;
         if !attempt(reader)?.is_repelled() {
             return Err(PuzzleError::IneffectiveFix);
         }

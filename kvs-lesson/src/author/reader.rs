@@ -35,7 +35,7 @@ impl SimulatedReader {
         let (recording, end) = scene.first_run();
         let mut player = Player::at(recording.clone(), end);
         // Scenes show anomalies on purpose, so the player must not pause when it finds one.
-        player.set_stops(false);
+        player.set_pauses_at_violations(false);
 
         let mut playthrough = Playthrough::new(scene);
         let _changes = playthrough.begin(&mut player)?;
@@ -43,7 +43,7 @@ impl SimulatedReader {
     }
 
     /// The reader's progress through the scene.
-    pub fn reading(&self) -> &Playthrough {
+    pub fn playthrough(&self) -> &Playthrough {
         &self.playthrough
     }
 
@@ -54,7 +54,7 @@ impl SimulatedReader {
 
     /// The reader's attempt at the scene's puzzle, or `None` if there is no puzzle.
     pub fn attempt(&self) -> Option<&Attempt> {
-        self.playthrough.sheet().and_then(RunDiagram::attempt)
+        self.playthrough.puzzle_diagram().and_then(RunDiagram::attempt)
     }
 
     /// Whether the reader has completed the task. Watching the author's solution doesn't count.
@@ -101,8 +101,8 @@ impl SimulatedReader {
     /// Lets the scene play until it ends or needs the reader's input, and returns its state. If that takes more than a
     /// minute, gives up and returns [`PassageState::Playing`].
     pub fn watch_passages(&mut self) -> Result<PassageState, CommandError> {
-        self.watch(MAX_WAIT_MS, &mut |reader| reader.playthrough.phase() != PassageState::Playing)?;
-        Ok(self.playthrough.phase())
+        self.watch(MAX_WAIT_MS, &mut |reader| reader.playthrough.state() != PassageState::Playing)?;
+        Ok(self.playthrough.state())
     }
 
     fn play_frame(&mut self) -> Result<(), CommandError> {

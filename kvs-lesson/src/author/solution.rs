@@ -41,7 +41,7 @@ fn follow_next(reader: &mut SimulatedReader, lines: &[Line]) -> Result<usize, Pl
         Statement::Settle => wait_for_expectation(reader, &Statement::ExpectAgree(true))?,
         // A request can have an expectation, too, but it has to be sent first.
         Statement::Call { .. } => return click_slowly(reader, lines),
-        statement if statement.expects() => wait_for_expectation(reader, statement)?,
+        statement if statement.has_expectation() => wait_for_expectation(reader, statement)?,
         _ => return click_slowly(reader, lines),
     }
     Ok(1)
@@ -121,10 +121,10 @@ fn find_control_change(scene: &Scene, statement: &Statement) -> Option<SceneStep
             (Control::Setting(setting), Statement::Set { option, value }) if setting.option == option => {
                 setting.values.iter().position(|choice| choice == value)?
             }
-            (Control::Dial(slider), _) => slider.positions.iter().position(|(_, effect)| effect == statement)?,
+            (Control::Slider(slider), _) => slider.positions.iter().position(|(_, effect)| effect == statement)?,
             _ => return None,
         };
-        Some(SceneStep::Move { control: index, position })
+        Some(SceneStep::SetControl { control: index, position })
     })
 }
 
@@ -133,7 +133,7 @@ fn stage_input(reader: &SimulatedReader, statement: &Statement) -> Result<Input,
     match statement {
         Statement::Call { client, call, .. } => {
             let input = Input::Call { client: *client, call: call.clone() };
-            let stage_options = reader.reading().direction(&reader.player);
+            let stage_options = reader.playthrough().stage_options(&reader.player);
             let has_button = stage_options.buttons.iter().any(|button| button.input(&reader.player) == input);
             if has_button { Ok(input) } else { Err(PlayError::NoButtonForRequest) }
         }

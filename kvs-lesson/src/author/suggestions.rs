@@ -80,7 +80,7 @@ impl Review {
         let differs_from_reference = matches!(verdict(workbench)?, TestVerdict::Differs(_));
         let is_unverified_answer = is_right && is_author_store && failure_headline(workbench)?.is_none();
         if differs_from_reference || is_unverified_answer {
-            let mut search = SearchJob::of_scene(&self.scene, &workbench.exercise().config, Some(code));
+            let mut search = SearchJob::for_scene(&self.scene, &workbench.exercise().config, Some(code));
             if is_right {
                 search.runs = effort.runs;
             }
@@ -114,8 +114,8 @@ fn check_verdict(workbench: &Workbench, kind: DraftKind) -> Result<(), HoleError
 fn failure_headline(workbench: &Workbench) -> Result<Option<String>, HoleError> {
     match verdict(workbench)? {
         TestVerdict::Error(error) => Err(HoleError::InvalidCode(error.clone())),
-        TestVerdict::ActsAlike(0) => Err(HoleError::NeverReached),
-        TestVerdict::ActsAlike(_) | TestVerdict::Differs(_) => Ok(None),
+        TestVerdict::MatchesReference(0) => Err(HoleError::NeverReached),
+        TestVerdict::MatchesReference(_) | TestVerdict::Differs(_) => Ok(None),
         TestVerdict::Fails(run) => Ok(Some(run.headline.clone())),
         TestVerdict::Judged(lattice_verdict) => match &lattice_verdict.counterexample {
             Some(failure) => Ok(Some(failure.headline.clone())),

@@ -16,7 +16,7 @@ const RUNS_WITH_PARTITIONS: u32 = 15;
 /// Searches runs of five servers. Crashes are left out, because this test comes before the part that adds persistence.
 pub(crate) fn random_partitions(setup: &TestSetup) -> Result<Search, LabFailure> {
     let mut search = setup.with_servers(5).search(RUNS_WITH_PARTITIONS)?;
-    search.hunt.faults = search.hunt.faults.without(&[Fault::Crash]);
+    search.settings.faults = search.settings.faults.without(&[Fault::Crash]);
     Ok(search)
 }
 

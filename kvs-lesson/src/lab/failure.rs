@@ -24,7 +24,7 @@ impl LabFailure {
             Self::Run(counterexample) if counterexample.violation.property.guarantee().is_some() => {
                 counterexample.describe()
             }
-            Self::Run(counterexample) => counterexample.what(),
+            Self::Run(counterexample) => counterexample.summary(),
             Self::Invalid(reason) => reason.clone(),
         }
     }

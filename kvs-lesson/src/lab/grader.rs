@@ -39,7 +39,7 @@ pub struct Test {
     /// The name, which is unique in the lab.
     pub name: &'static str,
     /// The requirement that is tested, as a sentence for the reader.
-    pub demands: &'static str,
+    pub requirement: &'static str,
     /// A link to the section of the book that explains the requirement, such as `raft.html#who-leads`.
     pub section: &'static str,
     pub(crate) kind: TestKind,
@@ -116,6 +116,6 @@ impl Lab {
 }
 
 /// Describes the runs that a random test has passed: their number, their servers and their faults.
-pub fn tested(summary: &Summary) -> String {
+pub fn describe_runs(summary: &Summary) -> String {
     format!("{} random runs ({})", summary.runs, summary.setting())
 }

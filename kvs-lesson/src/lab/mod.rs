@@ -20,7 +20,7 @@ mod server;
 mod setup;
 
 pub use failure::LabFailure;
-pub use grader::{Lab, LabPart, Test, tested};
+pub use grader::{Lab, LabPart, Test, describe_runs};
 pub use paxos::PAXOS;
 pub use raft::RAFT;
 

@@ -78,7 +78,7 @@ impl TestRun {
 
     /// Builds the error for a failed assertion, which includes the run so far.
     pub(crate) fn fail(&self, reason: String) -> LabFailure {
-        self.failure(Violation::of_invariant(EXPECTATION, reason))
+        self.failure(Violation::invariant(EXPECTATION, reason))
     }
 
     pub(crate) fn now(&self) -> Time {

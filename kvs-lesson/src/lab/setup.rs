@@ -7,7 +7,7 @@ use kvs_process::routing::RoutingOptions;
 use kvs_process::store::{ClusterConfig, Guarantee, Survives};
 use kvs_process::time::Span;
 use kvs_sim::explore::CheckTarget;
-use kvs_sim::search::{CLIENTS, Search};
+use kvs_sim::search::{CLIENTS_MIN, Search};
 
 use crate::lab::failure::LabFailure;
 
@@ -90,9 +90,10 @@ impl TestSetup {
 
     /// Configures a search for a run that isn't linearizable, breaks an invariant, or stalls.
     pub(crate) fn search(&self, runs: u32) -> Result<Search, LabFailure> {
-        let mut search = Search::new(self.build_config(CLIENTS)?, CheckTarget::Goal(Guarantee::Linearizability), &[]);
+        let mut search =
+            Search::new(self.build_config(CLIENTS_MIN)?, CheckTarget::Goal(Guarantee::Linearizability), &[]);
         // A search normally varies some options from run to run. Keep the values that the test has chosen.
-        search.hunt.varied.clear();
+        search.settings.varied.clear();
         Ok(Search { first_seed: self.seed, runs, runs_after_stall: 0, ..search })
     }
 }

@@ -33,7 +33,7 @@ pub enum SceneStep {
     /// Presses the button with this index in the scene's header.
     Press(usize),
     /// Experiments with the safety rules of the listing.
-    Trial(ExperimentStep),
+    Experiment(ExperimentStep),
     /// Acts in the puzzle.
     Turn(Turn),
     /// Makes a move in the ordering game.
@@ -41,7 +41,7 @@ pub enum SceneStep {
     /// Goes back from the stage to the first ordering game.
     Games,
     /// Changes a setting or moves a slider.
-    Move {
+    SetControl {
         /// The index of the control in the scene's header.
         control: usize,
         /// The index of the new value.
@@ -54,9 +54,9 @@ impl Playthrough {
     pub fn step(&mut self, step: SceneStep, player: &mut Player) -> Result<Changes, CommandError> {
         if self.puzzle.is_some() {
             return match step {
-                SceneStep::Trial(step) => self.step_experiment(step, player),
+                SceneStep::Experiment(step) => self.step_experiment(step, player),
                 SceneStep::Turn(turn) => Ok(self.take_turn(turn)),
-                SceneStep::Move { control, position } => self.change_puzzle_setting(control, position, player),
+                SceneStep::SetControl { control, position } => self.change_puzzle_setting(control, position, player),
                 _ => Ok(Changes::default()),
             };
         }
@@ -68,8 +68,10 @@ impl Playthrough {
             SceneStep::ShowMe if self.has_task() => self.play_last_passage(player),
             SceneStep::Answer(choice) => self.answer(choice, player),
             SceneStep::Press(button) if !self.is_locked() => self.press_button(button, player),
-            SceneStep::Move { control, position } if !self.is_locked() => self.move_control(control, position, player),
-            SceneStep::Trial(step) => self.step_experiment(step, player),
+            SceneStep::SetControl { control, position } if !self.is_locked() => {
+                self.move_control(control, position, player)
+            }
+            SceneStep::Experiment(step) => self.step_experiment(step, player),
             SceneStep::Games => self.open_game(0, player),
             SceneStep::Order(order_move) => {
                 if let Some(active) = &mut self.active_game {
@@ -77,7 +79,7 @@ impl Playthrough {
                 }
                 Ok(Changes::default())
             }
-            SceneStep::ShowMe | SceneStep::Press(_) | SceneStep::Move { .. } | SceneStep::Turn(_) => {
+            SceneStep::ShowMe | SceneStep::Press(_) | SceneStep::SetControl { .. } | SceneStep::Turn(_) => {
                 Ok(Changes::default())
             }
         }
@@ -105,7 +107,7 @@ impl Playthrough {
 
     /// Catches up after a script has changed the player directly. If the run now differs from the author's, the change
     /// counts as the reader's action, and the reader gets control.
-    pub fn follow(&mut self, changes: Changes, player: &Player) {
+    pub fn sync_with_player(&mut self, changes: Changes, player: &Player) {
         // Until a question or a task has played, the player still has the recording of the previous passage.
         let passages = &self.current_part().passages[self.passage - 1..=self.passage];
         if !changes.recording || passages.iter().any(|passage| passage.recording == *player.recording()) {
@@ -113,7 +115,7 @@ impl Playthrough {
         }
 
         if self.is_locked() {
-            self.state = if self.is_at_task() { PassageState::Turn } else { PassageState::End };
+            self.state = if self.is_at_task() { PassageState::ReadersTurn } else { PassageState::End };
         }
         self.record_action(changes);
     }
@@ -161,7 +163,7 @@ impl Playthrough {
 
         let reader_config = player.config().clone();
         let author_config = &self.current_part().passages[0].recording.config;
-        if self.state != PassageState::Turn || reader_config == *author_config {
+        if self.state != PassageState::ReadersTurn || reader_config == *author_config {
             return self.restart(self.part, FIRST_PASSAGE, player);
         }
 
@@ -173,7 +175,7 @@ impl Playthrough {
     }
 
     fn answer(&mut self, choice: usize, player: &mut Player) -> Result<Changes, CommandError> {
-        let is_offered = self.foot().question.is_some_and(|question| choice < question.answers.len());
+        let is_offered = self.text_below().question.is_some_and(|question| choice < question.answers.len());
         if !is_offered || self.chosen_answer.is_some() {
             return Ok(Changes::default());
         }
@@ -201,7 +203,7 @@ impl Playthrough {
         if attempt.is_won() {
             self.success = credit;
             if credit == Some(Success::Reader) {
-                self.attack = attempt.play().moves().skip(attempt.set_up()).cloned().collect();
+                self.attack = attempt.play().moves().skip(attempt.setup_len()).cloned().collect();
             }
         }
         Changes::PLAYBACK
@@ -223,7 +225,7 @@ impl Playthrough {
         let mut config = attempt.play().runner().config().clone();
         config.set(setting.option, value)?;
         config.validate()?;
-        attempt.switch(&config);
+        attempt.replay_with(&config);
 
         // The listing may have a switch for the same rule, which must stay in sync.
         if matches!(value.as_str(), "on" | "off") {
@@ -244,7 +246,7 @@ impl Playthrough {
     /// Replays the scene with another configuration: the reader's moves in a puzzle, or else the author's first run.
     fn replay_with(&mut self, config: ClusterConfig, player: &mut Player) -> Result<Changes, CommandError> {
         if let Some(RunDiagram::Moves(attempt)) = &mut self.puzzle {
-            attempt.switch(&config);
+            attempt.replay_with(&config);
             return Ok(Changes::PLAYBACK);
         }
 

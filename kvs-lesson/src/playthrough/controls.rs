@@ -17,10 +17,10 @@ impl Playthrough {
     /// Returns the index of the value that a control shows.
     ///
     /// Returns `None` if there is no such control, or if the store's current value is not among a setting's choices.
-    pub fn position(&self, control: usize, player: &Player) -> Option<usize> {
+    pub fn control_position(&self, control: usize, player: &Player) -> Option<usize> {
         match self.scene.header.controls.get(control)? {
             Control::Setting(setting) => self.setting_position(setting, player),
-            Control::Dial(slider) => self.slider_position(control, slider, player),
+            Control::Slider(slider) => self.slider_position(control, slider, player),
         }
     }
 
@@ -35,7 +35,7 @@ impl Playthrough {
 
     fn slider_position(&self, index: usize, slider: &Slider, player: &Player) -> Option<usize> {
         // The reader can also set a clock on the stage, to any offset. Show the nearest position.
-        if let Some(offset) = clock_reading(slider, player) {
+        if let Some(offset) = slider_clock_offset(slider, player) {
             let distance = |position: usize| {
                 let (number, _) = slider.positions[position];
                 (f64::from(number) - offset).abs()
@@ -76,7 +76,7 @@ impl Playthrough {
             Some(Control::Setting(setting)) if let Some(value) = setting.values.get(position) => {
                 self.apply(Command::SetOption { name: setting.option, value: value.clone() }, player)
             }
-            Some(Control::Dial(slider)) if let Some((_, statement)) = slider.positions.get(position) => {
+            Some(Control::Slider(slider)) if let Some((_, statement)) = slider.positions.get(position) => {
                 let command = to_command(slice::from_ref(statement), player)?;
                 let changes = self.apply(command, player)?;
                 self.slider_positions[control] = Some(position);
@@ -97,7 +97,7 @@ fn to_command(statements: &[Statement], player: &Player) -> Result<Command, Comm
         // The inputs of other statements depend on the state of the run, so it takes a replay to find them.
         _ => {
             let lines: Vec<String> = statements.iter().map(|statement| statement.text(player.names())).collect();
-            let command = statements::command(player, &lines.join("\n"))
+            let command = statements::parse_command(player, &lines.join("\n"))
                 .map_err(|error| CommandError::Statements(error.to_string()))?;
             match command {
                 // Stay at the current time, so that the reader can watch the statements play.
@@ -111,7 +111,7 @@ fn to_command(statements: &[Statement], player: &Player) -> Result<Command, Comm
 /// Returns the current offset of the clock that `slider` sets, in the slider's unit and to one decimal place.
 ///
 /// Returns `None` if the slider doesn't set a clock.
-pub fn clock_reading(slider: &Slider, player: &Player) -> Option<f64> {
+pub fn slider_clock_offset(slider: &Slider, player: &Player) -> Option<f64> {
     // Any position other than zero reveals the scale: `number` units are `offset_us` microseconds.
     let (number, statement) = slider.positions.iter().find(|(number, _)| *number != 0)?;
     let Statement::Act(Input::Clock { node, offset_us }) = statement else { return None };

@@ -15,11 +15,11 @@ use crate::scene::{Cue, CueEffect};
 
 impl Playthrough {
     /// Returns the options for drawing the stage, including the notes that are currently visible.
-    pub fn direction(&self, player: &Player) -> StageOptions {
+    pub fn stage_options(&self, player: &Player) -> StageOptions {
         let options = if self.has_acted {
-            self.scene.direction(player, &mut iter::empty())
+            self.scene.stage_options(player, &mut iter::empty())
         } else {
-            self.scene.direction(player, &mut self.past_cues(player.now()))
+            self.scene.stage_options(player, &mut self.past_cues(player.now()))
         };
         StageOptions { is_locked: self.is_locked(), ..options }
     }
@@ -39,7 +39,7 @@ impl Playthrough {
     pub(super) fn past_cues(&self, now: Time) -> impl DoubleEndedIterator<Item = &Cue> {
         let shows_author_run = match self.state {
             PassageState::Asking => false,
-            PassageState::Turn => self.success == Some(Success::Author),
+            PassageState::ReadersTurn => self.success == Some(Success::Author),
             PassageState::Playing | PassageState::Waiting | PassageState::End => true,
         };
         self.current_passage().cues.iter().filter(move |cue| cue.is_initial || (shows_author_run && cue.at <= now))

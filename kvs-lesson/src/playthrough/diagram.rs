@@ -12,7 +12,7 @@ use kvs_sim::words::list;
 
 use crate::puzzle::{Attempt, Hint, Turn};
 use crate::share::{self, ShareError};
-use crate::words::place_of;
+use crate::words::source_location;
 use crate::work::FoundRun;
 
 const INSTRUCTION: &str = "Time stands still. Tap a button or a waiting message. Any ⇄ also delivers the reply.";
@@ -36,7 +36,7 @@ pub enum RunDiagram {
 
 impl RunDiagram {
     /// Creates the diagram of a failing run, positioned at its last step. `header` provides the display options.
-    pub fn of_failure(found: &FoundRun, header: &SceneHeader, catalog: &Catalog) -> Result<Self, ShareError> {
+    pub fn from_failure(found: &FoundRun, header: &SceneHeader, catalog: &Catalog) -> Result<Self, ShareError> {
         let (recording, _) = share::decode(&found.run, catalog)?;
         Ok(match &found.attack {
             Some(attack) => Self::Moves(Attempt::solved(attack.puzzle(&recording, header).into()).into()),
@@ -50,7 +50,7 @@ impl RunDiagram {
     }
 
     /// Whether the picture is a space-time diagram rather than a server's disk.
-    pub fn has_diagram(&self) -> bool {
+    pub fn is_space_time(&self) -> bool {
         self.attempt().is_none_or(|attempt| attempt.puzzle().figure() == Figure::Time)
     }
 
@@ -60,7 +60,7 @@ impl RunDiagram {
             Self::Moves(attempt) => attempt.board(),
             Self::Steps { recording, found, shown } => {
                 let instants = found.steps.iter().map(|step| step.at).collect();
-                Board::of_steps(Recording::clone(recording), instants, found.culprit.clone(), *shown)
+                Board::from_steps(Recording::clone(recording), instants, found.culprit.clone(), *shown)
             }
         }
     }
@@ -77,14 +77,14 @@ impl RunDiagram {
     /// Returns the caption of each step, including the setup.
     pub fn captions(&self) -> Vec<&str> {
         match self {
-            Self::Moves(attempt) => attempt.story().steps.iter().map(StoryStep::event).collect(),
+            Self::Moves(attempt) => attempt.story().steps.iter().map(StoryStep::text_without_rules).collect(),
             Self::Steps { found, .. } => found.steps.iter().map(|step| step.text.as_str()).collect(),
         }
     }
 
     /// Returns how many steps belong to the puzzle's setup.
     pub fn setup_len(&self) -> usize {
-        self.attempt().map_or(0, Attempt::set_up)
+        self.attempt().map_or(0, Attempt::setup_len)
     }
 
     /// Returns the `FILE:LINE` of a disabled rule that would have acted in the step that the status line describes.
@@ -94,7 +94,7 @@ impl RunDiagram {
             None => self.shown_len().checked_sub(1)?,
         };
         match self {
-            Self::Moves(attempt) => attempt.story().steps[step].rule.and_then(place_of),
+            Self::Moves(attempt) => attempt.story().steps[step].rule.and_then(source_location),
             Self::Steps { found, .. } => found.steps[step].rule.clone(),
         }
     }
@@ -114,9 +114,9 @@ impl RunDiagram {
             return self.describe_culprit(&culprit);
         }
 
-        let awaits_first_move = self.shown_len() == self.setup_len() && self.attempt().is_some_and(Attempt::is_open);
+        let awaits_first_move = self.shown_len() == self.setup_len() && self.attempt().is_some_and(Attempt::can_move);
         if awaits_first_move {
-            let instruction = if self.has_diagram() { INSTRUCTION } else { INSTRUCTION_ON_DISK };
+            let instruction = if self.is_space_time() { INSTRUCTION } else { INSTRUCTION_ON_DISK };
             return instruction.into();
         }
 

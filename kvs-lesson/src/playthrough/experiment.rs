@@ -91,7 +91,7 @@ impl RuleExperiment {
     }
 
     /// The state of the latest search. Switching a rule resets it to `None`.
-    pub fn outcome(&self) -> Option<&SearchState> {
+    pub fn search_state(&self) -> Option<&SearchState> {
         self.search_state.as_ref()
     }
 
@@ -110,7 +110,7 @@ impl RuleExperiment {
         match step {
             ExperimentStep::Switch(rule, is_on) => self.switch(rule, is_on)?,
             ExperimentStep::Search => {
-                self.job = Some(SearchJob::of_scene(&self.scene, &self.config, None).into());
+                self.job = Some(SearchJob::for_scene(&self.scene, &self.config, None).into());
                 self.search_state = Some(SearchState::Searching(0));
                 self.failure = None;
             }
@@ -132,7 +132,7 @@ impl RuleExperiment {
         match &mut self.failure {
             Some((_, RunDiagram::Moves(attempt))) => {
                 let config = with_rule(attempt.play().runner().config(), rule, is_on)?;
-                attempt.switch(&config);
+                attempt.replay_with(&config);
             }
             _ => self.failure = None,
         }
@@ -150,7 +150,7 @@ impl RuleExperiment {
             JobReport::Shrinking { .. } if let Some(SearchState::Searching(runs)) = self.search_state => {
                 SearchState::Shrinking(runs + 1)
             }
-            JobReport::Nothing(runs, tested) => SearchState::NoViolation { runs, tested },
+            JobReport::NoViolation(runs, tested) => SearchState::NoViolation { runs, tested },
             JobReport::Found(found) => self.show_failure(found),
             JobReport::Refused(why) => SearchState::Refused(why),
             _ => return,
@@ -163,7 +163,7 @@ impl RuleExperiment {
 
     /// Builds the diagram of a failing run, and returns the final state of the search.
     fn show_failure(&mut self, found: FoundRun) -> SearchState {
-        match RunDiagram::of_failure(&found, &self.scene.header, self.scene.library.catalog()) {
+        match RunDiagram::from_failure(&found, &self.scene.header, self.scene.library.catalog()) {
             Ok(diagram) => {
                 let run_number = found.runs;
                 self.failure = Some((found, diagram));

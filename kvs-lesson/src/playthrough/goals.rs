@@ -24,7 +24,7 @@ impl Playthrough {
     /// A completed task stays completed until the run is replaced, for example because a setting has changed.
     pub(super) fn check_task(&mut self, player: &Player) -> Changes {
         let is_settled = self.success.is_some() && !self.must_recheck_goals;
-        if self.state != PassageState::Turn || player.is_seeking() || is_settled {
+        if self.state != PassageState::ReadersTurn || player.is_seeking() || is_settled {
             return Changes::default();
         }
         // The success message would give away the remaining steps of the request that the reader is following.
@@ -77,13 +77,13 @@ impl GoalChecker {
     /// Returns a goal that doesn't currently hold, or `None` if all of them do.
     pub fn unmet_goal<'a>(&mut self, goals: &'a [Statement], player: &Player) -> Option<&'a Statement> {
         // Start over if the run has been rewound.
-        if player.entries() < self.entries {
+        if player.entry_count() < self.entries {
             *self = Self::default();
         }
         for entry in player.entries_from(self.entries) {
             self.observed.add(entry);
         }
-        self.entries = player.entries();
+        self.entries = player.entry_count();
 
         let state = RunState {
             config: player.config(),
@@ -110,7 +110,7 @@ impl GoalChecker {
 
     /// Returns whether `guarantee` holds so far, or `None` if a quick check can't decide.
     fn verdict(&mut self, guarantee: Guarantee, player: &Player) -> Option<bool> {
-        let run = player.run()?;
+        let run = player.checked_run()?;
         if run.events != self.cached_events || player.now() >= self.cached_at + VERDICT_LIFETIME {
             self.verdicts.clear();
             self.cached_at = player.now();
@@ -121,7 +121,7 @@ impl GoalChecker {
         }
 
         let judge = self.judge.get_or_insert_with(|| Judge::new(player.config()));
-        let holds = match judge.judge_only(guarantee, &run, Budget::GLANCE)?.verdict {
+        let holds = match judge.judge_only(guarantee, &run, Budget::QUICK)?.verdict {
             Verdict::Holds => Some(true),
             Verdict::Broken(_) => Some(false),
             Verdict::Undecided(_) => None,

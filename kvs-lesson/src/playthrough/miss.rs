@@ -4,11 +4,11 @@
 //! confirmation."
 
 use kvs_draw::player::Player;
-use kvs_process::model::{KVSOperation, KVSResponse, Key, Outcome, ShownValues, Value};
+use kvs_process::model::{DisplayValues, KVSOperation, KVSResponse, Key, Outcome, Value};
 use kvs_process::process::NodeId;
 use kvs_process::store::Guarantee;
 use kvs_process::time::Time;
-use kvs_sim::schedule::{Expected, Statement};
+use kvs_sim::schedule::{ExpectedOutcome, Statement};
 
 const CONFIRMED: &str = "a confirmation";
 const REFUSED: &str = "a refusal";
@@ -68,7 +68,12 @@ fn find_shortfall(goal: &Statement, task_start: Time, player: &Player) -> Option
 }
 
 /// Compares a client's last request with the expected outcome. A request that ended before the task doesn't count.
-fn last_request_shortfall(client: NodeId, expected: &Expected, task_start: Time, player: &Player) -> Option<Shortfall> {
+fn last_request_shortfall(
+    client: NodeId,
+    expected: &ExpectedOutcome,
+    task_start: Time,
+    player: &Player,
+) -> Option<Shortfall> {
     let name = player.names().name(client);
     let (op, outcome) = match player.last_operation_of(client).map(|last| (last.op(), &last.ended)) {
         Some((op, Some(ended))) if ended.at > task_start => (op, &ended.outcome),
@@ -77,10 +82,10 @@ fn last_request_shortfall(client: NodeId, expected: &Expected, task_start: Time,
     };
 
     Some(match expected {
-        Expected::Ok if matches!(op, KVSOperation::Get(_)) => {
+        ExpectedOutcome::Ok if matches!(op, KVSOperation::Get(_)) => {
             Shortfall::with_goal(format!("{name}'s last request was a read"), "to end with a confirmed write")
         }
-        Expected::Values(_) if op.is_write() => {
+        ExpectedOutcome::Values(_) if op.is_write() => {
             Shortfall::with_goal(format!("{name}'s last request was a write"), &describe_expected(expected))
         }
         _ => Shortfall::with_goal(format!("{name} got {}", describe_outcome(outcome)?), &describe_expected(expected)),
@@ -109,19 +114,19 @@ fn describe_outcome(outcome: &Outcome) -> Option<String> {
     })
 }
 
-fn describe_expected(expected: &Expected) -> String {
+fn describe_expected(expected: &ExpectedOutcome) -> String {
     match expected {
-        Expected::Ok => CONFIRMED.into(),
-        Expected::Refused => REFUSED.into(),
-        Expected::Values(values) => format!("a read that returns {}", quote_values(values)),
-        Expected::Unknown => "a write that times out".into(),
-        Expected::Unavailable => "a read that times out".into(),
+        ExpectedOutcome::Ok => CONFIRMED.into(),
+        ExpectedOutcome::Refused => REFUSED.into(),
+        ExpectedOutcome::Values(values) => format!("a read that returns {}", quote_values(values)),
+        ExpectedOutcome::Unknown => "a write that times out".into(),
+        ExpectedOutcome::Unavailable => "a read that times out".into(),
         _ => "a different outcome".into(),
     }
 }
 
 fn describe_entry(key: &Key, values: &[Value]) -> String {
-    if values.is_empty() { format!("no value for `{key}`") } else { format!("`{key} = {}`", ShownValues(values)) }
+    if values.is_empty() { format!("no value for `{key}`") } else { format!("`{key} = {}`", DisplayValues(values)) }
 }
 
 fn quote_values(values: &[Value]) -> String {

@@ -29,7 +29,7 @@ mod texts;
 use std::rc::Rc;
 
 pub use actions::SceneStep;
-pub use controls::clock_reading;
+pub use controls::slider_clock_offset;
 pub use diagram::RunDiagram;
 pub use experiment::{ExperimentStep, RuleExperiment, SearchState};
 pub use goals::GoalChecker;
@@ -38,7 +38,7 @@ use kvs_draw::player::Player;
 use kvs_sim::moves::Move;
 use kvs_sim::{Input, Links};
 pub use panes::Pane;
-pub use texts::{TextAbove, TextBelow, feet, heads};
+pub use texts::{TextAbove, TextBelow, reserved_texts_above, reserved_texts_below};
 
 use crate::puzzle::Attempt;
 use crate::scene::{Passage, PassageText, Scene, ScenePart};
@@ -84,7 +84,7 @@ pub enum PassageState {
     /// The passage has played, and the reader must press "Next" to continue.
     Waiting,
     /// The reader controls the run, and has a task.
-    Turn,
+    ReadersTurn,
     /// A part without a task is over, and the reader is free to play with the run.
     End,
 }
@@ -123,7 +123,7 @@ impl Playthrough {
         Self {
             part: 0,
             passage: scene.parts[0].last_index(),
-            state: if has_task { PassageState::Turn } else { PassageState::End },
+            state: if has_task { PassageState::ReadersTurn } else { PassageState::End },
             has_begun: false,
             chosen_answer: None,
             success: shows_solution.then_some(Success::Author),
@@ -147,7 +147,7 @@ impl Playthrough {
     }
 
     /// The state of the current passage. A puzzle counts as waiting while it shows a caption of its setup.
-    pub fn phase(&self) -> PassageState {
+    pub fn state(&self) -> PassageState {
         let is_in_puzzle_setup = self.attempt().is_some_and(|attempt| attempt.caption().is_some());
         if is_in_puzzle_setup { PassageState::Waiting } else { self.state }
     }
@@ -159,11 +159,11 @@ impl Playthrough {
 
     /// Whether the stage ignores the reader's input, because the author controls the run or a puzzle is shown.
     pub fn is_locked(&self) -> bool {
-        !matches!(self.state, PassageState::Turn | PassageState::End) || self.puzzle.is_some()
+        !matches!(self.state, PassageState::ReadersTurn | PassageState::End) || self.puzzle.is_some()
     }
 
     /// The reader's experiment with the store's safety rules. Only a scene with a read-only listing has one.
-    pub fn trial(&self) -> Option<&RuleExperiment> {
+    pub fn experiment(&self) -> Option<&RuleExperiment> {
         self.experiment.as_ref()
     }
 
@@ -183,7 +183,7 @@ impl Playthrough {
     }
 
     /// The puzzle that is shown in place of the stage, if any.
-    pub fn sheet(&self) -> Option<&RunDiagram> {
+    pub fn puzzle_diagram(&self) -> Option<&RunDiagram> {
         self.puzzle.as_ref()
     }
 
@@ -197,7 +197,7 @@ impl Playthrough {
         match self.state {
             PassageState::Playing | PassageState::Waiting => true,
             PassageState::Asking => false,
-            PassageState::Turn | PassageState::End => self.part + 1 < self.scene.parts.len(),
+            PassageState::ReadersTurn | PassageState::End => self.part + 1 < self.scene.parts.len(),
         }
     }
 
@@ -222,7 +222,7 @@ impl Playthrough {
     }
 
     /// Whether this part still has an unanswered question. If so, explaining an anomaly could give the answer away.
-    pub fn asks_later(&self) -> bool {
+    pub fn has_unanswered_question(&self) -> bool {
         let part = self.current_part();
         let has_answered = self.chosen_answer.is_some();
 
@@ -237,17 +237,17 @@ impl Playthrough {
 
     /// Whether the book's caption for this scene can be shown. That caption describes how the author's first run ends,
     /// so it would give away an open task or question, and could contradict any other run.
-    pub fn fits_caption(&self) -> bool {
+    pub fn may_show_book_caption(&self) -> bool {
         let shows_author_run = match self.attempt() {
             Some(attempt) => attempt.is_won(),
             None => self.part == 0 && !self.has_acted,
         };
         let is_solved = !self.has_task() || self.success == Some(Success::Author);
-        shows_author_run && is_solved && self.active_game.is_none() && !self.asks_later()
+        shows_author_run && is_solved && self.active_game.is_none() && !self.has_unanswered_question()
     }
 
     /// Whether the reader has yet to draw a partition: the author's solution splits the cluster, but no link is cut.
-    pub fn awaits_stroke(&self, player: &Player) -> bool {
+    pub fn awaits_partition(&self, player: &Player) -> bool {
         if !self.is_task_open() || player.world().cuts().next().is_some() {
             return false;
         }
@@ -262,7 +262,7 @@ impl Playthrough {
     }
 
     fn is_task_open(&self) -> bool {
-        self.state == PassageState::Turn && self.success.is_none()
+        self.state == PassageState::ReadersTurn && self.success.is_none()
     }
 
     fn is_at_task(&self) -> bool {

@@ -79,7 +79,7 @@ impl Playthrough {
 
         // A scene with buttons and a single caption is meant for free play on the stage.
         let has_single_passage = self.current_part().last_index() == FIRST_PASSAGE;
-        if has_stage_buttons && has_single_passage && self.head().question.is_none() {
+        if has_stage_buttons && has_single_passage && self.text_above().question.is_none() {
             return false;
         }
 

@@ -20,7 +20,7 @@ impl Playthrough {
         }
         self.has_begun = true;
 
-        player.set_follows(self.scene.header.shows_path);
+        player.set_follows_requests(self.scene.header.shows_path);
         if self.puzzle.is_some() {
             let (recording, end) = self.scene.first_run();
             return pause_at(recording, end, player);
@@ -73,13 +73,13 @@ impl Playthrough {
         self.state = match self.current_passage().text {
             PassageText::None | PassageText::Say(_) => return self.play_passage(player),
             PassageText::Ask(_) => PassageState::Asking,
-            PassageText::Task(_) => PassageState::Turn,
+            PassageText::Task(_) => PassageState::ReadersTurn,
         };
 
         // This passage's own recording contains the answer or the solution, so use that of the previous passage.
         let recording = &self.current_part().passages[index - 1].recording;
         let mut changes = pause_at(recording, self.current_passage().from, player)?;
-        if self.state == PassageState::Turn {
+        if self.state == PassageState::ReadersTurn {
             changes = changes.and(play_if_quiet(player)?);
         }
         Ok(changes)
@@ -106,7 +106,7 @@ impl Playthrough {
 
         if self.passage == self.current_part().last_index() {
             self.success = self.has_task().then_some(Success::Author);
-            self.state = if self.has_task() { PassageState::Turn } else { PassageState::End };
+            self.state = if self.has_task() { PassageState::ReadersTurn } else { PassageState::End };
         } else if self.current_part().waits_after(self.passage) {
             self.state = PassageState::Waiting;
         } else {

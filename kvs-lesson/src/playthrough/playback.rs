@@ -35,7 +35,7 @@ impl Playthrough {
         let step_before = path::current_step(player);
         let mut changes = if player.is_seeking() || !player.is_playing() {
             // No time passes, but an unfinished seek continues.
-            player.pass_while(Span::ZERO, has_time)
+            player.advance_by(Span::ZERO, has_time)
         } else {
             self.play_frame(elapsed_ms, reduces_motion, player, has_time)?
         };
@@ -63,13 +63,13 @@ impl Playthrough {
                 }
                 Ok(changes)
             }
-            PassageState::Turn | PassageState::End if reduces_motion => self.jump(player),
-            PassageState::Turn | PassageState::End => {
+            PassageState::ReadersTurn | PassageState::End if reduces_motion => self.jump(player),
+            PassageState::ReadersTurn | PassageState::End => {
                 let span = match self.fixed_speed() {
-                    Some(speed) => speed.passes(elapsed_ms),
-                    None => player.passes(elapsed_ms),
+                    Some(speed) => speed.simulated_time(elapsed_ms),
+                    None => player.simulated_time(elapsed_ms),
                 };
-                Ok(player.pass_while(span, has_time))
+                Ok(player.advance_by(span, has_time))
             }
         }
     }
@@ -83,13 +83,13 @@ impl Playthrough {
     fn play_author_frame(&self, elapsed_ms: f64, player: &mut Player, has_time: &mut dyn FnMut() -> bool) -> Changes {
         let Passage { plays_from, to, .. } = *self.current_passage();
         let span = if path::has_steps_left(player) {
-            player.passes(elapsed_ms).min(to.since(player.now()))
+            player.simulated_time(elapsed_ms).min(to.since(player.now()))
         } else {
             self.current_part().pace.simulated_time(plays_from..to, player.now(), elapsed_ms)
         };
 
         let inputs_before = player.inputs_done();
-        let changes = player.pass_while(span, has_time);
+        let changes = player.advance_by(span, has_time);
         if player.inputs_done() != inputs_before {
             self.follow_author(player);
         }

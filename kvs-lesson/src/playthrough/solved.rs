@@ -26,16 +26,16 @@ impl Playthrough {
         if !self.is_last_game() {
             return None;
         }
-        match self.game()?.outcome() {
+        match self.game()?.status() {
             OrderStatus::Solved => Some(Success::Reader),
-            OrderStatus::Shown => Some(Success::Author),
+            OrderStatus::SolutionShown => Some(Success::Author),
             _ => None,
         }
     }
 
     /// A wrong answer counts as solved by the author, because the scene then reveals the right one.
     fn last_question_solved_by(&self) -> Option<Success> {
-        let below = self.foot();
+        let below = self.text_below();
         let question = self.last_question()?;
         // Compare addresses, because a scene may ask the same question twice.
         if !below.has_reasons || !std::ptr::eq(below.question?, question) {

@@ -10,7 +10,7 @@ use crate::scene::{FIRST_PASSAGE, PassageText, Question, Scene};
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub struct TextAbove<'a> {
     /// Whether the scene is in its second part.
-    pub is_fixed: bool,
+    pub is_second_part: bool,
     /// Whether the second part shows an alternative ending rather than a fix.
     pub is_other_ending: bool,
     /// The caption of the current passage. A question or a task keeps the caption of the passage before it.
@@ -38,7 +38,7 @@ pub struct TextBelow<'a> {
     /// Whether the explanations of the answers are shown in place of their buttons.
     pub has_reasons: bool,
     /// The scene's conclusion, which appears at the very end.
-    pub rule: Option<&'a str>,
+    pub conclusion: Option<&'a str>,
 }
 
 /// Identifies a passage by its indices in the scene.
@@ -50,12 +50,12 @@ struct PassageId {
 
 impl Playthrough {
     /// Returns the text above the stage.
-    pub fn head(&self) -> TextAbove<'_> {
+    pub fn text_above(&self) -> TextAbove<'_> {
         TextAbove::new(&self.scene, self.passage_id())
     }
 
     /// Returns the texts below the stage.
-    pub fn foot(&self) -> TextBelow<'_> {
+    pub fn text_below(&self) -> TextBelow<'_> {
         let is_over = matches!(self.state, PassageState::Waiting | PassageState::End) || self.success.is_some();
         let below = if is_over {
             let success = self.success.unwrap_or(Success::Author);
@@ -72,7 +72,7 @@ impl Playthrough {
 }
 
 /// Returns every text that can appear above the stage.
-pub fn heads(scene: &Scene) -> Vec<TextAbove<'_>> {
+pub fn reserved_texts_above(scene: &Scene) -> Vec<TextAbove<'_>> {
     visible_passages(scene).into_iter().map(|id| TextAbove::new(scene, id)).collect()
 }
 
@@ -80,7 +80,7 @@ pub fn heads(scene: &Scene) -> Vec<TextAbove<'_>> {
 ///
 /// This leaves out the explanations of answers and the question after a task. Both appear in response to the reader's
 /// action, so the layout may grow for them.
-pub fn feet(scene: &Scene) -> Vec<TextBelow<'_>> {
+pub fn reserved_texts_below(scene: &Scene) -> Vec<TextBelow<'_>> {
     let mut texts = Vec::new();
     for id in visible_passages(scene) {
         let mut below = TextBelow::after_passage(scene, id, None, Success::Reader);
@@ -108,7 +108,8 @@ fn visible_passages(scene: &Scene) -> Vec<PassageId> {
 impl<'a> TextAbove<'a> {
     fn new(scene: &'a Scene, id: PassageId) -> Self {
         let passages = &scene.parts[id.part].passages;
-        let mut above = Self { is_fixed: id.part > 0, is_other_ending: scene.has_other_ending(), ..Self::default() };
+        let mut above =
+            Self { is_second_part: id.part > 0, is_other_ending: scene.has_other_ending(), ..Self::default() };
         if let PassageText::Say(caption) = &passages[id.index - 1].text {
             above.caption = Some(caption);
         }
@@ -144,7 +145,7 @@ impl<'a> TextBelow<'a> {
         let ends_scene = id.part + 1 == scene.parts.len() && id.index == part.last_index();
         let awaits_answer = below.question.is_some() && chosen.is_none();
         if ends_scene && !awaits_answer {
-            below.rule = scene.header.rule.as_deref();
+            below.conclusion = scene.header.rule.as_deref();
         }
         below
     }

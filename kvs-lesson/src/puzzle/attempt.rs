@@ -81,7 +81,7 @@ impl Attempt {
     pub fn new(puzzle: Rc<Puzzle>) -> Self {
         let play = puzzle.start(&puzzle.config);
         let mut attempt = Self {
-            story: Story::of_moves(&play, 0),
+            story: Story::from_moves(&play, 0),
             shown: play.clone(),
             play,
             puzzle,
@@ -121,7 +121,7 @@ impl Attempt {
     }
 
     /// Returns the number of moves in the setup.
-    pub fn set_up(&self) -> usize {
+    pub fn setup_len(&self) -> usize {
         self.setup_len
     }
 
@@ -151,7 +151,7 @@ impl Attempt {
     }
 
     /// Whether the store's configuration differs from the author's, which the puzzle's texts describe.
-    pub fn is_switched(&self) -> bool {
+    pub fn has_changed_config(&self) -> bool {
         self.play.runner().config() != self.puzzle.start(&self.puzzle.config).runner().config()
     }
 
@@ -179,7 +179,7 @@ impl Attempt {
     }
 
     /// Whether the reader can make a move at the moment that is shown.
-    pub fn is_open(&self) -> bool {
+    pub fn can_move(&self) -> bool {
         let shown = self.shown.moves().len();
         let is_over = self.is_won && shown >= self.before_ending;
         self.caption().is_none() && (self.setup_len..MOVES_MAX).contains(&shown) && !is_over
@@ -187,21 +187,21 @@ impl Attempt {
 
     /// Returns the buttons that work at the moment that is shown.
     pub fn offers(&self) -> Vec<Offer> {
-        if self.is_open() { self.puzzle.offers(&self.shown) } else { Vec::new() }
+        if self.can_move() { self.puzzle.offers(&self.shown) } else { Vec::new() }
     }
 
     /// Returns the messages that wait at the moment that is shown, oldest first.
     pub fn inbox(&self) -> Vec<WaitingMessage> {
-        if self.is_open() || self.caption().is_some() { self.puzzle.inbox(&self.shown) } else { Vec::new() }
+        if self.can_move() || self.caption().is_some() { self.puzzle.inbox(&self.shown) } else { Vec::new() }
     }
 
     /// Returns the available move that best matches `wanted`, a move from another run such as the author's.
-    pub fn offered_like(&self, wanted: &MoveInput) -> Option<MoveInput> {
-        if self.is_open() { self.puzzle.closest_move(wanted, &self.shown) } else { None }
+    pub fn closest_move(&self, wanted: &MoveInput) -> Option<MoveInput> {
+        if self.can_move() { self.puzzle.closest_move(wanted, &self.shown) } else { None }
     }
 
     /// Replays the reader's moves with another configuration, for example with a safety rule switched on.
-    pub fn switch(&mut self, config: &ClusterConfig) {
+    pub fn replay_with(&mut self, config: &ClusterConfig) {
         self.captions_read = self.puzzle.captions.len();
         self.replay(config);
     }
@@ -216,7 +216,7 @@ impl Attempt {
                 self.show_latest();
             }
             Turn::Show(count) => self.show(count),
-            Turn::Hint => self.hint = self.is_open().then(|| self.puzzle.hint(&self.shown, self.setup_len)),
+            Turn::Hint => self.hint = self.can_move().then(|| self.puzzle.hint(&self.shown, self.setup_len)),
             Turn::Move(action) => {
                 if let Some(next) = self.try_move(action) {
                     self.adopt(&next);
@@ -247,7 +247,7 @@ impl Attempt {
 
     /// Returns a copy of the shown run with one more move, or `None` if that move is impossible.
     fn try_move(&self, action: MoveInput) -> Option<Play> {
-        if !self.is_open() {
+        if !self.can_move() {
             return None;
         }
         let mut next = self.shown.clone();
@@ -267,7 +267,7 @@ impl Attempt {
         self.moves = moves;
         self.weak_point = None;
         let config = self.play.runner().config().clone();
-        self.switch(&config);
+        self.replay_with(&config);
     }
 
     /// Rebuilds the run from the start, along with everything that is derived from it.
@@ -278,7 +278,7 @@ impl Attempt {
         self.before_ending = play.moves().len();
         self.play = self.puzzle.with_ending(&play).unwrap_or(play);
 
-        self.story = Story::of_moves(&self.play, self.setup_len);
+        self.story = Story::from_moves(&self.play, self.setup_len);
         self.is_won = self.puzzle.is_won(&self.play);
         if self.is_won {
             // A story only checks the guarantees that the store claims. If the goal was to break another guarantee, the
@@ -287,7 +287,7 @@ impl Attempt {
             let breaks_guarantee =
                 goals.iter().any(|goal| matches!(goal, Statement::ExpectVerdict { holds: false, .. }));
             if self.story.culprit.is_none() && breaks_guarantee {
-                self.story = Story::of_play(&self.play, self.setup_len, Some(self.play.runner().now()));
+                self.story = Story::from_checked_moves(&self.play, self.setup_len, Some(self.play.runner().now()));
             }
             self.weak_point = self.find_weak_point();
         }

@@ -32,17 +32,17 @@ impl Attempt {
             _ => None,
         };
         let is_locked = self.caption().is_some();
-        let controls = Controls { inbox: self.inbox(), offers: self.offers(), hinted, turned: None, is_locked };
+        let controls = Controls { inbox: self.inbox(), offers: self.offers(), hinted, pages_turned: None, is_locked };
 
         let moves = MoveOptions {
             instants: self.story().steps.iter().map(|step| step.at.time).collect(),
-            set_up: self.set_up(),
+            setup_moves: self.setup_len(),
             shows_people: header.shows_people || play.network().holds_clients(play.runner().config()),
-            controls: (self.is_open() || is_locked).then_some(controls),
+            controls: (self.can_move() || is_locked).then_some(controls),
         };
-        Board::of_moves(play.runner().recording().clone(), moves, self.shown().moves().len())
-            .directed_by(header, self.puzzle().figure())
-            .circling(self.culprit(), self.is_repelled())
+        Board::from_moves(play.runner().recording().clone(), moves, self.shown().moves().len())
+            .with_header(header, self.puzzle().figure())
+            .with_culprit(self.culprit(), self.is_repelled())
     }
 }
 

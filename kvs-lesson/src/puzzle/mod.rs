@@ -16,11 +16,11 @@ mod offers;
 pub use attempt::{Attempt, Turn};
 pub use hint::Hint;
 use kvs_process::store::{ClusterConfig, Names};
-use kvs_sim::explore::{RunCheck, first_found};
+use kvs_sim::explore::{RunCheck, replay_checked};
 use kvs_sim::moves::{Move, MoveInput, Play};
 use kvs_sim::schedule::{
-    AllowedMove, Interpreter, LineError, Problem, RunLimits, RunState, SceneButton, SceneHeader, Schedule, Statement,
-    Task, TimerButton,
+    AllowedMove, Interpreter, LineError, LineProblem, RunLimits, RunState, SceneButton, SceneHeader, Schedule,
+    Statement, Task, TimerButton,
 };
 use kvs_sim::{Input, Runner};
 
@@ -70,10 +70,10 @@ impl Puzzle {
         };
 
         let mut play = puzzle.start(&schedule.config);
-        let mut interpreter = Interpreter::new(schedule, &mut ()).within(RunLimits::PAGE);
+        let mut interpreter = Interpreter::new(schedule, &mut ()).with_limits(RunLimits::BROWSER);
         let mut task_line = None;
-        while let Some(line) = interpreter.line() {
-            if !interpreter.next_line(&mut ()) {
+        while let Some(line) = interpreter.peek_line() {
+            if !interpreter.execute_next_line(&mut ()) {
                 break;
             }
 
@@ -99,7 +99,7 @@ impl Puzzle {
         if let Some(line) = task_line
             && !puzzle.is_won(&play)
         {
-            let problem = Problem::Expected {
+            let problem = LineProblem::Expected {
                 expected: "moves below it that reach all goals".into(),
                 found: "that they don't".into(),
             };
@@ -117,7 +117,7 @@ impl Puzzle {
             network: attack.network().clone(),
             hidden: Vec::new(),
             finish: None,
-            allowed: allowed_moves(attack, &scene_header.allowed),
+            allowed_moves: allowed_moves(attack, &scene_header.allowed_moves),
             ..scene_header.clone()
         };
         if header.buttons.is_empty() {
@@ -159,7 +159,7 @@ impl Puzzle {
         self.task.goals.iter().all(|goal| match goal {
             Statement::ExpectVerdict { guarantee, holds } => play.holds(*guarantee) == Some(*holds),
             Statement::ExpectViolation(invariant) => {
-                let found = first_found(&mut RunCheck::for_invariants(config), runner.recording(), runner.now());
+                let found = replay_checked(&mut RunCheck::for_invariants(config), runner.recording(), runner.now());
                 found.is_some_and(|found| found.violation.name() == invariant)
             }
             _ => true,
@@ -171,7 +171,7 @@ impl Puzzle {
 fn copy_next_move<'a>(author: &Runner, play: &'a mut Play) -> Option<&'a Move> {
     // Each move has its own instant. The first input at that instant is the move, and the others follow from it.
     let (_, input) = author.inputs().iter().find(|(moment, _)| moment.time == play.runner().now())?;
-    let action = play.action_of(input)?;
+    let action = play.to_move_input(input)?;
     let was_made = play.act(action);
     if was_made { play.moves().last() } else { None }
 }

@@ -26,7 +26,7 @@ impl Puzzle {
     pub(super) fn offers(&self, play: &Play) -> Vec<Offer> {
         let world = play.runner().world();
         let mut offers = Vec::new();
-        for allowed in &self.header.allowed {
+        for allowed in &self.header.allowed_moves {
             offers.extend(world.node_ids().filter_map(|node| node_offer(allowed, node, play)));
         }
         offers.extend(self.header.buttons.iter().filter_map(|button| button_offer(button, play)));
@@ -62,7 +62,7 @@ impl Puzzle {
             inbox.push(WaitingMessage {
                 id,
                 name: name.clone(),
-                words: envelope.message.label().text(),
+                label: envelope.message.label().text(),
                 term: info.term,
                 is_ignored: caused_no_messages(&after, id) && node_state(play, name.to) == node_state(&after, name.to),
                 is_answered: self.reply_delivery(&after).is_some(),

@@ -19,7 +19,7 @@ use kvs_process::model::{KVSOperation, Key};
 use kvs_process::process::NodeId;
 use kvs_process::store::ClusterConfig;
 use kvs_process::time::Time;
-use kvs_sim::schedule::{LineError, Problem, SceneHeader, Schedule, Statement};
+use kvs_sim::schedule::{LineError, LineProblem, SceneHeader, Schedule, Statement};
 use kvs_sim::{Input, Recording};
 pub use pace::Pace;
 pub(crate) use passage::FIRST_PASSAGE;
@@ -61,7 +61,7 @@ impl Scene {
     /// Returns the first line that fails.
     pub fn new(schedule: &Schedule, library: &Library) -> Result<Self, LineError> {
         let mut parts = Vec::new();
-        for part in schedule.halves() {
+        for part in schedule.parts() {
             parts.push(ScenePart::new(part, &schedule.header)?);
         }
         let games = order_games(schedule, parts[0].last())?;
@@ -83,7 +83,7 @@ impl Scene {
     /// Draws the solution of the last ordering game, if there is one. `width` is in pixels.
     pub fn solved_game(&self, width: f64) -> Option<Drawing> {
         let mut game = self.games.last()?.clone();
-        game.play(OrderMove::Show);
+        game.play(OrderMove::ShowSolution);
         Some(figure::order::draw(&game, width))
     }
 
@@ -100,7 +100,7 @@ impl Scene {
     }
 
     /// Returns the options for drawing the stage after `cues` have taken effect.
-    pub fn direction(&self, player: &Player, cues: &mut dyn Iterator<Item = &Cue>) -> StageOptions {
+    pub fn stage_options(&self, player: &Player, cues: &mut dyn Iterator<Item = &Cue>) -> StageOptions {
         StageOptions {
             hidden: self.header.hidden.clone(),
             buttons: self.request_buttons(player),
@@ -173,7 +173,7 @@ fn order_games(schedule: &Schedule, passage: &Passage) -> Result<Vec<OrderGame>,
         player.finish_seek();
         let Some(puzzle) = order::OrderPuzzle::new(order, &player) else {
             let expected = "2 to 8 puts of different values and gets of one value, for `order`".into();
-            let problem = Problem::Expected { expected, found: "another history".into() };
+            let problem = LineProblem::Expected { expected, found: "another history".into() };
             return Err(LineError { line: schedule.lines.last().map_or(1, |line| line.number), problem });
         };
         games.push(OrderGame::new(puzzle));
@@ -216,7 +216,7 @@ fn distinct_requests(schedule: &Schedule) -> Vec<(NodeId, KVSOperation)> {
 
 /// Returns the key that all requests use, unless there are several or the key is [short](SHORT_KEY_LEN).
 fn only_key(schedule: &Schedule) -> Option<Key> {
-    let author_statements = schedule.halves().flat_map(|part| &part.lines).map(|line| &line.statement);
+    let author_statements = schedule.parts().flat_map(|part| &part.lines).map(|line| &line.statement);
     let mut keys: Vec<&Key> = Vec::new();
     for statement in author_statements.chain(button_statements(schedule)) {
         match statement {

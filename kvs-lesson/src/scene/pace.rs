@@ -7,7 +7,7 @@
 use std::ops::Range;
 
 use kvs_process::process::{NodeId, Server};
-use kvs_process::store::invariant::{Loss, WorldEvent};
+use kvs_process::store::invariant::{LossReason, WorldEvent};
 use kvs_process::time::{Span, Time};
 use kvs_sim::Replay;
 use kvs_sim::schedule::ScheduleOutcome;
@@ -84,16 +84,16 @@ impl Pace {
 
 /// Records whether a step of the simulator has delivered or dropped a message.
 #[derive(Default)]
-struct StepObserver {
+struct DeliveryObserver {
     receiver: Option<NodeId>,
     has_dropped: bool,
 }
 
-impl Observer for StepObserver {
-    fn saw(&mut self, _now: Time, event: WorldEvent<'_>) {
+impl Observer for DeliveryObserver {
+    fn on_event(&mut self, _now: Time, event: WorldEvent<'_>) {
         match event {
             WorldEvent::Delivered { to, .. } => self.receiver = Some(to),
-            WorldEvent::Lost { why: Loss::Dropped, .. } => self.has_dropped = true,
+            WorldEvent::Lost { why: LossReason::Dropped, .. } => self.has_dropped = true,
             _ => {}
         }
     }
@@ -103,7 +103,7 @@ impl Observer for StepObserver {
 /// an empty list if the run is too long.
 fn event_boundaries(outcome: &ScheduleOutcome) -> Vec<Time> {
     let recording = &outcome.recording;
-    let mut step = StepObserver::default();
+    let mut step = DeliveryObserver::default();
     let mut replay = Replay::new(recording, &mut step);
     let server_data = |replay: &Replay, node: NodeId| replay.sim().world().node(node).as_server().map(Server::lines);
     let mut data_by_node: Vec<_> = replay.sim().world().node_ids().map(|node| server_data(&replay, node)).collect();
@@ -113,7 +113,7 @@ fn event_boundaries(outcome: &ScheduleOutcome) -> Vec<Time> {
         if replay.next_moment(recording).is_none_or(|next| next.time > outcome.end) {
             return boundaries;
         }
-        step = StepObserver::default();
+        step = DeliveryObserver::default();
         replay.step(recording, &mut step);
 
         let now = replay.moment().time;

@@ -7,7 +7,7 @@
 use std::mem;
 
 use kvs_draw::player::Player;
-use kvs_draw::player::statements::{Highlight, lit};
+use kvs_draw::player::statements::{Highlight, parse_highlight};
 use kvs_process::process::NodeId;
 use kvs_process::store::ClusterConfig;
 use kvs_process::time::Time;
@@ -125,7 +125,7 @@ impl ScenePart {
             let next = Passage::new(text, runner.now(), runner.recording());
             passages.push(mem::replace(&mut current, next));
         };
-        let outcome = play_lines(RunLimits::PAGE, schedule, &mut (), &mut after_line);
+        let outcome = play_lines(RunLimits::BROWSER, schedule, &mut (), &mut after_line);
         if let Some(failure) = outcome.failure {
             return Err(failure);
         }
@@ -180,7 +180,7 @@ impl Passage {
         let effect = match statement {
             Statement::Note { node, text } => Some(CueEffect::Note(*node, text.clone())),
             Statement::Highlight(part) => {
-                let found = lit(&Player::new(self.recording.clone()), part);
+                let found = parse_highlight(&Player::new(self.recording.clone()), part);
                 debug_assert!(found.is_ok(), "the parser has accepted `{part}`");
                 found.ok().map(CueEffect::Highlight)
             }
@@ -201,7 +201,7 @@ impl Passage {
 /// If some position of a slider executes `statement`, returns the cue effect that moves the slider there.
 fn slider_effect(statement: &Statement, header: &SceneHeader) -> Option<CueEffect> {
     for (index, control) in header.controls.iter().enumerate() {
-        if let Control::Dial(slider) = control
+        if let Control::Slider(slider) = control
             && let Some(position) = slider.positions.iter().position(|(_, candidate)| candidate == statement)
         {
             return Some(CueEffect::Slider { control: index, position });

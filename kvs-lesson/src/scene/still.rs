@@ -12,7 +12,6 @@ use kvs_draw::figure::{self, FigureNote, FigureOptions};
 use kvs_draw::markup::{Element, element, number};
 use kvs_draw::player::Player;
 use kvs_draw::stage::{self, Interaction, Stage, StageOptions};
-use kvs_process::process::NodeId;
 use kvs_process::store::Figure;
 use kvs_process::time::Time;
 
@@ -108,7 +107,7 @@ impl<'a> Still<'a> {
     }
 
     /// Draws the given moments of one of a scene's parts as an SVG file.
-    pub fn of_scene(&self, scene: &Scene, part: &ScenePart, moments: Moments) -> String {
+    pub fn draw_scene(&self, scene: &Scene, part: &ScenePart, moments: Moments) -> String {
         let title = scene.header.title.as_deref();
         let mut panel = StillPanel::new(self.width);
         if scene.header.lattice.is_some() {
@@ -143,7 +142,7 @@ impl<'a> Still<'a> {
 
     /// Draws a captioned panel for the end of each passage.
     fn draw_strip(&self, scene: &Scene, passages: &[&Passage]) -> String {
-        let columns = figure::count((self.width + GAP) / (PANEL_WIDTH_MIN + GAP)).clamp(1, passages.len());
+        let columns = figure::floor_to_usize((self.width + GAP) / (PANEL_WIDTH_MIN + GAP)).clamp(1, passages.len());
         let width = (self.width + GAP) / columns as f64 - GAP;
 
         let mut panels = Vec::new();
@@ -167,7 +166,7 @@ impl<'a> Still<'a> {
     }
 
     /// Draws a player's current moment as an SVG file.
-    pub fn of_player(&self, player: &Player, options: &StageOptions) -> String {
+    pub fn draw_player(&self, player: &Player, options: &StageOptions) -> String {
         let mut panel = StillPanel::new(self.width);
         self.add_pictures(&mut panel, player, options, &[], None);
         self.render(None, vec![panel], 1)
@@ -175,10 +174,10 @@ impl<'a> Still<'a> {
 
     /// Draws the whole path of the request that a player follows as an SVG file, with a sentence for each step. Returns
     /// `None` if the player isn't following a request.
-    pub fn of_path(player: &Player, options: &StageOptions) -> Option<String> {
+    pub fn draw_request_path(player: &Player, options: &StageOptions) -> Option<String> {
         let path = player.followed()?.path;
         let mut at_end = Player::at(player.recording().clone(), path.called);
-        at_end.set_follows(true);
+        at_end.set_follows_requests(true);
         at_end.finish_seek();
         at_end.follow_last_call(path.called);
         let _changes = at_end.apply(Command::ShowStep(path.steps.len())).ok()?;
@@ -235,7 +234,7 @@ impl<'a> Still<'a> {
         let passage = &passages[passages.len() - 1];
         let mut player = Player::at(passage.recording.clone(), at);
         player.finish_seek();
-        let options = scene.direction(&player, &mut passage.cues.iter().filter(|cue| cue.at <= at));
+        let options = scene.stage_options(&player, &mut passage.cues.iter().filter(|cue| cue.at <= at));
 
         // Figures show the notes only if there is no stage to show them.
         let mut notes = Vec::new();
@@ -249,7 +248,7 @@ impl<'a> Still<'a> {
 
         let board = scene.puzzle.clone().map(|puzzle| {
             let mut attempt = Attempt::solved(puzzle);
-            attempt.take(Turn::Show(attempt.board().steps_by(at)));
+            attempt.take(Turn::Show(attempt.board().steps_ended_by(at)));
             attempt.board()
         });
         self.add_pictures(panel, &player, &options, &notes, board.as_ref());

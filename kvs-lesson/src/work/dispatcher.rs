@@ -29,7 +29,7 @@ impl Dispatcher {
     }
 
     /// Takes over the search of a standalone file, which a worker has [begun](crate::workbench::WorkerTask::Begin).
-    pub fn of_file(code: Submission, lab: Option<LabTest>, driver: Driver) -> Self {
+    pub fn for_file(code: Submission, lab: Option<LabTest>, driver: Driver) -> Self {
         Self { search: SearchJob { code: Some(code), lab, ..SearchJob::default() }, driver: Some(driver) }
     }
 

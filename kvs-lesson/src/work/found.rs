@@ -10,8 +10,8 @@ use kvs_process::process::NodeId;
 use kvs_process::store::{Catalog, ClusterConfig, Guarantee};
 use kvs_process::time::{Span, Time};
 use kvs_sim::check::AnomalyKind;
-use kvs_sim::explore::{Counterexample, with_plain_data};
-use kvs_sim::moves::{Move, Play, in_story, reduce};
+use kvs_sim::explore::{Counterexample, with_readable_data};
+use kvs_sim::moves::{Move, Play, reduce, with_scene_requests};
 use kvs_sim::schedule::{SceneHeader, Statement};
 use kvs_sim::story::{Culprit, Story, StoryStep};
 use kvs_sim::{ManualNetwork, Recording};
@@ -19,7 +19,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::puzzle::Puzzle;
 use crate::share::{self, ShareError};
-use crate::words::place_of;
+use crate::words::source_location;
 
 /// A replay starts this long before the violation, so that the reader sees what leads up to it.
 const LEAD_TIME: Span = Span::from_ms(150);
@@ -32,13 +32,13 @@ pub struct FoundRun {
     /// The name of the guarantee or invariant.
     pub name: String,
     /// The violation, in a sentence. It describes `attack` if there is one, and `run` otherwise.
-    pub what: String,
+    pub headline: String,
     /// The violation as it happens in `run`, in a sentence.
     pub outcome: String,
     /// The number of random runs tried.
     pub runs: u32,
     /// A sentence that names the options which the search has changed for this run, if any.
-    pub varied: Option<String>,
+    pub varied_options: Option<String>,
     /// A description of each step of the run.
     pub steps: Vec<FoundStep>,
     /// The step that causes the failure, if it is known.
@@ -50,8 +50,8 @@ pub struct FoundRun {
 impl FoundRun {
     /// Describes a shrunk run. Where possible, it is rewritten to use a scene's `requests`, which the reader knows.
     pub(super) fn new(shrunk: &Counterexample, requests: &[(NodeId, KVSOperation)], runs: u32) -> Self {
-        let counterexample = with_plain_data(shrunk, requests);
-        let attack = reduce(&counterexample).map(|attack| in_story(attack, requests));
+        let counterexample = with_readable_data(shrunk, requests);
+        let attack = reduce(&counterexample).map(|attack| with_scene_requests(attack, requests));
 
         let Counterexample { violation, recording, at, .. } = &counterexample;
         let Story { steps, culprit, .. } = Story::new(&counterexample);
@@ -61,15 +61,15 @@ impl FoundRun {
         };
         // For causal consistency, use the checker's own message, because only it names the missed dependency.
         let is_causal = violation.property.guarantee() == Some(Guarantee::CausalConsistency);
-        let outcome = if is_causal { counterexample.what() } else { counterexample.outcome() };
+        let outcome = if is_causal { counterexample.summary() } else { counterexample.outcome() };
 
         Self {
             run: share::encode(recording, *at),
             name: violation.name().into(),
-            what,
+            headline: what,
             outcome,
             runs,
-            varied: None,
+            varied_options: None,
             steps: steps.into_iter().map(FoundStep::from).collect(),
             culprit,
             attack: attack.map(|(play, reduced)| Box::new(FoundAttack::new(&play, &reduced))),
@@ -154,6 +154,6 @@ pub struct FoundStep {
 
 impl From<StoryStep> for FoundStep {
     fn from(StoryStep { text, at, rule, .. }: StoryStep) -> Self {
-        Self { text, at: at.time, rule: rule.and_then(place_of) }
+        Self { text, at: at.time, rule: rule.and_then(source_location) }
     }
 }

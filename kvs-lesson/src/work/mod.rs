@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 
 pub use self::dispatcher::Dispatcher;
 pub use self::found::{FoundAttack, FoundRun, FoundStep};
-pub use self::search::{RUNS, SearchJob};
+pub use self::search::{SCENE_SEARCH_RUNS, SearchJob};
 use crate::library::{AuthorFile, Library};
 use crate::workbench::{TaskReply, WorkerTask};
 
@@ -27,7 +27,7 @@ pub enum Job {
     /// Check, test or draw a reader's code.
     Workbench(WorkerTask),
     /// Load an author's file into the worker's library, so that later jobs can refer to it. Reports nothing on success.
-    Learn(AuthorFile),
+    LoadFile(AuthorFile),
 }
 
 impl Job {
@@ -41,7 +41,7 @@ impl Job {
                     report(JobReport::Refused(error.to_string()));
                 }
             }
-            Self::Learn(file) => {
+            Self::LoadFile(file) => {
                 if let Err(error) = library.load(file) {
                     report(JobReport::Refused(error.to_string()));
                 }
@@ -67,7 +67,7 @@ pub enum JobReport {
     /// The progress or the result of work on a reader's code.
     Workbench(TaskReply),
     /// The search has found no violation. Holds the number of runs, and a description of what they have tested.
-    Nothing(u32, String),
+    NoViolation(u32, String),
     /// The results of a [`Job::Simulate`].
     Simulated(Vec<SeedResult>),
     /// The job is invalid or has failed, for this reason.

@@ -21,7 +21,7 @@ use crate::words::sentence;
 use crate::workbench::{LabTest, Submission, TaskError, TaskReply, TestPhase, Tester};
 
 /// How many random runs the search of a scene tries.
-pub const RUNS: u32 = 1_000;
+pub const SCENE_SEARCH_RUNS: u32 = 1_000;
 
 /// Describes a search: which store to run, what to check, and how many runs to try.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -35,11 +35,11 @@ pub struct SearchJob {
     /// The guarantee to break, whether or not the store claims it. With `None`, all claimed guarantees are checked.
     pub goal: Option<Guarantee>,
     /// Whether internal invariants are checked, too, and not only the guarantees to clients.
-    pub watches_inside: bool,
+    pub checks_invariants: bool,
     /// The kinds of faults that the search must not inject.
-    pub without: Vec<Fault>,
+    pub excluded_faults: Vec<Fault>,
     /// The requests of the scene's clients, if any. Where possible, a failing run is rewritten to use them.
-    pub story: Vec<(NodeId, KVSOperation)>,
+    pub scene_requests: Vec<(NodeId, KVSOperation)>,
     /// A reader's code, which the servers run in place of the compiled store. A standalone file defines its own search,
     /// so the fields above are ignored for it.
     pub code: Option<Submission>,
@@ -49,16 +49,16 @@ pub struct SearchJob {
 
 impl SearchJob {
     /// Returns the search that a scene offers for the store `config`, optionally with a reader's code in its servers.
-    pub fn of_scene(scene: &Scene, config: &ClusterConfig, code: Option<Submission>) -> Self {
+    pub fn for_scene(scene: &Scene, config: &ClusterConfig, code: Option<Submission>) -> Self {
         let (scene_run, _) = scene.first_run();
         Self {
             run: share::encode(&Recording::new(config.clone(), 1), Time::ZERO),
             seed: u32::try_from(scene_run.seed).unwrap_or(u32::MAX),
-            runs: RUNS,
+            runs: SCENE_SEARCH_RUNS,
             goal: None,
-            watches_inside: true,
-            without: Vec::new(),
-            story: scene.requests.clone(),
+            checks_invariants: true,
+            excluded_faults: Vec::new(),
+            scene_requests: scene.requests.clone(),
             code,
             lab: None,
         }
@@ -98,8 +98,8 @@ impl SearchJob {
     pub(super) fn without_code(&self, catalog: &Catalog) -> Result<Search, TaskError> {
         let (recording, _) = share::decode(&self.run, catalog)?;
         let mut search = Search::new(recording.config, self.goal.into(), &[]);
-        search.hunt.watches_inside = self.watches_inside;
-        search.hunt.faults = search.hunt.faults.without(&self.without);
+        search.settings.checks_invariants = self.checks_invariants;
+        search.settings.faults = search.settings.faults.without(&self.excluded_faults);
         if self.code.is_some() {
             // After a stall, a search normally goes on to look for a wrong reply, which is easier to understand. That
             // isn't needed here, because the workbench can point to the cause of a stall.
@@ -130,7 +130,7 @@ impl SearchJob {
         });
 
         let result = match verdict {
-            SearchVerdict::Passed(summary) => JobReport::Nothing(summary.runs, describe_coverage(&summary)),
+            SearchVerdict::Passed(summary) => JobReport::NoViolation(summary.runs, describe_coverage(&summary)),
             SearchVerdict::Failed { counterexample, runs, nondeterminism: Some(why), .. } => JobReport::Refused(
                 format!("run {runs} fails: {}. It can't be shown, because {why}", counterexample.describe()),
             ),
@@ -138,8 +138,11 @@ impl SearchJob {
                 explain_failure(code, *counterexample, runs, library, report)
             }
             SearchVerdict::Failed { counterexample, runs, .. } => {
-                let varied = search.hunt.varied_in(&counterexample);
-                JobReport::Found(FoundRun { varied, ..FoundRun::new(&counterexample, &self.story, runs) })
+                let varied = search.settings.describe_varied_options(&counterexample);
+                JobReport::Found(FoundRun {
+                    varied_options: varied,
+                    ..FoundRun::new(&counterexample, &self.scene_requests, runs)
+                })
             }
             SearchVerdict::Invalid(why) => JobReport::Refused(why),
         };

@@ -21,17 +21,17 @@ pub struct TestState {
     /// The latest verdict, or `None` until one arrives. A later random search may replace it with a failure.
     pub verdict: Option<TestVerdict>,
     /// Which of the scene's checks the code has passed, if it is a lattice.
-    pub judgment: Option<LatticeVerdict>,
+    pub lattice_verdict: Option<LatticeVerdict>,
     /// The index of the step that the debugger shows.
     pub step: usize,
 }
 
 impl TestState {
     /// Returns the run for the debugger, if the verdict has one.
-    pub fn replay(&self) -> Option<&TracedRun> {
+    pub fn traced_run(&self) -> Option<&TracedRun> {
         match self.verdict.as_ref()? {
             TestVerdict::Fails(replay) | TestVerdict::Differs(replay) => Some(replay),
-            TestVerdict::Error(_) | TestVerdict::ActsAlike(_) | TestVerdict::Judged(_) => None,
+            TestVerdict::Error(_) | TestVerdict::MatchesReference(_) | TestVerdict::Judged(_) => None,
         }
     }
 
@@ -71,7 +71,7 @@ impl Bench {
     }
 
     /// Opens a standalone file.
-    pub fn of_file(text: &str) -> Self {
+    pub fn from_file(text: &str) -> Self {
         Self::new(None, Draft::whole(text), LatticeListing::is_lattice(text))
     }
 
@@ -86,7 +86,7 @@ impl Bench {
     }
 
     /// Whether the text is a standalone file, rather than a hole in a scene.
-    pub fn is_whole_file(&self) -> bool {
+    pub fn is_standalone_file(&self) -> bool {
         self.scene.is_none()
     }
 
@@ -128,7 +128,7 @@ impl Bench {
             TestVerdict::Error(error) => Some(error),
             TestVerdict::Fails(replay) => replay.panic.as_ref(),
             TestVerdict::Judged(judgment) => judgment.counterexample.as_ref()?.panic.as_ref(),
-            TestVerdict::Differs(_) | TestVerdict::ActsAlike(_) => None,
+            TestVerdict::Differs(_) | TestVerdict::MatchesReference(_) => None,
         }
     }
 
@@ -138,7 +138,7 @@ impl Bench {
             return session.view().and_then(|view| view.values.clone()).map(|(_, lines)| lines).unwrap_or_default();
         }
         let Some(test) = &self.test else { return Vec::new() };
-        let Some(replay) = test.replay() else { return Vec::new() };
+        let Some(replay) = test.traced_run() else { return Vec::new() };
 
         let mut values = replay.steps[test.step].values.clone();
         follow_edit(&mut values, &test.code.draft.text(), &self.draft.text());
@@ -147,12 +147,12 @@ impl Bench {
 
     /// Applies an edit that the reader has typed.
     pub fn edit(&mut self, draft: Draft) {
-        if !self.is_whole_file() {
+        if !self.is_standalone_file() {
             // In a scene, the figure updates as the reader types.
             self.shows_figure = true;
         } else if LatticeListing::is_lattice(&draft.text()) != self.is_lattice() {
             // The edit has turned a server into a lattice or the reverse, so the old results no longer apply.
-            *self = Self::of_file(&draft.text());
+            *self = Self::from_file(&draft.text());
         }
 
         self.draft = draft;
@@ -168,7 +168,7 @@ impl Bench {
     }
 
     /// Returns the task that finds a hint or a solution for a lattice's puzzle. `None` if the code is not a lattice.
-    pub fn solve(&self, help: Help) -> Option<WorkerTask> {
+    pub fn solve_task(&self, help: Help) -> Option<WorkerTask> {
         let session = self.session.as_ref()?;
         Some(WorkerTask::Solve(self.submission(), session.moves()[..session.shown()].into(), help))
     }
@@ -176,21 +176,22 @@ impl Bench {
     /// Resets the test results, and returns the code to send in a task such as [`WorkerTask::Test`].
     pub fn begin_test(&mut self) -> Submission {
         let code = self.submission();
-        self.test = Some(TestState { code: code.clone(), passed: Vec::new(), verdict: None, judgment: None, step: 0 });
+        self.test =
+            Some(TestState { code: code.clone(), passed: Vec::new(), verdict: None, lattice_verdict: None, step: 0 });
         code
     }
 
     /// Goes to a step of the displayed run. An index past the end selects the last step.
-    pub fn show(&mut self, step: usize) {
+    pub fn show_step(&mut self, step: usize) {
         if let Some(session) = self.session_mut() {
             session.show(step);
         } else if let Some(test) = &mut self.test {
-            test.step = test.replay().map_or(0, |replay| step.min(replay.steps.len() - 1));
+            test.step = test.traced_run().map_or(0, |replay| step.min(replay.steps.len() - 1));
         }
     }
 
     /// Returns the task that draws the current step. `size` is the available width and height, in pixels.
-    pub fn draw(&self, size: (u32, u32)) -> Option<WorkerTask> {
+    pub fn draw_task(&self, size: (u32, u32)) -> Option<WorkerTask> {
         if let Some(session) = self.session() {
             let moves = session.moves().into();
             let shown = session.shown();
@@ -199,7 +200,7 @@ impl Bench {
         let test = self.test.as_ref()?;
         Some(WorkerTask::Draw {
             code: test.code.clone(),
-            run: test.replay()?.run.clone().into(),
+            run: test.traced_run()?.run.clone().into(),
             step: test.step,
             size,
         })
@@ -214,7 +215,7 @@ impl Bench {
             }
             TaskReply::Solved(Some(moves)) if let Some(session) = &mut self.session => session.replace(moves),
             TaskReply::Passed(phase, runs) if let Some(test) = &mut self.test => test.passed.push((phase, runs)),
-            TaskReply::Judged(judgment) if let Some(test) = &mut self.test => test.judgment = Some(judgment),
+            TaskReply::Judged(judgment) if let Some(test) = &mut self.test => test.lattice_verdict = Some(judgment),
             TaskReply::Preview(verdict) | TaskReply::Tested(verdict) => self.receive_verdict(verdict),
             _ => {}
         }
@@ -223,7 +224,7 @@ impl Bench {
     fn receive_verdict(&mut self, verdict: TestVerdict) {
         let Some(test) = &mut self.test else { return };
         if let TestVerdict::Judged(judgment) = &verdict {
-            test.judgment = Some(judgment.clone());
+            test.lattice_verdict = Some(judgment.clone());
             if let Some(failure) = &judgment.counterexample
                 && let Some(session) = &mut self.session
             {
@@ -236,8 +237,8 @@ impl Bench {
         test.verdict = Some(verdict);
 
         // Start the debugger at the mistake, or at the end of the run if no single step is to blame.
-        let mistake = test.replay().and_then(|replay| replay.run.mistake);
-        self.show(mistake.unwrap_or(usize::MAX));
+        let mistake = test.traced_run().and_then(|replay| replay.run.mistake);
+        self.show_step(mistake.unwrap_or(usize::MAX));
     }
 }
 

@@ -41,11 +41,11 @@ pub struct Rule {
 impl Chapter {
     /// Collects the rules of the chapter that `scene` belongs to, without answers. `scenes` are the schedules of the
     /// book. Returns `None` if the scene neither teaches a rule nor ends a chapter.
-    pub fn of(scene: &Scene, scenes: &[String]) -> Option<Self> {
+    pub fn from_scene(scene: &Scene, scenes: &[String]) -> Option<Self> {
         let mut rules = Vec::new();
         let mut own_number = None;
         for schedule in schedules_of(scene.config().name(), scenes, scene.library.catalog()) {
-            let Some(ChapterRole::Rule { number, topic }) = schedule.header.carry.clone() else { continue };
+            let Some(ChapterRole::Rule { number, topic }) = schedule.header.chapter_role.clone() else { continue };
             if schedule.header == scene.header {
                 own_number = Some(number);
             }
@@ -55,7 +55,7 @@ impl Chapter {
         rules.sort_unstable_by_key(|rule| rule.number);
 
         let own = rules.iter().position(|rule| Some(rule.number) == own_number);
-        let is_ending = scene.header.carry == Some(ChapterRole::All) && !rules.is_empty();
+        let is_ending = scene.header.chapter_role == Some(ChapterRole::All) && !rules.is_empty();
         (own.is_some() || is_ending).then(|| Self { rules, open: own.unwrap_or(0), own })
     }
 

@@ -41,12 +41,12 @@ impl Tester {
             Ok(None) => Ok(TaskReply::Passed(TestPhase::Scenes, 1)),
             Ok(Some(search)) => {
                 let driver = search.start().map_err(TaskError::untestable)?;
-                Ok(TaskReply::Begun(Box::new(driver), search.runs))
+                Ok(TaskReply::SearchStarted(Box::new(driver), search.runs))
             }
             Err(LabFailure::Run(mut counterexample)) => {
                 // A script's messages call the servers S1, S2 and so on. Use the names that the picture shows.
                 let violation = &mut counterexample.violation;
-                if !violation.has_users_words {
+                if !violation.is_user_written {
                     violation.what = Names::new(&counterexample.recording.config).replace_standard(&violation.what);
                 }
                 Ok(TaskReply::Tested(FailingRun::timed(*counterexample).verdict(self)))

@@ -17,7 +17,7 @@ use std::rc::Rc;
 
 use kvs_interpreter::Program;
 use kvs_process::store::ClusterConfig;
-use kvs_sim::explore::{Counterexample, Tally, stall_after, with_plain_data};
+use kvs_sim::explore::{Counterexample, Tally, stall_after, with_readable_data};
 use kvs_sim::moves::Move;
 use kvs_sim::schedule::Schedule;
 use kvs_sim::search::SearchVerdict;
@@ -79,7 +79,7 @@ impl Tester {
         // The difference may be harmless, so report it only if no real failure turns up.
         if let Some(stall) = self.find_simple_stall() {
             let requests = scene_requests(own_scene, &stall.recording.config);
-            return Ok(FailingRun::timed(with_plain_data(&stall, &requests)).verdict(self));
+            return Ok(FailingRun::timed(with_readable_data(&stall, &requests)).verdict(self));
         }
         let run = variations.find_failure(&difference, programs).unwrap_or(difference);
         Ok(self.explain_run(run, reply))
@@ -141,9 +141,9 @@ impl Tester {
     ) -> Result<TestVerdict, TaskError> {
         let mut search = self.default_search();
         self.install(&mut search);
-        search.hunt.config = strict.install(&search.hunt.config);
+        search.settings.config = strict.install(&search.settings.config);
         // A difference during the liveness check would go unnoticed, so skip that check.
-        search.hunt.checks_progress = false;
+        search.settings.checks_progress = false;
 
         let mut driver = search.start().map_err(TaskError::untestable)?;
         let mut budget = WorkBudget::new(strict, RANDOM_WORK);
@@ -160,6 +160,6 @@ impl Tester {
             return Ok(self.explain(*counterexample, reply));
         }
         reply(TaskReply::Passed(TestPhase::Search, runs));
-        Ok(TestVerdict::ActsAlike(strict.compared_steps()))
+        Ok(TestVerdict::MatchesReference(strict.compared_steps()))
     }
 }

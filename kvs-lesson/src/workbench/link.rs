@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use super::Answer;
 use crate::scene::Scene;
-use crate::share::{SCHEDULE, decode_data, encode_data};
+use crate::share::{SCHEDULE_PREFIX, decode_data, encode_data};
 
 const ANSWER_KEY: &str = "answer=";
 /// The maximum number of moves in a link. Puzzles have the same limit.
@@ -28,11 +28,11 @@ pub struct AnswerLink {
 
 impl AnswerLink {
     /// Returns the URL to share. `address` is the URL of the web page that contains `scene`.
-    pub fn link(&self, address: &str, scene: &Scene) -> String {
+    pub fn to_url(&self, address: &str, scene: &Scene) -> String {
         let (page, fragment) = address.split_once('#').unwrap_or((address, ""));
         let mut link = format!("{page}#");
         // If the scene itself was loaded from the fragment, the link has to include it.
-        if let Some(schedule) = fragment.split('&').find(|part| part.starts_with(SCHEDULE)) {
+        if let Some(schedule) = fragment.split('&').find(|part| part.starts_with(SCHEDULE_PREFIX)) {
             link.push_str(schedule);
             link.push('&');
         }
@@ -42,7 +42,7 @@ impl AnswerLink {
     }
 
     /// Decodes the answer for `scene` from a URL. Returns `Ok(None)` if the URL has no answer for this scene.
-    pub fn from_link(address: &str, scene: &Scene) -> Result<Option<Self>, InvalidAnswerLink> {
+    pub fn from_url(address: &str, scene: &Scene) -> Result<Option<Self>, InvalidAnswerLink> {
         let Some((_, fragment)) = address.split_once('#') else { return Ok(None) };
         let Some((_, data)) = fragment.split_once(&data_prefix(scene)) else { return Ok(None) };
         let link: Self = decode_data(data).ok_or(InvalidAnswerLink)?;
@@ -62,11 +62,11 @@ pub struct InvalidAnswerLink;
 
 /// Returns the `answer=SCENE.` part of a fragment.
 fn data_prefix(scene: &Scene) -> String {
-    format!("{ANSWER_KEY}{}.", name_of(scene))
+    format!("{ANSWER_KEY}{}.", scene_slug(scene))
 }
 
 /// Returns the name of a scene in links and in the browser's storage: the words of its title, with hyphens.
-pub fn name_of(scene: &Scene) -> String {
+pub fn scene_slug(scene: &Scene) -> String {
     slug(scene.header.title.as_deref().unwrap_or_default())
 }
 

@@ -45,7 +45,7 @@ pub use self::chapter::{Chapter, Rule, schedules_of};
 pub use self::error::{ExerciseError, TaskError};
 pub use self::exercise::{Answer, Draft, Exercise};
 pub use self::file::LabTest;
-pub use self::link::{AnswerLink, InvalidAnswerLink, name_of};
+pub use self::link::{AnswerLink, InvalidAnswerLink, scene_slug};
 pub use self::picture::{DebuggedRun, Picture};
 pub use self::replay::{TracedRun, TracedStep};
 pub(crate) use self::source::{SourceFile, SourceKind};
@@ -56,7 +56,7 @@ use crate::scene::Scene;
 
 /// Returns a cluster whose three servers and clients are named like those of a standalone file. It provides the names
 /// without loading the reader's code.
-pub fn cast() -> ClusterConfig {
+pub fn naming_config() -> ClusterConfig {
     ClusterConfig { servers: 3, clients: 3, ..kvs_core::stores::replicated::store().with_plain_names().config() }
 }
 
@@ -169,7 +169,7 @@ impl Workbench {
 
     /// Returns the index of the rule that the last test blames, if the reader wrote that rule and it isn't the open
     /// one.
-    pub fn culprit(&self) -> Option<usize> {
+    pub fn blamed_rule(&self) -> Option<usize> {
         let test = self.test()?;
         let index = match test.verdict.as_ref()? {
             TestVerdict::Fails(replay) => replay.rule,
@@ -217,7 +217,8 @@ impl Workbench {
         let hole = self.draft().hole();
 
         // If the reader leaves a brace open, the parser may blame an earlier brace in the book's code.
-        let is_before_hole = error.line < hole.start && self.bench.check_error.is_some() && self.culprit().is_none();
+        let is_before_hole =
+            error.line < hole.start && self.bench.check_error.is_some() && self.blamed_rule().is_none();
         // A mistake in a lattice's type may only be noticed in the hidden lines that use the type.
         let is_hidden = self.is_lattice() && !hole.contains(&error.line);
         if (is_before_hole || is_hidden) && !self.has_changes_outside() {

@@ -5,7 +5,7 @@
 
 use std::iter;
 
-use kvs_draw::figure::{self, Circle, Drawing, FigureOptions, MoveOptions, StepCursor, Stop, Tone};
+use kvs_draw::figure::{self, Circle, CircleTone, CursorStop, Drawing, FigureOptions, MoveOptions, StepCursor};
 use kvs_draw::player::Player;
 use kvs_process::store::{Catalog, EncodedConfig, Figure};
 use kvs_process::time::Time;
@@ -51,7 +51,7 @@ impl DebuggedRun {
     ) -> Result<Picture, TaskError> {
         let recording = self.recording(tester, catalog)?;
         let header = tester.scene.as_ref().map(|scene| scene.header.clone()).unwrap_or_default();
-        let stops: Vec<Stop> = self.positions.iter().map(|position| position.stop).collect();
+        let stops: Vec<CursorStop> = self.positions.iter().map(|position| position.stop).collect();
         let runner = self.replay_to(step, &recording);
 
         // A scene about disks also shows the disk, and the diagram gets the remaining height.
@@ -120,9 +120,9 @@ impl DebuggedRun {
         runner
     }
 
-    fn circle_around(&self, mistake: Stop) -> Option<Circle> {
-        let tone = if self.has_failed { Tone::Bad } else { Tone::Neutral };
-        Some(Circle { at: mistake.at, node: mistake.marked?, words: None, tone })
+    fn circle_around(&self, mistake: CursorStop) -> Option<Circle> {
+        let tone = if self.has_failed { CircleTone::Bad } else { CircleTone::Neutral };
+        Some(Circle { at: mistake.at, node: mistake.marked?, label: None, tone })
     }
 }
 
@@ -144,10 +144,10 @@ pub struct Picture {
 }
 
 impl Picture {
-    fn new(svg: String, diagram: &Drawing, stops: &[Stop]) -> Self {
+    fn new(svg: String, diagram: &Drawing, stops: &[CursorStop]) -> Self {
         let Some(axis) = &diagram.axis else { return Self { svg, runs_down: false, positions: Vec::new() } };
         #[expect(clippy::cast_possible_truncation, reason = "coordinates are small")]
-        let positions = stops.iter().map(|stop| axis.x_of_stop(stop) as i32).collect();
+        let positions = stops.iter().map(|stop| axis.position_of_stop(stop) as i32).collect();
         Self { svg, runs_down: axis.runs_down, positions }
     }
 

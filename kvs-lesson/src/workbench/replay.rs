@@ -6,7 +6,7 @@
 
 use std::ops::RangeInclusive;
 
-use kvs_draw::figure::{Stop, duration};
+use kvs_draw::figure::{CursorStop, format_duration};
 use kvs_interpreter::{Difference, Error, LineValues, PANIC};
 use kvs_process::store::{EncodedConfig, Names};
 use kvs_process::time::{Span, Time};
@@ -49,7 +49,7 @@ pub struct TracedRun {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TracedStep {
     /// When the step happens, such as `in move 3` or `at 1.2 s`.
-    pub place: String,
+    pub when: String,
     /// The event, in a sentence or two.
     pub caption: String,
     /// The name of the server, if the reader's lines have run.
@@ -103,7 +103,7 @@ impl<'a> RunTracer<'a> {
         let names = Names::new(&counterexample.recording.config);
         let mistake = failure.blame_step(recorded, &names, tester);
         let story = match play {
-            Some(play) => Story::of_moves(play, 0),
+            Some(play) => Story::from_moves(play, 0),
             None => Story::new(counterexample),
         };
         let story_times =
@@ -189,10 +189,10 @@ impl<'a> RunTracer<'a> {
             None => step.describe(&self.names),
         };
         TracedStep {
-            place: self.describe_time(step.time()),
+            when: self.describe_time(step.time()),
             caption,
             server: Some(self.names.name(step.server).into()),
-            values: step.record.values(&self.names),
+            values: step.record.line_values(&self.names),
             difference: step.record.difference(&self.names),
         }
     }
@@ -213,9 +213,9 @@ impl<'a> RunTracer<'a> {
 
     fn caption_step(&self, progress: u64, at: Time, caption: &str) -> (StepPosition, TracedStep) {
         let inputs = self.failure.counterexample.recording.inputs().partition_point(|(moment, _)| moment.time <= at);
-        let position = StepPosition { progress, stop: Stop { at, inputs, marked: None } };
+        let position = StepPosition { progress, stop: CursorStop { at, inputs, marked: None } };
         let step = TracedStep {
-            place: self.describe_time(at),
+            when: self.describe_time(at),
             caption: caption.into(),
             server: None,
             values: Vec::new(),
@@ -238,7 +238,7 @@ impl<'a> RunTracer<'a> {
             // A lab's script takes all its steps within a millisecond, so they need a finer unit.
             format!("at {} µs", time.as_us())
         } else {
-            format!("at {}", duration(time.as_us()))
+            format!("at {}", format_duration(time.as_us()))
         }
     }
 

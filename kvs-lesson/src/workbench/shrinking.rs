@@ -9,8 +9,8 @@ use kvs_interpreter::{ERROR, PANIC};
 use kvs_process::model::KVSOperation;
 use kvs_process::process::NodeId;
 use kvs_sim::check::Property;
-use kvs_sim::explore::{Counterexample, shrink, with_plain_data};
-use kvs_sim::moves::{Play, in_story, needed_moves, reduce};
+use kvs_sim::explore::{Counterexample, shrink, with_readable_data};
+use kvs_sim::moves::{Play, needed_moves, reduce, with_scene_requests};
 
 use super::failure::{FailingRun, is_from_interpreter};
 use super::scene_run::scene_requests;
@@ -81,7 +81,7 @@ impl Tester {
         for _ in 0..FILE_ROUNDS_MAX {
             let smaller = shrink(&counterexample, &mut |_| true);
             if self.default_search().allows_moves()
-                && let Some((play, reduced)) = reduce(&with_plain_data(&smaller, &[]))
+                && let Some((play, reduced)) = reduce(&with_readable_data(&smaller, &[]))
             {
                 return FailingRun::from_moves(play, reduced);
             }
@@ -90,7 +90,7 @@ impl Tester {
             }
             counterexample = smaller;
         }
-        FailingRun::timed(with_plain_data(&counterexample, &[]))
+        FailingRun::timed(with_readable_data(&counterexample, &[]))
     }
 
     /// Reduces a run to moves if possible, and otherwise shrinks it thoroughly.
@@ -110,7 +110,8 @@ impl Tester {
         let reduced = rename_data(reduced, requests);
         // `in_story` extends a run until a client sees the failure. But a run that only differs from the book's answer
         // must end at that difference.
-        let (play, counterexample) = if is_from_interpreter(original) { reduced } else { in_story(reduced, requests) };
+        let (play, counterexample) =
+            if is_from_interpreter(original) { reduced } else { with_scene_requests(reduced, requests) };
         let run = FailingRun::from_moves(play, counterexample);
 
         // A move can fire a timer early. If the store relies on its timers, such moves may break even the book's
@@ -126,13 +127,13 @@ impl Tester {
 /// Shrinks a run until `steps` steps have been simulated, and gives it the keys and values of `requests`.
 fn shrink_within(counterexample: &Counterexample, steps: u64, requests: &SceneRequests) -> Counterexample {
     let shrunk = shrink(counterexample, &mut |progress| progress.steps < steps);
-    with_plain_data(&shrunk, requests)
+    with_readable_data(&shrunk, requests)
 }
 
 /// Gives a run of moves the keys and values of `requests`, if it still fails with them.
 fn rename_data(reduced: (Play, Counterexample), requests: &SceneRequests) -> (Play, Counterexample) {
     let (_, counterexample) = &reduced;
-    let renamed = with_plain_data(counterexample, requests);
+    let renamed = with_readable_data(counterexample, requests);
     if renamed.recording == counterexample.recording {
         return reduced;
     }

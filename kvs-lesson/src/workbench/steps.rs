@@ -3,7 +3,7 @@
 //! An interpreted server only keeps the record of its latest step. So the replay advances one event at a time, and
 //! collects the new records after each event.
 
-use kvs_draw::figure::Stop;
+use kvs_draw::figure::CursorStop;
 use kvs_interpreter::{Program, StepId, StepRecord, last_step};
 use kvs_process::process::NodeId;
 use kvs_process::store::Names;
@@ -19,7 +19,7 @@ pub(super) struct StepPosition {
     /// The number of events and inputs that the simulator has processed by the end of the step.
     pub(super) progress: u64,
     /// Where the cursor of the diagram stops for this step.
-    pub(super) stop: Stop,
+    pub(super) stop: CursorStop,
 }
 
 /// A step in which a server has run the reader's lines, differed from the book's answer, or stopped with an error.
@@ -74,7 +74,7 @@ pub(super) fn record_steps(recording: &Recording, until: Time, tester: &Tester) 
             *last_id = Some(record.id);
 
             if record.ran_own_lines || record.differs() || record.trap.is_some() {
-                let stop = Stop { at: runner.now(), inputs: runner.inputs().len(), marked: Some(*server) };
+                let stop = CursorStop { at: runner.now(), inputs: runner.inputs().len(), marked: Some(*server) };
                 steps.push(RecordedStep {
                     server: *server,
                     record: record.clone(),
@@ -98,7 +98,7 @@ fn find_trigger(trace: &Trace) -> Option<TraceEvent> {
     trace
         .entries()
         .iter()
-        .map(|entry| &entry.what)
+        .map(|entry| &entry.event)
         .find(|event| matches!(event, TraceEvent::Delivered { .. } | TraceEvent::Fired { .. }))
         .cloned()
 }

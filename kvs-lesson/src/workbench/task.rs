@@ -116,7 +116,7 @@ pub enum TestVerdict {
     /// In the last step of this run, the code acts differently from the book's answer. It may still be correct.
     Differs(Box<TracedRun>),
     /// No run has failed, and the code has acted like the book's in this many steps.
-    ActsAlike(u32),
+    MatchesReference(u32),
     /// The code is a lattice, and these are the results of its scene's checks.
     Judged(LatticeVerdict),
 }
@@ -137,7 +137,7 @@ pub enum TaskReply {
     /// The final verdict of the task.
     Tested(TestVerdict),
     /// The initial state of a standalone file's search, and its maximum number of runs.
-    Begun(Box<Driver>, u32),
+    SearchStarted(Box<Driver>, u32),
     /// The next frame of the interactive cluster.
     Played(Box<live::LiveFrame>),
     /// The picture of a run.
@@ -213,7 +213,7 @@ fn first_error(store: Option<&str>, text: &str, library: &Library) -> Result<Opt
     if let Some(store) = store {
         return Ok(find_listing(store, library)?.check(text).err());
     }
-    match Tester::load(&Bench::of_file(text).submission(), library) {
+    match Tester::load(&Bench::from_file(text).submission(), library) {
         Ok(_) => Ok(None),
         Err(error) => code_error(error).map(Some),
     }

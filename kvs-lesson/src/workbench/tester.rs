@@ -123,7 +123,7 @@ impl Tester {
             library: scene.library.clone(),
             scene: Some(scene.clone()),
             config: exercise.config,
-            sizes: exercise.hole.sizes,
+            sizes: exercise.hole.cluster_sizes,
             programs: Some(ServerPrograms { reader, reference: Some(reference), compared }),
             chapter,
         })
@@ -158,8 +158,8 @@ impl Tester {
 
     /// Makes `search` run the reader's code. Turns its shrinking off, because [`explain`](Self::explain) does that.
     pub(crate) fn install(&self, search: &mut Search) {
-        search.hunt.config = self.with_reader_code(&search.hunt.config);
-        search.hunt.sizes.clone_from(&self.sizes);
+        search.settings.config = self.with_reader_code(&search.settings.config);
+        search.settings.sizes.clone_from(&self.sizes);
         search.shrinks = false;
     }
 }

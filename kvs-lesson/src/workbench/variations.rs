@@ -11,7 +11,7 @@ use std::rc::Rc;
 use kvs_interpreter::{Program, has_differed};
 use kvs_process::model::KVSOperation;
 use kvs_process::process::NodeId;
-use kvs_process::random::{Purpose, Stream};
+use kvs_process::random::{Stream, StreamPurpose};
 use kvs_process::store::{ClusterConfig, Fault};
 use kvs_sim::ManualNetwork;
 use kvs_sim::moves::{Play, variation};
@@ -48,7 +48,7 @@ impl<'a> Variations<'a> {
     /// such a step. Violations of the store's own checks are ignored.
     pub(super) fn find_difference(&self, strict: &Program) -> Option<FailingRun> {
         let bases = self.base_runs(strict);
-        let mut random = Stream::new(DIFFERENCE_SEED, Purpose::Workload);
+        let mut random = Stream::new(DIFFERENCE_SEED, StreamPurpose::Workload);
         let mut budget = WorkBudget::new(strict, PHASE_WORK);
 
         // The first base run, which comes from the reader's scene, gets every third turn.
@@ -89,7 +89,7 @@ impl<'a> Variations<'a> {
             requests: scene_requests(self.scenes.first()?, &config),
         };
         let bases = self.base_runs(reader);
-        let mut random = Stream::new(FAILURE_SEED, Purpose::Workload);
+        let mut random = Stream::new(FAILURE_SEED, StreamPurpose::Workload);
         let unlucky = self.scenes.iter().filter_map(|scene| unlucky_solution(scene, reader));
         let varied = bases.iter().flat_map(|base| [&near_difference, base]).cycle().map(|base| base.vary(&mut random));
 

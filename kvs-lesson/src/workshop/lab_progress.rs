@@ -42,14 +42,14 @@ impl LabProgress {
     }
 
     /// Returns the current test, which is running or has failed. Returns `None` once all tests have passed.
-    pub fn present(&self) -> Option<LabTest> {
+    pub fn current_test(&self) -> Option<LabTest> {
         let index = *self.order.get(self.passed.len())?;
         Some(LabTest { lab: self.lab.name.into(), index })
     }
 
     /// Returns the number of the part that the current test belongs to.
     pub fn part(&self) -> Option<usize> {
-        let (part, _test) = self.lab.tests().nth(self.present()?.index)?;
+        let (part, _test) = self.lab.tests().nth(self.current_test()?.index)?;
         Some(part)
     }
 

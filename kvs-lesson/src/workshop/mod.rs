@@ -88,7 +88,7 @@ impl WorkshopFile {
     }
 
     /// Exports the program on a scene's workbench, including the reader's answers, as a standalone file.
-    pub fn of_bench(bench: &Workbench) -> Self {
+    pub fn from_workbench(bench: &Workbench) -> Self {
         let (path, listing) = bench.program();
         let text =
             bench.library().programs().and_then(|programs| (programs.with_listing)(path, &listing)).unwrap_or(listing);
@@ -98,7 +98,7 @@ impl WorkshopFile {
 
     /// Renames the file. Characters that can't be part of a crate name become underscores.
     #[must_use]
-    pub fn named(self, name: &str) -> Self {
+    pub fn with_name(self, name: &str) -> Self {
         Self { name: sanitize_name(name), ..self }
     }
 

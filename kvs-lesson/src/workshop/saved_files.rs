@@ -49,9 +49,9 @@ pub enum FileOrigin {
     /// An unchanged template.
     Template,
     /// A file from a link or a disk that the reader hasn't edited yet.
-    Outside,
+    Imported,
     /// The saved file with this ID.
-    Shelf(u64),
+    Saved(u64),
     /// A saved file that the reader has deleted. Saving it again restores it.
     Deleted,
 }
@@ -95,7 +95,7 @@ impl SavedFiles {
     /// Opens the most recently edited file, or the first template if there are no files.
     pub fn latest(&self) -> OpenFile {
         match self.files().into_iter().next() {
-            Some(SavedFile { id, file, .. }) => OpenFile { file, origin: FileOrigin::Shelf(id) },
+            Some(SavedFile { id, file, .. }) => OpenFile { file, origin: FileOrigin::Saved(id) },
             None => OpenFile { file: self.templates[0].file.clone(), origin: FileOrigin::Template },
         }
     }
@@ -109,13 +109,13 @@ impl SavedFiles {
         match address.split_once('/') {
             Some(("file", id)) => {
                 let saved = id.parse().ok().and_then(|id| self.get(id)).ok_or(OpenFileError::NotFound)?;
-                Ok(OpenFile { file: saved.file, origin: FileOrigin::Shelf(saved.id) })
+                Ok(OpenFile { file: saved.file, origin: FileOrigin::Saved(saved.id) })
             }
             Some(("link", data)) => {
                 let WorkshopFile { name, text, lab } = decode_data(data).ok_or(OpenFileError::DamagedLink)?;
                 // A link can contain anything, so validate its name and text like those of any imported file.
                 let file = WorkshopFile { lab, ..WorkshopFile::new(&name, &text)? };
-                Ok(OpenFile { file, origin: FileOrigin::Outside })
+                Ok(OpenFile { file, origin: FileOrigin::Imported })
             }
             _ => {
                 let template = self
@@ -133,7 +133,7 @@ impl SavedFiles {
     /// Returns a notice for the reader if the file was saved as a copy, or couldn't be stored.
     pub fn save(&mut self, open: &mut OpenFile, file: WorkshopFile, now_ms: u64) -> Option<&'static str> {
         let existing_id = self.id_if_unchanged(open);
-        let has_conflict = existing_id.is_none() && matches!(open.origin, FileOrigin::Shelf(_));
+        let has_conflict = existing_id.is_none() && matches!(open.origin, FileOrigin::Saved(_));
         let mut id = existing_id.unwrap_or_else(|| self.new_id(now_ms));
 
         let was_unsaved = self.unsaved.remove(&id).is_some();
@@ -146,7 +146,7 @@ impl SavedFiles {
             }
             self.unsaved.insert(id, SavedFile { id, edited_ms: now_ms, file: file.clone() });
         }
-        *open = OpenFile { file, origin: FileOrigin::Shelf(id) };
+        *open = OpenFile { file, origin: FileOrigin::Saved(id) };
 
         if !is_stored {
             Some("This browser can't save your file. To keep it, download it or copy a link.")
@@ -169,7 +169,7 @@ impl SavedFiles {
 
     /// Returns the ID of the open file, unless another tab has changed or deleted it.
     fn id_if_unchanged(&self, open: &OpenFile) -> Option<u64> {
-        let FileOrigin::Shelf(id) = open.origin else { return None };
+        let FileOrigin::Saved(id) = open.origin else { return None };
         (self.get(id)?.file == open.file).then_some(id)
     }
 

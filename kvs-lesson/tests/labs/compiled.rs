@@ -8,7 +8,7 @@ use super::solutions::independent::server;
 fn passes_the_lab() -> Result<(), Box<dyn std::error::Error>> {
     let store = server().try_into()?;
     for (part, test) in kvs_lesson::lab::RAFT.tests() {
-        println!("Part {part}, {}: {}", test.name, test.demands);
+        println!("Part {part}, {}: {}", test.name, test.requirement);
         kvs_lesson::lab::RAFT.grade(test, &store, 1, Some(100))?;
     }
     Ok(())

@@ -23,7 +23,7 @@ use crate::process::{Context, Inspect, NodeId};
 pub trait ClientLibrary: Boxable + Inspect {
     /// Starts the user's next operation. Called when an operation is waiting and no request is pending.
     fn start(&mut self, connection: &mut Connection, cx: &mut Context<'_, ClientNode>) {
-        if let Some(call) = connection.waiting().pop_front() {
+        if let Some(call) = connection.waiting_calls_mut().pop_front() {
             let request = connection.announce(call.op.clone(), cx);
             connection.send(request, call.to, call, self, cx);
         }

@@ -29,7 +29,7 @@ pub use self::options::{ClientOptions, ReadContext};
 pub(crate) use self::server_transactions::ServerTransactions;
 use crate::message::{Call, Fill, Label, Message, Timer, Traffic, sharding};
 use crate::model::{KVSOperation, Request, Value, Workload, numbered_key};
-use crate::process::{Context, Detached, Event, Host, NodeId, Protocol};
+use crate::process::{Context, DetachedNode, Event, Host, NodeId, Protocol};
 use crate::routing::ClientRouter;
 use crate::time::Span;
 
@@ -125,7 +125,7 @@ impl ClientNode {
     /// Restricts the client to the servers that are up, except in shards whose servers are all down. The client tries
     /// `first` before the others.
     #[must_use]
-    pub fn asking(mut self, first: NodeId, is_up: impl Fn(NodeId) -> bool) -> Self {
+    pub fn restricted_to(mut self, first: NodeId, is_up: impl Fn(NodeId) -> bool) -> Self {
         self.connection.router = self.connection.router.restricted_to(first, is_up);
         self
     }
@@ -143,7 +143,7 @@ impl ClientNode {
     }
 
     /// Whether the user has begun a transaction that has not ended.
-    pub fn has_begun(&self) -> bool {
+    pub fn is_in_transaction(&self) -> bool {
         self.library.is_in_transaction()
     }
 
@@ -165,12 +165,14 @@ impl ClientNode {
 
     /// Whether all requests of this client have ended.
     pub fn is_idle(&self) -> bool {
-        !self.is_busy() && self.connection.waiting.is_empty() && self.open.as_ref().is_none_or(|open| open.is_idle())
+        !self.is_busy()
+            && self.connection.waiting_calls_mut.is_empty()
+            && self.open.as_ref().is_none_or(|open| open.is_idle())
     }
 
     /// Returns the number of operations that wait for the current one to end.
-    pub fn waiting(&self) -> usize {
-        self.connection.waiting.len()
+    pub fn waiting_count(&self) -> usize {
+        self.connection.waiting_calls_mut.len()
     }
 
     fn is_busy(&self) -> bool {
@@ -188,7 +190,7 @@ impl ClientNode {
             },
         };
 
-        let mut detached = Detached::new(Vec::new());
+        let mut detached = DetachedNode::new(Vec::new());
         let mut cx =
             detached.context(host.reborrow(), |message, _| message, |timer| Timer::new(timer, ClientTimer::label));
         self.step(event, &mut cx);
@@ -212,11 +214,11 @@ impl ClientNode {
     /// Starts waiting calls until a request is pending. Several calls can start in one step, because a library may
     /// complete an operation without sending a request.
     fn start_waiting_calls(&mut self, cx: &mut Context<'_, ClientNode>) {
-        while !self.is_busy() && self.waiting() > 0 {
-            let waiting_before = self.waiting();
+        while !self.is_busy() && self.waiting_count() > 0 {
+            let waiting_before = self.waiting_count();
             self.library.start(&mut self.connection, cx);
             // Don't loop forever if the library leaves the call in the queue.
-            if self.waiting() >= waiting_before {
+            if self.waiting_count() >= waiting_before {
                 break;
             }
         }
@@ -225,7 +227,7 @@ impl ClientNode {
     fn on_message(&mut self, from: NodeId, message: Message, cx: &mut Context<'_, ClientNode>) {
         let connection = &mut self.connection;
         match message {
-            Message::Invoke(call) => connection.waiting.push_back(call),
+            Message::Invoke(call) => connection.waiting_calls_mut.push_back(call),
             Message::Response(response) => self.library.on_response(from, &response, connection, cx),
             Message::Redirect { id, to } => connection.on_redirect(from, id, to, cx),
             Message::Sharding(sharding::Message::WrongShard { id, epoch, hint }) => {
@@ -278,7 +280,7 @@ impl ClientNode {
             return;
         }
         for op in self.library.random_operations(traffic, &mut self.connection, cx) {
-            self.connection.waiting.push_back(Arc::new(Call { op, to: None }));
+            self.connection.waiting_calls_mut.push_back(Arc::new(Call { op, to: None }));
         }
     }
 
@@ -287,7 +289,7 @@ impl ClientNode {
         for number in (1..=keys).filter(|number| (number - 1) % clients.max(1) == index) {
             let value = Value::abridged(&format!("{}.{number}", me.0));
             let op = KVSOperation::Put(numbered_key(number), value);
-            self.connection.waiting.push_back(Arc::new(Call { op, to: None }));
+            self.connection.waiting_calls_mut.push_back(Arc::new(Call { op, to: None }));
         }
     }
 }

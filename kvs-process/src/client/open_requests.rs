@@ -18,7 +18,7 @@ use crate::message::Call;
 use crate::message::open_traffic::{Message, OpenTraffic};
 use crate::model::{ClientId, KVSOperation, Value};
 use crate::process::{Context, Effect, Event, NodeId};
-use crate::random::{Choose, Purpose, Stream};
+use crate::random::{Choose, Stream, StreamPurpose};
 use crate::time::{Instant, Span};
 
 /// The number of the hot key, `k1`, which gets an extra share of the requests.
@@ -57,7 +57,7 @@ impl OpenRequests {
     fn new(seed: u64, client: NodeId) -> Self {
         Self {
             traffic: None,
-            random: Stream::new(seed, Purpose::Requests { client: client.0 }),
+            random: Stream::new(seed, StreamPurpose::Requests { client: client.0 }),
             puts: 0,
             sessions: SortedMap::new(),
             idle: Vec::new(),

@@ -149,13 +149,13 @@ mod tests {
     use alloc::collections::BTreeMap;
 
     use super::*;
-    use crate::random::{Choose, Purpose, Stream};
+    use crate::random::{Choose, Stream, StreamPurpose};
 
     #[test]
     fn behaves_like_a_map_of_the_standard_library() {
         let mut map = ChunkedMap::default();
         let mut expected = BTreeMap::new();
-        let mut random = Stream::new(1, Purpose::Workload);
+        let mut random = Stream::new(1, StreamPurpose::Workload);
         for step in 0..20_000_u32 {
             // First the map grows to several chunks, then it shrinks again.
             let key = random.choose(if step < 15_000 { 4_000 } else { 10 + (20_000 - step) / 2 });

@@ -78,7 +78,7 @@ impl<T: AnyData + ?Sized> Erased<T> {
 
 impl Erased<dyn AnyData> {
     /// Erases the type of a value.
-    pub fn of(value: impl Data) -> Self {
+    pub fn from_data(value: impl Data) -> Self {
         Self::Typed(Arc::new(value))
     }
 

@@ -7,7 +7,7 @@ use alloc::borrow::Cow;
 use alloc::string::String;
 
 /// The punctuation tokens of a schedule, which can't be part of an unquoted word.
-pub const SIGNS: [&str; 8] = ["->", "|", "=", "{", "}", ",", ":", "*"];
+pub const PUNCTUATION: [&str; 8] = ["->", "|", "=", "{", "}", ",", ":", "*"];
 
 /// Keywords that a schedule allows in place of a value. A value with the same spelling needs quotes.
 const RESERVED: [&str; 9] =
@@ -39,7 +39,7 @@ pub fn in_quotes(text: &str) -> String {
 fn is_bare(text: &str) -> bool {
     let begins_a_word = |first: char| !first.is_whitespace() && !matches!(first, '#' | '"');
     text.starts_with(begins_a_word)
-        && !SIGNS.iter().any(|sign| text.starts_with(sign))
+        && !PUNCTUATION.iter().any(|sign| text.starts_with(sign))
         && word_length(text, false) == text.len()
         && !text.contains(is_invisible)
         && !RESERVED.contains(&text)
@@ -47,7 +47,7 @@ fn is_bare(text: &str) -> bool {
 
 /// Returns the length in bytes of the word at the start of `text`.
 ///
-/// A word ends at whitespace, a quotation mark or one of the [`SIGNS`]. Set `ends_at_hash` in statements about
+/// A word ends at whitespace, a quotation mark or one of the [`PUNCTUATION`]. Set `ends_at_hash` in statements about
 /// messages, where a `#` introduces a number instead of being part of the word.
 pub fn word_length(text: &str, ends_at_hash: bool) -> usize {
     for (index, character) in text.char_indices().skip(1) {

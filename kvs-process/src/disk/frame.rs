@@ -34,7 +34,7 @@ use crate::data::to_bytes;
 /// The size of each length, offset and checksum: a little-endian `u64`.
 const WORD_BYTES: usize = 8;
 /// The size in bytes of a frame's header, which consists of the length and the checksum.
-pub const HEAD: usize = 2 * WORD_BYTES;
+pub const HEADER_BYTES: usize = 2 * WORD_BYTES;
 /// The unit in which disks write.
 const SECTOR_BYTES: usize = 512;
 /// The number of words before the promise in a seal.
@@ -53,7 +53,7 @@ pub fn frame(record: &impl Serialize) -> Vec<u8> {
 
 /// Puts the length and the checksum before an encoded record.
 pub fn framed(body: &[u8]) -> Vec<u8> {
-    let mut frame = Vec::with_capacity(HEAD + body.len());
+    let mut frame = Vec::with_capacity(HEADER_BYTES + body.len());
     frame.extend_from_slice(&(body.len() as u64).to_le_bytes());
     frame.extend_from_slice(&checksum(body));
     frame.extend_from_slice(body);
@@ -77,7 +77,7 @@ pub fn take_body<'a>(bytes: &mut &'a [u8]) -> Option<&'a [u8]> {
 /// Takes the next frame off the front without looking at its content.
 pub fn skip_frame(bytes: &mut &[u8]) {
     let length = bytes.first_chunk::<WORD_BYTES>().and_then(|length| usize::try_from(u64::from_le_bytes(*length)).ok());
-    let end = length.and_then(|length| length.checked_add(HEAD));
+    let end = length.and_then(|length| length.checked_add(HEADER_BYTES));
     *bytes = end.and_then(|end| bytes.get(end..)).unwrap_or_default();
 }
 
@@ -194,7 +194,7 @@ pub fn read_log<const WORDS: usize>(file: &[u8]) -> ReadableLog<'_, WORDS> {
         };
         records.push(body);
         // The seal of a readable record is not needed.
-        position += HEAD + body.len() + seal_length(WORDS);
+        position += HEADER_BYTES + body.len() + seal_length(WORDS);
     }
 
     // The position is beyond the end of the file if the last seal was cut short.
@@ -229,7 +229,7 @@ fn has_empty_sector(file: &[u8], from: usize, to: usize) -> bool {
         let end = (sector + 1) * SECTOR_BYTES;
         let part = &file[start..end];
         // Ignore a short part, which can be all zeros by chance.
-        part.len() > HEAD && part.iter().all(|byte| *byte == 0)
+        part.len() > HEADER_BYTES && part.iter().all(|byte| *byte == 0)
     })
 }
 

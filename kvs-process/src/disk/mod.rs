@@ -102,15 +102,15 @@ enum SyncScope {
 }
 
 /// The contents of files, by name.
-type Files = SortedMap<String, Vec<u8>>;
+type FileContents = SortedMap<String, Vec<u8>>;
 
 /// The files of one node.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Disk {
     /// The files as the node reads them.
-    page_cache: Files,
+    page_cache: FileContents,
     /// The files as they survive a crash.
-    medium: Files,
+    medium: FileContents,
     /// Writes that have not reached the medium, oldest first; the last one has number `last_write`.
     pending: VecDeque<DiskWrite>,
     last_write: WriteNumber,
@@ -377,7 +377,7 @@ impl Disk {
 }
 
 /// Applies a write to the page cache or the medium.
-fn apply(files: &mut Files, write: &DiskWrite) {
+fn apply(files: &mut FileContents, write: &DiskWrite) {
     match write {
         DiskWrite::Append { file, bytes } => append_to(files, file, bytes),
         DiskWrite::Remove { file } => {
@@ -394,7 +394,7 @@ fn apply(files: &mut Files, write: &DiskWrite) {
     }
 }
 
-fn append_to(files: &mut Files, file: &str, bytes: &[u8]) {
+fn append_to(files: &mut FileContents, file: &str, bytes: &[u8]) {
     match files.get_mut(file) {
         Some(content) => content.extend_from_slice(bytes),
         None => {

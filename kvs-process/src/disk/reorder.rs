@@ -9,7 +9,7 @@
 use alloc::borrow::ToOwned;
 use alloc::vec::Vec;
 
-use super::{Disk, DiskWrite, Files, Honesty, SyncScope};
+use super::{Disk, DiskWrite, FileContents, Honesty, SyncScope};
 use crate::data::SortedMap;
 use crate::random::Choose;
 
@@ -71,7 +71,7 @@ struct PendingParts<'a> {
 
 impl Disk {
     /// Returns the files that survive a [reordering](super::CrashFate::Reordered) crash.
-    pub(super) fn medium_after_reordering(&self, choices: &mut dyn Choose) -> Files {
+    pub(super) fn medium_after_reordering(&self, choices: &mut dyn Choose) -> FileContents {
         let PendingParts { parts, mut syncs } = self.pending_parts();
         if self.honesty == Honesty::Lying {
             syncs.clear();
@@ -162,7 +162,7 @@ struct Medium<'a> {
 }
 
 impl<'a> Medium<'a> {
-    fn new(files: &'a Files) -> Self {
+    fn new(files: &'a FileContents) -> Self {
         Self {
             names: files.keys().enumerate().map(|(content, name)| (name.as_str(), content)).collect(),
             contents: files.values().cloned().collect(),
@@ -197,7 +197,7 @@ impl<'a> Medium<'a> {
         }
     }
 
-    fn into_files(self) -> Files {
+    fn into_files(self) -> FileContents {
         self.names
             .into_iter()
             .map(|(name, content)| (name.to_owned(), self.contents.get(content).cloned().unwrap_or_default()))

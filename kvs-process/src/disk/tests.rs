@@ -16,7 +16,7 @@ impl Choose for Always {
 fn every_outcome(disk: &Disk) -> SortedSet<Vec<(String, String)>> {
     let mut outcomes = SortedSet::new();
     let mut answers = Odometer::default();
-    while answers.turn() {
+    while answers.next_run() {
         let mut crashed = disk.clone();
         crashed.crash(CrashFate::Reordered, &mut answers);
         outcomes.insert(content(&crashed));

@@ -28,7 +28,7 @@ pub use peer::{Codec, PeerMessage, PlainMessage, Timer, TimerName};
 pub use round::{RoundId, RoundStep};
 use serde::{Deserialize, Serialize};
 use strum::IntoStaticStr;
-pub use subscriptions::{Notice, Noticed, Watch};
+pub use subscriptions::{Notice, NoticeReport, Watch};
 
 use crate::data::Data;
 use crate::model::{KVSResponse, Request, RequestId, Response, Seen, Write};
@@ -61,7 +61,7 @@ pub enum Message {
     /// User to client: subscribe to changes, or unsubscribe.
     Watch(Arc<Watch>),
     /// Client to user: a notification has arrived.
-    Noticed(Arc<Noticed>),
+    Noticed(Arc<NoticeReport>),
     /// Between a [client library](crate::client::ClientLibrary) and a server: a store-specific message.
     Library(PeerMessage),
     /// User to clients and servers: drop messages at these rates. Only for stores that [support
@@ -104,7 +104,7 @@ impl Message {
     }
 
     /// Wraps a message between a client library and a server. `describe` returns its label.
-    pub fn of_library<T: Data>(message: T, describe: fn(&T) -> Label<'_>) -> Self {
+    pub fn from_library<T: Data>(message: T, describe: fn(&T) -> Label<'_>) -> Self {
         Self::Library(PeerMessage::new(message, describe))
     }
 

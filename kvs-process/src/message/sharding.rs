@@ -14,12 +14,12 @@ use serde::{Deserialize, Serialize};
 use strum::{IntoStaticStr, VariantNames};
 
 use super::{Label, Payload};
-use crate::model::{CausalVersion, Dependencies, Key, Request, RequestId, Stored, Value, Write};
+use crate::model::{CausalVersion, Dependencies, Key, Request, RequestId, StoredCrdt, Value, Write};
 use crate::routing::view::{ShardName, ShardView};
 use crate::time::Span;
 
 /// The time after which a server resends unacknowledged handoffs, or checks dependencies again.
-pub const RESEND: Span = Span::from_ms(300);
+pub const RESEND_INTERVAL: Span = Span::from_ms(300);
 
 /// The messages about shards, between servers and to clients.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, IntoStaticStr, VariantNames)]
@@ -84,7 +84,7 @@ impl Payload for Message {
     fn carries(&self, write: &Write) -> bool {
         match self {
             Self::Handoff { parcels, .. } => {
-                parcels.iter().any(|(key, parcel)| *key == write.key && write.is_in(&parcel.values()))
+                parcels.iter().any(|(key, parcel)| *key == write.key && write.is_reflected_in(&parcel.values()))
             }
             Self::Proxy(request) => write.is_among(core::slice::from_ref(request)),
             _ => false,
@@ -155,7 +155,7 @@ pub enum Parcel {
     /// A plain value.
     Value(Value),
     /// A CRDT, including the timestamp, clock or version that the receiver needs to merge it.
-    Stored(Stored),
+    Stored(StoredCrdt),
 }
 
 impl Parcel {

@@ -32,7 +32,7 @@ pub enum Notice {
 
 /// A client's report to the user that a notice has arrived.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Noticed {
+pub struct NoticeReport {
     /// The subscription's ID.
     pub id: u32,
     /// The replica that sent the notice.

@@ -17,7 +17,7 @@ pub enum Law {
     /// `a ⊔ a = a`
     Idempotence,
     /// `a.merge(&b)` returns true if and only if it changes `a`. Gossip relies on this to decide what to pass on.
-    Report,
+    ChangeReport,
     /// `a ⊔ b = b ⊔ a`
     Commutativity,
     /// `(a ⊔ b) ⊔ c = a ⊔ (b ⊔ c)`
@@ -43,13 +43,13 @@ pub struct BrokenLaw<T> {
 impl Law {
     /// The laws that must hold for arbitrary states, simplest first. Inflation is missing because it only applies to
     /// the states before and after an update.
-    const MERGE_LAWS: [Self; 4] = [Self::Idempotence, Self::Report, Self::Commutativity, Self::Associativity];
+    const MERGE_LAWS: [Self; 4] = [Self::Idempotence, Self::ChangeReport, Self::Commutativity, Self::Associativity];
 
     /// Returns the law's name, such as `commutativity`.
     pub fn name(self) -> &'static str {
         match self {
             Self::Idempotence => "idempotence",
-            Self::Report => "result of merge",
+            Self::ChangeReport => "result of merge",
             Self::Commutativity => "commutativity",
             Self::Associativity => "associativity",
             Self::Inflation => "inflation",
@@ -60,7 +60,7 @@ impl Law {
     fn arity(self) -> usize {
         match self {
             Self::Idempotence => 1,
-            Self::Report | Self::Commutativity | Self::Inflation => 2,
+            Self::ChangeReport | Self::Commutativity | Self::Inflation => 2,
             Self::Associativity => 3,
         }
     }
@@ -80,7 +80,7 @@ impl Law {
         let (ab, has_changed) = join(a, b)?;
         let (holds, results) = match self {
             Self::Idempotence => (ab == *a, vec![ab]),
-            Self::Report => (has_changed == (ab != *a), vec![ab]),
+            Self::ChangeReport => (has_changed == (ab != *a), vec![ab]),
             Self::Inflation => (ab == *b, vec![ab]),
             Self::Commutativity => {
                 let (ba, _) = join(b, a)?;
@@ -148,10 +148,10 @@ impl<T: fmt::Debug + PartialEq> fmt::Display for BrokenLaw<T> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (headline, terms): (&str, &[&str]) = match self.law {
             Law::Idempotence => ("merge is not idempotent", &["a", "a ⊔ a"]),
-            Law::Report if self.results[0] == self.operands[0] => {
+            Law::ChangeReport if self.results[0] == self.operands[0] => {
                 ("a.merge(&b) returns true, but has not changed a", &["a", "b", "a ⊔ b"])
             }
-            Law::Report => ("a.merge(&b) returns false, but has changed a", &["a", "b", "a ⊔ b"]),
+            Law::ChangeReport => ("a.merge(&b) returns false, but has changed a", &["a", "b", "a ⊔ b"]),
             Law::Commutativity => ("merge is not commutative", &["a", "b", "a ⊔ b", "b ⊔ a"]),
             Law::Associativity => ("merge is not associative", &["a", "b", "c", "(a ⊔ b) ⊔ c", "a ⊔ (b ⊔ c)"]),
             Law::Inflation => ("an update is undone by a merge with the old value", &["old", "new", "old ⊔ new"]),

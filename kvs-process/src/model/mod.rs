@@ -26,14 +26,14 @@ mod workload;
 
 pub use self::batch::{BatchData, BatchResult};
 pub use self::clock::{CausalVersion, Dependencies, Dot, HybridTimestamp, ReplicaId, VectorClock};
-pub use self::crdt::{AnyCrdt, ByReading, Clocks, Crdt, CrdtWrite, Flaw, Replica, Stored};
+pub use self::crdt::{AnyCrdt, ByReading, Clocks, Crdt, CrdtWrite, Flaw, Replica, StoredCrdt};
 pub use self::error::KVStoreError;
 pub use self::key::{Key, TooLong, Value};
 pub use self::laws::{BrokenLaw, Join, Law, check_laws};
 pub use self::machine::{
-    AnyMachine, KeyValue, MachineState, Snapshot, StateMachine, from_answer, from_op, takes_operations, to_op,
+    AnyMachine, KeyValue, MachineState, Snapshot, StateMachine, from_op, from_response, takes_operations, to_op,
 };
-pub(crate) use self::machine::{from_request, to_answer};
+pub(crate) use self::machine::{from_request, to_response};
 pub use self::merge::{Merge, is_at_most};
 pub use self::notification::{Cause, ChangeNotification, ChangePosition, PublishedChange, Queued, SubscriptionId};
 pub use self::operation::{
@@ -42,6 +42,6 @@ pub use self::operation::{
 pub use self::operation_kind::{OperationKind, OperationKinds};
 pub use self::request::{Request, Response, Seen, Write};
 pub use self::request_id::{ClientId, RequestId, Sender};
-pub use self::response::{KVSResponse, KeyEntry, Outcome, ShownValues};
+pub use self::response::{DisplayValues, KVSResponse, KeyEntry, Outcome};
 pub use self::version::{Generation, Version, Versioned};
 pub use self::workload::{ObjectModel, ObjectType, UpdateType, Workload, numbered_key};

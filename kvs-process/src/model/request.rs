@@ -88,7 +88,7 @@ pub struct Write {
 
 impl Write {
     /// Returns what an operation writes to a key. None if it doesn't write the key.
-    pub fn of(op: &KVSOperation, key: &Key) -> Option<Self> {
+    pub fn from_op(op: &KVSOperation, key: &Key) -> Option<Self> {
         // If a batch puts the key several times, the last put wins.
         let last_put = op.puts().into_iter().rfind(|(written, _)| *written == key);
         if last_put.is_none() && !op.writes(key) {
@@ -100,7 +100,7 @@ impl Write {
     }
 
     /// Whether a read of the key that returned `values` reflects this write.
-    pub fn is_in(&self, values: &[Value]) -> bool {
+    pub fn is_reflected_in(&self, values: &[Value]) -> bool {
         match &self.value {
             Some(value) => values.contains(value),
             None => values.is_empty(),
@@ -109,6 +109,6 @@ impl Write {
 
     /// Whether any of `requests` performs this write.
     pub fn is_among(&self, requests: &[Arc<Request>]) -> bool {
-        requests.iter().any(|request| Self::of(&request.op, &self.key).as_ref() == Some(self))
+        requests.iter().any(|request| Self::from_op(&request.op, &self.key).as_ref() == Some(self))
     }
 }

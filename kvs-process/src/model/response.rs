@@ -123,7 +123,7 @@ impl fmt::Display for KVSResponse {
             Self::GetAt(versioned) => versioned.fmt(f),
             Self::Transaction(reply) => reply.fmt(f),
             Self::Custom(data) => data.fmt(f),
-            Self::GetResult { values, .. } => ShownValues(values).fmt(f),
+            Self::GetResult { values, .. } => DisplayValues(values).fmt(f),
             Self::Items(items) | Self::All { items, .. } => write_entries(f, items),
         }
     }
@@ -155,16 +155,16 @@ fn write_entries(f: &mut fmt::Formatter<'_>, entries: &[KeyEntry]) -> fmt::Resul
         // Unlike `write!`, calling `fmt` passes on the `{:#}` flag, which turns off quoting.
         fmt::Display::fmt(&entry.key, f)?;
         f.write_str(" = ")?;
-        fmt::Display::fmt(&ShownValues(&entry.values), f)?;
+        fmt::Display::fmt(&DisplayValues(&entry.values), f)?;
     }
     Ok(())
 }
 
 /// The values of a key, displayed as `none`, `v`, or `{v, w}`.
 #[derive(Clone, Copy, Debug)]
-pub struct ShownValues<'a>(pub &'a [Value]);
+pub struct DisplayValues<'a>(pub &'a [Value]);
 
-impl fmt::Display for ShownValues<'_> {
+impl fmt::Display for DisplayValues<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.0 {
             [] => f.write_str("none"),

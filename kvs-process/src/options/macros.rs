@@ -56,7 +56,7 @@ macro_rules! options {
 
             fn get(&self, option: &str) -> Option<$crate::options::OptionValue> {
                 $($(if option == const { $option.name } {
-                    return Some($crate::options::Setting::to_value(self.$field));
+                    return Some($crate::options::OptionType::to_value(self.$field));
                 })?)*
                 // Not a field of this struct, so try each nested struct in turn.
                 None$($(.or_else(|| <$Nested as $crate::options::Options>::get(&self.$field, option)))?)*
@@ -64,7 +64,7 @@ macro_rules! options {
 
             fn set(&mut self, option: &str, value: $crate::options::OptionValue) {
                 $($(if option == const { $option.name } {
-                    self.$field = $crate::options::Setting::from_value(value).unwrap_or(self.$field);
+                    self.$field = $crate::options::OptionType::from_value(value).unwrap_or(self.$field);
                 })?)*
                 $($(<$Nested as $crate::options::Options>::set(&mut self.$field, option, value);)?)*
             }
@@ -124,7 +124,7 @@ macro_rules! choices {
             $($(#[$about])* $Variant $(($Inner))?,)*
         }
 
-        impl $crate::options::Setting for $Name {
+        impl $crate::options::OptionType for $Name {
             const KIND: $crate::options::OptionKind = $crate::options::OptionKind::Choice(&[$(($name, $label)),*]);
 
             fn to_value(self) -> $crate::options::OptionValue {

@@ -22,7 +22,7 @@ pub use self::macros::{Specs, choices, options, specs_of_fields};
 pub use self::rules::{RuleSet, SafetyRule, rules, switch, switched_off};
 pub use self::spec::{CLIENTS, CLUSTER, Condition, GOSSIP, Needs, ORDER, OptionSpec, SAFETY, STORE, option};
 pub(crate) use self::spec::{DISKS, LINKS, LOAD};
-pub use self::value::{OptionKind, OptionValue, Setting, parse_span};
+pub use self::value::{OptionKind, OptionType, OptionValue, parse_span};
 
 /// Access to a struct's options by name, usually implemented by [`options!`](crate::options!).
 ///

@@ -189,7 +189,7 @@ mod tests {
     use crate::disk::{Disk, Honesty};
     use crate::model::Request;
     use crate::process::{ClockReadings, Context, Effect, Event, Host, NodeId, Process};
-    use crate::random::{Purpose, Stream};
+    use crate::random::{Stream, StreamPurpose};
     use crate::store::{AnyProtocol, ClusterConfig, ProcessProtocol};
 
     rules! {
@@ -235,7 +235,7 @@ mod tests {
             clocks: ClockReadings::default(),
             effects: &mut effects,
             disk: &mut Arc::new(Disk::new(Honesty::Honest)),
-            choices: &mut Stream::new(1, Purpose::Workload),
+            choices: &mut Stream::new(1, StreamPurpose::Workload),
         };
         node.step(Event::Boot, host);
 

@@ -8,7 +8,7 @@
 
 use core::fmt;
 
-use super::{OptionKind, Setting};
+use super::{OptionKind, OptionType};
 use crate::mark::Mark;
 use crate::time::Span;
 
@@ -199,7 +199,7 @@ impl OptionSpec {
     /// Completes the option with the type and the doc comment of its field.
     #[doc(hidden)]
     #[must_use]
-    pub const fn of_field<T: Setting>(self, docs: &'static str) -> Self {
+    pub const fn of_field<T: OptionType>(self, docs: &'static str) -> Self {
         // `between` doesn't know the field's type, so it stores every range as a `Count`.
         let kind = match (T::KIND, self.kind) {
             (OptionKind::Count { .. }, range) => range,

@@ -115,7 +115,7 @@ impl fmt::Display for OptionValue {
 }
 
 /// A type that the field of an option can have.
-pub trait Setting: Copy {
+pub trait OptionType: Copy {
     /// The type of the option, with its widest range.
     const KIND: OptionKind;
 
@@ -128,7 +128,7 @@ pub trait Setting: Copy {
 
 macro_rules! setting {
     ($Type:ty, $Variant:ident, $kind:expr) => {
-        impl Setting for $Type {
+        impl OptionType for $Type {
             const KIND: OptionKind = $kind;
 
             fn to_value(self) -> OptionValue {
@@ -147,7 +147,7 @@ setting!(Span, Span, OptionKind::Span { min: Span::ZERO, max: Span::from_ms(u32:
 setting!(Probability, Percent, OptionKind::Percent);
 setting!(bool, Switch, OptionKind::Switch);
 
-impl Setting for u64 {
+impl OptionType for u64 {
     const KIND: OptionKind = u32::KIND;
 
     fn to_value(self) -> OptionValue {

@@ -139,7 +139,7 @@ impl SourceLine {
     }
 
     /// Returns the path of the file and the number of the line, from 1.
-    pub fn place(self) -> Option<(&'static str, u32)> {
+    pub fn location(self) -> Option<(&'static str, u32)> {
         match self {
             Self::Unknown => None,
             Self::Compiled(location) => Some((location.file(), location.line())),

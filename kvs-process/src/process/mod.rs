@@ -18,7 +18,7 @@ mod step_log;
 use alloc::vec::Vec;
 use core::fmt::Debug;
 
-pub use context::{Context, DAMAGED, Detached, StoreContext, SyncContext};
+pub use context::{Context, DAMAGED, DetachedNode, StoreContext, SyncContext};
 pub use debug_fields::fields;
 pub use erased_serde::Serialize as Inspect;
 pub use host::{ClockReadings, Effect, Event, Host, SendWhen, SourceLine};

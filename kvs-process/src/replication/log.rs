@@ -26,7 +26,7 @@ pub enum LogCommand {
 
 impl LogCommand {
     /// Creates the command that executes `requests`, or a no-op if there are none.
-    pub fn of(requests: &[Arc<Request>]) -> Self {
+    pub fn from_requests(requests: &[Arc<Request>]) -> Self {
         match requests {
             [] => Self::Noop,
             [one] => Self::Op(one.clone()),

@@ -30,7 +30,7 @@ impl Members {
     }
 
     /// Whether a server is a member.
-    pub fn has(&self, server: NodeId) -> bool {
+    pub fn contains(&self, server: NodeId) -> bool {
         self.servers.contains(&server)
     }
 
@@ -41,8 +41,8 @@ impl Members {
     }
 
     /// Whether every majority of this set shares a server with every majority of the other set.
-    pub fn always_meet(&self, other: &Self) -> bool {
-        let shared = self.servers.iter().filter(|server| other.has(**server)).count();
+    pub fn majorities_overlap(&self, other: &Self) -> bool {
+        let shared = self.servers.iter().filter(|server| other.contains(**server)).count();
         // If the two majorities together need more shared servers than there are, some server must be in both.
         self.min_shared_in_majority(shared) + other.min_shared_in_majority(shared) > shared
     }

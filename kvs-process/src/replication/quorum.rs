@@ -11,19 +11,19 @@ pub const fn majority(n: u32) -> u32 {
     n / 2 + 1
 }
 
-/// The votes for one candidate or proposal. A repeated vote does not count, except with [`Counted::Messages`].
+/// The votes for one candidate or proposal. A repeated vote does not count, except with [`VoteCounting::Messages`].
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Votes {
     voters: SortedSet<NodeId>,
-    /// The number of duplicate votes that were counted. Always 0 with [`Counted::Voters`].
+    /// The number of duplicate votes that were counted. Always 0 with [`VoteCounting::Voters`].
     repeated: u32,
-    counted: Counted,
+    counted: VoteCounting,
 }
 
 choices! {
     /// How votes are counted.
     #[derive(Default)]
-    pub enum Counted {
+    pub enum VoteCounting {
         /// Each voter counts once, however many messages it sends.
         #[default]
         Voters = ("voters", "Per acceptor"),
@@ -34,14 +34,14 @@ choices! {
 
 impl Votes {
     /// Creates an empty set of votes.
-    pub fn new(counted: Counted) -> Self {
+    pub fn new(counted: VoteCounting) -> Self {
         Self { counted, ..Self::default() }
     }
 
     /// Adds a vote. Returns the number of votes so far.
     pub fn add(&mut self, voter: NodeId) -> u32 {
         let is_new = self.voters.insert(voter);
-        if !is_new && self.counted == Counted::Messages {
+        if !is_new && self.counted == VoteCounting::Messages {
             self.repeated += 1;
         }
         self.count()
@@ -79,7 +79,7 @@ mod tests {
         let mut votes = Votes::default();
         assert_eq!([votes.add(one), votes.add(one), votes.add(other)], [1, 1, 2]);
 
-        let mut messages = Votes::new(Counted::Messages);
+        let mut messages = Votes::new(VoteCounting::Messages);
         assert_eq!([messages.add(one), messages.add(one)], [1, 2]);
     }
 }

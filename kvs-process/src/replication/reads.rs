@@ -25,10 +25,10 @@ choices! {
 }
 
 /// The event-log entry that a server records when it answers a read in [`ReadMode::Local`].
-pub const READ_ALONE: Mark = Mark("answered a read without asking the other servers");
+pub const READ_LOCALLY: Mark = Mark("answered a read without asking the other servers");
 
 /// The `reads` option, shared by all protocols that support more than one [`ReadMode`].
-pub const READS: OptionSpec = ORDER.named("reads", "Reads").marked(READ_ALONE).help(
+pub const READS: OptionSpec = ORDER.named("reads", "Reads").marked(READ_LOCALLY).help(
     "How reads are answered. Through the log: like writes. Read index: the leader first checks with a majority that it \
      still leads. Lease: the leader skips that check while it holds a lease, which is safe if clocks run at nearly the \
      same speed. Local: any server replies from its own copy, which can be stale.",

@@ -8,7 +8,7 @@ use alloc::sync::Arc;
 
 use serde::Serialize;
 
-use super::hash::{HashOf, position_of};
+use super::hash::{HashInput, position_of};
 use super::ring::{RingOptions, RingRouter};
 use super::view::{Shard, ShardName, ShardView};
 use crate::data::SortedSet;
@@ -50,7 +50,7 @@ impl ShardMap {
     }
 
     /// Creates the map of another view, with the same options.
-    pub fn of(&self, view: Arc<ShardView>) -> Self {
+    pub fn with_view(&self, view: Arc<ShardView>) -> Self {
         if self.has_same_shards(&view) {
             // The ring doesn't depend on the servers, so it can be reused.
             return Self { view, ..self.clone() };
@@ -73,11 +73,11 @@ impl ShardMap {
 
     /// Returns the index of the shard that owns a key.
     pub fn owner(&self, key: &Key) -> usize {
-        self.owner_by(key, HashOf::Bytes)
+        self.owner_by(key, HashInput::Bytes)
     }
 
     /// Like [`owner`](Self::owner), for clients that may hash keys differently.
-    pub fn owner_by(&self, key: &Key, input: HashOf) -> usize {
+    pub fn owner_by(&self, key: &Key, input: HashInput) -> usize {
         let position = position_of(key, input);
         let owner = match &self.ring {
             Some(ring) => ring.owner(position).map(u64::from),
@@ -103,7 +103,7 @@ impl ShardMap {
 
     /// Returns the shards that must hand keys over to `node` when this map replaces `before`. If `node` stays in its
     /// shard, that shard is left out, because `node` already has its keys.
-    pub fn sources(&self, before: &Self, node: NodeId) -> SortedSet<ShardName> {
+    pub fn handoff_sources(&self, before: &Self, node: NodeId) -> SortedSet<ShardName> {
         let Some(index) = self.view.shards.iter().position(|shard| shard.nodes.contains(&node)) else {
             return SortedSet::new();
         };
@@ -138,7 +138,7 @@ impl ShardMap {
 }
 
 /// Counts the keys that move to another shard between two maps.
-pub fn moved<'a>(before: &ShardMap, after: &ShardMap, keys: impl IntoIterator<Item = &'a Key>) -> u32 {
+pub fn count_moved_keys<'a>(before: &ShardMap, after: &ShardMap, keys: impl IntoIterator<Item = &'a Key>) -> u32 {
     let count = keys.into_iter().filter(|key| before.shard_of(key).name != after.shard_of(key).name).count();
     u32::try_from(count).unwrap_or(u32::MAX)
 }

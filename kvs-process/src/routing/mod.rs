@@ -14,7 +14,7 @@ use alloc::vec::Vec;
 
 use serde::Serialize;
 
-use self::hash::HashOf;
+use self::hash::HashInput;
 use self::map::ShardMap;
 use self::view::{Shard, ShardName, ShardView};
 use crate::data::{CustomPart, SortedMap};
@@ -41,7 +41,7 @@ choices! {
 
 /// Where a client may retry a request that got no reply.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
-pub enum Retries {
+pub enum RetryPolicy {
     /// At the same server, because another one would execute the request again.
     #[default]
     SameServer,
@@ -63,7 +63,7 @@ pub trait CustomRouter: Send + Sync {
 pub struct ClientRouter {
     options: RoutingOptions,
     /// How this client hashes keys.
-    hashed: HashOf,
+    hashed: HashInput,
     map: Arc<ShardMap>,
     /// The index within a shard of the server that gets the next request, modulo the shard's size. If `sites` is set,
     /// this is the client's site instead.
@@ -71,7 +71,7 @@ pub struct ClientRouter {
     /// The preferred server of each shard, which overrides `next`. Only used if there are several shards.
     #[serde(skip_serializing_if = "SortedMap::is_empty")]
     kept: SortedMap<ShardName, NodeId>,
-    retries: Retries,
+    retries: RetryPolicy,
     /// Whether the next request should go to the server that responded last.
     #[serde(skip)]
     follows_responder: bool,
@@ -89,7 +89,13 @@ pub struct ClientRouter {
 impl ClientRouter {
     /// Creates a router. Its first request goes to the server with index `first` in the shard, modulo the number of
     /// servers.
-    pub fn new(options: RoutingOptions, hashed: HashOf, map: Arc<ShardMap>, first: u32, retries: Retries) -> Self {
+    pub fn new(
+        options: RoutingOptions,
+        hashed: HashInput,
+        map: Arc<ShardMap>,
+        first: u32,
+        retries: RetryPolicy,
+    ) -> Self {
         Self {
             options,
             hashed,
@@ -134,7 +140,7 @@ impl ClientRouter {
             if nodes.is_empty() { shard.clone() } else { Shard { nodes: nodes.into(), ..shard.clone() } }
         });
         let view = ShardView { epoch: view.epoch, shards: shards.collect() };
-        self.map = Arc::new(self.map.of(view.into()));
+        self.map = Arc::new(self.map.with_view(view.into()));
 
         if self.sites.is_some() {
             // A server's site is its node number, modulo the number of sites.
@@ -159,7 +165,7 @@ impl ClientRouter {
     pub fn install(&mut self, view: &Arc<ShardView>) -> bool {
         let is_newer = view.epoch > self.map.view().epoch;
         if is_newer {
-            self.map = Arc::new(self.map.of(view.clone()));
+            self.map = Arc::new(self.map.with_view(view.clone()));
         }
         is_newer
     }
@@ -211,18 +217,18 @@ impl ClientRouter {
 
     /// Whether the choice of servers is independent of responses and timeouts.
     pub fn has_fixed_targets(&self) -> bool {
-        self.retries == Retries::SameServer && self.options != RoutingOptions::Leader
+        self.retries == RetryPolicy::SameServer && self.options != RoutingOptions::Leader
     }
 
-    /// Returns the server for a retry after `unresponsive` has not replied: the next server if [`Retries`] allows it,
+    /// Returns the server for a retry after `unresponsive` has not replied: the next server if [`RetryPolicy`] allows it,
     /// and otherwise the same server.
     ///
-    /// `is_named` says that the user chose the server explicitly. Only [`Retries::Anywhere`] overrides that choice.
+    /// `is_named` says that the user chose the server explicitly. Only [`RetryPolicy::Anywhere`] overrides that choice.
     pub fn retry_target(&self, unresponsive: NodeId, is_named: bool, is_write: bool) -> NodeId {
         let may_change = match self.retries {
-            Retries::Anywhere => true,
-            Retries::ReadsAnywhere => !is_write && !is_named,
-            Retries::SameServer => !is_named && self.options == RoutingOptions::Leader,
+            RetryPolicy::Anywhere => true,
+            RetryPolicy::ReadsAnywhere => !is_write && !is_named,
+            RetryPolicy::SameServer => !is_named && self.options == RoutingOptions::Leader,
         };
         if may_change { self.successor(unresponsive) } else { unresponsive }
     }
@@ -238,10 +244,10 @@ impl ClientRouter {
     /// server.
     pub fn on_give_up(&mut self, unresponsive: NodeId) {
         let moves_on = match self.retries {
-            Retries::ReadsAnywhere => true,
-            Retries::SameServer => self.options == RoutingOptions::Leader,
+            RetryPolicy::ReadsAnywhere => true,
+            RetryPolicy::SameServer => self.options == RoutingOptions::Leader,
             // Each retry has already moved on to the next server.
-            Retries::Anywhere => false,
+            RetryPolicy::Anywhere => false,
         };
         if moves_on {
             self.prefer(self.successor(unresponsive));

@@ -9,20 +9,20 @@ use core::fmt::Debug;
 
 use crate::data::SortedMap;
 use crate::model::{
-    AnyMachine, KVSOperation, KVSResponse, Key, KeyEntry, StateMachine, Stored, VectorClock, Versioned,
+    AnyMachine, KVSOperation, KVSResponse, Key, KeyEntry, StateMachine, StoredCrdt, VectorClock, Versioned,
 };
 
 /// The storage of a replica whose values are CRDTs.
 pub trait MergedValues: Any + Debug {
     /// Returns the state of a key.
-    fn get(&self, key: &Key) -> Option<&Stored>;
+    fn get(&self, key: &Key) -> Option<&StoredCrdt>;
 
     /// Iterates over all entries in key order, deleted keys included.
-    fn iter(&self) -> Box<dyn Iterator<Item = (&Key, &Stored)> + '_>;
+    fn iter(&self) -> Box<dyn Iterator<Item = (&Key, &StoredCrdt)> + '_>;
 
     /// Iterates over the entries that all replicas should agree on. Skips tombstones that expire, because replicas drop
     /// them at different times.
-    fn visible(&self) -> Box<dyn Iterator<Item = (&Key, &Stored)> + '_>;
+    fn visible(&self) -> Box<dyn Iterator<Item = (&Key, &StoredCrdt)> + '_>;
 }
 
 /// A read-only reference to a server's storage, with the same queries for each kind of storage.
@@ -49,7 +49,7 @@ impl<'a> StorageRef<'a> {
             KVSOperation::Get(key) => self.read(key),
             KVSOperation::MGet(keys) => self.read_several(keys),
             KVSOperation::GetAll => KVSResponse::All { shard: "all".into(), epoch: 1, items: self.all() },
-            KVSOperation::Exists(key) => KVSResponse::Exists(self.holds(key)),
+            KVSOperation::Exists(key) => KVSResponse::Exists(self.contains_key(key)),
             KVSOperation::ListKeys => KVSResponse::Keys(self.keys().into()),
             KVSOperation::Size => KVSResponse::Size(self.keys().len() as u64),
             _ => KVSResponse::UNSUPPORTED,
@@ -60,26 +60,26 @@ impl<'a> StorageRef<'a> {
     pub fn read(self, key: &Key) -> KVSResponse {
         match self {
             Self::Machine(_) => {
-                let KeyEntry { values, context, .. } = self.kept(key);
+                let KeyEntry { values, context, .. } = self.entry(key);
                 KVSResponse::GetResult { values, context }
             }
-            Self::Lattice(store) => store.get(key).map_or_else(KVSResponse::nothing, Stored::read),
+            Self::Lattice(store) => store.get(key).map_or_else(KVSResponse::nothing, StoredCrdt::read),
             Self::Versioned(store) => store.get(key).cloned().map_or_else(KVSResponse::nothing, KVSResponse::GetAt),
         }
     }
 
     /// Reads several keys.
     pub fn read_several(self, keys: &[Key]) -> KVSResponse {
-        KVSResponse::Items(keys.iter().map(|key| self.kept(key)).collect())
+        KVSResponse::Items(keys.iter().map(|key| self.entry(key)).collect())
     }
 
     /// Returns the entries of all keys that have a value.
     pub fn all(self) -> Arc<[KeyEntry]> {
-        self.keys().iter().map(|key| self.kept(key)).filter(|entry| !entry.values.is_empty()).collect()
+        self.keys().iter().map(|key| self.entry(key)).filter(|entry| !entry.values.is_empty()).collect()
     }
 
     /// Returns the entry that a read of `key` gets. If the key is absent, the entry has no values.
-    pub fn kept(self, key: &Key) -> KeyEntry {
+    pub fn entry(self, key: &Key) -> KeyEntry {
         let value = match self {
             Self::Machine(machine) => machine.value(key),
             Self::Versioned(store) => store.get(key).map(|versioned| versioned.value.clone()),
@@ -87,9 +87,9 @@ impl<'a> StorageRef<'a> {
                 let stored = store.get(key);
                 return KeyEntry {
                     key: key.clone(),
-                    values: stored.map(Stored::values).unwrap_or_default(),
-                    context: stored.map(Stored::context).unwrap_or_default(),
-                    version: stored.and_then(Stored::version),
+                    values: stored.map(StoredCrdt::values).unwrap_or_default(),
+                    context: stored.map(StoredCrdt::context).unwrap_or_default(),
+                    version: stored.and_then(StoredCrdt::version),
                 };
             }
         };
@@ -104,7 +104,7 @@ impl<'a> StorageRef<'a> {
     /// Returns the keys that have a value, as text: `x = 1`, or `x = {1, 2}`.
     pub fn lines(self) -> Vec<String> {
         match self {
-            Self::Machine(machine) => machine.keys().iter().filter_map(|key| machine.line(key)).collect(),
+            Self::Machine(machine) => machine.keys().iter().filter_map(|key| machine.describe_key(key)).collect(),
             Self::Versioned(store) => store.iter().map(|(key, versioned)| format!("{key} = {versioned}")).collect(),
             Self::Lattice(store) => store
                 .iter()
@@ -116,7 +116,7 @@ impl<'a> StorageRef<'a> {
     }
 
     /// Whether the key is stored. In a lattice store, this includes deleted keys that still have a tombstone.
-    pub fn holds(self, key: &Key) -> bool {
+    pub fn contains_key(self, key: &Key) -> bool {
         match self {
             Self::Machine(machine) => machine.value(key).is_some(),
             Self::Lattice(store) => store.get(key).is_some(),

@@ -6,7 +6,7 @@ use alloc::vec::Vec;
 use super::{ClusterConfig, Node};
 use crate::client::{ClientNode, ServerTransactions};
 use crate::process::{NodeId, Server};
-use crate::routing::hash::HashOf;
+use crate::routing::hash::HashInput;
 use crate::routing::map::{Placement, ShardMap};
 use crate::routing::view::{Shard, ShardName, ShardView};
 use crate::routing::{ClientRouter, RoutingOptions};
@@ -25,7 +25,7 @@ impl ClusterConfig {
             servers.push(create(id));
         }
 
-        let map = Arc::new(self.first_map());
+        let map = Arc::new(self.initial_shard_map());
         if self.has_fixed_shards() {
             servers = servers.into_iter().map(|server| server.in_fixed_shard(map.clone())).collect();
         }
@@ -38,7 +38,7 @@ impl ClusterConfig {
 
     /// Creates one more client. Its first request goes to the server with index `index`, modulo the number of servers.
     pub fn new_client(&self, index: u32) -> ClientNode {
-        self.build_client(index, &Arc::new(self.first_map()))
+        self.build_client(index, &Arc::new(self.initial_shard_map()))
     }
 
     fn build_client(&self, index: u32, map: &Arc<ShardMap>) -> ClientNode {
@@ -57,9 +57,9 @@ impl ClusterConfig {
     fn build_router(&self, client_index: u32, map: &Arc<ShardMap>) -> ClientRouter {
         // Spares aren't in the initial map, but they may become members later, so the client has to know them, too.
         let needs_all_servers = self.membership().spares.is_some() && !self.has_groups();
-        let map = if needs_all_servers { Arc::new(single_shard_map(self.asked_ids())) } else { map.clone() };
+        let map = if needs_all_servers { Arc::new(single_shard_map(self.entry_points())) } else { map.clone() };
 
-        let hashed = self.sharding.as_ref().map_or(HashOf::Bytes, |shards| shards.hashed);
+        let hashed = self.sharding.as_ref().map_or(HashInput::Bytes, |shards| shards.hashed);
         let router = ClientRouter::new(self.routing, hashed, map, client_index, self.protocol.retries())
             .with_custom(self.custom.router.clone())
             .with_proxy(self.proxy());
@@ -70,16 +70,16 @@ impl ClusterConfig {
     }
 
     /// Returns the initial shard map. In an unsharded store, all servers except the spares form a single shard.
-    pub fn first_map(&self) -> ShardMap {
+    pub fn initial_shard_map(&self) -> ShardMap {
         let Some(shards) = &self.sharding else {
             let non_members = self.membership().spares.unwrap_or(0) + self.timestamp_server_count();
             let members = self.servers.saturating_sub(non_members);
-            return single_shard_map(self.asked_ids().filter(|server| server.0 < members));
+            return single_shard_map(self.entry_points().filter(|server| server.0 < members));
         };
 
         // With a proxy, clients contact only the proxy, but the map must list the servers behind it.
         let servers: Vec<NodeId> =
-            if self.proxy().is_some() { self.server_ids().collect() } else { self.asked_ids().collect() };
+            if self.proxy().is_some() { self.server_ids().collect() } else { self.entry_points().collect() };
         let initial_shards = (0..shards.shards).filter_map(|index| {
             let name = ShardName::new(&shards.name(index))?;
             let nodes = servers.iter().copied().filter(|&server| self.shard_index(server) == Some(index)).collect();

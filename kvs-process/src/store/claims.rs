@@ -221,7 +221,7 @@ impl Claim {
     }
 
     /// Returns the claims of a store that keeps a replicated log on disk, and uses the given read mode.
-    pub fn of_log(reads: ReadMode) -> Vec<Self> {
+    pub fn for_replicated_log(reads: ReadMode) -> Vec<Self> {
         let durability = Self::new(Guarantee::Durability, &[Fault::Wipe]);
         match reads {
             ReadMode::Log | ReadMode::ReadIndex => {
@@ -257,7 +257,7 @@ impl ClusterConfig {
     }
 
     /// Returns the claims of the store that no other of its claims implies.
-    pub fn own_claims(&self) -> Vec<Claim> {
+    pub fn strongest_claims(&self) -> Vec<Claim> {
         let claims = self.claims();
         let implied: SortedSet<Guarantee> =
             claims.iter().flat_map(|claim| claim.guarantee.implied()).copied().collect();
@@ -275,8 +275,8 @@ impl ClusterConfig {
     /// list.
     pub fn promise(&self) -> String {
         let info = self.info();
-        let claims = self.own_claims();
-        let has_default_claims = claims == self.with_defaults().own_claims();
+        let claims = self.strongest_claims();
+        let has_default_claims = claims == self.with_defaults().strongest_claims();
         if has_default_claims && self.has_default_protocol() && !info.promise.is_empty() {
             return info.promise.into();
         }

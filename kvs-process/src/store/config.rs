@@ -150,13 +150,13 @@ impl ClusterConfig {
     }
 
     /// Whether the store supports operations of this kind.
-    pub fn takes(&self, kind: OperationKind) -> bool {
+    pub fn supports(&self, kind: OperationKind) -> bool {
         self.operations().contains(kind)
     }
 
     /// Whether the store serves clients at all. A protocol that only elects a leader doesn't.
     pub fn has_clients(&self) -> bool {
-        self.takes(OperationKind::PutAndGet)
+        self.supports(OperationKind::PutAndGet)
     }
 
     /// Returns the message kinds that the value type and the protocol declare.
@@ -182,8 +182,8 @@ impl ClusterConfig {
     /// Whether each key has one plain value, which any put replaces.
     pub fn has_plain_values(&self) -> bool {
         self.values.merging().is_none()
-            && !self.takes(OperationKind::Command)
-            && !self.takes(OperationKind::ConditionalPut)
+            && !self.supports(OperationKind::Command)
+            && !self.supports(OperationKind::ConditionalPut)
             && !self.clients_run_transactions()
     }
 
@@ -220,7 +220,7 @@ impl ClusterConfig {
 
     /// Whether the replicas act as a single copy of the data, because each request goes through a quorum or a shared
     /// log.
-    pub fn is_one_copy(&self) -> bool {
+    pub fn acts_as_one_copy(&self) -> bool {
         matches!(self.replication(), Replication::Quorums { .. } | Replication::Log { .. })
     }
 
@@ -243,7 +243,7 @@ impl ClusterConfig {
 
     /// Whether the store supports transactions, no matter whether clients or servers coordinate them.
     pub fn has_transactions(&self) -> bool {
-        self.takes(OperationKind::Transaction)
+        self.supports(OperationKind::Transaction)
     }
 
     /// Whether clients run transactions, with timestamps from the [timestamp server](Self::timestamp_server).

@@ -40,11 +40,11 @@ impl fmt::Display for ClaimChange {
 impl ClusterConfig {
     /// Returns how the guarantees change if this configuration is replaced by `other`. Omits guarantees that a stronger
     /// guarantee implies.
-    pub fn changes_of_claims(&self, other: &Self) -> Vec<ClaimChange> {
+    pub fn claim_changes(&self, other: &Self) -> Vec<ClaimChange> {
         let old_claims = self.claims();
         let new_claims = other.claims();
         let guarantees: SortedSet<Guarantee> =
-            self.own_claims().into_iter().chain(other.own_claims()).map(|claim| claim.guarantee).collect();
+            self.strongest_claims().into_iter().chain(other.strongest_claims()).map(|claim| claim.guarantee).collect();
 
         let mut changes = Vec::new();
         let mut implied_by_gains = Vec::new();

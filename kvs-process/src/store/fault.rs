@@ -150,10 +150,10 @@ impl Faults {
     pub const NONE: Self = Self(0);
     /// The kinds that a search can inject.
     pub const INJECTABLE: Self =
-        Self::of(&Fault::ALL).without(&[Fault::Tie, Fault::LostMemory, Fault::DamagedDisk, Fault::LostShard]);
+        Self::new(&Fault::ALL).without(&[Fault::Tie, Fault::LostMemory, Fault::DamagedDisk, Fault::LostShard]);
 
     /// Returns the set of these kinds.
-    pub const fn of(mut faults: &[Fault]) -> Self {
+    pub const fn new(mut faults: &[Fault]) -> Self {
         let mut bits = 0;
         // A `const fn` can't use a `for` loop.
         while let [fault, rest @ ..] = faults {
@@ -166,13 +166,13 @@ impl Faults {
     /// Returns the set with these kinds added.
     #[must_use]
     pub const fn with(self, faults: &[Fault]) -> Self {
-        Self(self.0 | Self::of(faults).0)
+        Self(self.0 | Self::new(faults).0)
     }
 
     /// Returns the set with these kinds removed.
     #[must_use]
     pub const fn without(self, faults: &[Fault]) -> Self {
-        Self(self.0 & !Self::of(faults).0)
+        Self(self.0 & !Self::new(faults).0)
     }
 
     /// Returns the kinds that are in this set, but not in `other`.

@@ -69,7 +69,7 @@ impl Figure {
     }
 
     /// Returns the figure that best illustrates how the given store works.
-    pub fn of(config: &ClusterConfig) -> Self {
+    pub fn default_for(config: &ClusterConfig) -> Self {
         if config.has_transactions() {
             return Self::Lanes;
         }

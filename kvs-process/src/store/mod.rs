@@ -53,7 +53,7 @@ pub use figure::Figure;
 pub use given_names::GivenNames;
 pub use named::{Store, StoreInfo};
 pub use names::{Names, outside_of_quotes};
-pub use node::{Node, Work};
+pub use node::{Node, WorkKind};
 pub use options::DistinctOptions;
 pub use part::{MenuEntry, PartNames};
 pub use process::{NamedInvariant, ProcessOptions, ProcessProtocol, StateCheck, broken_invariant};

@@ -131,7 +131,7 @@ impl Store {
         let mut config = self.config();
         let mut given = DistinctOptions::default();
         for (name, value) in options {
-            given.take(name, value)?;
+            given.record(name, value)?;
             match config.set(name, value) {
                 Err(OptionError::Unknown { name, .. }) => {
                     let available = config.options().map(|(option, _)| option.name).collect();

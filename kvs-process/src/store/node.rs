@@ -22,7 +22,7 @@ pub enum Node {
 /// The kind of work that a message causes for its receiver. [`LoadOptions`](crate::store::LoadOptions) sets how long
 /// each kind takes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Work {
+pub enum WorkKind {
     /// Handling the message takes no time.
     None,
     /// A client's request.
@@ -41,11 +41,11 @@ impl Node {
     }
 
     /// Returns the kind of work that a message causes for this node.
-    pub fn work(&self, message: &Message) -> Work {
+    pub fn work(&self, message: &Message) -> WorkKind {
         match self {
-            Self::Client(_) => Work::None,
-            Self::Server(_) if message.as_request().is_some() => Work::Request,
-            Self::Server(_) => Work::Message,
+            Self::Client(_) => WorkKind::None,
+            Self::Server(_) if message.as_request().is_some() => WorkKind::Request,
+            Self::Server(_) => WorkKind::Message,
         }
     }
 

@@ -10,7 +10,7 @@ use alloc::vec::Vec;
 use super::component::sharding::ShardingOptions;
 use super::{CausalityTracking, ClusterConfig, ConflictResolution, GivenNames, OptionError, Replication, Shards};
 use crate::data::SortedMap;
-use crate::options::{CLUSTER, Needs, OptionSpec, OptionValue, Options, Setting, switched_off};
+use crate::options::{CLUSTER, Needs, OptionSpec, OptionType, OptionValue, Options, switched_off};
 use crate::process::Mark;
 use crate::routing::RoutingOptions;
 use crate::routing::map::Placement;
@@ -221,7 +221,7 @@ impl ClusterConfig {
             Needs::MovingKeys => !self.has_fixed_shards(),
             Needs::SingleCopy => has_shared_server && self.replication() == Replication::None,
             Needs::SeveralCopies => self.replication() != Replication::None,
-            Needs::Journal => has_shared_server && !self.is_one_copy(),
+            Needs::Journal => has_shared_server && !self.acts_as_one_copy(),
             Needs::SharedServer => has_shared_server,
             Needs::MergedValues => self.values.merging().is_some(),
             Needs::Timestamps => self.conflict_resolution() == Some(ConflictResolution::Timestamp),
@@ -296,7 +296,7 @@ pub struct DistinctOptions(SortedMap<String, String>);
 
 impl DistinctOptions {
     /// Records an option. Fails if the same name was recorded before, ignoring case.
-    pub fn take(&mut self, name: &str, value: &str) -> Result<(), OptionError> {
+    pub fn record(&mut self, name: &str, value: &str) -> Result<(), OptionError> {
         /// Names and values are truncated to this length, because error messages quote them.
         const CHARS_MAX: usize = 40;
 

@@ -25,5 +25,5 @@ pub struct MenuEntry {
     /// The name of the part's Rust type.
     pub type_name: &'static str,
     /// A one-sentence description of the part.
-    pub about: &'static str,
+    pub description: &'static str,
 }

@@ -19,7 +19,9 @@ use crate::message::Codec;
 use crate::model::{KeyValue, OperationKinds, StateMachine};
 use crate::options::{OptionSpec, OptionValue, Options};
 use crate::process::{Capabilities, NodeId, Process, Server};
-use crate::store::invariant::{Checked, ClusterView, ConsensusInvariants, Facts, Invariant, InvariantList, Violated};
+use crate::store::invariant::{
+    ClusterView, ConsensusInvariants, Invariant, InvariantList, InvariantResult, InvariantViolation, RunFacts,
+};
 use crate::store::{AnyProtocol, Testability};
 use crate::time::Span;
 
@@ -45,7 +47,7 @@ pub struct NamedInvariant<P> {
 
 impl<P> NamedInvariant<P> {
     /// Checks the invariant on the given servers.
-    pub fn check(&self, servers: &[&P]) -> Checked {
+    pub fn check(&self, servers: &[&P]) -> InvariantResult {
         (self.condition)(servers).or_else(|why| broken_invariant(self.name, &why))
     }
 }
@@ -58,12 +60,12 @@ impl<P> Clone for NamedInvariant<P> {
 }
 
 /// Reports that an invariant of a user's process doesn't hold.
-pub fn broken_invariant(name: &'static str, why: &str) -> Checked {
-    Err(Violated {
+pub fn broken_invariant(name: &'static str, why: &str) -> InvariantResult {
+    Err(InvariantViolation {
         name,
         node: None,
-        what: format!("the invariant \"{name}\" is broken: {why}"),
-        has_users_words: true,
+        description: format!("the invariant \"{name}\" is broken: {why}"),
+        is_user_written: true,
     })
 }
 
@@ -236,7 +238,7 @@ impl<P> Clone for ProcessInvariants<P> {
 }
 
 impl<P: 'static> Invariant for ProcessInvariants<P> {
-    fn after_step(&mut self, cluster: &dyn ClusterView, _facts: &Facts) -> Checked {
+    fn after_step(&mut self, cluster: &dyn ClusterView, _facts: &RunFacts) -> InvariantResult {
         let up: Vec<&P> = self.servers.clone().filter_map(|node| cluster.node(NodeId(node)).get()).collect();
         self.invariants.iter().try_for_each(|invariant| invariant.check(&up))
     }

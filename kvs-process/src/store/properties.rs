@@ -119,7 +119,7 @@ pub struct Vocabulary {
     /// The marks that a server records when it starts with a damaged disk, and needs other servers to recover.
     pub damage_marks: &'static [Mark],
     /// The marks that figures omit, because the messages already show the same information.
-    pub plain_marks: &'static [Mark],
+    pub redundant_marks: &'static [Mark],
     /// The figure that best illustrates the protocol.
     pub figure: Figure,
 }

@@ -17,7 +17,7 @@ use crate::model::{OperationKind, OperationKinds};
 use crate::options::{OptionSpec, Options};
 use crate::process::{NodeId, Server};
 use crate::replication::majority;
-use crate::routing::Retries;
+use crate::routing::RetryPolicy;
 use crate::store::invariant::{ClusterView, InvariantList};
 use crate::store::{Membership, Replication, Testability, Vocabulary};
 
@@ -96,14 +96,14 @@ pub trait StoreProtocol: Options + Boxable {
 
     /// Whether a restarted server recovers its values from its own disk, without help from other servers.
     fn recovers_values(&self, config: &ClusterConfig) -> bool {
-        !config.is_one_copy() && (config.server.journal || !self.has_server_options())
+        !config.acts_as_one_copy() && (config.server.journal || !self.has_server_options())
     }
 
     /// Returns where clients may retry a request.
-    fn retries(&self) -> Retries {
+    fn retries(&self) -> RetryPolicy {
         match self.replication() {
-            Replication::Log { .. } => Retries::Anywhere,
-            _ => Retries::SameServer,
+            Replication::Log { .. } => RetryPolicy::Anywhere,
+            _ => RetryPolicy::SameServer,
         }
     }
 

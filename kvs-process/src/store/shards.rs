@@ -3,7 +3,7 @@
 use alloc::string::String;
 
 use crate::options::{CLUSTER, Needs, SAFETY, options};
-use crate::routing::hash::HashOf;
+use crate::routing::hash::HashInput;
 use crate::store::component::group::MoveRules;
 use crate::store::component::sharding::ShardingOptions;
 
@@ -26,7 +26,7 @@ options! {
         /// How clients hash a key. Bytes: they hash only the key's bytes, as the servers do. Text: they add an end
         /// mark, as some libraries do, so they can contact the wrong shard.
         #[option(SAFETY.named("client-hash", "Clients hash"))]
-        pub hashed: HashOf = HashOf::Bytes,
+        pub hashed: HashInput = HashInput::Bytes,
         /// The options of sharded servers.
         pub options: ShardingOptions = ShardingOptions::default(),
         /// The rules for moving keys, if the servers of each shard agree on an order.

@@ -57,7 +57,7 @@ impl ClusterConfig {
 
     /// Returns the servers that clients contact by default: the proxies if there are any, or else the servers that
     /// store values.
-    pub fn asked_ids(&self) -> impl Iterator<Item = NodeId> + '_ {
+    pub fn entry_points(&self) -> impl Iterator<Item = NodeId> + '_ {
         let has_proxies =
             self.proxy().is_some() || (self.membership().nodes_without_copies > 0 && self.has_role(Role::Proxy));
         self.server_ids().filter(move |server| match self.role(*server) {
@@ -112,7 +112,7 @@ impl ClusterConfig {
 
     /// Returns a server's home shard: the shard that it serves whenever it is a member. A spare has a home shard even
     /// before it joins.
-    pub fn home(&self, server: NodeId) -> Option<ShardName> {
+    pub fn home_shard(&self, server: NodeId) -> Option<ShardName> {
         if self.timestamp_server() == Some(server) {
             return None;
         }

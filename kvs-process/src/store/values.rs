@@ -9,7 +9,7 @@ use alloc::vec::Vec;
 use super::{Claim, ClusterConfig, OptionError, Vocabulary};
 use crate::client::ClientNode;
 use crate::data::{Boxable, Boxed};
-use crate::model::{KeyValue, MachineState, OperationKinds, Stored, Workload};
+use crate::model::{KeyValue, MachineState, OperationKinds, StoredCrdt, Workload};
 use crate::options::Options;
 use crate::process::{NodeId, Server};
 
@@ -83,7 +83,7 @@ pub enum InitialState {
     /// The state of the machine that executes all requests.
     Machine(MachineState),
     /// The CRDT value that each key starts with.
-    Crdt(Stored),
+    Crdt(StoredCrdt),
 }
 
 /// How replicas merge two values of a key.

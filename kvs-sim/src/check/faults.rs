@@ -9,7 +9,7 @@ use kvs_process::model::Key;
 use kvs_process::process::NodeId;
 use kvs_process::routing::map::ShardMap;
 use kvs_process::store::{ClusterConfig, Fault, Role};
-use kvs_process::time::{Span, go_alike};
+use kvs_process::time::{Span, is_drift_tolerable};
 
 use super::run::CheckedRun;
 use crate::world::World;
@@ -36,7 +36,7 @@ impl CheckedRun<'_> {
                 Input::Clock { offset_us, .. } if *offset_us != 0 => Fault::Skew,
                 Input::ClockSpeed { node, percent } => {
                     clock_speeds.insert(*node, *percent);
-                    if go_alike(clock_speeds.values().copied()) {
+                    if is_drift_tolerable(clock_speeds.values().copied()) {
                         continue;
                     }
                     Fault::Drift
@@ -103,7 +103,7 @@ impl CheckedRun<'_> {
             self.has_call_past_router(initial_map)
         } else {
             // If the servers act as a single copy, it doesn't matter which of them a client asks.
-            !self.config.is_one_copy() && self.has_client_with_several_servers()
+            !self.config.acts_as_one_copy() && self.has_client_with_several_servers()
         }
     }
 

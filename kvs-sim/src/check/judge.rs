@@ -8,7 +8,7 @@ use alloc::string::String;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use kvs_check::causal::{Notion, SessionGuarantee};
+use kvs_check::causal::{CausalNotion, SessionGuarantee};
 use kvs_check::store::Semantics;
 use kvs_check::transactions::IsolationLevel;
 use kvs_check::{Budget, Undecided, Verdict};
@@ -72,8 +72,8 @@ pub struct Judge {
 impl Judge {
     /// Creates a judge for a run that has not begun.
     pub fn new(config: &ClusterConfig) -> Self {
-        let initial_map = Arc::new(config.first_map());
-        let is_atomic = config.takes(OperationKind::Command);
+        let initial_map = Arc::new(config.initial_shard_map());
+        let is_atomic = config.supports(OperationKind::Command);
         Self {
             claims: config.claims(),
             events_read: 0,
@@ -141,9 +141,9 @@ impl Judge {
     fn thorough_verdict(&mut self, guarantee: Guarantee, run: &CheckedRun<'_>, budget: Budget) -> Verdict<Proof> {
         let verdict = self.verdict(guarantee, run, budget);
         let notion = match guarantee {
-            Guarantee::CausalConsistency => Notion::Consistency,
-            Guarantee::CausalConvergence => Notion::Convergence,
-            Guarantee::CausalMemory => Notion::Memory,
+            Guarantee::CausalConsistency => CausalNotion::Consistency,
+            Guarantee::CausalConvergence => CausalNotion::Convergence,
+            Guarantee::CausalMemory => CausalNotion::Memory,
             _ => return verdict,
         };
         if verdict != Verdict::Holds || !self.sessions.supports_all_operations {
@@ -175,11 +175,11 @@ impl Judge {
                 continue;
             }
             match self.verdict(guarantee, run, budget) {
-                Verdict::Broken(proof) => return Some(Violation::proven(Property::Claim(guarantee), proof)),
+                Verdict::Broken(proof) => return Some(Violation::from_proof(Property::Claim(guarantee), proof)),
                 Verdict::Holds => implied.extend(guarantee.implied().iter().copied()),
                 Verdict::Undecided(why) => {
                     self.undecided.push((guarantee, why));
-                    if why.is_for_lack_of_budget() {
+                    if why.is_out_of_budget() {
                         self.out_of_budget.push(guarantee);
                     }
                 }
@@ -215,9 +215,9 @@ impl Judge {
             Guarantee::Linearizability => self.history.judge(budget).map(|found| Proof::not_linearizable(&found)),
             Guarantee::SnapshotReads => judge_snapshot_reads(run, budget),
             Guarantee::SequentialConsistency => self.judge_sequential(run, budget),
-            Guarantee::CausalConvergence => self.sessions.find_causal_violation(Notion::Convergence, budget),
-            Guarantee::CausalConsistency => self.sessions.find_causal_violation(Notion::Consistency, budget),
-            Guarantee::CausalMemory => self.sessions.find_causal_violation(Notion::Memory, budget),
+            Guarantee::CausalConvergence => self.sessions.find_causal_violation(CausalNotion::Convergence, budget),
+            Guarantee::CausalConsistency => self.sessions.find_causal_violation(CausalNotion::Consistency, budget),
+            Guarantee::CausalMemory => self.sessions.find_causal_violation(CausalNotion::Memory, budget),
             Guarantee::ReadYourWrites => self.sessions.judge_session(SessionGuarantee::ReadYourWrites),
             Guarantee::MonotonicReads => self.sessions.judge_session(SessionGuarantee::MonotonicReads),
             Guarantee::MonotonicWrites => self.sessions.judge_session(SessionGuarantee::MonotonicWrites),
@@ -330,7 +330,7 @@ pub(crate) fn can_judge(guarantee: Guarantee, config: &ClusterConfig) -> bool {
     }
 
     // Even if the states of replicas can't be compared, the clients' reads of keys show whether they converge.
-    let has_independent_replicas = config.shard_size().unwrap_or(config.servers) > 1 && !config.is_one_copy();
+    let has_independent_replicas = config.shard_size().unwrap_or(config.servers) > 1 && !config.acts_as_one_copy();
     has_independent_replicas && Guarantee::Linearizability.applies_to(config)
 }
 

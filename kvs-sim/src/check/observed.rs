@@ -30,11 +30,11 @@ pub(crate) struct ObservedTransaction<'a> {
     /// The commit timestamp, if a reply has revealed it to the client.
     pub(crate) timestamp: Option<Timestamp>,
     /// Its writes, and its reads that were answered, in order.
-    pub(crate) accesses: Vec<Access<'a>>,
+    pub(crate) accesses: Vec<ObservedAccess<'a>>,
 }
 
 /// A read or a write of a transaction.
-pub(crate) struct Access<'a> {
+pub(crate) struct ObservedAccess<'a> {
     /// The operation, as an index into the history.
     pub(crate) operation: usize,
     pub(crate) is_write: bool,
@@ -112,7 +112,7 @@ impl<'a> ObservedTransaction<'a> {
 
     fn on_call(&mut self, operation: usize, op: &'a KVSOperation, is_open: bool) {
         self.operations.push(operation);
-        let write = |key, value| Access { operation, is_write: true, key, value, timestamp: None };
+        let write = |key, value| ObservedAccess { operation, is_write: true, key, value, timestamp: None };
         match op {
             KVSOperation::Put(key, value) => self.accesses.push(write(key, Some(value))),
             KVSOperation::Delete(key) => self.accesses.push(write(key, None)),
@@ -132,7 +132,7 @@ impl<'a> ObservedTransaction<'a> {
             return;
         }
 
-        let read = |key, value, timestamp| Access { operation, is_write: false, key, value, timestamp };
+        let read = |key, value, timestamp| ObservedAccess { operation, is_write: false, key, value, timestamp };
         match (outcome, op) {
             (Outcome::Ok(KVSResponse::GetAt(found)), KVSOperation::Get(key)) => {
                 self.accesses.push(read(key, Some(&found.value), Some(found.version.number)));
@@ -145,12 +145,12 @@ impl<'a> ObservedTransaction<'a> {
         }
     }
 
-    pub(crate) fn last_write(&self, key: &Key) -> Option<&Access<'a>> {
+    pub(crate) fn last_write(&self, key: &Key) -> Option<&ObservedAccess<'a>> {
         self.accesses.iter().rfind(|access| access.is_write && access.key == key)
     }
 
     /// Returns the transaction's reads of a key, up to its own first write of that key.
-    pub(crate) fn external_reads(&self, key: &Key) -> impl Iterator<Item = &Access<'a>> {
+    pub(crate) fn external_reads(&self, key: &Key) -> impl Iterator<Item = &ObservedAccess<'a>> {
         self.accesses.iter().filter(move |access| access.key == key).take_while(|access| !access.is_write)
     }
 }

@@ -7,7 +7,7 @@ use kvs_check::{Budget, Verdict};
 use super::{CheckedRun, Judge, Proof};
 use crate::Runner;
 use crate::schedule::{
-    ExpectedVerdict, Interpreter, LineError, Problem, RunLimits, Schedule, ScheduleOutcome, Statement,
+    ExpectedVerdict, Interpreter, LineError, LineProblem, RunLimits, Schedule, ScheduleOutcome, Statement,
 };
 use crate::world::Observer;
 
@@ -29,13 +29,13 @@ pub fn play_lines(
     observer: &mut dyn Observer,
     after_line: &mut dyn FnMut(&Statement, &Runner),
 ) -> ScheduleOutcome {
-    let mut interpreter = Interpreter::new(schedule, observer).within(limits);
+    let mut interpreter = Interpreter::new(schedule, observer).with_limits(limits);
     let mut judge = Judge::new(&schedule.config);
     let mut verdicts_checked = 0;
     let mut first_mismatch = None;
 
-    while let Some(line) = interpreter.line()
-        && interpreter.next_line(observer)
+    while let Some(line) = interpreter.peek_line()
+        && interpreter.execute_next_line(observer)
     {
         if let Statement::Set { .. } = line.statement {
             // Changing an option can change what the store claims.
@@ -67,7 +67,7 @@ fn check_verdict(expected: &ExpectedVerdict, judge: &mut Judge, runner: &Runner)
 
     let word = if expected.holds { "holds" } else { "broken" };
     let expected_words = format!("{} {word}", expected.guarantee.name());
-    Some(LineError { line: expected.line, problem: Problem::Expected { expected: expected_words, found } })
+    Some(LineError { line: expected.line, problem: LineProblem::Expected { expected: expected_words, found } })
 }
 
 /// Describes the actual verdict, if it differs from the expected one.

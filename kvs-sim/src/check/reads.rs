@@ -15,7 +15,7 @@ use super::{CheckedRun, Proof};
 use crate::{Input, Operation};
 
 /// How long servers may take to recover from faults and to spread a write, before their replies have to agree.
-pub const RECOVERY: Span = Span::from_secs(5);
+pub const RECOVERY_TIME: Span = Span::from_secs(5);
 
 /// Checks that all late reads of a key return the same values, and that a confirmed write hasn't just vanished.
 pub(super) fn convergence(run: &CheckedRun<'_>) -> Verdict<Proof> {
@@ -30,7 +30,7 @@ pub(super) fn convergence(run: &CheckedRun<'_>) -> Verdict<Proof> {
     let broken = |what, operations| {
         Verdict::Broken(Proof {
             operations,
-            what: format!("{what}, {RECOVERY} after the last write and the last fault"),
+            what: format!("{what}, {RECOVERY_TIME} after the last write and the last fault"),
         })
     };
     for read in &reads {
@@ -44,7 +44,7 @@ pub(super) fn convergence(run: &CheckedRun<'_>) -> Verdict<Proof> {
     Verdict::Holds
 }
 
-/// A read that began at least [`RECOVERY`] after the last fault and the last write of its key.
+/// A read that began at least [`RECOVERY_TIME`] after the last fault and the last write of its key.
 struct LateRead<'a> {
     index: usize,
     key: &'a Key,
@@ -58,7 +58,7 @@ fn late_read<'a>(run: &CheckedRun<'a>, index: usize, faults_ended: Time) -> Opti
     let Outcome::Ok(reply) = &run.ended(index)?.outcome else { return None };
     let values = reply.values()?;
 
-    let is_long_before = |time| time + RECOVERY <= read.called;
+    let is_long_before = |time| time + RECOVERY_TIME <= read.called;
     let mut writes = run.operations().iter().rev().filter(|other| other.op().writes(key));
     let is_late = is_long_before(faults_ended)
         && writes.all(|write| write.ended.as_ref().is_some_and(|ended| is_long_before(ended.at)));

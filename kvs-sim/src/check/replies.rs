@@ -1,7 +1,7 @@
 //! Checks the replies of stores that hold a single set or counter instead of keys.
 //!
 //! A read may reflect any update that was sent before the read ended. It must reflect the updates that were confirmed
-//! at least [`SPREADING`] before it began, unless a fault has kept the servers from exchanging messages.
+//! at least [`SPREADING_TIME`] before it began, unless a fault has kept the servers from exchanging messages.
 
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -18,7 +18,7 @@ use crate::{Input, Operation};
 
 /// How long a write may take to appear at other servers, if nothing keeps them from exchanging messages. Jepsen's
 /// tests wait for as long before their last reads.
-pub(crate) const SPREADING: Span = Span::from_secs(10);
+pub(crate) const SPREADING_TIME: Span = Span::from_secs(10);
 
 /// A wrong reply to a read of a set or a counter.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -60,7 +60,7 @@ impl WrongRead {
         let values = response.values()?;
 
         let updates = possible_updates(operations, read.called, ended);
-        let spreading_began = Time::from_us(read.called.as_us().saturating_sub(SPREADING.as_us()));
+        let spreading_began = Time::from_us(read.called.as_us().saturating_sub(SPREADING_TIME.as_us()));
         match model {
             ObjectModel::Set => check_set(index, values, &updates, spreading_began),
             ObjectModel::Counter => check_counter(index, values, &updates, spreading_began),
@@ -114,7 +114,7 @@ fn possible_updates(operations: &[Operation], read_called: Time, read_ended: Tim
             continue;
         }
         let Some((_, value)) = operation.op().as_update() else { continue };
-        let is_required = successful_reply(operation).is_some_and(|(at, _)| at + SPREADING <= read_called);
+        let is_required = successful_reply(operation).is_some_and(|(at, _)| at + SPREADING_TIME <= read_called);
         updates.push(PossibleUpdate { index, value, is_required });
     }
     updates

@@ -9,7 +9,7 @@ use kvs_process::time::Time;
 
 use crate::edit::Rerun;
 use crate::world::{MessageStatus, Moment, World};
-use crate::{Ended, History, HistoryEvent, Input, Operation, Runner};
+use crate::{History, HistoryEvent, Input, Operation, OperationEnd, Runner};
 
 /// A run up to its current moment.
 #[derive(Clone, Copy)]
@@ -66,7 +66,7 @@ impl<'a> CheckedRun<'a> {
     }
 
     /// Returns how an operation ended, if it has ended by now.
-    pub fn ended(&self, index: usize) -> Option<&'a Ended> {
+    pub fn ended(&self, index: usize) -> Option<&'a OperationEnd> {
         // Comparing times also includes an operation that returns later within the current instant. That makes no
         // difference to the callers.
         let ended = self.history.operations().get(index)?.ended.as_ref()?;

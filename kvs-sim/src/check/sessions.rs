@@ -7,9 +7,9 @@
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use kvs_check::causal::{BadPattern, CausalHistory, Notion, SessionGuarantee};
+use kvs_check::causal::{BadPattern, CausalHistory, CausalNotion, SessionGuarantee};
 use kvs_check::model::{StoreModel, StoreOp};
-use kvs_check::numbers::{Numbers, number};
+use kvs_check::numbers::{Numbering, number};
 use kvs_check::sequential::SequentialConsistency;
 use kvs_check::{Budget, Verdict};
 use kvs_process::data::SortedMap;
@@ -37,9 +37,9 @@ pub(super) struct SessionChecks {
     deletes_only_known_values: bool,
     /// Whether a read of several keys must include the dependencies of everything that it returns.
     has_causally_closed_reads: bool,
-    keys: Numbers<Key>,
-    values: Numbers<Value>,
-    sessions: Numbers<ClientId>,
+    keys: Numbering<Key>,
+    values: Numbering<Value>,
+    sessions: Numbering<ClientId>,
     causal: CausalHistory,
     sequential: SequentialConsistency<StoreModel>,
     /// The cached verdict of `sequential`. Each call and each return clears it.
@@ -56,13 +56,13 @@ impl SessionChecks {
     pub(super) fn new(config: &ClusterConfig, initial_map: Arc<ShardMap>) -> Self {
         let may_evict = config.values.evicts();
         Self {
-            supports_all_operations: !may_evict && !config.takes(OperationKind::ConditionalPut),
-            is_atomic: config.takes(OperationKind::Command),
+            supports_all_operations: !may_evict && !config.supports(OperationKind::ConditionalPut),
+            is_atomic: config.supports(OperationKind::Command),
             deletes_only_known_values: config.causality_tracking() == Some(CausalityTracking::Dots),
             has_causally_closed_reads: config.causality_tracking() == Some(CausalityTracking::Dependencies),
-            keys: Numbers::new(),
-            values: Numbers::new(),
-            sessions: Numbers::new(),
+            keys: Numbering::new(),
+            values: Numbering::new(),
+            sessions: Numbering::new(),
             causal: CausalHistory::default(),
             sequential: SequentialConsistency::new(StoreModel { has_one_key: true }),
             sequential_verdict: None,
@@ -78,19 +78,19 @@ impl SessionChecks {
             if let Input::View { view, .. } = input
                 && self.maps.get(&view.epoch).is_none_or(|known| **known.view() != *view)
             {
-                self.maps.insert(view.epoch, initial_map.of(Arc::new(view.clone())).into());
+                self.maps.insert(view.epoch, initial_map.with_view(Arc::new(view.clone())).into());
             }
         }
     }
 
     /// Looks for violations of causal consistency, fast enough to run after every reply. It misses violations that
     /// depend on which delete a read has seen.
-    pub(super) fn find_causal_violation(&self, notion: Notion, budget: Budget) -> Verdict<Proof> {
+    pub(super) fn find_causal_violation(&self, notion: CausalNotion, budget: Budget) -> Verdict<Proof> {
         self.with_proof(self.causal.find_patterns(notion, budget))
     }
 
     /// Judges causal consistency completely. This is too slow to run after every reply.
-    pub(super) fn judge_causal(&self, notion: Notion, budget: Budget) -> Verdict<Proof> {
+    pub(super) fn judge_causal(&self, notion: CausalNotion, budget: Budget) -> Verdict<Proof> {
         self.with_proof(self.causal.judge(notion, budget))
     }
 

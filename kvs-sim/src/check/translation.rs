@@ -28,7 +28,7 @@ pub(super) fn translate_call<B: Commands>(op: &OperationOf<B>) -> StoreOp {
     let value = |value: &Value| id(value.as_str());
     match op {
         OperationOf::Put(key, put) => access(key, Observed::Anything, Modification::Put(value(put))),
-        OperationOf::PutFor(key, put, _) => access(key, Observed::Anything, Modification::PutFor(value(put))),
+        OperationOf::PutFor(key, put, _) => access(key, Observed::Anything, Modification::PutExpiring(value(put))),
         OperationOf::PutIf(key, put, expected) => {
             StoreOp::put_at(id(key.as_str()), value(put), translate_version(*expected), None)
         }

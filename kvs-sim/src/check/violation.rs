@@ -57,28 +57,28 @@ pub struct Violation {
     pub what: String,
     /// Whether the description comes from a user's code. If so, a word such as `n2` may be the user's data, so reports
     /// must not replace it with the name of a node.
-    pub has_users_words: bool,
+    pub is_user_written: bool,
 }
 
 impl Violation {
     /// Creates a violation that belongs to no single node, and needs no operation as evidence.
     pub fn new(property: Property, what: String) -> Self {
-        Self { property, node: None, operations: Vec::new(), what, has_users_words: false }
+        Self { property, node: None, operations: Vec::new(), what, is_user_written: false }
     }
 
     /// Like [`Self::new`], for the invariant with this name.
-    pub fn of_invariant(name: &'static str, what: String) -> Self {
+    pub fn invariant(name: &'static str, what: String) -> Self {
         Self::new(Property::Invariant(name), what)
     }
 
     /// Like [`Self::of_invariant`], with a description that a user's code has written.
-    pub fn in_users_words(name: &'static str, what: String) -> Self {
-        Self { has_users_words: true, ..Self::of_invariant(name, what) }
+    pub fn user_written(name: &'static str, what: String) -> Self {
+        Self { is_user_written: true, ..Self::invariant(name, what) }
     }
 
     /// Creates the violation of a guarantee.
-    pub fn proven(property: Property, Proof { operations, what }: Proof) -> Self {
-        Self { property, node: None, operations, what, has_users_words: false }
+    pub fn from_proof(property: Property, Proof { operations, what }: Proof) -> Self {
+        Self { property, node: None, operations, what, is_user_written: false }
     }
 
     /// Returns the [name](Property::name) of the property.
@@ -88,7 +88,7 @@ impl Violation {
 
     /// Whether two violations, possibly from different runs, are the same failure. They must have the same name, and
     /// panics must also have the same source location.
-    pub fn is_like(&self, other: &Self) -> bool {
+    pub fn is_same_failure(&self, other: &Self) -> bool {
         self.name() == other.name() && self.panic_location() == other.panic_location()
     }
 

@@ -22,9 +22,9 @@ mod traffic;
 
 pub use self::options::with_options;
 pub use self::paced::PacedScript;
-pub(crate) use self::paced::{Cue, PacedStep, paced_script, play_paced};
+pub(crate) use self::paced::{PacedCue, PacedStep, paced_script, play_paced};
 pub use self::renumber::renumbered;
 pub(crate) use self::rerun::Rerun;
-pub(crate) use self::script::{events, play, script};
-pub(crate) use self::step::{OperationRef, Step, is_open};
+pub(crate) use self::script::{count_events, play_script, transcribe_run};
+pub(crate) use self::step::{OperationRef, ScriptStep, is_open_traffic};
 pub(crate) use self::traffic::without_traffic;

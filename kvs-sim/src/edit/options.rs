@@ -100,7 +100,7 @@ fn copy_inputs(recording: &Recording, changed: &ClusterConfig, new_id: Renumberi
             continue;
         }
         let Some(input) = renumbered(input, new_id) else { continue };
-        if sim.foresee(&input).is_ok() {
+        if sim.dry_run(&input).is_ok() {
             copy.record(*at, input);
         }
     }

@@ -18,8 +18,8 @@ use serde::{Deserialize, Serialize};
 
 use super::renumber::{renumber_pattern, renumber_step};
 use super::rerun::Rerun;
-use super::script::script;
-use super::step::Step;
+use super::script::transcribe_run;
+use super::step::ScriptStep;
 use crate::world::{Moment, Observer, World};
 use crate::{Fate, Input, Operation, Pattern, Recording};
 
@@ -36,9 +36,9 @@ impl PacedScript {
         for mut paced in paced_script(recording, until) {
             // Duplicating or releasing a message counts as sending it. Take that send out of the preceding wait, or the
             // step would wait for its own effect.
-            if let Cue::Input { step, .. } = &paced.cue
+            if let PacedCue::Input { step, .. } = &paced.cue
                 && matches!(step.input, Input::Message { fate: Fate::Duplicate | Fate::Release, .. })
-                && let Some(PacedStep { gap, cue: Cue::Sent { nth, .. } }) = steps.last_mut()
+                && let Some(PacedStep { gap, cue: PacedCue::Sent { nth, .. } }) = steps.last_mut()
             {
                 *nth -= 1;
                 if *nth == 0 {
@@ -62,15 +62,15 @@ impl PacedScript {
 pub(crate) struct PacedStep {
     /// The time since the previous step.
     pub(crate) gap: Span,
-    pub(crate) cue: Cue,
+    pub(crate) cue: PacedCue,
 }
 
 /// What a step of a paced script does.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(crate) enum Cue {
+pub(crate) enum PacedCue {
     /// Applies an input once the gap has passed.
     Input {
-        step: Step,
+        step: ScriptStep,
         /// Whether the input is a request that was refused or got no reply. Shrinking tries to remove such requests.
         is_unanswered: bool,
     },
@@ -88,23 +88,23 @@ pub(crate) fn paced_script(recording: &Recording, until: Time) -> Vec<PacedStep>
     let mut term = None;
     while let Some(patterns) = step_and_collect_messages(&mut run, until) {
         let at = run.world().moment();
-        sent.extend(patterns.into_iter().map(|pattern| SentMessage { at, pattern }));
+        sent.extend(patterns.into_iter().map(|pattern| OriginalMessage { at, pattern }));
         if let Some((new_term, leader)) = newer_leader(run.world(), &recording.config, term) {
-            timeline.push((at, Cue::Election(leader)));
+            timeline.push((at, PacedCue::Election(leader)));
             term = Some(new_term);
         }
     }
 
     // Pair each call with its operation, in order, to find out whether the call was answered.
     let mut unpaired: Vec<&Operation> = run.operations().iter().collect();
-    for step in script(recording, until) {
+    for step in transcribe_run(recording, until) {
         let mut is_unanswered = false;
         if matches!(step.input, Input::Call { .. }) {
             let index = unpaired.iter().position(|operation| step.is_call_of(operation));
             let operation = index.map(|index| unpaired.remove(index));
             is_unanswered = !operation.is_some_and(Operation::is_answered);
         }
-        timeline.push((step.at, Cue::Input { step, is_unanswered }));
+        timeline.push((step.at, PacedCue::Input { step, is_unanswered }));
     }
 
     timeline.sort_by_key(|(at, _)| *at);
@@ -112,18 +112,18 @@ pub(crate) fn paced_script(recording: &Recording, until: Time) -> Vec<PacedStep>
 }
 
 /// A message that one server has sent to another in the original run.
-struct SentMessage {
+struct OriginalMessage {
     at: Moment,
     pattern: Pattern,
 }
 
 /// Converts moments to gaps. An input that came right after a message was sent waits for that message instead.
-fn to_relative_steps(timeline: Vec<(Moment, Cue)>, sent: &[SentMessage]) -> Vec<PacedStep> {
+fn to_relative_steps(timeline: Vec<(Moment, PacedCue)>, sent: &[OriginalMessage]) -> Vec<PacedStep> {
     let mut steps = Vec::new();
     let mut previous = Moment::default();
     for (at, cue) in timeline {
         let mut gap = at.time.since(previous.time);
-        if let Cue::Input { step, .. } = &cue
+        if let PacedCue::Input { step, .. } = &cue
             && let Some(trigger) = message_trigger(step, previous, sent)
         {
             steps.push(PacedStep { gap, cue: trigger });
@@ -137,7 +137,7 @@ fn to_relative_steps(timeline: Vec<(Moment, Cue)>, sent: &[SentMessage]) -> Vec<
 
 /// Returns a cue that waits for the message that was sent at the very moment of `step`, if there is such a message.
 /// Only messages after `previous`, the moment of the previous step, are considered.
-fn message_trigger(step: &Step, previous: Moment, sent: &[SentMessage]) -> Option<Cue> {
+fn message_trigger(step: &ScriptStep, previous: Moment, sent: &[OriginalMessage]) -> Option<PacedCue> {
     let start = sent.partition_point(|message| message.at <= previous);
     let end = sent.partition_point(|message| message.at <= step.at);
     let recent = &sent[start..end];
@@ -146,7 +146,7 @@ fn message_trigger(step: &Step, previous: Moment, sent: &[SentMessage]) -> Optio
     let can_trigger = |pattern: &Pattern| step.message.as_ref().is_none_or(|target| target.pattern == *pattern);
     let trigger = recent.iter().find(|message| message.at == step.at && can_trigger(&message.pattern))?;
     let nth = recent.iter().filter(|message| message.pattern == trigger.pattern).count();
-    Some(Cue::Sent { pattern: trigger.pattern.clone(), nth })
+    Some(PacedCue::Sent { pattern: trigger.pattern.clone(), nth })
 }
 
 /// Plays `steps` in a new run up to `until`. Skips impossible inputs, and stops if an election or message never comes.
@@ -160,9 +160,9 @@ pub(crate) fn play_paced(steps: &[PacedStep], config: &ClusterConfig, seed: u64,
     };
     for PacedStep { gap, cue } in steps {
         let flow = match cue {
-            Cue::Election(original_winner) => playback.wait_for_election(*original_winner),
-            Cue::Sent { pattern, nth } => playback.wait_for_messages(pattern, *nth),
-            Cue::Input { step, .. } => playback.apply_after(*gap, step),
+            PacedCue::Election(original_winner) => playback.wait_for_election(*original_winner),
+            PacedCue::Sent { pattern, nth } => playback.wait_for_messages(pattern, *nth),
+            PacedCue::Input { step, .. } => playback.apply_after(*gap, step),
         };
         if flow.is_break() {
             break;
@@ -221,7 +221,7 @@ impl PacedPlayback<'_> {
         ControlFlow::Continue(())
     }
 
-    fn apply_after(&mut self, gap: Span, step: &Step) -> ControlFlow<()> {
+    fn apply_after(&mut self, gap: Span, step: &ScriptStep) -> ControlFlow<()> {
         let due = self.run.world().now() + gap;
         if due > self.until || self.run.is_cut_short() {
             return ControlFlow::Break(());
@@ -286,7 +286,7 @@ fn step_and_collect_messages(run: &mut Rerun, until: Time) -> Option<Vec<Pattern
 struct PeerMessages(Vec<Pattern>);
 
 impl Observer for PeerMessages {
-    fn saw(&mut self, _now: Time, event: WorldEvent<'_>) {
+    fn on_event(&mut self, _now: Time, event: WorldEvent<'_>) {
         if let WorldEvent::Sent { from, to, message: message @ Message::Peer(_), .. } = event {
             self.0.push(Pattern { kind: Some(message.kind().into()), from: Some(from), to: Some(to) });
         }

@@ -10,7 +10,7 @@ use kvs_process::message::Call;
 use kvs_process::process::NodeId;
 use kvs_process::routing::view::Shard;
 
-use super::step::Step;
+use super::step::ScriptStep;
 use crate::{Input, Links, Pattern};
 
 /// Maps a node to its ID in the other cluster, or to `None` if it doesn't exist there.
@@ -77,7 +77,7 @@ pub(super) fn renumber_pattern(pattern: &mut Pattern, new_id: Renumbering<'_>) -
 }
 
 /// Translates the input of a step, and the description of its message. Returns `None` if either can't be translated.
-pub(super) fn renumber_step(mut step: Step, new_id: Renumbering<'_>) -> Option<Step> {
+pub(super) fn renumber_step(mut step: ScriptStep, new_id: Renumbering<'_>) -> Option<ScriptStep> {
     step.input = renumbered(&step.input, new_id)?;
     if let Some(message) = &mut step.message {
         renumber_pattern(&mut message.pattern, new_id)?;

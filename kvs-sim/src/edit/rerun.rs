@@ -13,7 +13,7 @@ use kvs_process::model::Outcome;
 use kvs_process::routing::view::ShardView;
 use kvs_process::time::{Span, Time};
 
-use super::step::{MessageRef, OperationRef, OperationSource, Step, is_open};
+use super::step::{MessageRef, OperationRef, OperationSource, ScriptStep, is_open_traffic};
 use crate::world::{Moment, Observer, World};
 use crate::{HistoryEvent, Input, Operation, Recording, Runner};
 
@@ -32,7 +32,7 @@ pub(crate) struct Rerun {
     /// The operations of each source, as indices into the history.
     by_source: SortedMap<OperationSource, Vec<usize>>,
     /// For each operation in the history, the reference that identifies it in other runs.
-    pub(crate) references: Vec<OperationRef>,
+    pub(crate) operation_refs: Vec<OperationRef>,
     /// How far this run lags behind the original, because of the time it has spent waiting.
     pub(super) delay: Span,
     /// How long a step waits for the replies that preceded it.
@@ -48,7 +48,7 @@ impl Rerun {
         Self {
             runner: Runner::new(recording, &mut ()),
             by_source: SortedMap::new(),
-            references: Vec::new(),
+            operation_refs: Vec::new(),
             delay: Span::ZERO,
             reply_timeout,
             events_max,
@@ -65,10 +65,14 @@ impl Rerun {
     ///
     /// `ended` collects the operations that have ended since the last input. They are moved into the next step, which
     /// will wait for them.
-    pub(crate) fn transcribe(&mut self, ended: &mut Vec<OperationRef>, observer: &mut dyn Observer) -> Option<Step> {
+    pub(crate) fn transcribe(
+        &mut self,
+        ended: &mut Vec<OperationRef>,
+        observer: &mut dyn Observer,
+    ) -> Option<ScriptStep> {
         let step = self.runner.next_input().map(|(at, input)| {
             let message = if let Input::Message { id, .. } = input { MessageRef::new(id, self.world()) } else { None };
-            Step { at, input, after: core::mem::take(ended), message }
+            ScriptStep { at, input, after: core::mem::take(ended), message }
         });
 
         let known_events = self.runner.history().events().len();
@@ -76,14 +80,14 @@ impl Rerun {
         self.index_operations();
         for event in &self.runner.history().events()[known_events..] {
             if let HistoryEvent::Returned(index) = event {
-                ended.push(self.references[*index]);
+                ended.push(self.operation_refs[*index]);
             }
         }
         step
     }
 
     /// Applies the input of a step now, unless it is impossible in this run.
-    pub(crate) fn apply(&mut self, step: &Step) {
+    pub(crate) fn apply(&mut self, step: &ScriptStep) {
         let input = match (&step.input, &step.message) {
             (Input::Message { id, fate }, Some(message)) => {
                 let Some(found) = message.best_match(*id, *fate, self.world()) else { return };
@@ -126,7 +130,7 @@ impl Rerun {
 
     /// Applies a step as soon as the message to which it refers, if any, is in flight. Skips the step if no message of
     /// that type is sent within [`MESSAGE_TIMEOUT`]. The time spent waiting is added to the delay.
-    pub(super) fn apply_when_ready(&mut self, step: &Step) {
+    pub(super) fn apply_when_ready(&mut self, step: &ScriptStep) {
         if let Input::Message { id, fate } = step.input
             && let Some(message) = &step.message
         {
@@ -153,12 +157,12 @@ impl Rerun {
 
     /// Assigns references to the operations that have begun since the last call.
     fn index_operations(&mut self) {
-        while let Some(operation) = self.runner.history().operations().get(self.references.len()) {
-            let source = OperationSource { client: operation.client(), is_open_traffic: is_open(operation) };
+        while let Some(operation) = self.runner.history().operations().get(self.operation_refs.len()) {
+            let source = OperationSource { client: operation.client(), is_open_traffic: is_open_traffic(operation) };
             let indices = self.by_source.entry(source).or_default();
             let reference = OperationRef { source, nth: indices.len() };
-            indices.push(self.references.len());
-            self.references.push(reference);
+            indices.push(self.operation_refs.len());
+            self.operation_refs.push(reference);
         }
     }
 
@@ -167,7 +171,7 @@ impl Rerun {
         let world = self.world();
         world.events() >= self.events_max
             || world.moment().events > self.burst_max
-            || world.waiting() > self.burst_max as usize
+            || world.pending_event_count() > self.burst_max as usize
     }
 
     pub(crate) fn world(&self) -> &World {
@@ -179,13 +183,13 @@ impl Rerun {
     }
 
     /// Returns the index of an operation in this run's history, or `None` if the operation has not begun.
-    pub(crate) fn index(&self, operation: OperationRef) -> Option<usize> {
+    pub(crate) fn history_index(&self, operation: OperationRef) -> Option<usize> {
         self.by_source.get(&operation.source)?.get(operation.nth).copied()
     }
 
     /// Returns the outcome of an operation in this run, or `None` if the operation has not ended.
     pub(crate) fn outcome(&self, operation: OperationRef) -> Option<&Outcome> {
-        self.operations()[self.index(operation)?].ended.as_ref().map(|ended| &ended.outcome)
+        self.operations()[self.history_index(operation)?].ended.as_ref().map(|ended| &ended.outcome)
     }
 
     pub(super) fn into_recording(self) -> Recording {

@@ -9,14 +9,14 @@ use kvs_process::store::ClusterConfig;
 use kvs_process::time::Time;
 
 use super::rerun::Rerun;
-use super::step::Step;
+use super::step::ScriptStep;
 use crate::{Input, Recording};
 
 /// Transcribes the inputs of a run up to `until`. No step waits for a reply, so any of them can be removed.
 ///
 /// A busy client queues new calls. The step of such a call gets the moment at which the client actually begins it, so
 /// that its timing doesn't change when an earlier call is removed.
-pub(crate) fn script(recording: &Recording, until: Time) -> Vec<Step> {
+pub(crate) fn transcribe_run(recording: &Recording, until: Time) -> Vec<ScriptStep> {
     let mut run = Rerun::guarded(recording.clone());
     let mut steps = Vec::new();
     let mut queued_calls = Vec::new();
@@ -32,7 +32,7 @@ pub(crate) fn script(recording: &Recording, until: Time) -> Vec<Step> {
         for operation in &run.operations()[already_begun..] {
             if let Some(index) = queued_calls.iter().position(|step| step.is_call_of(operation)) {
                 let call = queued_calls.remove(index);
-                steps.push(Step { at: run.world().moment(), ..call });
+                steps.push(ScriptStep { at: run.world().moment(), ..call });
             }
         }
     }
@@ -50,7 +50,7 @@ pub(crate) fn script(recording: &Recording, until: Time) -> Vec<Step> {
 ///
 /// A step that refers to a message waits briefly for the message to be sent. Steps that are impossible in the new run
 /// are skipped.
-pub(crate) fn play(steps: &[Step], config: &ClusterConfig, seed: u64) -> Recording {
+pub(crate) fn play_script(steps: &[ScriptStep], config: &ClusterConfig, seed: u64) -> Recording {
     let mut run = Rerun::guarded(Recording::new(config.clone(), seed));
     for step in steps {
         run.advance(step.at, &step.after);
@@ -63,7 +63,7 @@ pub(crate) fn play(steps: &[Step], config: &ClusterConfig, seed: u64) -> Recordi
 }
 
 /// Counts the events of a run up to `until`, or up to the point at which the run is stopped for having too many.
-pub(crate) fn events(recording: &Recording, until: Time) -> u64 {
+pub(crate) fn count_events(recording: &Recording, until: Time) -> u64 {
     let mut run = Rerun::guarded(recording.clone());
     while run.step(until.into()) {}
     run.world().events()

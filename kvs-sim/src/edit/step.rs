@@ -16,7 +16,7 @@ use crate::{Fate, Input, Operation, Pattern};
 
 /// An input, with the context that is needed to repeat it in a different run.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(crate) struct Step {
+pub(crate) struct ScriptStep {
     /// The moment of the input in the original run.
     pub(crate) at: Moment,
     pub(crate) input: Input,
@@ -28,7 +28,7 @@ pub(crate) struct Step {
     pub(crate) message: Option<MessageRef>,
 }
 
-impl Step {
+impl ScriptStep {
     /// Whether this step is a call with the same client and the same request as `operation`.
     pub(super) fn is_call_of(&self, operation: &Operation) -> bool {
         let Input::Call { client, call } = &self.input else { return false };
@@ -51,7 +51,7 @@ impl MessageRef {
     /// Describes the message with this ID. Returns `None` if it is not in flight.
     pub(super) fn new(id: Sequence, world: &World) -> Option<Self> {
         let (.., envelope) = world.in_flight().into_iter().find(|(other, ..)| *other == id)?;
-        let pattern = Pattern::of(envelope);
+        let pattern = Pattern::from_envelope(envelope);
         let index = pattern.find(world).iter().position(|(other, _)| *other == id)? as u64;
         Some(Self { pattern, index, summary: envelope.message.to_string() })
     }
@@ -66,7 +66,7 @@ impl MessageRef {
         let mut best = None;
         for (index, (id, status, envelope)) in (0..).zip(candidates) {
             let accepts_fate = match status {
-                MessageStatus::Travelling(_) => fate != Fate::Release,
+                MessageStatus::Traveling(_) => fate != Fate::Release,
                 MessageStatus::Held => fate != Fate::Hold,
                 MessageStatus::Parked => false,
             };
@@ -123,6 +123,6 @@ pub(super) struct OperationSource {
 }
 
 /// Whether an operation belongs to open-loop traffic, in which clients send requests without waiting for replies.
-pub(crate) fn is_open(operation: &Operation) -> bool {
+pub(crate) fn is_open_traffic(operation: &Operation) -> bool {
     operation.id.client.session >= ClientId::FIRST_OPEN_SESSION
 }

@@ -16,7 +16,7 @@ use kvs_process::store::ClusterConfig;
 use kvs_process::store::invariant::WorldEvent;
 use kvs_process::time::Time;
 
-use super::step::is_open;
+use super::step::is_open_traffic;
 use crate::world::{Moment, Observer};
 use crate::{Input, Recording, Replay, Runner};
 
@@ -48,7 +48,7 @@ fn insert_open_loop_calls(inputs: &mut Vec<(Moment, Input)>, recording: &Recordi
     // For each additional client, the time at which its last call ends.
     let mut busy_until = vec![Time::ZERO; CLIENTS_MAX.saturating_sub(config.clients) as usize];
 
-    for operation in runner.history().operations().iter().filter(|operation| is_open(operation)) {
+    for operation in runner.history().operations().iter().filter(|operation| is_open_traffic(operation)) {
         let idle_client = (first_extra_id..).zip(&mut busy_until).find(|(_, end)| **end <= operation.called);
         let Some((client, end)) = idle_client else { continue };
         *end = operation.ended.as_ref().map_or(Time::MAX, |ended| ended.at);
@@ -67,7 +67,7 @@ fn insert_open_loop_calls(inputs: &mut Vec<(Moment, Input)>, recording: &Recordi
 struct FirstServers(SortedMap<RequestId, NodeId>);
 
 impl Observer for FirstServers {
-    fn saw(&mut self, _: Time, event: WorldEvent<'_>) {
+    fn on_event(&mut self, _: Time, event: WorldEvent<'_>) {
         if let WorldEvent::Delivered { to, message, .. } = event
             && let Some(request) = message.as_request()
         {
@@ -96,7 +96,7 @@ fn inputs_with_closed_loop_calls(recording: &Recording, until: Time) -> Vec<(Mom
         // The calls take the place of the timer event that has just generated them, so they go before that event.
         let Moment { time, events } = replay.moment();
         let at = Moment { time, events: events.saturating_sub(1) };
-        for call in replay.sim().calls_of_traffic(&traffic.requests) {
+        for call in replay.sim().inputs_for_traffic(&traffic.requests) {
             inputs.push((at, call));
         }
     }
@@ -112,12 +112,12 @@ struct TrafficRequests {
 }
 
 impl Observer for TrafficRequests {
-    fn saw(&mut self, _: Time, event: WorldEvent<'_>) {
+    fn on_event(&mut self, _: Time, event: WorldEvent<'_>) {
         match event {
             WorldEvent::Fired { node, timer } if timer.get() == Some(&ClientTimer::NextRequest) => {
                 self.client = Some(node);
             }
-            WorldEvent::Told { node, message: Message::Called(request) } if self.client == Some(node) => {
+            WorldEvent::ToOutside { node, message: Message::Called(request) } if self.client == Some(node) => {
                 self.requests.push(request.clone());
             }
             _ => {}

@@ -9,7 +9,7 @@ use kvs_process::model::Outcome;
 use kvs_process::store::{Guarantee, Names};
 use kvs_process::time::Time;
 
-use super::{RunCheck, first_found};
+use super::{RunCheck, replay_checked};
 use crate::check::explain::Explanation;
 use crate::check::{Anomaly, AnomalyKind, Proof, Property, Violation, last_answer};
 use crate::schedule::{Line, Schedule, Statement};
@@ -25,7 +25,7 @@ pub struct Counterexample {
     /// When the violation was detected.
     pub at: Time,
     /// The operations that prove the violation, in the order of their calls. They are stored because a replay would
-    /// give different ones if the store isn't deterministic. [`Counterexample::of_anomaly`] leaves this empty.
+    /// give different ones if the store isn't deterministic. [`Counterexample::from_anomaly`] leaves this empty.
     pub evidence: Vec<Operation>,
 }
 
@@ -42,10 +42,10 @@ impl Counterexample {
     }
 
     /// Creates a counterexample from an anomaly, whether or not the store claims the guarantee that it breaks.
-    pub fn of_anomaly(recording: &Recording, anomaly: &Anomaly) -> Self {
+    pub fn from_anomaly(recording: &Recording, anomaly: &Anomaly) -> Self {
         let what = format!("{} is broken", anomaly.guarantee.title());
         let proof = Proof { operations: anomaly.operations.clone(), what };
-        let violation = Violation::proven(Property::Goal(anomaly.guarantee), proof);
+        let violation = Violation::from_proof(Property::Goal(anomaly.guarantee), proof);
         Self { violation, recording: recording.clone(), at: anomaly.at, evidence: Vec::new() }
     }
 
@@ -60,7 +60,7 @@ impl Counterexample {
 
         // The run may also violate an invariant that the search didn't check. The schedule must expect that, too.
         let mut check = RunCheck::for_invariants(&self.recording.config);
-        if let Some(found) = first_found(&mut check, &self.recording, self.at) {
+        if let Some(found) = replay_checked(&mut check, &self.recording, self.at) {
             add(Statement::ExpectViolation(found.violation.name().into()));
         }
         schedule
@@ -96,7 +96,7 @@ impl Counterexample {
     /// Says what happened to clients, if a guarantee is broken. Otherwise describes the violation.
     pub fn outcome(&self) -> String {
         let outline = self.anomaly().and_then(|anomaly| Explanation::outline(&self.recording, &anomaly));
-        outline.map_or_else(|| self.what(), |outline| outline.outcome())
+        outline.map_or_else(|| self.summary(), |outline| outline.outcome())
     }
 
     /// Describes the violation in full: the name of the property, what happened, and a line for each operation of the
@@ -104,10 +104,10 @@ impl Counterexample {
     pub fn describe(&self) -> String {
         let mut text = match self.violation.property {
             // The description of a stall already names the request that is stuck.
-            Property::Progress => return self.what(),
-            Property::Invariant(name) => format!("invariant \"{name}\" is violated: {}", self.what()),
+            Property::Progress => return self.summary(),
+            Property::Invariant(name) => format!("invariant \"{name}\" is violated: {}", self.summary()),
             Property::Claim(guarantee) | Property::Goal(guarantee) => {
-                format!("not {}: {}", guarantee.title().to_lowercase(), self.what())
+                format!("not {}: {}", guarantee.title().to_lowercase(), self.summary())
             }
         };
 
@@ -125,10 +125,10 @@ impl Counterexample {
     }
 
     /// Describes the violation briefly, usually in one sentence, with node names instead of IDs.
-    pub fn what(&self) -> String {
+    pub fn summary(&self) -> String {
         let names = Names::new(&self.recording.config);
         let what = match &self.violation {
-            Violation { has_users_words: true, what, .. } => names.replace_debug_ids(what),
+            Violation { is_user_written: true, what, .. } => names.replace_debug_ids(what),
             Violation { node: Some(_), what, .. } => names.replace_ids(what),
             Violation { what, .. } => what.clone(),
         };

@@ -12,7 +12,7 @@ use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 use core::fmt;
 
-use kvs_process::model::{BrokenLaw, ByReading, CustomOp, Flaw, KVSOperation, Key, Law, Merge, Stored};
+use kvs_process::model::{BrokenLaw, ByReading, CustomOp, Flaw, KVSOperation, Key, Law, Merge, StoredCrdt};
 use kvs_process::process::NodeId;
 use kvs_process::random::Random;
 use kvs_process::status::StorageRef;
@@ -32,7 +32,7 @@ const THOROUGH_STATES: usize = 40;
 /// update.
 pub fn use_crdt(
     config: &mut ClusterConfig,
-    initial: Stored,
+    initial: StoredCrdt,
     request: impl Fn(&mut Random<'_>) -> KVSOperation + Send + Sync + 'static,
 ) {
     config.values = AnyValueType::new(InitialState::Crdt(initial));
@@ -44,7 +44,7 @@ pub fn use_crdt(
 #[derive(Default)]
 struct CrdtChecks {
     /// The last checked value of each key at each replica, so that unchanged values can be skipped cheaply.
-    checked: BTreeMap<(NodeId, Key), Stored>,
+    checked: BTreeMap<(NodeId, Key), StoredCrdt>,
     samples: BTreeMap<Key, StateSample>,
     earlier_states: BTreeMap<(NodeId, Key), EarlierStates>,
 }
@@ -58,11 +58,11 @@ impl CustomCheck for CrdtChecks {
                 continue;
             }
 
-            if let Some(Flaw { name, mut what }) = stored.flaw() {
+            if let Some(Flaw { name, description: mut what }) = stored.flaw() {
                 if name == Flaw::INVARIANT {
                     what += &state_line(key, stored, runner);
                 }
-                return Err(Violation { node: Some(node), ..Violation::in_users_words(name, what) });
+                return Err(Violation { node: Some(node), ..Violation::user_written(name, what) });
             }
             self.samples.entry(key.clone()).or_default().add(stored)?;
             if !may_have_forgotten(runner) {
@@ -91,7 +91,7 @@ struct EarlierStates {
 
 impl EarlierStates {
     /// Adds a state, and checks it against one earlier state. Successive calls rotate through the earlier states.
-    fn add(&mut self, stored: &Stored) -> Result<(), Violation> {
+    fn add(&mut self, stored: &StoredCrdt) -> Result<(), Violation> {
         let new = HashedState::new(ByReading(stored.clone()));
         self.count += 1;
         if let Some(index) = self.count.checked_rem(self.states.len()) {
@@ -100,7 +100,7 @@ impl EarlierStates {
             if let Some(BrokenLaw { results, .. }) = broken {
                 let states = format!("\n  old       = {old:?}\n  new       = {new:?}\n  old ⊔ new = {:?}", results[0]);
                 let what = format!("a late copy of a replica's old state changes its new one{states}");
-                return Err(Violation::of_invariant(Law::Inflation.name(), what));
+                return Err(Violation::invariant(Law::Inflation.name(), what));
             }
         }
 
@@ -124,7 +124,7 @@ struct StateSample {
 
 impl StateSample {
     /// Adds a state, and checks the laws with it.
-    fn add(&mut self, stored: &Stored) -> Result<(), Violation> {
+    fn add(&mut self, stored: &StoredCrdt) -> Result<(), Violation> {
         let state = HashedState::new(ByReading(stored.clone()));
         let is_new = self.seen.insert(state.digest);
         if !is_new {
@@ -143,7 +143,7 @@ impl StateSample {
 
         match Law::check_last(&self.states, &mut |a, b| self.merges.merge(a, b))? {
             // The message isn't marked as user-written, because `Debug` has already put the user's strings in quotes.
-            Some(broken) => Err(Violation::of_invariant(broken.law.name(), broken.to_string())),
+            Some(broken) => Err(Violation::invariant(broken.law.name(), broken.to_string())),
             None => Ok(()),
         }
     }
@@ -193,7 +193,7 @@ impl MergeCache {
         let has_changed = merged.merge(&b.value);
         if let Some(what) = merged.0.panic() {
             let states = format!("\n  in the merge of {a:?}\n  with {b:?}");
-            return Err(Violation::in_users_words(PANIC, what + &states));
+            return Err(Violation::user_written(PANIC, what + &states));
         }
 
         let result = (HashedState::new(merged), has_changed);
@@ -208,27 +208,27 @@ fn check_agreed_values(runner: &Runner) -> Result<(), Violation> {
         return Ok(());
     }
 
-    let agreed: BTreeMap<&Key, &Stored> = values(runner).map(|(_, key, value)| (key, value)).collect();
+    let agreed: BTreeMap<&Key, &StoredCrdt> = values(runner).map(|(_, key, value)| (key, value)).collect();
     for (key, value) in agreed {
         let writes = writes_of(key, runner);
         if let Err(why) = value.check_updates(&writes) {
             let state = state_line(key, value, runner);
             let updates: Vec<String> = writes.iter().map(|write| write.data.to_string()).collect();
             let what = format!("replicas agree on a wrong value: {why}{state}\n  updates: [{}]", updates.join(", "));
-            return Err(Violation::in_users_words("Updates", what));
+            return Err(Violation::user_written("Updates", what));
         }
     }
     Ok(())
 }
 
 /// Formats a key and its value as an extra line for the description of a violation.
-fn state_line(key: &Key, value: &Stored, runner: &Runner) -> String {
+fn state_line(key: &Key, value: &StoredCrdt, runner: &Runner) -> String {
     let state = Names::new(runner.config()).replace_ids(&format!("{value:?}"));
     format!("\n  {key} = {state}")
 }
 
 /// Returns every key of every replica, with its current value.
-fn values(runner: &Runner) -> impl Iterator<Item = (NodeId, &Key, &Stored)> {
+fn values(runner: &Runner) -> impl Iterator<Item = (NodeId, &Key, &StoredCrdt)> {
     let stores = runner.config().server_ids().filter_map(|node| {
         let StorageRef::Lattice(store) = runner.world().node(node).as_server()?.storage() else { return None };
         Some(store.iter().map(move |(key, stored)| (node, key, stored)))

@@ -56,7 +56,7 @@ impl EventRate {
         let in_flight_limit = limit + RESENDS_PER_REQUEST * servers * requests;
         let window_limit = limit * servers.min(SERVER_FACTOR_MAX);
 
-        let description = if world.waiting() > in_flight_limit {
+        let description = if world.pending_event_count() > in_flight_limit {
             format!("more than {EVENTS_MAX} messages are in flight: do servers forward what they already have?")
         } else if self.events_in_window > window_limit {
             let cause = suggest_cause(runner);
@@ -64,7 +64,7 @@ impl EventRate {
         } else {
             return Ok(());
         };
-        Err(Violation::of_invariant(ENDLESS, description))
+        Err(Violation::invariant(ENDLESS, description))
     }
 
     fn count_event(&mut self, world: &World) {

@@ -31,7 +31,7 @@ const PROBE_RATE: u32 = 20;
 const REFINEMENT_PERCENTS: [u64; 2] = [80, 95];
 
 /// The rates of a curve, in percent of the highest rate that the store can take.
-pub const PERCENT: [u32; 12] = [10, 25, 40, 55, 70, 80, 90, 95, 100, 110, 130, 160];
+pub const CURVE_PERCENTS: [u32; 12] = [10, 25, 40, 55, 70, 80, 90, 95, 100, 110, 130, 160];
 
 /// The behavior of a store at one rate.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -57,7 +57,7 @@ pub struct Capacity {
     /// The rate, in requests per second.
     pub rate: u32,
     /// The servers that are fully busy at this rate, such as `the leader`.
-    pub limit: String,
+    pub bottleneck: String,
 }
 
 /// How busy a server was during a measurement.
@@ -101,7 +101,7 @@ pub fn measure(config: &ClusterConfig, rate: u32) -> LoadPoint {
     LoadPoint {
         rate,
         answered: per_second(latencies.len() as u64),
-        latency: Percentiles::of(latencies),
+        latency: Percentiles::from_spans(latencies),
         requests: history.operations().iter().filter(|operation| operation.called > from).count() as u64,
         work,
         recording,
@@ -161,7 +161,7 @@ pub fn capacity(config: &ClusterConfig) -> Option<Capacity> {
         requests_max = next.requests + (idle_time * more_requests).checked_div(more_work).unwrap_or(0);
         point = next;
     }
-    Some(Capacity { rate: per_second(requests_max), limit: describe_bottleneck(config, busiest, &point.work) })
+    Some(Capacity { rate: per_second(requests_max), bottleneck: describe_bottleneck(config, busiest, &point.work) })
 }
 
 fn busiest_server(point: &LoadPoint) -> Option<ServerWork> {

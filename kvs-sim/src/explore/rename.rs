@@ -14,7 +14,7 @@ use kvs_process::model::{KVSOperation, Key, Value};
 use kvs_process::process::NodeId;
 use kvs_process::store::Names;
 
-use super::{Counterexample, RunCheck, Tally, first_found, stall_after};
+use super::{Counterexample, RunCheck, Tally, replay_checked, stall_after};
 use crate::check::Property;
 use crate::{Input, Recording, Runner};
 
@@ -25,7 +25,10 @@ const PLAIN_KEYS: [&str; 3] = ["x", "y", "z"];
 /// Names are taken from `scene_requests`, the requests that the reader already knows from a scene of the book. When
 /// those run out, keys are called `x`, `y` and `z`, and values count up from 1. Only runs of puts, gets and deletes
 /// are renamed, with or without transactions.
-pub fn with_plain_data(counterexample: &Counterexample, scene_requests: &[(NodeId, KVSOperation)]) -> Counterexample {
+pub fn with_readable_data(
+    counterexample: &Counterexample,
+    scene_requests: &[(NodeId, KVSOperation)],
+) -> Counterexample {
     let plain_keys = PLAIN_KEYS.map(Key::abridged);
     let scene_keys = scene_requests.iter().filter_map(|(_, op)| op.key());
     let mut keys: Vec<Key> = Vec::new();
@@ -61,7 +64,7 @@ fn reproduce(original: &Counterexample, recording: Recording) -> Option<Countere
     }
 
     let mut check = RunCheck::for_property(original.violation.property, &recording.config);
-    let found = first_found(&mut check, &recording, original.at)?;
+    let found = replay_checked(&mut check, &recording, original.at)?;
     let is_same = found.violation.name() == original.violation.name() && found.at == original.at;
     is_same.then_some(Counterexample { recording, ..found })
 }

@@ -2,7 +2,7 @@
 //!
 //! A [`RunCheck`] looks for panics, for floods of events, for violated *invariants* of the servers' states, and for
 //! broken *guarantees* to clients. A guarantee is checked either because the store *claims* it, or because the user has
-//! made it the *goal* of a search. [`first_found`] applies these checks to a recording.
+//! made it the *goal* of a search. [`replay_checked`] applies these checks to a recording.
 
 use alloc::boxed::Box;
 use alloc::string::ToString;
@@ -234,19 +234,19 @@ impl RunCheck {
         }
 
         self.undecided = match verdict {
-            Some(Verdict::Broken(proof)) => return Err(Violation::proven(property(guarantee), proof)),
+            Some(Verdict::Broken(proof)) => return Err(Violation::from_proof(property(guarantee), proof)),
             Some(Verdict::Undecided(why)) => Some(why),
             Some(Verdict::Holds) => None,
             None => Some(Undecided::NothingTested),
         };
-        Ok(self.undecided.is_some_and(Undecided::is_for_lack_of_budget))
+        Ok(self.undecided.is_some_and(Undecided::is_out_of_budget))
     }
 }
 
 impl Observer for RunCheck {
-    fn saw(&mut self, now: Time, event: WorldEvent<'_>) {
+    fn on_event(&mut self, now: Time, event: WorldEvent<'_>) {
         if self.checks_invariants {
-            self.invariants.saw(now, event);
+            self.invariants.on_event(now, event);
         }
     }
 }
@@ -254,14 +254,14 @@ impl Observer for RunCheck {
 /// Reports the first panic in a step of any node as a violation.
 pub(super) fn check_for_panic(runner: &Runner) -> Result<(), Violation> {
     let Some((node, what)) = runner.world().first_panic() else { return Ok(()) };
-    Err(Violation { node: Some(*node), ..Violation::in_users_words(PANIC, what.clone()) })
+    Err(Violation { node: Some(*node), ..Violation::user_written(PANIC, what.clone()) })
 }
 
 /// Runs a check that calls into the store's code. If the store has a panic guard, a panic becomes a violation.
 pub(super) fn guarded(runner: &Runner, mut check: impl FnMut() -> Result<(), Violation>) -> Result<(), Violation> {
     let Some(guard) = &runner.config().custom.guard else { return check() };
     let mut result = Ok(());
-    guard.catch(None, &mut || result = check()).map_err(|panic| Violation::in_users_words(PANIC, panic.to_string()))?;
+    guard.catch(None, &mut || result = check()).map_err(|panic| Violation::user_written(PANIC, panic.to_string()))?;
     result
 }
 
@@ -269,20 +269,20 @@ pub(super) fn guarded(runner: &Runner, mut check: impl FnMut() -> Result<(), Vio
 /// `checks_invariants`, a violated invariant counts as well.
 pub fn first_violation(recording: &Recording, until: Time, checks_invariants: bool) -> Option<Counterexample> {
     let mut check = RunCheck::new(CheckTarget::Claims, &recording.config).with_invariants(checks_invariants);
-    first_found(&mut check, recording, until)
+    replay_checked(&mut check, recording, until)
 }
 
 /// Replays a recording up to `until`, and returns the first violation of `goal`, whether or not the store claims it.
 pub fn first_violation_of(goal: Guarantee, recording: &Recording, until: Time) -> Option<Counterexample> {
     let mut check = RunCheck::new(CheckTarget::Goal(goal), &recording.config);
-    first_found(&mut check, recording, until)
+    replay_checked(&mut check, recording, until)
 }
 
 /// Replays a recording up to `until`, and returns the first violation that `check` finds.
 ///
 /// `check` must not have been used before. Afterward, it knows which guarantees it
 /// [could not decide](RunCheck::out_of_budget).
-pub fn first_found(check: &mut RunCheck, recording: &Recording, until: Time) -> Option<Counterexample> {
+pub fn replay_checked(check: &mut RunCheck, recording: &Recording, until: Time) -> Option<Counterexample> {
     /// After this many steps, the rest of the run is only checked at its end.
     const STEPS_MAX: u32 = 1_000_000;
 

@@ -72,7 +72,7 @@ impl FaultScenario {
     }
 
     /// Returns the scenario with this name.
-    pub fn named(name: &str) -> Option<Self> {
+    pub fn from_name(name: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|scenario| scenario.name() == name)
     }
 }

@@ -12,7 +12,7 @@ use kvs_process::data::SortedSet;
 use kvs_process::message::Call;
 use kvs_process::model::{KVSOperation, Key, Value};
 use kvs_process::process::NodeId;
-use kvs_process::random::{Choose, Probability, Purpose, Stream};
+use kvs_process::random::{Choose, Probability, Stream, StreamPurpose};
 use kvs_process::store::{ClusterConfig, LinkOptions, Sites};
 use kvs_process::time::{Span, Time};
 
@@ -61,7 +61,7 @@ pub enum PeriodFault {
 
 impl FaultPeriod {
     /// Describes the fault in a few words.
-    pub fn words(&self) -> String {
+    pub fn describe(&self) -> String {
         match self.fault {
             PeriodFault::Cut(site) => format!("site {} is cut off", site + 1),
             PeriodFault::Down(site) => format!("site {} is down", site + 1),
@@ -92,7 +92,7 @@ impl ScenarioInputs {
 
     /// Draws the requests and faults of a scenario.
     pub fn new(scenario: FaultScenario, seed: u64) -> Self {
-        let mut random = Stream::new(seed, Purpose::Workload);
+        let mut random = Stream::new(seed, StreamPurpose::Workload);
         let requests = draw_requests(&mut random);
         let periods = draw_faults(scenario, &mut random);
         Self { seed, sites: scenario.sites() as usize, requests, periods }

@@ -22,7 +22,7 @@ pub(super) const REPLY_DEADLINE: Span = Span::from_secs(1);
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct ServedTime {
     /// The measured time, added up over all clients.
-    pub of: Span,
+    pub total: Span,
     /// The part of that time in which they were served.
     pub served: Span,
 }
@@ -30,7 +30,7 @@ pub struct ServedTime {
 impl ServedTime {
     /// Returns the served part in thousandths; None if there are no clients.
     pub fn per_mille(self) -> Option<u32> {
-        let per_mille = self.served.as_us().saturating_mul(1_000).checked_div(self.of.as_us())?;
+        let per_mille = self.served.as_us().saturating_mul(1_000).checked_div(self.total.as_us())?;
         u32::try_from(per_mille).ok()
     }
 }
@@ -41,7 +41,7 @@ impl fmt::Display for ServedTime {
         match self.per_mille() {
             None => f.write_str("–"),
             Some(0..10) if self.served > Span::ZERO => f.write_str("under 1%"),
-            Some(990..) if self.served < self.of => f.write_str("99%"),
+            Some(990..) if self.served < self.total => f.write_str("99%"),
             Some(per_mille) => write!(f, "{}%", per_mille.saturating_add(5) / 10),
         }
     }
@@ -118,7 +118,7 @@ fn group_served_time(history: &History, clients: &[NodeId], period: &Range<Time>
     let length = period.end.since(period.start);
     let mut time = ServedTime::default();
     for &client in clients {
-        time.of += length;
+        time.total += length;
         time.served += length;
         time.served -= unserved_time(history, client, period);
     }
@@ -161,7 +161,7 @@ mod tests {
     #[test]
     fn partial_shares_are_never_rounded_to_0_or_100_percent() {
         let percentage =
-            |served, total| ServedTime { of: Span::from_ms(total), served: Span::from_ms(served) }.to_string();
+            |served, total| ServedTime { total: Span::from_ms(total), served: Span::from_ms(served) }.to_string();
         assert_eq!(percentage(0, 0), "–");
         assert_eq!(percentage(0, 9), "0%");
         assert_eq!(percentage(1, 2_000), "under 1%");

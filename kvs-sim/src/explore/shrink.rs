@@ -6,7 +6,7 @@
 
 use kvs_process::time::{Span, Time};
 
-use super::{Counterexample, RunCheck, first_found, first_violation_of, stall};
+use super::{Counterexample, RunCheck, first_violation_of, replay_checked, stall};
 use crate::check::explain::is_small;
 use crate::check::{Anomaly, Property};
 use crate::edit::without_traffic;
@@ -25,7 +25,7 @@ const SLACK_FOR_CALLS: Span = Span::from_secs(1);
 
 /// The progress of shrinking.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Shrinking {
+pub struct ShrinkProgress {
     /// The number of runs that were tried.
     pub tried: u64,
     /// The number of steps in all tried runs, weighted by the store's [cost per
@@ -38,7 +38,7 @@ pub struct Shrinking {
 /// Returns a smaller run that fails in the same way.
 ///
 /// Calls `may_go_on` after every attempt. If that returns false, the result is the smallest run found so far.
-pub fn shrink(counterexample: &Counterexample, may_go_on: &mut dyn FnMut(&Shrinking) -> bool) -> Counterexample {
+pub fn shrink(counterexample: &Counterexample, may_go_on: &mut dyn FnMut(&ShrinkProgress) -> bool) -> Counterexample {
     shrink_with(counterexample, ShrinkGoal::Shortest, may_go_on)
 }
 
@@ -84,7 +84,7 @@ impl ShrinkGoal {
 fn shrink_with(
     counterexample: &Counterexample,
     goal: ShrinkGoal,
-    may_go_on: &mut dyn FnMut(&Shrinking) -> bool,
+    may_go_on: &mut dyn FnMut(&ShrinkProgress) -> bool,
 ) -> Counterexample {
     if counterexample.violation.property == Property::Progress {
         return stall::shrink(counterexample, may_go_on);
@@ -115,7 +115,7 @@ fn shrink_with(
         if let Some(smaller) = attempt(&mut shrinker, counterexample, &mut steps) {
             best = smaller;
         }
-        let progress = Shrinking { tried: shrinker.replays, steps, inputs: best.recording.inputs().len() };
+        let progress = ShrinkProgress { tried: shrinker.replays, steps, inputs: best.recording.inputs().len() };
         if !may_go_on(&progress) {
             break;
         }
@@ -134,10 +134,10 @@ fn attempt(shrinker: &mut Shrinker, original: &Counterexample, steps: &mut u64) 
             return None;
         }
         let mut check = RunCheck::for_property(original.violation.property, &recording.config);
-        let found = first_found(&mut check, recording, until);
+        let found = replay_checked(&mut check, recording, until);
         *steps += check.steps * original.recording.config.testability().step_cost;
 
-        let mut found = found.filter(|found| found.violation.is_like(&original.violation))?;
+        let mut found = found.filter(|found| found.violation.is_same_failure(&original.violation))?;
         let at = found.at;
         found.recording.truncate(at.into());
         latest = Some(found);

@@ -1,11 +1,11 @@
 //! Compares stores under the same faults: which guarantees held, and which clients were served. All results come from
 //! runs that can be replayed.
 //!
-//! [`trial`] combines the faults of a scenario with random traffic. When the faults end, clients stop writing, and keep
+//! [`run_scenario`] combines the faults of a scenario with random traffic. When the faults end, clients stop writing, and keep
 //! reading for two more seconds. Then the store gets time to settle, and the history is checked.
 //!
 //! Such a run can't be used to compare costs, because random traffic differs between stores. With transactions, for
-//! example, most operations need no message. So [`cost`] makes a separate run, with the same requests for every store.
+//! example, most operations need no message. So [`measure_cost`] makes a separate run, with the same requests for every store.
 
 use alloc::vec::Vec;
 
@@ -27,7 +27,7 @@ const DRAIN_TIME: Span = Span::from_secs(20);
 const CHECK_BUDGET: Budget = Budget { steps: 2_000_000, ..Budget::LIVE };
 
 /// The fault scenarios that stores are compared under.
-pub const SURVEYED: [FaultScenario; 6] = [
+pub const SURVEYED_SCENARIOS: [FaultScenario; 6] = [
     FaultScenario::Calm,
     FaultScenario::Lossy,
     FaultScenario::Slow,
@@ -37,7 +37,7 @@ pub const SURVEYED: [FaultScenario; 6] = [
 ];
 
 /// Describes in one sentence what happens in a scenario.
-pub fn meaning(scenario: FaultScenario) -> &'static str {
+pub fn describe_scenario(scenario: FaultScenario) -> &'static str {
     match scenario {
         FaultScenario::Calm => "No faults.",
         FaultScenario::Lossy => "For five seconds, 15% of all messages are lost, and 5% arrive twice.",
@@ -160,19 +160,19 @@ impl ScenarioRun {
 
 /// Runs a scenario with several seeds, because a single run may be lucky. Returns the worst run, but with the served
 /// time of all runs added up. Returns `None` if there are no seeds.
-pub fn worst(
+pub fn worst_run(
     config: &ClusterConfig,
     scenario: FaultScenario,
     seeds: impl IntoIterator<Item = u64>,
 ) -> Option<ScenarioRun> {
-    let mut runs = seeds.into_iter().map(|seed| trial(config, scenario, seed));
+    let mut runs = seeds.into_iter().map(|seed| run_scenario(config, scenario, seed));
     let mut worst = runs.next()?;
     for run in runs {
         let served = worst
             .served
             .iter()
             .zip(&run.served)
-            .map(|(sum, time)| ServedTime { of: sum.of + time.of, served: sum.served + time.served })
+            .map(|(sum, time)| ServedTime { total: sum.total + time.total, served: sum.served + time.served })
             .collect();
         if run.is_worse_than(&worst) {
             worst = run;
@@ -183,7 +183,7 @@ pub fn worst(
 }
 
 /// Runs a store under a fault scenario, and checks which guarantees it has kept.
-pub fn trial(config: &ClusterConfig, scenario: FaultScenario, seed: u64) -> ScenarioRun {
+pub fn run_scenario(config: &ClusterConfig, scenario: FaultScenario, seed: u64) -> ScenarioRun {
     let recording = ScenarioInputs::new(scenario, seed).recording_with(config, traffic());
     let (measurements, mut runner) =
         Measurements::with_runner(recording.clone(), ScenarioInputs::FAULTS_UNTIL, ScenarioInputs::LENGTH);
@@ -200,9 +200,9 @@ pub fn trial(config: &ClusterConfig, scenario: FaultScenario, seed: u64) -> Scen
 }
 
 /// Measures a store with the fixed requests of [`ScenarioInputs`], which the playground's comparison also uses.
-pub fn cost(config: &ClusterConfig, scenario: FaultScenario, seed: u64) -> Measurements {
+pub fn measure_cost(config: &ClusterConfig, scenario: FaultScenario, seed: u64) -> Measurements {
     let recording = ScenarioInputs::new(scenario, seed).recording(config);
-    Measurements::of(&recording, Time::ZERO + ScenarioInputs::LENGTH, ScenarioInputs::LENGTH)
+    Measurements::from_recording(&recording, Time::ZERO + ScenarioInputs::LENGTH, ScenarioInputs::LENGTH)
 }
 
 /// Returns the inputs that make clients read and write at random until the faults end, and then only read. Unlike a

@@ -136,7 +136,7 @@ impl Tally {
                 GuaranteeStatus::Tested => tested.push(guarantee),
                 GuaranteeStatus::Voided => {}
                 // A check that gives up may hide a failure, so the run doesn't count for any guarantee.
-                GuaranteeStatus::Undecided(reason) if reason.is_for_lack_of_budget() => {
+                GuaranteeStatus::Undecided(reason) if reason.is_out_of_budget() => {
                     *self.undecided.entry(TOO_HARD.into()).or_default() += 1;
                     return;
                 }
@@ -288,7 +288,7 @@ impl Tally {
     /// Whether any invariants were checked: the store's own, or the standard ones about terms and logs.
     pub(crate) fn has_invariants(&self, settings: &RandomRuns) -> bool {
         let has_term_or_log = self.leader != Occurrence::NotExpected || self.commit != Occurrence::NotExpected;
-        settings.watches_inside && (has_term_or_log || settings.config.testability().has_invariants)
+        settings.checks_invariants && (has_term_or_log || settings.config.testability().has_invariants)
     }
 
     fn check_invariants_tested(&self, settings: &RandomRuns) -> Result<(), VacuousSearch> {

@@ -4,9 +4,9 @@ use alloc::string::ToString;
 
 use kvs_process::store::Guarantee;
 
-use super::{CheckTarget, Counterexample, RunCheck, first_found};
+use super::{CheckTarget, Counterexample, RunCheck, replay_checked};
 use crate::check::play;
-use crate::schedule::{LineError, Problem, Schedule, ScheduleOutcome, Statement};
+use crate::schedule::{LineError, LineProblem, Schedule, ScheduleOutcome, Statement};
 use crate::world::Observer;
 
 /// Like [`play`], but also checks the store's invariants and guarantees after every step, which is several times
@@ -26,14 +26,14 @@ pub fn verify(schedule: &Schedule, observer: &mut dyn Observer) -> ScheduleOutco
 /// Returns an error unless the first violated invariant, if any, is exactly what the schedule expects.
 fn invariant_error(schedule: &Schedule, outcome: &ScheduleOutcome) -> Option<LineError> {
     let mut check = RunCheck::for_invariants(&outcome.recording.config);
-    let found = first_found(&mut check, &outcome.recording, outcome.end);
+    let found = replay_checked(&mut check, &outcome.recording, outcome.end);
     if !expects_violation(schedule) {
         return found.map(|found| unexpected_violation(schedule, &found));
     }
 
     let violated = found.as_ref().map(|found| found.violation.name());
     let (line, name) = expected_violations(schedule).find(|(_, name)| violated != Some(*name))?;
-    let problem = Problem::Expected {
+    let problem = LineProblem::Expected {
         expected: format!("invariant \"{name}\" broken"),
         found: found.map_or_else(|| "all invariants hold".to_string(), |found| found.describe()),
     };
@@ -48,7 +48,7 @@ fn guarantee_error(schedule: &Schedule, outcome: &ScheduleOutcome) -> Option<Lin
     }
 
     let mut check = RunCheck::new(CheckTarget::Claims, &outcome.recording.config);
-    let found = first_found(&mut check, &outcome.recording, outcome.end)?;
+    let found = replay_checked(&mut check, &outcome.recording, outcome.end)?;
     // This check also finds panics, but those count as violated invariants, which `invariant_error` reports.
     let is_guarantee = found.violation.property.guarantee().is_some();
     is_guarantee.then(|| unexpected_violation(schedule, &found))
@@ -73,7 +73,7 @@ fn unexpected_violation(schedule: &Schedule, found: &Counterexample) -> LineErro
     let title = guarantee.map_or_else(invariant, |guarantee| format!("“{}”", guarantee.title()));
     let name = guarantee.map_or_else(invariant, Guarantee::name);
 
-    let what = format!("{title} is broken at {}: {}", found.at, found.what());
-    let problem = Problem::Unexpected { what, expectation: format!("expect {name} broken") };
+    let what = format!("{title} is broken at {}: {}", found.at, found.summary());
+    let problem = LineProblem::Unexpected { what, expectation: format!("expect {name} broken") };
     LineError { line: schedule.lines.last().map_or(1, |line| line.number), problem }
 }

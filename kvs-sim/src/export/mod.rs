@@ -16,7 +16,7 @@ use kvs_process::store::ClusterConfig;
 use kvs_process::time::Time;
 
 use crate::check::observed::{ObservedTransaction, transactions};
-use crate::{Ended, History, HistoryEvent, Operation};
+use crate::{History, HistoryEvent, Operation, OperationEnd};
 
 /// Writes a history in the EDN format of [Jepsen](https://jepsen.io/) and its checkers: one map per line, in the order
 /// of events.
@@ -76,8 +76,8 @@ impl JepsenWriter<'_> {
             let event = CallOrReturn::new(history, *event);
             let operation = event.operation;
             let function = match operation.op() {
-                KVSOperation::Get(_) if config.takes(OperationKind::CompareAndSet) => "read",
-                KVSOperation::Put(..) if config.takes(OperationKind::CompareAndSet) => "write",
+                KVSOperation::Get(_) if config.supports(OperationKind::CompareAndSet) => "read",
+                KVSOperation::Put(..) if config.supports(OperationKind::CompareAndSet) => "write",
                 op => edn::function_name(op),
             };
             let is_in_model = model.is_none_or(|model| model_supports(model, function, operation.op()));
@@ -212,7 +212,7 @@ impl fmt::Display for LineType {
 struct CallOrReturn<'a> {
     operation: &'a Operation,
     /// `None` if the event is the call.
-    ended: Option<&'a Ended>,
+    ended: Option<&'a OperationEnd>,
 }
 
 impl<'a> CallOrReturn<'a> {
@@ -246,13 +246,13 @@ fn model_for(config: &ClusterConfig) -> Option<ModelName> {
     }
     Some(if config.has_transactions() {
         ModelName::RwRegister
-    } else if config.takes(OperationKind::CompareAndSet) {
+    } else if config.supports(OperationKind::CompareAndSet) {
         ModelName::CasRegister
-    } else if config.takes(OperationKind::ConditionalPut) {
+    } else if config.supports(OperationKind::ConditionalPut) {
         ModelName::Versioned
     } else if config.values.evicts() {
         ModelName::Cache
-    } else if config.takes(OperationKind::Command) {
+    } else if config.supports(OperationKind::Command) {
         ModelName::Store
     } else {
         ModelName::Map

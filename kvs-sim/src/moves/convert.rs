@@ -75,7 +75,7 @@ impl ConvertedRun {
             None => {}
         }
         for entry in trace.entries() {
-            let Some((node, action)) = move_for_event(&entry.what, sent, runner) else { continue };
+            let Some((node, action)) = move_for_event(&entry.event, sent, runner) else { continue };
             let move_id = self.add(action);
             let number = runner.world().disk(node).last_write();
             if number != before.disk(node).last_write() {
@@ -135,8 +135,8 @@ fn move_for_event(event: &TraceEvent, sent: &SentMessages, runner: &Runner) -> O
             Some((*to, MoveInput::Message(Fate::Deliver, sent.get(*id)?.name.clone())))
         }
         TraceEvent::Fired { node, timer } => Some((*node, MoveInput::fire(*node, timer))),
-        TraceEvent::Told { node, message: Message::Called(request) } => {
-            Some((*node, MoveInput::Input(runner.sim().call_of(request)?)))
+        TraceEvent::ToOutside { node, message: Message::Called(request) } => {
+            Some((*node, MoveInput::Input(runner.sim().input_for_request(request)?)))
         }
         _ => None,
     }

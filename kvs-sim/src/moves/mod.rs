@@ -30,7 +30,7 @@ use kvs_process::time::Time;
 use serde::{Deserialize, Serialize};
 use xxhash_rust::xxh64::xxh64;
 
-pub use self::recast::in_story;
+pub use self::recast::with_scene_requests;
 pub use self::reduce::{needed_moves, reduce};
 pub use self::vary::variation;
 use crate::check::{CheckedRun, Judge};
@@ -322,7 +322,7 @@ impl Play {
     }
 
     /// Converts a simulator input into the input of a move. Returns `None` if it refers to an unknown message.
-    pub fn action_of(&self, input: &Input) -> Option<MoveInput> {
+    pub fn to_move_input(&self, input: &Input) -> Option<MoveInput> {
         Some(match *input {
             Input::Message { id, fate } => MoveInput::Message(fate, self.sent.get(id)?.name.clone()),
             _ => MoveInput::Input(input.clone()),

@@ -8,7 +8,7 @@ use alloc::vec::Vec;
 
 use kvs_process::model::KVSOperation;
 use kvs_process::process::NodeId;
-use kvs_process::random::{Choose, Purpose, Stream};
+use kvs_process::random::{Choose, Stream, StreamPurpose};
 use kvs_process::store::Guarantee;
 
 use super::random::{Odds, pick};
@@ -39,7 +39,7 @@ const OLD_MESSAGES_ODDS: Odds = Odds::new(1, 4);
 /// unchanged if no such replacement fails in the same way.
 ///
 /// If the attack only breaks an invariant inside the servers, tries to extend it until a read gets a wrong answer.
-pub fn in_story(attack: (Play, Counterexample), requests: &[SceneRequest]) -> (Play, Counterexample) {
+pub fn with_scene_requests(attack: (Play, Counterexample), requests: &[SceneRequest]) -> (Play, Counterexample) {
     if requests.is_empty() {
         return attack;
     }
@@ -112,7 +112,7 @@ fn is_available<'a>(op: &KVSOperation, mut moves: impl Iterator<Item = &'a Move>
 
 /// Continues the attacks at random until linearizability breaks, and minimizes the result.
 fn extend_to_visible_failure(attacks: &[Play], requests: &[SceneRequest]) -> Option<(Play, Counterexample)> {
-    let mut random = Stream::new(WALK_SEED, Purpose::Workload);
+    let mut random = Stream::new(WALK_SEED, StreamPurpose::Workload);
     let shortest = attacks
         .iter()
         .cycle()

@@ -13,7 +13,7 @@ use kvs_process::store::{ClusterConfig, Fault, Guarantee};
 use super::convert::ConvertedRun;
 use super::{Fit, Move, MoveInput, Play};
 use crate::check::{Property, Violation};
-use crate::explore::{Counterexample, ENDLESS, RunCheck, first_found};
+use crate::explore::{Counterexample, ENDLESS, RunCheck, replay_checked};
 use crate::{Fate, Input, ManualNetwork, Pattern};
 
 /// Minimizing stops once this many moves have been replayed in total, which takes a few seconds in a browser.
@@ -208,8 +208,8 @@ impl Reducer {
     pub(super) fn with_violation(&self, play: Play) -> Option<(Play, Counterexample)> {
         let runner = play.runner();
         let mut check = RunCheck::for_property(self.target.property, runner.config());
-        let found = first_found(&mut check, runner.recording(), runner.now())?;
-        found.violation.is_like(&self.target).then_some((play, found))
+        let found = replay_checked(&mut check, runner.recording(), runner.now())?;
+        found.violation.is_same_failure(&self.target).then_some((play, found))
     }
 
     /// Applies `moves` to `start`, skipping impossible ones. If the target violation occurs, returns the run up to it.

@@ -19,7 +19,7 @@ pub struct AnswerCount {
     /// The number of servers that have answered so far.
     pub got: usize,
     /// The number of servers that could answer.
-    pub of: usize,
+    pub total: usize,
     /// Whether both numbers include the asking server's own vote, for which it needs no message.
     pub includes_own: bool,
 }
@@ -62,7 +62,7 @@ pub(super) fn count(graph: &CausalGraph<'_>, leg: &Leg) -> Option<AnswerCount> {
         asked.insert(answer.to);
         answered.insert(answer.to);
     }
-    Some(AnswerCount { got: answered.len(), of: asked.len(), includes_own })
+    Some(AnswerCount { got: answered.len(), total: asked.len(), includes_own })
 }
 
 /// Returns the indices of the answers to the same question that have arrived before a leg's message.

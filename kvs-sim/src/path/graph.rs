@@ -10,7 +10,7 @@ use kvs_process::message::{Message, Timer};
 use kvs_process::model::{KVSOperation, Outcome};
 use kvs_process::process::{Mark, NodeId};
 use kvs_process::store::ClusterConfig;
-use kvs_process::store::invariant::{Loss, Sequence};
+use kvs_process::store::invariant::{LossReason, Sequence};
 use kvs_process::time::Time;
 
 use super::progress::{ProgressTracker, StepProgress};
@@ -87,7 +87,7 @@ pub(super) struct Transmission {
 pub(super) enum MessageOutcome {
     /// The receiver has handled the message in the step with this index.
     Handled(usize),
-    Lost(Time, Loss),
+    Lost(Time, LossReason),
     /// The message is still in flight, is held, or is queued at its receiver.
     Outstanding,
 }

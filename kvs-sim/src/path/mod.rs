@@ -27,7 +27,7 @@ use kvs_process::message::Message;
 use kvs_process::model::{KVSOperation, Outcome};
 use kvs_process::process::NodeId;
 use kvs_process::store::Names;
-use kvs_process::store::invariant::{Loss, Sequence};
+use kvs_process::store::invariant::{LossReason, Sequence};
 use kvs_process::time::{Span, Time};
 
 pub use self::answers::AnswerCount;
@@ -89,7 +89,7 @@ pub struct PathStep {
     /// during this step.
     pub side_messages: Vec<(NodeId, NodeId)>,
     /// Why the message is lost, if it is.
-    pub loss: Option<Loss>,
+    pub loss: Option<LossReason>,
     /// When the previous step ends.
     pub start: Time,
     /// Whether the wait from `start` to `ready` ends with a timer.

@@ -11,7 +11,7 @@ use kvs_process::message::{Color, Message};
 use kvs_process::model::KVSOperation;
 use kvs_process::process::NodeId;
 use kvs_process::status::{EntryState, ServerRole};
-use kvs_process::store::invariant::Loss;
+use kvs_process::store::invariant::LossReason;
 use kvs_process::store::{Names, Role};
 use kvs_process::time::Span;
 
@@ -249,7 +249,8 @@ impl Narrator<'_> {
             _ => return name.into(),
         };
         let config = self.graph.config;
-        let is_from_same_shard = config.is_server(step.from) && config.home(step.from) == config.home(step.to);
+        let is_from_same_shard =
+            config.is_server(step.from) && config.home_shard(step.from) == config.home_shard(step.to);
         match (progress.leading_role, self.graph.tracker.key()) {
             (Some(role), _) => format!("{name}, the {}", role.name()),
             (None, Some(key)) if progress.owns_key && !is_from_same_shard => {
@@ -273,10 +274,10 @@ impl Narrator<'_> {
         let receiver = self.name(step.to);
         let subject = if step.other_receivers.is_empty() { "It".into() } else { format!("The one to {receiver}") };
         match step.loss {
-            Some(Loss::Cut) => format!("{subject} is lost, because the link is cut."),
-            Some(Loss::Down) => format!("{subject} is lost, because {receiver} is down."),
-            Some(Loss::Overload) => format!("{subject} is dropped, because {receiver}'s queue is full."),
-            Some(Loss::Random | Loss::Dropped) => format!("{subject} is lost on the way."),
+            Some(LossReason::Cut) => format!("{subject} is lost, because the link is cut."),
+            Some(LossReason::Down) => format!("{subject} is lost, because {receiver} is down."),
+            Some(LossReason::Overload) => format!("{subject} is dropped, because {receiver}'s queue is full."),
+            Some(LossReason::Random | LossReason::Dropped) => format!("{subject} is lost on the way."),
             None => format!("{subject} is held up."),
         }
     }
@@ -332,11 +333,11 @@ impl Narrator<'_> {
 fn describe_answers(receiver: &str, count: AnswerCount, purpose: LegPurpose) -> String {
     let counting = if count.includes_own { "Counting itself, " } else { "" };
     let verdict = match purpose {
-        LegPurpose::Progress if count.got < count.of => ", which is enough",
+        LegPurpose::Progress if count.got < count.total => ", which is enough",
         LegPurpose::Progress => ", and it needs them all",
         LegPurpose::Attempt | LegPurpose::Copy => "",
     };
-    format!("{counting}{receiver} has now heard from **{} of {}**{verdict}.", count.got, count.of)
+    format!("{counting}{receiver} has now heard from **{} of {}**{verdict}.", count.got, count.total)
 }
 
 /// Explains what a kind of message is for. Returns `None` for requests and replies, and for kinds that the store

@@ -6,7 +6,7 @@
 use alloc::string::String;
 use alloc::vec::Vec;
 
-use kvs_process::model::{KVSOperation, Key, Merge, ObjectType, RequestId, Stored, Write};
+use kvs_process::model::{KVSOperation, Key, Merge, ObjectType, RequestId, StoredCrdt, Write};
 use kvs_process::process::{NodeId, Server};
 use kvs_process::status::{EntryState, ServerRole, ServerStatus, StatusSnapshot, StorageRef};
 use kvs_process::store::ClusterConfig;
@@ -51,7 +51,7 @@ pub(super) struct ProgressTracker {
     /// The put or deletion that the request makes. `None` for other requests, such as the update of a counter.
     write: Option<Write>,
     /// In a store whose values merge, the value of the first replica right after the write.
-    first_merged: Option<Stored>,
+    first_merged: Option<StoredCrdt>,
     servers: Vec<TrackedServer>,
 }
 
@@ -71,7 +71,7 @@ struct TrackedServer {
     leads: bool,
     entry: Option<RequestEntry>,
     /// In a store whose values merge, the server's value of the key when we last looked.
-    merged: Option<Stored>,
+    merged: Option<StoredCrdt>,
     /// Whether the server had the written value even before the call. If so, seeing the value there proves nothing.
     had_value: bool,
     has_write: bool,
@@ -80,7 +80,7 @@ struct TrackedServer {
 impl ProgressTracker {
     pub(super) fn new(op: &KVSOperation, config: &ClusterConfig, world: &World) -> Self {
         let key = op.key().cloned().or_else(|| config.workload().object().map(ObjectType::key));
-        let write = key.as_ref().and_then(|key| Write::of(op, key));
+        let write = key.as_ref().and_then(|key| Write::from_op(op, key));
         let mut tracker =
             Self { request: None, key, is_write: op.is_write(), write, first_merged: None, servers: Vec::new() };
         tracker.servers = config.server_ids().map(|node| tracker.initial_state(node, config, world)).collect();
@@ -188,14 +188,14 @@ impl ProgressTracker {
     }
 
     /// Returns a server's value of the key, if the store's values merge.
-    fn merged_value(&self, server: &Server) -> Option<Stored> {
+    fn merged_value(&self, server: &Server) -> Option<StoredCrdt> {
         let StorageRef::Lattice(values) = server.storage() else { return None };
         values.get(self.key.as_ref()?).cloned()
     }
 
     fn shows_value(&self, server: &Server) -> bool {
         let Some(write) = &self.write else { return false };
-        server.read(&write.key).values().is_some_and(|values| write.is_in(values))
+        server.read(&write.key).values().is_some_and(|values| write.is_reflected_in(values))
     }
 
     fn has_siblings(&self, server: &Server) -> bool {

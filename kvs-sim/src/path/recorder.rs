@@ -108,7 +108,7 @@ enum TimerOrigin {
 
 impl<'a> Recorder<'a> {
     fn new(graph: CausalGraph<'a>, world: &World) -> Self {
-        let calls_before = world.node(graph.client).as_client().map_or(0, ClientNode::waiting);
+        let calls_before = world.node(graph.client).as_client().map_or(0, ClientNode::waiting_count);
         let mut recorder = Self {
             graph,
             indices: SortedMap::new(),
@@ -143,12 +143,12 @@ impl<'a> Recorder<'a> {
         let first_step = self.graph.steps.len();
         let mut outcome = None;
         for entry in trace.entries() {
-            match &entry.what {
-                TraceEvent::Told { message: Message::Called(request), .. } if self.is_own(request.id) => {
+            match &entry.event {
+                TraceEvent::ToOutside { message: Message::Called(request), .. } if self.is_own(request.id) => {
                     self.is_client_busy = true;
                     self.note_operation_start(request.id);
                 }
-                TraceEvent::Told { message: Message::Returned(returned), .. } if self.is_own(returned.id) => {
+                TraceEvent::ToOutside { message: Message::Returned(returned), .. } if self.is_own(returned.id) => {
                     self.is_client_busy = false;
                     outcome = Some(returned.outcome.clone());
                 }
@@ -228,7 +228,7 @@ impl<'a> Recorder<'a> {
             }
             TraceEvent::Fired { node, timer } => self.note_timeout(time, *node, timer),
             TraceEvent::Booted { node } => self.add_step(time, *node, Trigger::Boot, Ancestry::default()),
-            TraceEvent::Asked { node, message } => {
+            TraceEvent::FromOutside { node, message } => {
                 let is_later_call = matches!(message, Message::Invoke(_)) && !self.graph.steps.is_empty();
                 if is_later_call && *node == self.graph.client {
                     self.calls_after += 1;
@@ -240,7 +240,10 @@ impl<'a> Recorder<'a> {
                     step.marks.push(*mark);
                 }
             }
-            TraceEvent::Told { .. } | TraceEvent::Crashed { .. } | TraceEvent::Synced { .. } | TraceEvent::Did(_) => {}
+            TraceEvent::ToOutside { .. }
+            | TraceEvent::Crashed { .. }
+            | TraceEvent::Synced { .. }
+            | TraceEvent::Input(_) => {}
         }
     }
 
@@ -324,7 +327,7 @@ impl<'a> Recorder<'a> {
     /// several operations, such as those of a transaction.
     fn is_call_over(&self, world: &World) -> bool {
         let Some(client) = world.node(self.graph.client).as_client() else { return false };
-        let mut open_calls = client.waiting();
+        let mut open_calls = client.waiting_count();
         if self.is_client_busy {
             open_calls += 1;
         }

@@ -60,7 +60,7 @@ fn input_statement(input: &Input, world: &World) -> Option<Statement> {
         Input::Message { id, fate } => {
             let envelopes = world.in_flight();
             let (_, _, envelope) = envelopes.iter().find(|(other, _, _)| *other == id)?;
-            let pattern = Pattern::of(envelope);
+            let pattern = Pattern::from_envelope(envelope);
             let index = selectable_messages(&pattern, world).position(|other| other == id)?;
             Statement::Message { fate, pattern, index: u32::try_from(index + 1).ok() }
         }

@@ -14,10 +14,10 @@ use kvs_process::data::quotes::in_quotes;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LatticeScene {
     /// The depth of the search, which tries every run with up to this many updates.
-    pub searched: u8,
+    pub search_depth: u8,
     /// The size of the figure. In addition to the states of the run, it draws those that are reachable with this many
     /// updates per replica.
-    pub drawn: u8,
+    pub figure_depth: u8,
     /// Whether the figure shows the full contents of each state below the state's label.
     pub shows_contents: bool,
     /// The instruction for the reader.
@@ -109,7 +109,13 @@ impl LatticeCheck {
 impl fmt::Display for LatticeScene {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let contents = if self.shows_contents { " contents" } else { "" };
-        writeln!(f, "lattice search {} draw {}{contents}: {}", self.searched, self.drawn, in_quotes(&self.text))?;
+        writeln!(
+            f,
+            "lattice search {} draw {}{contents}: {}",
+            self.search_depth,
+            self.figure_depth,
+            in_quotes(&self.text)
+        )?;
 
         for updates in &self.replicas {
             f.write_str("replica")?;

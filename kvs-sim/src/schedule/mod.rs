@@ -41,14 +41,14 @@ pub use self::lattice::{LatticeCheck, LatticeGoal, LatticeScene};
 use self::parse::StoreSource;
 use self::run::QUESTION_DURATION;
 pub use self::run::{
-    ExpectedVerdict, Interpreter, LineError, MetExpectation, Narration, Observations, Problem, RunLimits, RunState,
+    ExpectedVerdict, Interpreter, LineError, LineProblem, MetExpectation, Narration, Observations, RunLimits, RunState,
     ScheduleOutcome,
 };
 pub use self::scene::{
     AllowedMove, ChapterRole, CodeReplacement, Control, Excerpt, FoldedLines, Hole, OptionControl, OrderTask,
     SceneButton, SceneHeader, ShownCode, Slider, Suggestion, TimerButton,
 };
-pub use self::statement::{Expected, QuizAnswer, Statement, Task};
+pub use self::statement::{ExpectedOutcome, QuizAnswer, Statement, Task};
 pub use self::vocabulary::{message_kinds, timer_names};
 use crate::Recording;
 use crate::world::Observer;
@@ -66,7 +66,7 @@ pub struct Schedule {
     pub lines: Vec<Line>,
     /// The second part of a scene, if there is one. After `fix`, it is a new run with changed options. After `instead`,
     /// it is an alternative ending, and begins with a copy of the lines that both endings share.
-    pub fixed: Option<Box<Self>>,
+    pub second_part: Option<Box<Self>>,
 }
 
 /// A statement with its line number.
@@ -93,12 +93,12 @@ impl Schedule {
 
     /// Creates a schedule without statements.
     pub(crate) fn new(config: ClusterConfig, seed: u64) -> Self {
-        Self { header: SceneHeader::default(), config, seed, lines: Vec::new(), fixed: None }
+        Self { header: SceneHeader::default(), config, seed, lines: Vec::new(), second_part: None }
     }
 
     /// Iterates over the parts of a scene: this schedule, followed by the second part if there is one.
-    pub fn halves(&self) -> impl Iterator<Item = &Self> {
-        core::iter::successors(Some(self), |part| part.fixed.as_deref())
+    pub fn parts(&self) -> impl Iterator<Item = &Self> {
+        core::iter::successors(Some(self), |part| part.second_part.as_deref())
     }
 
     /// Returns the task of this part if that task is a puzzle.
@@ -135,8 +135,8 @@ impl Schedule {
 
     /// Like [`run`](Self::run), but fails as soon as the run exceeds `limits`.
     pub fn run_within(&self, limits: RunLimits, observer: &mut dyn Observer) -> ScheduleOutcome {
-        let mut interpreter = Interpreter::new(self, observer).within(limits);
-        while interpreter.next_line(observer) {}
+        let mut interpreter = Interpreter::new(self, observer).with_limits(limits);
+        while interpreter.execute_next_line(observer) {}
         interpreter.finish()
     }
 

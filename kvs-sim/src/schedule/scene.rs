@@ -40,7 +40,7 @@ pub struct SceneHeader {
     /// The store's code that is shown beside the stage.
     pub listing: Option<ShownCode>,
     /// The scene's role in a chapter in which the reader builds one program over several exercises.
-    pub carry: Option<ChapterRole>,
+    pub chapter_role: Option<ChapterRole>,
     /// The replicas and the checks, if the listing defines a value that replicas merge.
     pub lattice: Option<LatticeScene>,
     /// Exercises in ordering the run's operations, which the reader solves before the stage appears.
@@ -52,7 +52,7 @@ pub struct SceneHeader {
     /// Which messages a puzzle delivers automatically, and which are left to the reader.
     pub network: ManualNetwork,
     /// The moves that a puzzle offers in addition to delivering messages and pressing buttons.
-    pub allowed: Vec<AllowedMove>,
+    pub allowed_moves: Vec<AllowedMove>,
     /// A request that a puzzle sends for the reader as soon as sending it would win. It is stored as an unlabeled
     /// button.
     pub finish: Option<SceneButton>,
@@ -64,7 +64,7 @@ impl SceneHeader {
     /// A special name for `hide`, which stops figures from labeling log entries and proposals as no-ops.
     pub const NO_OP: &str = "no-op";
     /// The card fields that are available in every store. `disk` shows whether all writes are synced.
-    pub const CARD: [&str; 4] = ["term", "log", "values", "disk"];
+    pub const COMMON_CARD_FIELDS: [&str; 4] = ["term", "log", "values", "disk"];
     /// The maximum number of settings and sliders in a scene, taken together.
     pub const CONTROLS_MAX: usize = 2;
 
@@ -79,12 +79,12 @@ impl SceneHeader {
 
     /// Whether the reader edits code in this scene.
     pub fn has_workbench(&self) -> bool {
-        self.hole().is_some() || self.carry.is_some()
+        self.hole().is_some() || self.chapter_role.is_some()
     }
 
     /// Whether the header has an `allow`, `auto` or `finish` line. These are valid only in a puzzle.
     pub(super) fn has_puzzle_lines(&self) -> bool {
-        !self.allowed.is_empty() || self.network != ManualNetwork::default() || self.finish.is_some()
+        !self.allowed_moves.is_empty() || self.network != ManualNetwork::default() || self.finish.is_some()
     }
 
     /// Whether the header refers to the store's nodes, messages, fields or options.
@@ -172,7 +172,7 @@ pub struct Hole {
     /// The paths of other scenes whose runs the reader's code must also survive.
     pub attacks: Vec<String>,
     /// Additional cluster sizes with which the reader's code must work.
-    pub sizes: Vec<u32>,
+    pub cluster_sizes: Vec<u32>,
 }
 
 impl Hole {
@@ -238,7 +238,7 @@ pub enum Control {
     /// Chooses the value of one of the store's options.
     Setting(OptionControl),
     /// Chooses a number to insert into a statement.
-    Dial(Slider),
+    Slider(Slider),
 }
 
 /// A store option that the reader can change. Each change repeats the run with the new value.

@@ -25,7 +25,7 @@ pub enum Statement {
     /// Applies an input that needs no translation, such as a crash.
     Act(Input),
     /// Makes a client call an operation. With `expect`, also runs until the operation ends, and checks its outcome.
-    Call { client: NodeId, call: Arc<Call>, expect: Option<Expected> },
+    Call { client: NodeId, call: Arc<Call>, expect: Option<ExpectedOutcome> },
     /// Announces which servers hold which shard. The defaults are the next epoch and, if `to` is empty, all servers.
     View { epoch: Option<u32>, shards: Vec<Shard>, to: Vec<NodeId> },
     /// Announces a view that adds these servers.
@@ -65,7 +65,7 @@ pub enum Statement {
     /// Expects that a server is up, or that it is down.
     ExpectUp { node: NodeId, up: bool },
     /// Expects an outcome of the client's last operation.
-    ExpectLast { client: NodeId, expected: Expected },
+    ExpectLast { client: NodeId, expected: ExpectedOutcome },
     /// Expects that a node has reported an event, such as "elected leader".
     ExpectMark { mark: String, node: NodeId },
     /// Expects that `notices` are the last notifications that the client has received.
@@ -78,7 +78,7 @@ pub enum Statement {
 
 impl Statement {
     /// Whether the statement is an expectation, or an operation with an expected outcome.
-    pub fn expects(&self) -> bool {
+    pub fn has_expectation(&self) -> bool {
         match self {
             Self::Call { expect, .. } => expect.is_some(),
             Self::ExpectHeld { .. }
@@ -120,7 +120,7 @@ pub struct QuizAnswer {
 
 /// The expected outcome of an operation.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Expected {
+pub enum ExpectedOutcome {
     /// A write succeeds.
     Ok,
     /// A read returns these values, in order. The list is empty if the key has no value.
@@ -147,7 +147,7 @@ pub enum Expected {
     UnknownClosed,
 }
 
-impl Expected {
+impl ExpectedOutcome {
     /// Whether the outcome `found` meets this expectation. An expectation without a version accepts any version.
     pub fn is_met_by(&self, found: &Self) -> bool {
         match (self, found) {

@@ -7,7 +7,7 @@ use alloc::borrow::{Cow, ToOwned};
 use alloc::string::String;
 use alloc::vec::Vec;
 
-use kvs_process::data::quotes::{SIGNS, in_quotes, word_length};
+use kvs_process::data::quotes::{PUNCTUATION, in_quotes, word_length};
 
 use super::{ParseError, ParseProblem};
 use crate::Fate;
@@ -96,7 +96,7 @@ fn read_token(rest: &str, previous: &[LocatedToken]) -> Result<(Token, usize), Q
     if rest.starts_with('"') {
         return read_quoted(rest);
     }
-    if let Some(sign) = SIGNS.iter().find(|sign| rest.starts_with(**sign)) {
+    if let Some(sign) = PUNCTUATION.iter().find(|sign| rest.starts_with(**sign)) {
         return Ok((Token::Sign(sign), sign.len()));
     }
 

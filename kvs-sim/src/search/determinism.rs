@@ -10,7 +10,7 @@ use kvs_process::store::{Guarantee, Names};
 use kvs_process::time::Time;
 
 use crate::check::{PANIC, Property, Violation};
-use crate::explore::{Counterexample, RandomRun, RandomRuns, RunCheck, first_found};
+use crate::explore::{Counterexample, RandomRun, RandomRuns, RunCheck, replay_checked};
 use crate::{Divergence, Recording, Runner, Trace, TraceEvent, first_difference};
 
 /// The maximum number of replays that are compared with the first. One is not enough, because two replays can agree by
@@ -67,7 +67,7 @@ pub(super) fn check_repeatable(found: &Counterexample) -> Result<(), Nondetermin
     }
 
     let mut check = RunCheck::for_property(property, &found.recording.config);
-    match first_found(&mut check, &found.recording, found.at) {
+    match replay_checked(&mut check, &found.recording, found.at) {
         Some(_) => Ok(()),
         None => Err(Nondeterminism(ReplayMismatch::FailureVanished)),
     }
@@ -92,7 +92,7 @@ pub(super) fn check_seed(settings: &RandomRuns, seed: u64) -> Result<(), Nondete
     let settings = settings.with_options_of(seed);
     let mut observer = ();
     let mut run = RandomRun::new(&settings, seed, &mut observer);
-    match run.faults().and_then(|()| run.recover()) {
+    match run.play_fault_phase().and_then(|()| run.recover()) {
         Ok(()) => check_determinism(run.runner().recording(), run.runner().now()),
         Err(violation) => Err(Nondeterminism(ReplayMismatch::FailureAppeared(Box::new(violation)))),
     }
@@ -112,7 +112,7 @@ fn replay(recording: &Recording, until: Time) -> (Trace, u64) {
 
 fn describe(divergence: &Divergence<'_>, names: &Names) -> String {
     let Some(entry) = divergence.one.or(divergence.other) else { return "two replays of a run differ".into() };
-    let event = match &entry.what {
+    let event = match &entry.event {
         TraceEvent::Sent { from, message, .. } | TraceEvent::Lost { from, message, .. } => {
             format!("{} sends {}", names.name(*from), message.kind())
         }

@@ -24,15 +24,15 @@ use kvs_process::store::{ClusterConfig, Fault, Guarantee};
 pub use self::determinism::{Nondeterminism, check_determinism};
 use self::driver::SeedOutcome;
 pub use self::driver::{Driver, SeedBatch, SeedResult};
-pub use self::summary::{Replayed, Summary, Untested, setting};
+pub use self::summary::{Replayed, Summary, Untested, describe_setting};
 #[cfg(feature = "std")]
 pub use self::threads::{InvalidVariable, Limits, parse_time};
 use crate::check::Property;
-use crate::explore::{CheckScope, CheckTarget, Counterexample, Phase, RandomRuns, Shrinking, Tally, shrink};
+use crate::explore::{CheckScope, CheckTarget, Counterexample, FailedCheck, RandomRuns, ShrinkProgress, Tally, shrink};
 use crate::story::Story;
 
 /// The minimum number of clients, unless the user has set their number. Many races need a third client.
-pub const CLIENTS: u32 = 3;
+pub const CLIENTS_MIN: u32 = 3;
 
 /// The default for [`Search::runs`].
 const RUNS: u32 = 500;
@@ -52,7 +52,7 @@ const SHRINKING_STEPS_MAX: u64 = 150_000;
 #[derive(Clone, Debug)]
 pub struct Search {
     /// The store, its requests and faults, and what is checked.
-    pub hunt: RandomRuns,
+    pub settings: RandomRuns,
     /// The seed of the first run. Later runs count up from it, and wrap around on overflow.
     pub first_seed: u64,
     /// The maximum number of runs.
@@ -97,7 +97,7 @@ pub enum SearchProgress<'a> {
         /// The run as it was before shrinking.
         found: &'a Counterexample,
         /// How far shrinking has come.
-        shrinking: Shrinking,
+        shrinking: ShrinkProgress,
     },
 }
 
@@ -138,13 +138,13 @@ impl Search {
         let mut fixed: Vec<&str> = config.changes().map(|(option, _)| option.name).collect();
         fixed.extend(by_author.iter().map(String::as_str).chain(fixed_options.iter().copied()));
         if !fixed.iter().any(|name| name.eq_ignore_ascii_case("clients")) {
-            config.clients = config.clients.max(CLIENTS);
+            config.clients = config.clients.max(CLIENTS_MIN);
         }
 
         Self {
             // With a safety rule off, the user wants to see the wrong reply, however rare it is.
             runs_after_stall: if config.rules_off().is_empty() { RUNS_AFTER_STALL } else { u32::MAX },
-            hunt: RandomRuns::new(config).with_target(target).varying_all_but(&fixed),
+            settings: RandomRuns::new(config).with_target(target).varying_all_but(&fixed),
             first_seed: 1,
             runs: RUNS,
             shrinks: true,
@@ -173,8 +173,8 @@ impl Search {
     ///
     /// Fails if the store has nothing to check, or can't be checked for the guarantee that the user has named.
     pub fn start(&self) -> Result<Driver, SearchStartError> {
-        let config = &self.hunt.config;
-        match self.hunt.target {
+        let config = &self.settings.config;
+        match self.settings.target {
             CheckTarget::Goal(goal) => {
                 if !config.has_clients() {
                     return Err(SearchStartError::NoClients(goal));
@@ -185,7 +185,7 @@ impl Search {
                 }
             }
             CheckTarget::Claims => {
-                let checks_invariants = self.hunt.watches_inside && config.testability().has_invariants;
+                let checks_invariants = self.settings.checks_invariants && config.testability().has_invariants;
                 if config.claims().is_empty() && config.has_clients() && !checks_invariants {
                     return Err(SearchStartError::NothingToCheck { choices: RandomRuns::goals(config).collect() });
                 }
@@ -212,12 +212,12 @@ impl Search {
 
     fn simulate_one(&self, index: u32, scope: CheckScope) -> SeedResult {
         let mut tally = Tally::default();
-        let Some(failure) = self.hunt.run_counted(self.seed(index), scope, &mut tally) else {
+        let Some(failure) = self.settings.run_counted(self.seed(index), scope, &mut tally) else {
             return SeedResult { index, outcome: SeedOutcome::Passed(Box::new(tally)), counterexample: None };
         };
         let outcome = match failure.check {
-            Phase::Liveness => SeedOutcome::Stalled,
-            Phase::Safety => SeedOutcome::Failed,
+            FailedCheck::Liveness => SeedOutcome::Stalled,
+            FailedCheck::Safety => SeedOutcome::Failed,
         };
         SeedResult { index, outcome, counterexample: Some(Box::new(failure.counterexample)) }
     }
@@ -235,11 +235,11 @@ impl Search {
         let seed = self.seed(index);
         let runs = index + 1;
         // A result from a web worker comes without its counterexample, so that run is simulated again.
-        let Some(first) = counterexample.or_else(|| self.hunt.run(seed).map(Box::new)) else {
+        let Some(first) = counterexample.or_else(|| self.settings.run(seed).map(Box::new)) else {
             return SearchVerdict::Invalid(format!("the run with seed {seed} failed, but passes when it is repeated"));
         };
 
-        let shrinking = Shrinking { inputs: first.recording.inputs().len(), ..Shrinking::default() };
+        let shrinking = ShrinkProgress { inputs: first.recording.inputs().len(), ..ShrinkProgress::default() };
         let may_shrink = self.shrinks && may_go_on(SearchProgress::Shrinking { seed, found: &first, shrinking });
         let nondeterminism = determinism::check_repeatable(&first).err().map(|error| error.to_string());
         if nondeterminism.is_some() || !may_shrink {
@@ -247,19 +247,19 @@ impl Search {
         }
 
         let shortest = self.shortest_failure(index, &first, may_go_on);
-        let counterexample = Box::new(self.hunt.with_own_options(shortest.counterexample));
+        let counterexample = Box::new(self.settings.restore_original_options(shortest.counterexample));
         SearchVerdict::Failed { counterexample, seed: shortest.seed, runs, nondeterminism: None }
     }
 
     /// Concludes a search without a failure. It only passes if its runs have tested something and are repeatable.
     fn conclude_pass(&self, tally: &Tally) -> SearchVerdict {
-        if let Err(error) = tally.check(&self.hunt) {
+        if let Err(error) = tally.check(&self.settings) {
             return SearchVerdict::Invalid(error.to_string());
         }
-        if let Err(error) = determinism::check_seed(&self.hunt, self.first_seed) {
+        if let Err(error) = determinism::check_seed(&self.settings, self.first_seed) {
             return SearchVerdict::Invalid(error.to_string());
         }
-        SearchVerdict::Passed(Box::new(Summary::new(&self.hunt, tally)))
+        SearchVerdict::Passed(Box::new(Summary::new(&self.settings, tally)))
     }
 
     /// Shrinks `first`, the failure of the run at `index`. If that was quick and the result is still long, also shrinks
@@ -276,12 +276,12 @@ impl Search {
             return shortest;
         }
 
-        let extra_runs = EXTRA_RUNS / self.hunt.config.testability().step_cost;
+        let extra_runs = EXTRA_RUNS / self.settings.config.testability().step_cost;
         let mut similar_failures = (index + 1..self.runs)
             .take_while(|later| u64::from(later - index) <= extra_runs)
             .map(|later| self.seed(later))
-            .filter_map(|seed| Some((seed, self.hunt.run_for_safety(seed)?)))
-            .filter(|(_, other)| other.violation.is_like(&first.violation))
+            .filter_map(|seed| Some((seed, self.settings.run_for_safety(seed)?)))
+            .filter(|(_, other)| other.violation.is_same_failure(&first.violation))
             .take(EXTRA_FAILURES);
         while session.has_budget() && shortest.story_steps > SHORT_STORY_STEPS {
             let Some((seed, other)) = similar_failures.next() else { break };
@@ -296,7 +296,7 @@ impl Search {
     /// Whether a failure may be reduced to [moves](crate::moves), which fire timers at any moment and drop the messages
     /// that they don't deliver. That is only fair to a store that must tolerate clock drift, message loss and delays.
     pub fn allows_moves(&self) -> bool {
-        [Fault::Drift, Fault::Loss, Fault::Delay].into_iter().all(|fault| self.hunt.faults.contains(fault))
+        [Fault::Drift, Fault::Loss, Fault::Delay].into_iter().all(|fault| self.settings.faults.contains(fault))
     }
 
     fn seed(&self, index: u32) -> u64 {

@@ -97,7 +97,7 @@ impl Summary {
     /// Summarizes the runs that were made with `settings` and counted in `tally`.
     pub fn new(settings: &RandomRuns, tally: &Tally) -> Self {
         let config = &settings.config;
-        let claims = if settings.target == CheckTarget::Claims { config.own_claims() } else { Vec::new() };
+        let claims = if settings.target == CheckTarget::Claims { config.strongest_claims() } else { Vec::new() };
         let mut guarantees = Vec::new();
         let mut untested = untested(settings, tally);
         for guarantee in settings.guarantees() {
@@ -211,12 +211,12 @@ impl Summary {
     /// Says which servers and faults the runs had.
     pub fn setting(&self) -> String {
         let faults: Vec<_> = self.faults.iter().map(|fault| fault.name()).collect();
-        setting(self.servers, &faults)
+        describe_setting(self.servers, &faults)
     }
 }
 
 /// Says which servers and faults a search had, as in `3 servers; faults: crash, partition`.
-pub fn setting(servers: u32, faults: &[impl AsRef<str>]) -> String {
+pub fn describe_setting(servers: u32, faults: &[impl AsRef<str>]) -> String {
     let faults: Vec<&str> = faults.iter().map(AsRef::as_ref).collect();
     let faults = if faults.is_empty() { "none".into() } else { faults.join(", ") };
     format!("{}; faults: {faults}", count(servers, "server"))
@@ -247,7 +247,7 @@ fn untested(settings: &RandomRuns, tally: &Tally) -> Vec<Untested> {
         add("replies", "no guarantee was checked");
     }
     if !tally.has_deletes && config.custom.specification.is_none() && config.workload().has_keys() {
-        let hint = if config.takes(OperationKind::Delete) {
+        let hint = if config.supports(OperationKind::Delete) {
             "none was sent"
         } else {
             "the store takes none; see `Servers::with_deletes()`"

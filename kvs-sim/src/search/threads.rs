@@ -93,7 +93,7 @@ impl Search {
         let mut search = self.clone();
         search.first_seed = limits.seed.unwrap_or(self.first_seed);
         search.runs = limits.runs.unwrap_or(if limits.time.is_some() { u32::MAX } else { self.runs });
-        protect(&mut search.hunt.config);
+        protect(&mut search.settings.config);
 
         let verdict = match search.start() {
             Ok(driver) => {

@@ -16,7 +16,7 @@ use kvs_process::routing::view::ShardView;
 use kvs_process::store::ClusterConfig;
 use kvs_process::time::{Span, Time};
 
-use crate::edit::{Step, renumbered};
+use crate::edit::{ScriptStep, renumbered};
 use crate::world::Moment;
 use crate::{Input, Recording};
 
@@ -227,7 +227,7 @@ pub(super) enum ScriptEdit {
 
 impl ScriptEdit {
     /// Returns an edited copy of `script`, which is the script of `recording`, or `None` if the edit has no effect.
-    pub(super) fn apply(&self, script: &[Step], recording: &Recording) -> Option<Vec<Step>> {
+    pub(super) fn apply(&self, script: &[ScriptStep], recording: &Recording) -> Option<Vec<ScriptStep>> {
         let mut steps = script.to_vec();
         match self {
             Self::Without(chunk) => chunk.remove_from(&mut steps)?,

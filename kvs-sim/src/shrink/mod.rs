@@ -16,7 +16,7 @@ use kvs_process::time::{Span, Time};
 use self::candidate::{RecordingEdit, ScriptEdit, ShrinkCandidate};
 use self::tighten::Tightening;
 use crate::Recording;
-use crate::edit::{self, Step};
+use crate::edit::{self, ScriptStep};
 
 /// How much later a run may fail after steps were removed from its script.
 const SLACK: Span = Span::from_secs(2);
@@ -51,7 +51,7 @@ pub(crate) struct Shrinker {
     /// When `best` fails.
     pub(crate) at: Time,
     /// The script of `best`. Empty until an attempt needs it.
-    script: Vec<Step>,
+    script: Vec<ScriptStep>,
     /// The number of runs that have been tried.
     pub(crate) replays: u64,
     phase: ShrinkPhase,
@@ -199,7 +199,7 @@ impl Shrinker {
     /// Plays the edited script with one seed after another, until a run fails.
     fn try_edit(&mut self, edit: &ScriptEdit, fails: &mut Fails<'_>) {
         if self.script.is_empty() {
-            self.script = edit::script(&self.best, self.at);
+            self.script = edit::transcribe_run(&self.best, self.at);
         }
         let Some(steps) = edit.apply(&self.script, &self.best) else { return };
 
@@ -215,7 +215,7 @@ impl Shrinker {
             ScriptEdit::StartAt(_) | ScriptEdit::InOrder => self.at,
         };
         for offset in 0..seeds {
-            let recording = edit::play(&steps, &self.best.config, self.best.seed.wrapping_add(offset));
+            let recording = edit::play_script(&steps, &self.best.config, self.best.seed.wrapping_add(offset));
             let is_kept = self.try_run(recording, until, fails);
             if is_kept {
                 return;

@@ -6,12 +6,12 @@
 
 use alloc::vec::Vec;
 
-use kvs_process::random::{Choose, Purpose, Stream};
+use kvs_process::random::{Choose, Stream, StreamPurpose};
 use kvs_process::store::LinkOptions;
 use kvs_process::time::{Span, Time};
 
 use super::Fails;
-use crate::edit::{Cue, PacedStep, events, paced_script, play_paced};
+use crate::edit::{PacedCue, PacedStep, count_events, paced_script, play_paced};
 use crate::{Input, Recording};
 
 /// The total number of events that all attempts may simulate, which takes a few seconds.
@@ -38,7 +38,7 @@ pub(super) struct Tightening {
 
 impl Tightening {
     pub(super) fn new(seed: u64) -> Self {
-        let random = Stream::new(seed, Purpose::Workload);
+        let random = Stream::new(seed, StreamPurpose::Workload);
         Self { random, script: Vec::new(), size: None, events_spent: 0, attempts_since_success: 0 }
     }
 
@@ -106,7 +106,7 @@ impl Tightening {
         let mut removed = steps.remove(index);
 
         // A step that waits for a message usually only serves to time the step after it, so it can go as well.
-        let follows_wait = index > 0 && matches!(steps[index - 1].cue, Cue::Sent { .. });
+        let follows_wait = index > 0 && matches!(steps[index - 1].cue, PacedCue::Sent { .. });
         let next_needs_wait = steps.get(index).is_some_and(|next| next.gap == Span::ZERO);
         if follows_wait && !next_needs_wait && !self.one_in(4) {
             index -= 1;
@@ -138,7 +138,7 @@ impl Tightening {
     fn remove_some_unanswered(&mut self, steps: &mut Vec<PacedStep>) {
         for index in (0..steps.len()).rev() {
             let cue = steps.get(index).map(|step| &step.cue);
-            if matches!(cue, Some(Cue::Input { is_unanswered: true, .. })) && self.one_in(2) {
+            if matches!(cue, Some(PacedCue::Input { is_unanswered: true, .. })) && self.one_in(2) {
                 self.remove(steps, index);
             }
         }
@@ -148,7 +148,7 @@ impl Tightening {
     fn shorten_wait(&mut self, step: &mut PacedStep) {
         let eighths = self.below(8) as u64;
         step.gap = Span::from_us(step.gap.as_us() * eighths / 8);
-        if let Cue::Sent { nth, .. } = &mut step.cue {
+        if let PacedCue::Sent { nth, .. } = &mut step.cue {
             *nth = 1 + self.below(*nth);
         }
     }
@@ -165,7 +165,7 @@ impl Tightening {
     /// and the attempt can only differ in its seed.
     fn soften_link_fault(&mut self, steps: &mut [PacedStep], usual: LinkOptions) {
         for step in steps {
-            if let Cue::Input { step, .. } = &mut step.cue
+            if let PacedCue::Input { step, .. } = &mut step.cue
                 && let Input::LinksEverywhere(links) | Input::LinksBetween(_, links) = &mut step.input
             {
                 let aspect = LinkAspect::ALL[self.below(LinkAspect::ALL.len())];
@@ -210,7 +210,7 @@ impl RunSize {
             _ => 1,
         };
         let inputs = recording.inputs().iter().map(|(_, input)| weight(input)).sum();
-        Self { inputs, events: events(recording, at) }
+        Self { inputs, events: count_events(recording, at) }
     }
 
     /// Returns the number that the search minimizes. Inputs weigh more than events, because the report of a failure

@@ -46,7 +46,7 @@ impl Sim {
 
     /// Checks an input without applying it. Remembers the view that it announces, so that later inputs are checked as
     /// if it had been applied.
-    pub fn foresee(&mut self, input: &Input) -> Result<(), Refusal> {
+    pub fn dry_run(&mut self, input: &Input) -> Result<(), Refusal> {
         self.check(input)?;
         if let Input::View { view, .. } = input {
             self.remember_view(view);
@@ -78,7 +78,7 @@ impl Sim {
             require(world.restart(server, observer), Refusal::AlreadyUp)?;
             // The server boots with the packet loss from its options, which may be out of date.
             if let Some(loss) = changed_loss {
-                world.ask(server, Message::PacketLoss(loss), observer);
+                world.send_from_outside(server, Message::PacketLoss(loss), observer);
             }
             Ok(())
         })?;
@@ -114,7 +114,7 @@ impl Sim {
     fn send_to(&mut self, nodes: &[NodeId], message: &sharding::Message, observer: &mut dyn Observer) {
         self.with_rules(observer, |world, observer| {
             for node in nodes {
-                world.ask(*node, Message::Sharding(message.clone()), observer);
+                world.send_from_outside(*node, Message::Sharding(message.clone()), observer);
             }
         });
     }
@@ -127,7 +127,7 @@ impl Sim {
     ///
     /// Random traffic generates different requests as soon as a run is modified. Replacing the traffic with such inputs
     /// keeps the requests the same.
-    pub fn call_of(&self, request: &Request) -> Option<Input> {
+    pub fn input_for_request(&self, request: &Request) -> Option<Input> {
         let client = request.id.client.node;
         let call = if self.clients_run_transactions {
             // The client can't be asked for its pending call: an operation that needs no message has already ended.
@@ -140,7 +140,7 @@ impl Sim {
 
     /// Returns inputs that repeat the random requests which a client has just begun. There are several if the client
     /// has begun a transaction.
-    pub(crate) fn calls_of_traffic(&self, begun: &[Arc<Request>]) -> Vec<Input> {
+    pub(crate) fn inputs_for_traffic(&self, begun: &[Arc<Request>]) -> Vec<Input> {
         let Some(first) = begun.first() else { return Vec::new() };
         let client = first.id.client.node;
         let Some(state) = self.world.node(client).as_client() else { return Vec::new() };
@@ -152,10 +152,10 @@ impl Sim {
 fn apply_to_world(world: &mut World, input: &Input, observer: &mut dyn Observer) -> Result<(), Refusal> {
     match input {
         Input::Call { client, call } => {
-            world.ask(*client, Message::Invoke(call.clone()), observer);
+            world.send_from_outside(*client, Message::Invoke(call.clone()), observer);
         }
         Input::Watch { client, watch } => {
-            world.ask(*client, Message::Watch(watch.clone()), observer);
+            world.send_from_outside(*client, Message::Watch(watch.clone()), observer);
         }
         Input::Traffic(traffic) => send_to_clients(world, observer, |_, _| Message::Traffic(*traffic)),
         Input::Fill(keys) => {
@@ -170,7 +170,7 @@ fn apply_to_world(world: &mut World, input: &Input, observer: &mut dyn Observer)
         }
         Input::PacketLoss(loss) => {
             for node in world.node_ids() {
-                world.ask(node, Message::PacketLoss(*loss), observer);
+                world.send_from_outside(node, Message::PacketLoss(*loss), observer);
             }
         }
         Input::Cut(links) => {
@@ -230,6 +230,6 @@ fn send_to_clients(world: &mut World, observer: &mut dyn Observer, message: impl
     let clients: Vec<NodeId> = world.node_ids().filter(|node| world.node(*node).as_client().is_some()).collect();
     let count = u32::try_from(clients.len()).unwrap_or(u32::MAX);
     for (client, index) in clients.into_iter().zip(0..) {
-        world.ask(client, message(index, count), observer);
+        world.send_from_outside(client, message(index, count), observer);
     }
 }

@@ -70,7 +70,7 @@ impl Sim {
 
         let mut views = Vec::new();
         if config.has_views() {
-            views.push(config.first_map().view().clone());
+            views.push(config.initial_shard_map().view().clone());
         }
         let view_refusal = if config.membership().spares.is_some() {
             Refusal::NoSpares
@@ -80,8 +80,8 @@ impl Sim {
             Refusal::NotSharded
         };
         let homes = config.server_ids().filter_map(|server| {
-            let shard = config.home(server)?;
-            let is_entry_point = config.asked_ids().any(|entry_point| entry_point == server);
+            let shard = config.home_shard(server)?;
+            let is_entry_point = config.entry_points().any(|entry_point| entry_point == server);
             Some(ShardHome { shard, is_entry_point })
         });
 
@@ -137,7 +137,7 @@ impl Sim {
 
     /// Returns the input that announces the next view, in which `nodes` have joined their home shards, or have left
     /// them if `joins` is false. If each shard is a consensus group, the whole group joins or leaves.
-    pub fn change_of_members(&self, nodes: &[NodeId], joins: bool) -> Result<Input, Refusal> {
+    pub fn membership_change(&self, nodes: &[NodeId], joins: bool) -> Result<Input, Refusal> {
         let newest = self.view_to_follow()?;
         let mut view = ShardView::clone(newest);
         for node in nodes {

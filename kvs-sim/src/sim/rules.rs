@@ -80,8 +80,8 @@ struct RuleObserver<'a> {
 }
 
 impl Observer for RuleObserver<'_> {
-    fn saw(&mut self, now: Time, event: WorldEvent<'_>) {
-        self.inner.saw(now, event);
+    fn on_event(&mut self, now: Time, event: WorldEvent<'_>) {
+        self.inner.on_event(now, event);
         if let WorldEvent::Sent { id, from, to, message, .. } = event
             && let Some(index) = self.rules.iter().position(|rule| rule.pattern.matches(from, to, message))
         {
@@ -93,7 +93,7 @@ impl Observer for RuleObserver<'_> {
         }
     }
 
-    fn saw_line(&mut self, line: SourceLine) {
-        self.inner.saw_line(line);
+    fn on_source_line(&mut self, line: SourceLine) {
+        self.inner.on_source_line(line);
     }
 }

@@ -10,7 +10,7 @@ use kvs_process::routing::view::{ShardView, ViewError};
 use kvs_process::time::Span;
 
 use super::Sim;
-use crate::input::{FILL_MAX, Input, Links, Refusal, SLOWEST, SPEEDS};
+use crate::input::{CLOCK_SPEEDS, FILL_MAX, Input, Links, Refusal, SLOWDOWN_MAX};
 
 impl Sim {
     /// Checks that an input is valid for this store. The input may come from an untrusted source, such as a shared URL.
@@ -39,9 +39,9 @@ impl Sim {
             Input::Cut(links) | Input::Heal(links) => self.check_links(links),
             Input::LinksBetween(links, options) => {
                 self.check_links(links)?;
-                require(options.is_valid(), Refusal::Contradiction)
+                require(options.is_valid(), Refusal::OutOfRange)
             }
-            Input::LinksEverywhere(options) => require(options.is_valid(), Refusal::Contradiction),
+            Input::LinksEverywhere(options) => require(options.is_valid(), Refusal::OutOfRange),
             // Transactions can take their timestamps from the clocks of clients, so those clocks may be set, too.
             Input::Clock { node, .. } if self.clients_run_transactions => self.check_node(*node),
             Input::Crash(node)
@@ -54,11 +54,11 @@ impl Sim {
             | Input::FlipBit { node, .. } => self.check_server(*node),
             Input::ClockSpeed { node, percent } => {
                 self.check_server(*node)?;
-                require(SPEEDS.contains(percent), Refusal::Contradiction)
+                require(CLOCK_SPEEDS.contains(percent), Refusal::OutOfRange)
             }
             Input::Slow { node, by } => {
                 self.check_server(*node)?;
-                require(*by <= SLOWEST, Refusal::Contradiction)
+                require(*by <= SLOWDOWN_MAX, Refusal::OutOfRange)
             }
             Input::Fire { node, .. } => self.check_node(*node),
             Input::Hold(pattern) | Input::Release(pattern) | Input::DropNext(pattern) => {
@@ -72,7 +72,7 @@ impl Sim {
             Input::PacketLoss(_) => require(self.initial_loss.is_some(), Refusal::NoPacketLoss),
             Input::Lost(_) if self.has_groups => Err(Refusal::NeverLost),
             Input::Lost(_) => self.view_to_follow().map(|_| ()),
-            Input::Fill(keys) => require((1..=FILL_MAX).contains(keys), Refusal::Contradiction),
+            Input::Fill(keys) => require((1..=FILL_MAX).contains(keys), Refusal::OutOfRange),
             Input::Traffic(None) | Input::OpenTraffic(None) | Input::HealAll | Input::Message { .. } => Ok(()),
         }
     }
@@ -81,7 +81,7 @@ impl Sim {
     fn check_operation(&self, op: &KVSOperation) -> Result<(), Refusal> {
         if let KVSOperation::MGet(keys) = op {
             let is_strictly_ascending = keys.windows(2).all(|pair| pair[0] < pair[1]);
-            require(is_strictly_ascending && (1..=KVSOperation::KEYS_MAX).contains(&keys.len()), Refusal::Keys)?;
+            require(is_strictly_ascending && (1..=KVSOperation::KEYS_MAX).contains(&keys.len()), Refusal::InvalidKeys)?;
         }
         if matches!(op, KVSOperation::Put(..) | KVSOperation::Get(_)) {
             return require(self.workload.has_keys(), Refusal::NoKeys);
@@ -89,13 +89,13 @@ impl Sim {
 
         // Which operations exist besides put and get depends on the kind of store.
         if self.supports(OperationKind::ConditionalPut) {
-            require(matches!(op, KVSOperation::PutIf(..)), Refusal::OfVersions)
+            require(matches!(op, KVSOperation::PutIf(..)), Refusal::OnlyPutAndGet)
         } else if let KVSOperation::Transaction(op) = op {
             require(self.supports(OperationKind::Transaction), Refusal::NoTransactions)?;
             let is_supported = if self.clients_run_transactions { op.is_of_users() } else { op.is_boundary() };
-            require(is_supported, Refusal::NoCommand)
+            require(is_supported, Refusal::UnsupportedOperation)
         } else if self.clients_run_transactions {
-            require(matches!(op, KVSOperation::Delete(_)), Refusal::NoCommand)
+            require(matches!(op, KVSOperation::Delete(_)), Refusal::UnsupportedOperation)
         } else if self.workload.has_keys() {
             self.check_map_operation(op)
         } else {
@@ -108,13 +108,13 @@ impl Sim {
         match op {
             KVSOperation::Keyless(_) => Err(Refusal::NeedsKeyless),
             KVSOperation::Cas(..) => require(self.supports(OperationKind::CompareAndSet), Refusal::NoCas),
-            KVSOperation::Custom(_) => require(self.has_custom_types, Refusal::NoCommand),
-            KVSOperation::Move(_) => Err(Refusal::NoCommand),
+            KVSOperation::Custom(_) => require(self.has_custom_types, Refusal::UnsupportedOperation),
+            KVSOperation::Move(_) => Err(Refusal::UnsupportedOperation),
             KVSOperation::PutIf(..) => Err(Refusal::NoVersions),
             KVSOperation::Batch(commands) if self.supports(OperationKind::Command) => {
-                require((1..=KVSOperation::BATCH_MAX).contains(&commands.len()), Refusal::Batch)
+                require((1..=KVSOperation::BATCH_MAX).contains(&commands.len()), Refusal::InvalidBatchSize)
             }
-            _ => require(!op.is_command() || self.supports(OperationKind::Command), Refusal::NoCommand),
+            _ => require(!op.is_command() || self.supports(OperationKind::Command), Refusal::UnsupportedOperation),
         }
     }
 
@@ -160,7 +160,7 @@ impl Sim {
             Links::Between(groups) => groups.len() > 1 && groups.iter().all(|group| !group.is_empty()),
             Links::OneWay { from, to } => !from.is_empty() && !to.is_empty(),
         };
-        require(has_nodes_on_each_side, Refusal::Contradiction)
+        require(has_nodes_on_each_side, Refusal::OutOfRange)
     }
 
     fn check_server(&self, node: NodeId) -> Result<(), Refusal> {
@@ -189,7 +189,7 @@ impl Sim {
 fn check_traffic(traffic: &Traffic) -> Result<(), Refusal> {
     let is_in_range =
         traffic.every > Span::ZERO && (1..=Traffic::KEYS_MAX).contains(&traffic.keys) && traffic.reads_percent <= 100;
-    require(is_in_range, Refusal::Contradiction)
+    require(is_in_range, Refusal::OutOfRange)
 }
 
 fn check_open_traffic(traffic: &OpenTraffic) -> Result<(), Refusal> {
@@ -197,7 +197,7 @@ fn check_open_traffic(traffic: &OpenTraffic) -> Result<(), Refusal> {
         && (1..=Traffic::KEYS_MAX).contains(&traffic.keys)
         && traffic.reads_percent <= 100
         && traffic.popular_percent <= 100;
-    require(is_in_range, Refusal::Contradiction)
+    require(is_in_range, Refusal::OutOfRange)
 }
 
 /// Fails with `refusal` unless `condition` holds.

@@ -92,7 +92,7 @@ impl MoveCaption<'_> {
 
     /// Returns the first node that gets a message, fires a timer or crashes in this move, if that node is a server.
     pub(super) fn actor(&self) -> Option<NodeId> {
-        let node = self.trace.iter().find_map(|entry| match entry.what {
+        let node = self.trace.iter().find_map(|entry| match entry.event {
             TraceEvent::Delivered { to: node, .. } | TraceEvent::Fired { node, .. } | TraceEvent::Crashed { node } => {
                 Some(node)
             }
@@ -103,7 +103,7 @@ impl MoveCaption<'_> {
 
     /// Returns the `Debug` text of the delivered message if its receiver drops log entries, or a server has panicked.
     pub(super) fn unusual_message(&self) -> Option<String> {
-        let (to, message) = self.trace.iter().find_map(|entry| match &entry.what {
+        let (to, message) = self.trace.iter().find_map(|entry| match &entry.event {
             TraceEvent::Delivered { to, message, .. } => Some((*to, message)),
             _ => None,
         })?;
@@ -258,7 +258,7 @@ impl MoveCaption<'_> {
 
     fn describe_timer(&self, node: NodeId) -> String {
         for entry in self.trace {
-            match &entry.what {
+            match &entry.event {
                 TraceEvent::Marked { mark: RETRIED, .. } => return "gets no reply, and sends the request again".into(),
                 TraceEvent::Marked { mark: GAVE_UP, .. } => return "gives up".into(),
                 TraceEvent::Fired { timer, .. } if timer.label().is_action => return timer.label().to_string(),
@@ -299,7 +299,7 @@ impl MoveCaption<'_> {
     /// Returns the last mark that a server has left to explain its behavior. The marks of disabled rules don't count.
     fn reason(&self, server: NodeId) -> Option<Mark> {
         let config = self.config();
-        self.trace.iter().rev().find_map(|entry| match entry.what {
+        self.trace.iter().rev().find_map(|entry| match entry.event {
             TraceEvent::Marked { node, mark, .. } if node == server && config.rule_of(mark).is_none() => Some(mark),
             _ => None,
         })
@@ -377,7 +377,7 @@ impl MoveCaption<'_> {
         let mut messages = Vec::new();
         let mut is_reply = true;
         for entry in self.trace {
-            let TraceEvent::Sent { from, to, message, .. } = &entry.what else { continue };
+            let TraceEvent::Sent { from, to, message, .. } = &entry.event else { continue };
             let is_relevant = *from == server && *to != server && (self.config().is_server(*to) || holds_clients);
             if !is_relevant {
                 continue;
@@ -402,7 +402,7 @@ impl MoveCaption<'_> {
     }
 
     fn describe_outcome(&self, entry: &TraceEntry) -> Option<String> {
-        let TraceEvent::Told { node, message: Message::Returned(returned) } = &entry.what else { return None };
+        let TraceEvent::ToOutside { node, message: Message::Returned(returned) } = &entry.event else { return None };
         let Outcome::Ok(response) = &returned.outcome else { return None };
         let operations = self.after.runner().history().operations();
         let op = operations.iter().find(|operation| operation.id == returned.id)?.op();

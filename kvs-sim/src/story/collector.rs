@@ -58,7 +58,9 @@ pub(super) fn collect(counterexample: &Counterexample, names: &Names) -> Collect
 
 /// Whether the replay has to stop early, because of a panic or a flood of events.
 fn is_aborted(world: &World) -> bool {
-    world.first_panic().is_some() || world.waiting() > BURST_MAX || world.moment().events as usize > BURST_MAX
+    world.first_panic().is_some()
+        || world.pending_event_count() > BURST_MAX
+        || world.moment().events as usize > BURST_MAX
 }
 
 struct Collector<'a> {
@@ -155,7 +157,7 @@ impl<'a> Collector<'a> {
         }
 
         // A disk sync releases waiting messages without a step of their sender, so `on_server_step` doesn't see this.
-        if let [TraceEntry { what: TraceEvent::Synced { .. }, .. }, .., last] = entries
+        if let [TraceEntry { event: TraceEvent::Synced { .. }, .. }, .., last] = entries
             && self.is_at_violation()
         {
             self.last_step = describe(last, self.names);
@@ -175,18 +177,18 @@ impl<'a> Collector<'a> {
             }
         }
 
-        match &entry.what {
+        match &entry.event {
             TraceEvent::Crashed { node } if world.first_panic().is_none() => {
                 self.on_crash(*node, disks_before[node.index()].durable);
             }
             TraceEvent::Marked { node, mark: DAMAGED, .. } => {
                 self.add(FactKind::Change, format!("{} {}", self.names.name(*node), DAMAGED.0));
             }
-            TraceEvent::Told { node, message: Message::Called(request) } => self.on_call(*node, request, effects),
-            TraceEvent::Told { node, message: Message::Returned(returned) } => {
+            TraceEvent::ToOutside { node, message: Message::Called(request) } => self.on_call(*node, request, effects),
+            TraceEvent::ToOutside { node, message: Message::Returned(returned) } => {
                 self.on_return(*node, returned.id, &returned.outcome, runner);
             }
-            TraceEvent::Told { .. } => {
+            TraceEvent::ToOutside { .. } => {
                 if let Some(text) = describe(entry, self.names) {
                     self.add(FactKind::Change, text);
                 }
@@ -202,13 +204,13 @@ impl<'a> Collector<'a> {
 
     /// If the entry makes a server take a step, returns that server and the cause. Also records any delivery.
     fn note_cause(&mut self, entry: &TraceEntry) -> Option<(NodeId, StepCause)> {
-        let (node, cause) = match &entry.what {
+        let (node, cause) = match &entry.event {
             TraceEvent::Delivered { id, from, to, message } => {
                 (*to, self.messages.note_delivered(*id, *from, *to, message, self.servers.term(*to)))
             }
             TraceEvent::Fired { node, timer } => (*node, StepCause::Timer(timer.clone())),
             TraceEvent::Booted { node } => (*node, StepCause::Boot),
-            TraceEvent::Asked { node, .. } => (*node, StepCause::Other),
+            TraceEvent::FromOutside { node, .. } => (*node, StepCause::Other),
             _ => return None,
         };
         self.config.is_server(node).then_some((node, cause))
@@ -269,7 +271,7 @@ impl<'a> Collector<'a> {
     /// Records the disabled rules that would have acted in a server's step.
     fn note_missed_rules(&mut self, server: NodeId, cause: &StepCause, effects: &[TraceEntry], world: &World) {
         for entry in effects {
-            if let TraceEvent::Marked { node, mark, .. } = entry.what
+            if let TraceEvent::Marked { node, mark, .. } = entry.event
                 && node == server
                 && let Some(rule) = self.config.rule_of(mark)
             {
@@ -297,11 +299,11 @@ impl<'a> Collector<'a> {
     fn note_sent(&mut self, entries: &[TraceEntry], input: Option<&Input>) {
         let mut previous: Option<(&TraceEvent, MessageOrigin)> = None;
         for entry in entries {
-            let TraceEvent::Sent { id, from, .. } = entry.what else { continue };
+            let TraceEvent::Sent { id, from, .. } = entry.event else { continue };
             let shared_origin = if let Some(Input::Message { id: original, fate: Fate::Duplicate }) = input {
                 self.messages.origin(*original)
             } else if let Some((event, origin)) = previous
-                && is_link_duplicate(event, &entry.what)
+                && is_link_duplicate(event, &entry.event)
             {
                 Some(origin)
             } else {
@@ -311,7 +313,7 @@ impl<'a> Collector<'a> {
             let progress = self.parked.get(&id).copied().unwrap_or(self.progress);
             let own_origin = MessageOrigin { id, at: entry.time, progress, term: self.servers.term(from) };
             let origin = self.messages.note_sent(id, shared_origin.unwrap_or(own_origin));
-            previous = Some((&entry.what, origin));
+            previous = Some((&entry.event, origin));
         }
     }
 
@@ -358,7 +360,7 @@ impl<'a> Collector<'a> {
     }
 
     fn on_call(&mut self, client: NodeId, request: &Request, effects: &[TraceEntry]) {
-        let to = effects.iter().find_map(|entry| match &entry.what {
+        let to = effects.iter().find_map(|entry| match &entry.event {
             TraceEvent::Sent { to, message, .. } | TraceEvent::Lost { to, message, .. } => {
                 (message.as_request()?.id == request.id).then_some(*to)
             }
@@ -480,7 +482,7 @@ impl<'a> Collector<'a> {
 }
 
 fn sends_reply(entry: &TraceEntry) -> bool {
-    matches!(&entry.what, TraceEvent::Sent { message, .. } if message.as_response().is_some())
+    matches!(&entry.event, TraceEvent::Sent { message, .. } if message.as_response().is_some())
 }
 
 /// Whether two consecutive sends are one message that a link has duplicated. The copy is sent first, with a higher ID.

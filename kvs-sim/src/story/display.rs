@@ -61,7 +61,7 @@ impl Story {
             };
 
             // Cite the source location of a rule only the first time that the rule comes up.
-            if let Some((file, line_number)) = step.rule.and_then(SourceLine::place)
+            if let Some((file, line_number)) = step.rule.and_then(SourceLine::location)
                 && !cited_rules.contains(&(file, line_number))
             {
                 text += &format!(" ({file}:{line_number})");

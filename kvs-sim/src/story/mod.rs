@@ -129,13 +129,13 @@ impl Story {
     }
 
     /// Describes a run of moves, and checks it to find the failing move. The first `setup_len` moves prepare a puzzle.
-    pub fn of_moves(play: &Play, setup_len: usize) -> Self {
+    pub fn from_moves(play: &Play, setup_len: usize) -> Self {
         let found = first_violation(play.runner().recording(), play.runner().now(), true);
-        Self::of_play(play, setup_len, found.map(|found| found.at))
+        Self::from_checked_moves(play, setup_len, found.map(|found| found.at))
     }
 
     /// Describes a run of moves for a caller that already knows whether and when the run fails.
-    pub fn of_play(play: &Play, setup_len: usize, fails_at: Option<Time>) -> Self {
+    pub fn from_checked_moves(play: &Play, setup_len: usize, fails_at: Option<Time>) -> Self {
         let config = play.runner().config();
         let naming = Naming::new(play.runner().recording());
         let names = Names::new(config);

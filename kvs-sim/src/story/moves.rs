@@ -24,7 +24,7 @@ const MISSED_RULE: &str = " Without the rule";
 
 impl StoryStep {
     /// Returns the text of a move without any mention of disabled rules, whose names would give a puzzle away.
-    pub fn event(&self) -> &str {
+    pub fn text_without_rules(&self) -> &str {
         self.text.split_once(MISSED_RULE).map_or(&self.text, |(event, _)| event)
     }
 }
@@ -137,7 +137,7 @@ fn track_unguarded_moves(unguarded: &mut Vec<UnguardedMove>, step: usize, captio
     }
 
     for entry in caption.trace {
-        if let TraceEvent::Marked { node, mark, .. } = entry.what
+        if let TraceEvent::Marked { node, mark, .. } = entry.event
             && let Some(rule) = caption.config().rule_of(mark)
         {
             unguarded.push(UnguardedMove {

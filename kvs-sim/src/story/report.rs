@@ -28,7 +28,7 @@ pub struct Report {
     /// The closing lines about a broken guarantee: some background, the guarantee itself, and how to keep it.
     pub conclusion: Vec<String>,
     /// The option or store that prevents the failure.
-    pub remedy: Option<Fix>,
+    pub fix: Option<Fix>,
 }
 
 impl Report {
@@ -38,13 +38,13 @@ impl Report {
         let Some((play, counterexample)) = reduce(shrunk) else { return Self::in_full(shrunk) };
         let outline =
             counterexample.anomaly().and_then(|anomaly| Explanation::outline(&counterexample.recording, &anomaly));
-        let story = Story::of_play(&play, 0, Some(counterexample.at));
+        let story = Story::from_checked_moves(&play, 0, Some(counterexample.at));
         let mut report = Self::new(counterexample, outline, Some(story));
 
         // Fixes are tested on the timed run, because another store sends messages that these moves would never deliver.
         if let Some(explanation) = shrunk.explanation() {
             report.conclusion.extend(explanation.advice());
-            report.remedy = explanation.remedy;
+            report.fix = explanation.fix;
         }
         Self { play: Some(play), ..report }
     }
@@ -54,7 +54,7 @@ impl Report {
     /// If `as_moves` is set, tries to reduce the run to moves first.
     pub fn unexplained(counterexample: &Counterexample, as_moves: bool) -> Self {
         if as_moves && let Some((play, reduced)) = reduce(counterexample) {
-            let story = Story::of_play(&play, 0, Some(reduced.at));
+            let story = Story::from_checked_moves(&play, 0, Some(reduced.at));
             return Self { play: Some(play), ..Self::new(reduced, None, Some(story)) };
         }
         Self::new(counterexample.clone(), None, Some(Story::new(counterexample)))
@@ -66,13 +66,13 @@ impl Report {
     }
 
     /// Reports a run with its original timing, and includes its story only [if that is short](Story::if_short).
-    pub fn of_run(counterexample: &Counterexample) -> Self {
+    pub fn from_run(counterexample: &Counterexample) -> Self {
         Self::new(counterexample.clone(), counterexample.explanation(), Story::if_short(counterexample))
     }
 
     /// Reports an anomaly, even one that the store's guarantees allow. Includes the story only if it is short.
-    pub fn of_anomaly(recording: &Recording, anomaly: &Anomaly) -> Self {
-        let counterexample = Counterexample::of_anomaly(recording, anomaly);
+    pub fn from_anomaly(recording: &Recording, anomaly: &Anomaly) -> Self {
+        let counterexample = Counterexample::from_anomaly(recording, anomaly);
         let story = Story::if_short(&counterexample);
         Self::new(counterexample, Explanation::new(recording, anomaly), story)
     }
@@ -80,13 +80,13 @@ impl Report {
     fn new(counterexample: Counterexample, explanation: Option<Explanation>, story: Option<Story>) -> Self {
         let Some(explanation) = explanation else {
             let verdict = counterexample.describe();
-            return Self { counterexample, play: None, verdict, story, conclusion: Vec::new(), remedy: None };
+            return Self { counterexample, play: None, verdict, story, conclusion: Vec::new(), fix: None };
         };
 
         let verdict = explanation.outcome();
         let lines = [explanation.background(), Some(explanation.guarantee()), explanation.prevention()];
         let conclusion = lines.into_iter().flatten().collect();
-        Self { counterexample, play: None, verdict, story, conclusion, remedy: explanation.remedy }
+        Self { counterexample, play: None, verdict, story, conclusion, fix: explanation.fix }
     }
 }
 

@@ -42,7 +42,7 @@ impl World {
         let slot = &mut self.nodes[node.index()];
         Arc::make_mut(&mut slot.disk).reach_medium(write);
         slot.disk_work = DiskWork::Idle;
-        observer.saw(self.now.time, WorldEvent::Synced { node });
+        observer.on_event(self.now.time, WorldEvent::Synced { node });
         self.advance_disk(node, observer);
     }
 

@@ -7,8 +7,8 @@
 use kvs_process::message::Message;
 use kvs_process::model::KVSOperation;
 use kvs_process::process::NodeId;
-use kvs_process::store::invariant::{Loss, Sequence, WorldEvent};
-use kvs_process::store::{LoadOptions, Work};
+use kvs_process::store::invariant::{LossReason, Sequence, WorldEvent};
+use kvs_process::store::{LoadOptions, WorkKind};
 use kvs_process::time::Span;
 
 use super::{Envelope, NodeSlot, Observer, PendingEvent, World};
@@ -16,9 +16,9 @@ use super::{Envelope, NodeSlot, Observer, PendingEvent, World};
 impl NodeSlot {
     fn service_time(&self, message: &Message, load: &LoadOptions) -> Span {
         match self.process.work(message) {
-            Work::None => Span::ZERO,
-            Work::Request => load.request_time + self.delay,
-            Work::Message => load.message_time + self.delay,
+            WorkKind::None => Span::ZERO,
+            WorkKind::Request => load.request_time + self.delay,
+            WorkKind::Message => load.message_time + self.delay,
         }
     }
 }
@@ -58,7 +58,7 @@ impl World {
         // other messages of that move, which would fill the queue again at each attempt.
         let moves_keys =
             envelope.message.as_request().is_some_and(|request| matches!(request.op, KVSOperation::Move(_)));
-        let can_be_refused = slot.process.work(&envelope.message) == Work::Request && !moves_keys;
+        let can_be_refused = slot.process.work(&envelope.message) == WorkKind::Request && !moves_keys;
         // The event in progress does not count toward the limit.
         let waiting = queue.len().saturating_sub(1);
 
@@ -66,7 +66,7 @@ impl World {
             self.deliver(id, envelope, observer);
         } else if can_be_refused && self.load.is_full(waiting) {
             let Envelope { from, to, ref message, .. } = envelope;
-            observer.saw(self.now.time, WorldEvent::Lost { id, from, to, message, why: Loss::Overload });
+            observer.on_event(self.now.time, WorldEvent::Lost { id, from, to, message, why: LossReason::Overload });
         } else {
             let node = envelope.to;
             self.enqueue_work(node, id, PendingEvent::Arrival(envelope));
@@ -120,7 +120,7 @@ mod tests {
 
     use kvs_process::model::{ClientId, KVSOperation, Key, Request, RequestId};
     use kvs_process::process::{Context, Process, StoreContext};
-    use kvs_process::random::{Probability, Purpose, Stream};
+    use kvs_process::random::{Probability, Stream, StreamPurpose};
     use kvs_process::store::{DiskOptions, LinkOptions};
     use kvs_process::time::Time;
 
@@ -163,7 +163,7 @@ mod tests {
             let (rates, requests) = cx.options();
             let rate = rates.get(cx.me().index()).copied().unwrap_or(0);
             let mut sender =
-                Self { random: Stream::new(u64::from(rate), Purpose::Workload), requests: *requests, rate };
+                Self { random: Stream::new(u64::from(rate), StreamPurpose::Workload), requests: *requests, rate };
             sender.await_next(cx);
             sender
         }
@@ -202,7 +202,7 @@ mod tests {
     }
 
     impl Observer for Lindley {
-        fn saw(&mut self, now: Time, event: WorldEvent<'_>) {
+        fn on_event(&mut self, now: Time, event: WorldEvent<'_>) {
             match event {
                 WorldEvent::Sent { to, .. } => {
                     let waits = &mut self.servers[to.index()];

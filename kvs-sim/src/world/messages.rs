@@ -7,7 +7,7 @@
 use alloc::vec::Vec;
 
 use kvs_process::process::{Event, NodeId};
-use kvs_process::store::invariant::{Loss, Sequence, WorldEvent};
+use kvs_process::store::invariant::{LossReason, Sequence, WorldEvent};
 
 use super::{Envelope, MessageStatus, Observer, PendingEvent, World};
 
@@ -17,7 +17,7 @@ impl World {
     pub(super) fn dispatch(&mut self, id: Option<Sequence>, envelope: Envelope, observer: &mut dyn Observer) {
         let Envelope { from, to, ref message, .. } = envelope;
         if to.index() >= self.nodes.len() {
-            observer.saw(self.now.time, WorldEvent::Told { node: from, message });
+            observer.on_event(self.now.time, WorldEvent::ToOutside { node: from, message });
             return;
         }
 
@@ -28,9 +28,9 @@ impl World {
         }
         let is_cut = self.network.is_cut(link);
         if is_cut || self.network.draw_loss(link) {
-            let why = if is_cut { Loss::Cut } else { Loss::Random };
-            observer.saw(self.now.time, WorldEvent::Lost { id, from, to, message, why });
-            observer.saw_line(envelope.line);
+            let why = if is_cut { LossReason::Cut } else { LossReason::Random };
+            observer.on_event(self.now.time, WorldEvent::Lost { id, from, to, message, why });
+            observer.on_source_line(envelope.line);
             return;
         }
 
@@ -47,8 +47,8 @@ impl World {
     fn put_on_link(&mut self, id: Sequence, envelope: Envelope, observer: &mut dyn Observer) {
         let Envelope { from, to, ref message, .. } = envelope;
         let due = self.network.draw_arrival_time((from, to), self.now.time);
-        observer.saw(self.now.time, WorldEvent::Sent { id, from, to, due, message });
-        observer.saw_line(envelope.line);
+        observer.on_event(self.now.time, WorldEvent::Sent { id, from, to, due, message });
+        observer.on_source_line(envelope.line);
         self.queue.push_with_sequence(id, due, PendingEvent::Arrival(envelope));
     }
 
@@ -64,19 +64,19 @@ impl World {
 
         self.leave_link(id, from, to);
         let why = if self.network.is_cut((from, to)) {
-            Loss::Cut
+            LossReason::Cut
         } else if !self.nodes[to.index()].is_up {
-            Loss::Down
+            LossReason::Down
         } else {
             return self.accept(id, envelope, observer);
         };
-        observer.saw(self.now.time, WorldEvent::Lost { id, from, to, message, why });
+        observer.on_event(self.now.time, WorldEvent::Lost { id, from, to, message, why });
     }
 
     /// Passes a message to the process of its receiver, which must be up.
     pub(super) fn deliver(&mut self, id: Sequence, envelope: Envelope, observer: &mut dyn Observer) {
         let Envelope { from, to, message, .. } = envelope;
-        observer.saw(self.now.time, WorldEvent::Delivered { id, from, to, message: &message });
+        observer.on_event(self.now.time, WorldEvent::Delivered { id, from, to, message: &message });
         self.delivered += 1;
         self.step_node(to, Event::Receive { from, message }, observer);
     }
@@ -96,7 +96,7 @@ impl World {
     pub fn in_flight(&self) -> Vec<(Sequence, MessageStatus, &Envelope)> {
         let traveling = self.queue.iter().filter_map(|entry| {
             let envelope = entry.event.envelope()?;
-            Some((entry.sequence, MessageStatus::Travelling(entry.at), envelope))
+            Some((entry.sequence, MessageStatus::Traveling(entry.at), envelope))
         });
         let held = self.held.iter().map(|(id, envelope)| (*id, MessageStatus::Held, envelope));
         let parked = self
@@ -138,7 +138,8 @@ impl World {
         let Some(Envelope { from, to, message, .. }) = self.take_from_link(id) else {
             return false;
         };
-        observer.saw(self.now.time, WorldEvent::Lost { id, from, to, message: &message, why: Loss::Dropped });
+        observer
+            .on_event(self.now.time, WorldEvent::Lost { id, from, to, message: &message, why: LossReason::Dropped });
         true
     }
 
@@ -190,7 +191,7 @@ impl World {
         if self.is_up(to) {
             self.deliver(id, envelope, observer);
         } else {
-            observer.saw(self.now.time, WorldEvent::Lost { id, from, to, message, why: Loss::Down });
+            observer.on_event(self.now.time, WorldEvent::Lost { id, from, to, message, why: LossReason::Down });
         }
         true
     }

@@ -33,7 +33,7 @@ use kvs_process::data::{CustomPart, SortedSet};
 use kvs_process::disk::{Disk, WriteNumber};
 use kvs_process::message::{Message, Timer};
 use kvs_process::process::{Effect, Event, Mark, NodeId, SourceLine};
-use kvs_process::random::{Purpose, Stream};
+use kvs_process::random::{Stream, StreamPurpose};
 use kvs_process::store::invariant::{ClusterView, Sequence, WorldEvent};
 use kvs_process::store::{DiskOptions, Guard, LinkOptions, LoadOptions, Node};
 use kvs_process::time::{Instant, Span, Time};
@@ -86,7 +86,7 @@ pub struct Envelope {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum MessageStatus {
     /// On the link. It arrives at this time.
-    Travelling(Time),
+    Traveling(Time),
     /// Held on the link until the user releases it.
     Held,
     /// Waiting until a write on its sender's disk is durable.
@@ -188,7 +188,7 @@ impl NodeSlot {
             is_paused: false,
             incarnation: 0,
             clock: Clock::EXACT,
-            choices: Stream::new(seed, Purpose::Node { node, incarnation: 0 }),
+            choices: Stream::new(seed, StreamPurpose::Node { node, incarnation: 0 }),
             timers: Vec::new(),
             parked: VecDeque::new(),
             after_sync: VecDeque::new(),
@@ -267,11 +267,11 @@ impl World {
             applied_rules: Arc::default(),
             resumed: 0,
             queue: EventQueue::new(),
-            network: NetworkState::new(links, Stream::new(seed, Purpose::Network)),
+            network: NetworkState::new(links, Stream::new(seed, StreamPurpose::Network)),
             nodes,
             initial_nodes,
             disk_options,
-            disk_random: Stream::new(seed, Purpose::Disk),
+            disk_random: Stream::new(seed, StreamPurpose::Disk),
             load: LoadOptions::default(),
             held: Vec::new(),
             blocked: SortedSet::new(),
@@ -282,7 +282,7 @@ impl World {
         };
 
         for node in world.node_ids() {
-            observer.saw(Time::ZERO, WorldEvent::Booted { node });
+            observer.on_event(Time::ZERO, WorldEvent::Booted { node });
             world.step_node(node, Event::Boot, observer);
         }
         world
@@ -375,7 +375,7 @@ impl World {
     }
 
     /// Returns the reading of the node's monotonic clock.
-    pub fn stopwatch(&self, node: NodeId) -> Instant {
+    pub fn monotonic_clock(&self, node: NodeId) -> Instant {
         self.nodes[node.index()].clock.read(self.now.time).now
     }
 
@@ -417,7 +417,7 @@ impl World {
 
     /// Returns the number of events that are due later or wait at busy nodes. The cost of cloning a world grows with
     /// this number.
-    pub fn waiting(&self) -> usize {
+    pub fn pending_event_count(&self) -> usize {
         self.queue.len() + self.nodes.iter().map(|slot| slot.work_queue.len()).sum::<usize>()
     }
 
@@ -461,7 +461,7 @@ impl ClusterView for World {
         self.clock_speed(node)
     }
 
-    fn stopwatch(&self, node: NodeId) -> Instant {
-        self.stopwatch(node)
+    fn monotonic_clock(&self, node: NodeId) -> Instant {
+        self.monotonic_clock(node)
     }
 }

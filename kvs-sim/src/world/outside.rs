@@ -9,19 +9,19 @@ use core::mem;
 use kvs_process::disk::FileDamage;
 use kvs_process::message::{Message, Timer};
 use kvs_process::process::{Event, NodeId};
-use kvs_process::random::{Purpose, Stream};
-use kvs_process::store::invariant::{Loss, WorldEvent};
+use kvs_process::random::{Stream, StreamPurpose};
+use kvs_process::store::invariant::{LossReason, WorldEvent};
 use kvs_process::store::{LinkOptions, Node};
 
 use super::{DiskWork, Envelope, Observer, PendingEvent, World};
 
 impl World {
     /// Delivers a message from outside to a node, immediately. Returns false if the node is down.
-    pub fn ask(&mut self, node: NodeId, message: Message, observer: &mut dyn Observer) -> bool {
+    pub fn send_from_outside(&mut self, node: NodeId, message: Message, observer: &mut dyn Observer) -> bool {
         if !self.is_up(node) {
             return false;
         }
-        observer.saw(self.now.time, WorldEvent::Asked { node, message: &message });
+        observer.on_event(self.now.time, WorldEvent::FromOutside { node, message: &message });
         self.step_node(node, Event::Receive { from: NodeId::OUTSIDE, message }, observer);
         true
     }
@@ -78,13 +78,16 @@ impl World {
         for (_, ticket) in mem::take(&mut slot.timers) {
             self.queue.cancel(ticket);
         }
-        observer.saw(self.now.time, WorldEvent::Crashed { node });
+        observer.on_event(self.now.time, WorldEvent::Crashed { node });
 
         // Messages that have reached the node but were not handled yet are lost with its memory.
         for (id, event) in work_queue.into_iter().chain(backlog) {
             if let PendingEvent::Arrival(Envelope { from, to, message, .. }) = event {
                 self.leave_link(id, from, to);
-                observer.saw(self.now.time, WorldEvent::Lost { id, from, to, message: &message, why: Loss::Down });
+                observer.on_event(
+                    self.now.time,
+                    WorldEvent::Lost { id, from, to, message: &message, why: LossReason::Down },
+                );
             }
         }
         true
@@ -98,9 +101,9 @@ impl World {
         }
 
         slot.is_up = true;
-        slot.choices = Stream::new(self.seed, Purpose::Node { node: node.0, incarnation: slot.incarnation });
+        slot.choices = Stream::new(self.seed, StreamPurpose::Node { node: node.0, incarnation: slot.incarnation });
         slot.clock.restart(self.now.time);
-        observer.saw(self.now.time, WorldEvent::Booted { node });
+        observer.on_event(self.now.time, WorldEvent::Booted { node });
         self.step_node(node, Event::Boot, observer);
         true
     }

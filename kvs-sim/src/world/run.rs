@@ -84,7 +84,7 @@ impl World {
     }
 
     pub(super) fn handle_timer(&mut self, node: NodeId, timer: Timer, observer: &mut dyn Observer) {
-        observer.saw(self.now.time, WorldEvent::Fired { node, timer: &timer });
+        observer.on_event(self.now.time, WorldEvent::Fired { node, timer: &timer });
         self.step_node(node, Event::Timer(timer), observer);
     }
 
@@ -149,7 +149,7 @@ impl World {
         // Observers attach a source line to the last event they saw. The line that changed the data belongs to the
         // event that caused this step, so report it before the other effects add events.
         if let Some(Effect::Changed(line)) = effects.iter().find(|effect| matches!(effect, Effect::Changed(_))) {
-            observer.saw_line(*line);
+            observer.on_source_line(*line);
         }
 
         let mut waits_for_disk = false;
@@ -172,8 +172,8 @@ impl World {
                 }
                 Effect::CancelTimer(timer) => self.cancel_timer(node, &timer),
                 Effect::Mark { mark, subject, line } => {
-                    observer.saw(self.now.time, WorldEvent::Marked { node, mark, subject });
-                    observer.saw_line(line);
+                    observer.on_event(self.now.time, WorldEvent::Marked { node, mark, subject });
+                    observer.on_source_line(line);
                 }
                 Effect::RuleApplied(rule) => {
                     if !self.applied_rules.contains(&rule) {

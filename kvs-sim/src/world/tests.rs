@@ -239,11 +239,11 @@ fn work_from_before_a_crash_does_not_shorten_later_work() {
         world.node(receiver).get::<Relay>().unwrap().0.clone()
     };
     world.set_delay(receiver, Span::from_ms(100));
-    world.ask(sender, relay_request(1), &mut ());
+    world.send_from_outside(sender, relay_request(1), &mut ());
     assert!(noted_at(&mut world, 60).is_empty());
     assert!(world.crash(receiver, &mut ()));
     assert!(world.restart(receiver, &mut ()));
-    world.ask(sender, relay_request(2), &mut ());
+    world.send_from_outside(sender, relay_request(2), &mut ());
     assert!(noted_at(&mut world, 159).is_empty());
     assert_eq!(noted_at(&mut world, 160), [2]);
 }
@@ -257,11 +257,11 @@ fn fifo_link_keeps_the_order_whatever_is_done_to_it() {
     let links = LinkOptions { fifo: true, ..LinkOptions::default() };
     for seed in 0..300 {
         let mut world = World::new(servers::<Relay>((), 2), seed, links, DiskOptions::default(), &mut ());
-        let mut random = Stream::new(seed, Purpose::Workload);
+        let mut random = Stream::new(seed, StreamPurpose::Workload);
         let noted = |world: &World| world.node(receiver).get::<Relay>().unwrap().0.clone();
         let is_sorted = |world: &World| noted(world).is_sorted();
         for number in 0..100 {
-            world.ask(sender, relay_request(number), &mut ());
+            world.send_from_outside(sender, relay_request(number), &mut ());
             let ids: Vec<_> = world.in_flight().iter().map(|(id, ..)| *id).collect();
             let id = ids.get(random.choose(8) as usize).copied().unwrap_or(Sequence(0));
             let span = Span::from_ms(random.choose(80).into());
@@ -287,7 +287,7 @@ fn fifo_link_keeps_the_order_whatever_is_done_to_it() {
 
         // Once the receiver runs and all messages are released, a new message must get through.
         world.resume(receiver);
-        world.ask(sender, relay_request(100), &mut ());
+        world.send_from_outside(sender, relay_request(100), &mut ());
         for id in world.in_flight().iter().map(|(id, ..)| *id).collect::<Vec<_>>() {
             world.release_message(id, &mut ());
         }

@@ -19,16 +19,16 @@ pub(crate) fn check(found: &Found, explanation: &Explanation, name: &str) {
             _ => false,
         };
         if hop.role != HopRole::Missing {
-            assert!(trace.entries().iter().any(|entry| is_on_link(&entry.what)), "{name}: {hop:?}");
+            assert!(trace.entries().iter().any(|entry| is_on_link(&entry.event)), "{name}: {hop:?}");
         } else if let Contradiction::Missed { key, write, .. } = &explanation.contradiction {
             let operations = runner.history().operations();
             let then = Runner::until(found.recording.clone(), operations[found.anomaly.subject].called);
-            let values = then.world().node(hop.to).as_server().expect("a server").storage().kept(key).values;
+            let values = then.world().node(hop.to).as_server().expect("a server").storage().entry(key).values;
             let put = operations[*write].op().puts().into_iter().rfind(|(written, _)| *written == key);
             assert!(hop.from != hop.to && put.is_none_or(|(_, value)| !values.contains(value)), "{name}: {hop:?}");
         }
     }
-    if let Some(remedy) = &explanation.remedy {
+    if let Some(remedy) = &explanation.fix {
         let about = format!("{name}: {:?}", explanation.prevention());
         assert!(has_the_change(remedy, &runner), "{about}");
         assert!(ends_as_told(found, &runner, &remedy.experiment), "{about}");
@@ -57,9 +57,9 @@ fn ends_as_told(found: &Found, run: &Runner, experiment: &Experiment) -> bool {
     };
     let outcome = |operation: Option<&Operation>| Some(operation?.ended.as_ref()?.outcome.clone());
     let anomaly = || first_anomaly(&experiment.recording, experiment.at);
-    match &experiment.ending {
+    match &experiment.result {
         // A clerk adds the versions that it knows.
-        ExperimentResult::Replies(_) if run.config().takes(OperationKind::ConditionalPut) => true,
+        ExperimentResult::Replies(_) if run.config().supports(OperationKind::ConditionalPut) => true,
         ExperimentResult::Replies(replies) => replies.iter().all(|(index, told)| outcome(same(*index)) == *told),
         ExperimentResult::Unsent(index) => same(*index).is_none(),
         ExperimentResult::Recurs => false,

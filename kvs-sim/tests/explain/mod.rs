@@ -72,13 +72,13 @@ fn random_runs(count: usize) -> impl Iterator<Item = (u64, Found)> {
 /// Returns the arrows and the remedy.
 fn gist(explanation: &Explanation) -> Vec<String> {
     let arrows = explanation.path.iter().map(|hop| format!("{hop:?}"));
-    arrows.chain(explanation.remedy.as_ref().map(Fix::title)).collect()
+    arrows.chain(explanation.fix.as_ref().map(Fix::title)).collect()
 }
 
 /// Checks the explanation of a run, and returns its report.
 fn checked_report(found: &Found, name: &str) -> Report {
     evidence::check(found, &explain(found), name);
-    let mut report = Report::of_anomaly(&found.recording, &found.anomaly);
+    let mut report = Report::from_anomaly(&found.recording, &found.anomaly);
     assert_eq!(report.counterexample.recording, found.recording, "{name}: telling a run never changes it");
     // The lines of rules move with each edit of a store.
     for step in report.story.iter_mut().flat_map(|story| &mut story.steps) {
@@ -139,7 +139,7 @@ fn facts_of_random_runs_have_their_evidence() {
         }
         let explanation = explain(&found);
         evidence::check(&found, &explanation, &format!("seed {seed}"));
-        if Story::if_short(&Counterexample::of_anomaly(&found.recording, &found.anomaly)).is_none() {
+        if Story::if_short(&Counterexample::from_anomaly(&found.recording, &found.anomaly)).is_none() {
             writeln!(
                 unexplained,
                 "== seed {seed}\n{}{}",
@@ -184,7 +184,7 @@ fn renamed_values_and_a_harmless_fault_change_no_fact() {
         let with_fault = gist_after(&found, |inputs| _ = inputs.splice(..0, blink));
         assert_eq!(with_fault, facts, "seed {seed}: a pause that takes no time");
         // These operations write or compare values, too.
-        if !found.recording.config.takes(OperationKind::Command) {
+        if !found.recording.config.supports(OperationKind::Command) {
             assert_eq!(gist_after(&found, |inputs| inputs.iter_mut().for_each(rename)), facts, "seed {seed}");
         }
     }
@@ -225,7 +225,7 @@ fn facts_of_scenes_have_their_evidence() {
         }
         // Scenes that run the book's own stores don't parse here.
         let Ok(Ok(scene)) = std::fs::read_to_string(&path).map(|text| parse_schedule(&text)) else { continue };
-        for schedule in scene.halves() {
+        for schedule in scene.parts() {
             let ScheduleOutcome { recording, end, .. } = schedule.run(&mut ());
             let Some(anomaly) = runs::first_anomaly(&recording, end) else { continue };
             let found = Found { recording, anomaly };
@@ -242,7 +242,7 @@ fn facts_of_scenes_have_their_evidence() {
 fn rules_missed(recording: Recording, until: Time) -> Vec<&'static str> {
     let (store, mut trace) = (recording.config.clone(), Trace::default());
     Runner::new(recording, &mut ()).advance_to(until, &mut trace);
-    let marks = trace.entries().iter().filter_map(|entry| match entry.what {
+    let marks = trace.entries().iter().filter_map(|entry| match entry.event {
         TraceEvent::Marked { mark, .. } => store.rule_of(mark),
         _ => None,
     });

@@ -8,7 +8,7 @@ use kvs_process::model::transaction::TransactionOp;
 use kvs_process::model::{BatchOperation, KVSOperation, Key, OperationKind, Value};
 use kvs_process::options::OptionKind;
 use kvs_process::process::NodeId;
-use kvs_process::random::{Choose, Probability, Purpose, Stream};
+use kvs_process::random::{Choose, Probability, Stream, StreamPurpose};
 use kvs_process::store::{ClusterConfig, LinkOptions, Store};
 use kvs_process::time::{Span, Time};
 use kvs_sim::check::{Anomaly, LiveCheck};
@@ -51,7 +51,7 @@ impl Luck {
 fn config(store: &Store, luck: &mut Luck) -> ClusterConfig {
     let mut config = store.config();
     config.clients = luck.pick(&[2, 2, 3, 4]);
-    let changes = if config.is_one_copy() { [1, 2, 2, 3, 4] } else { [0, 0, 1, 2, 3] };
+    let changes = if config.acts_as_one_copy() { [1, 2, 2, 3, 4] } else { [0, 0, 1, 2, 3] };
     for _ in 0..luck.pick(&changes) {
         let only_safety = luck.one_in(2);
         let settings: Vec<(&str, String)> = (config.options())
@@ -134,7 +134,7 @@ pub(crate) fn first_anomaly(recording: &Recording, until: Time) -> Option<Anomal
 
 /// Simulates the run of a store and a seed up to its first anomaly. None if it has none.
 pub(crate) fn run(store: &Store, seed: u64) -> Option<Found> {
-    let mut luck = Luck(Stream::new(seed, Purpose::Workload));
+    let mut luck = Luck(Stream::new(seed, StreamPurpose::Workload));
 
     let run = play(config(store, &mut luck), seed, luck);
     Some(Found { recording: run.recording, anomaly: run.found? })
@@ -142,7 +142,7 @@ pub(crate) fn run(store: &Store, seed: u64) -> Option<Found> {
 
 /// Returns random requests and faults for a store, and their end.
 pub(crate) fn run_of(config: ClusterConfig, seed: u64) -> (Recording, Time) {
-    let run = play(config, seed, Luck(Stream::new(seed, Purpose::Workload)));
+    let run = play(config, seed, Luck(Stream::new(seed, StreamPurpose::Workload)));
     (run.recording, run.replay.moment().time)
 }
 
@@ -216,7 +216,7 @@ fn request(run: &Run, luck: &mut Luck, keys: u32, number: u32, distinct: u32) ->
             all.sort();
             KVSOperation::MGet(all.into())
         }
-        11 if config.takes(OperationKind::Command) => command(luck, key, value),
+        11 if config.supports(OperationKind::Command) => command(luck, key, value),
         _ => KVSOperation::Put(key, value),
     };
     let servers: Vec<NodeId> = config.server_ids().filter(|server| config.takes_requests(*server)).collect();
@@ -273,10 +273,10 @@ fn fault(run: &Run, luck: &mut Luck) -> Option<Input> {
         }
         23 if !in_flight.is_empty() => {
             let (_, _, envelope) = &in_flight[luck.below(in_flight.len())];
-            let pattern = Pattern::of(envelope);
+            let pattern = Pattern::from_envelope(envelope);
             if luck.one_in(2) { Input::Hold(pattern) } else { Input::DropNext(pattern) }
         }
-        24..26 => run.replay.sim().change_of_members(&[server], luck.one_in(2)).ok()?,
+        24..26 => run.replay.sim().membership_change(&[server], luck.one_in(2)).ok()?,
         26 => Input::ClockSpeed { node: server, percent: luck.pick(&[10, 90, 110, 1_000]) },
         27 => Input::Cut(Links::OneWay { from: [server].into(), to: [other].into() }),
         28 => {

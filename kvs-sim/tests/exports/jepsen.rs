@@ -406,7 +406,7 @@ fn exported_random_runs_get_the_same_verdict() {
         for seed in 0..30 {
             let mut nobody = ();
             let mut run = RandomRun::new(&hunt, seed, &mut nobody);
-            let _breach = run.faults();
+            let _breach = run.play_fault_phase();
             let (world, recording) = (run.runner().world(), run.runner().recording());
             let [own, back] = verdicts(&recording.config, world, run.runner().history(), recording.inputs());
             assert_eq!(own, back, "{name} {options:?} {seed}");
@@ -497,8 +497,8 @@ fn simultaneous_events_keep_their_order() {
     let mut history = History::default();
     let client = |node, session| ClientId { node: NodeId(node), session };
     let mut tell = |time, message: Message| {
-        let event = WorldEvent::Told { node: NodeId(0), message: &message };
-        history.saw(Time::from_us(time), event);
+        let event = WorldEvent::ToOutside { node: NodeId(0), message: &message };
+        history.on_event(Time::from_us(time), event);
     };
     let call = |client, sequence| {
         let op = KVSOperation::Get(Key::new("k").unwrap());

@@ -117,7 +117,7 @@ fn enabled_safety_options_prevent_all_violations() {
 fn overload_alone_detects_a_lease_that_lasts_too_long() {
     let is_found = |options: &str, overload| {
         let store = parse_schedule(&format!("zoo raft reads=lease {options}")).expect("a store").config;
-        let faults = Faults::of(if overload { &[Fault::Roaming, Fault::Overload] } else { &[Fault::Roaming] });
+        let faults = Faults::new(if overload { &[Fault::Roaming, Fault::Overload] } else { &[Fault::Roaming] });
         let hunt = RandomRuns { faults, style: Some(Style::Steady), checks_progress: false, ..RandomRuns::new(store) };
         (1..=60).any(|seed| hunt.run(seed).is_some())
     };
@@ -137,7 +137,7 @@ fn schedules_detect_what_random_runs_miss() {
         let run = schedule.run(&mut ());
         first_violation(&run.recording, run.end, true).map(|found| found.violation.name())
     };
-    let violations: Vec<_> = scenario("chain_tail_reads_alone").halves().map(violation).collect();
+    let violations: Vec<_> = scenario("chain_tail_reads_alone").parts().map(violation).collect();
     assert_eq!(violations, [Some("Linearizable"), None], "without and with the rule");
     for (name, is_broken) in [("primary_lease_is_kept", false), ("primary_lease_and_clocks", true)] {
         let expected = format!("expect linearizable {}", if is_broken { "broken" } else { "holds" });
@@ -158,7 +158,7 @@ fn schedules_break_leader_completeness_without_the_rule() {
     let texts = crate::known::schedules();
     for name in ["raft_figure_8", "raft_two_majorities"] {
         let schedule = parse_schedule(&texts[name]).expect("a valid schedule");
-        let violations = schedule.halves().map(|half| {
+        let violations = schedule.parts().map(|half| {
             let run = half.run(&mut ());
             first_violation(&run.recording, run.end, true).map(|found| found.violation.name())
         });

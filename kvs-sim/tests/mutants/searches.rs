@@ -57,7 +57,7 @@ impl Search {
     fn search(&self, watches_inside: bool) -> search::Search {
         let schedule = parse_schedule(&format!("zoo {}", self.store)).unwrap_or_else(|error| panic!("{error}"));
         let mut search = search::Search::new(schedule.config, CheckTarget::Claims, &[]);
-        search.hunt.watches_inside = watches_inside;
+        search.settings.checks_invariants = watches_inside;
         search::Search { shrinks: false, runs_after_stall: 0, ..search }
     }
 
@@ -103,7 +103,7 @@ fn the_usual_search_finds_each_option() {
     }
     let mut missed = Vec::new();
     for search in list().1.iter().filter(|search| !TOO_RARE.contains(&search.option())) {
-        let hunt = search.search(true).hunt;
+        let hunt = search.search(true).settings;
         let known = search.by_invariants.unwrap_or(1).into();
         if find_from(&search.store, known, 1..=RUNS.into(), |seed| hunt.run(seed)).is_none() {
             missed.push(search.store.clone());

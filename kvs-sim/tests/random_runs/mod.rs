@@ -371,9 +371,9 @@ fn replicated_keeps_its_invariants() {
 #[ignore = "slow: the second tier runs it"]
 fn sharded_keeps_its_invariants() {
     use kvs_core::server::{RECOVERED, REPEATED};
-    use kvs_core::sharding::{COMING, FORWARDED, HANDED_OVER, INSTALLED, WRONG_SHARD};
+    use kvs_core::sharding::{AWAITS_HANDOFF, FORWARDED, HANDED_OVER, INSTALLED, WRONG_SHARD};
     use kvs_process::client::REROUTED;
-    let marks = [COMING, FORWARDED, HANDED_OVER, INSTALLED, WRONG_SHARD, RECOVERED, REPEATED, REROUTED];
+    let marks = [AWAITS_HANDOFF, FORWARDED, HANDED_OVER, INSTALLED, WRONG_SHARD, RECOVERED, REPEATED, REROUTED];
     assert_seen(run("Sharded"), &marks);
 }
 
@@ -436,8 +436,8 @@ fn transactions_over_rabia_keep_their_invariants() {
 #[ignore = "slow: the second tier runs it"]
 fn sharded_and_replicated_keeps_its_invariants() {
     use kvs_core::gossip::DIFFERENCE_FOUND;
-    use kvs_core::sharding::{COMING, FORWARDED, HANDED_OVER, INSTALLED, STRAY, WRONG_SHARD};
-    let marks = [DIFFERENCE_FOUND, COMING, FORWARDED, HANDED_OVER, INSTALLED, STRAY, WRONG_SHARD];
+    use kvs_core::sharding::{AWAITS_HANDOFF, FORWARDED, HANDED_OVER, INSTALLED, STRAY, WRONG_SHARD};
+    let marks = [DIFFERENCE_FOUND, AWAITS_HANDOFF, FORWARDED, HANDED_OVER, INSTALLED, STRAY, WRONG_SHARD];
     assert_seen(run("Sharded + replicated"), &marks);
     assert_seen(run("Behind a proxy"), &[WRONG_SHARD]);
 }
@@ -446,8 +446,8 @@ fn sharded_and_replicated_keeps_its_invariants() {
 #[ignore = "slow: the second tier runs it"]
 fn sharded_causal_keeps_its_invariants() {
     use kvs_core::server::{HELD_BACK, PARKED};
-    use kvs_core::sharding::{COMING, FORWARDED, HANDED_OVER, INSTALLED, STRAY, WRONG_SHARD};
-    let marks = [HELD_BACK, PARKED, COMING, FORWARDED, HANDED_OVER, INSTALLED, STRAY, WRONG_SHARD];
+    use kvs_core::sharding::{AWAITS_HANDOFF, FORWARDED, HANDED_OVER, INSTALLED, STRAY, WRONG_SHARD};
+    let marks = [HELD_BACK, PARKED, AWAITS_HANDOFF, FORWARDED, HANDED_OVER, INSTALLED, STRAY, WRONG_SHARD];
     assert_seen(run("Sharded + causal"), &marks);
 }
 
@@ -535,12 +535,20 @@ fn linearizable_keeps_its_invariants() {
 fn versioned_keeps_its_invariants() {
     use kvs_core::server::RECOVERED;
     use kvs_core::stores::versioned::clerk::{
-        BEFORE_RESTART, COPIES_POSSIBLE, FIRST_COPY, MAY_HAVE_ARRIVED, MAY_STILL_ARRIVE, NEVER_LEFT, NEVER_THERE,
+        BEFORE_RESTART, CONFLICT_ON_ONLY_ATTEMPT, COPIES_POSSIBLE, MAY_HAVE_ARRIVED, MAY_STILL_ARRIVE,
+        NO_KEY_ON_ONLY_ATTEMPT, REQUEST_DROPPED,
     };
     use kvs_core::stores::versioned::{ANSWER_DROPPED, COPY_DROPPED};
     use kvs_process::client::{GAVE_UP, RETRIED};
-    let sent = [NEVER_LEFT, ANSWER_DROPPED, COPY_DROPPED, RETRIED, GAVE_UP, RECOVERED];
-    let concluded = [COPIES_POSSIBLE, FIRST_COPY, BEFORE_RESTART, MAY_HAVE_ARRIVED, MAY_STILL_ARRIVE, NEVER_THERE];
+    let sent = [REQUEST_DROPPED, ANSWER_DROPPED, COPY_DROPPED, RETRIED, GAVE_UP, RECOVERED];
+    let concluded = [
+        COPIES_POSSIBLE,
+        CONFLICT_ON_ONLY_ATTEMPT,
+        BEFORE_RESTART,
+        MAY_HAVE_ARRIVED,
+        MAY_STILL_ARRIVE,
+        NO_KEY_ON_ONLY_ATTEMPT,
+    ];
     assert_seen(run("Versioned"), &[&sent[..], &concluded[..]].concat());
 }
 

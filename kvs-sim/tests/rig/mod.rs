@@ -11,7 +11,7 @@ use kvs_process::message::Call;
 use kvs_process::model::{KVSOperation, Key, Outcome, Value};
 use kvs_process::options::OptionKind;
 use kvs_process::process::NodeId;
-use kvs_process::random::{Choose, Purpose, Stream};
+use kvs_process::random::{Choose, Stream, StreamPurpose};
 use kvs_process::store::invariant::WorldEvent;
 use kvs_process::store::{ClusterConfig, ConflictResolution, Fault, Role};
 use kvs_process::time::Time;
@@ -79,7 +79,7 @@ impl Coverage {
 }
 
 impl Observer for Coverage {
-    fn saw(&mut self, _now: Time, event: WorldEvent<'_>) {
+    fn on_event(&mut self, _now: Time, event: WorldEvent<'_>) {
         use kvs_process::message::Message;
         use kvs_process::model::KVSResponse;
         match event {
@@ -89,7 +89,7 @@ impl Observer for Coverage {
             WorldEvent::Lost { why, .. } => {
                 self.losses.insert(format!("{why:?}"));
             }
-            WorldEvent::Told { message: Message::Returned(returned), .. } => {
+            WorldEvent::ToOutside { message: Message::Returned(returned), .. } => {
                 if let Outcome::Ok(KVSResponse::GetResult { values, .. }) = &returned.outcome {
                     self.siblings |= values.len() > 1;
                 }
@@ -332,7 +332,7 @@ pub(crate) fn simulate(
 ) -> Result<(), Box<Counterexample>> {
     // Use another random stream than the faults. Otherwise, options and faults would be correlated: for example, links
     // would be cut only in runs without message loss.
-    let mut luck = Luck(Stream::new(seed.rotate_left(32), Purpose::Workload));
+    let mut luck = Luck(Stream::new(seed.rotate_left(32), StreamPurpose::Workload));
     let (mut config, chosen) = config(kind, mix, &mut luck, fixed);
     let workload = requests(mix.workload(&mut |from| luck.pick(from)));
     // Runs are too short to reach the usual limits.
@@ -355,8 +355,9 @@ pub(crate) fn simulate(
 /// Simulates the run of this seed.
 pub(crate) fn simulate_hunt(hunt: &RandomRuns, seed: u64, coverage: &mut Coverage) -> Result<(), Box<Counterexample>> {
     let mut run = RandomRun::new(hunt, seed, coverage);
-    let mut outcome = run.faults().and_then(|()| if hunt.checks_progress { recover(&mut run) } else { run.judge() });
-    let mut is_undecided = !run.watch().out_of_budget().is_empty();
+    let mut outcome =
+        run.play_fault_phase().and_then(|()| if hunt.checks_progress { recover(&mut run) } else { run.judge() });
+    let mut is_undecided = !run.checks().out_of_budget().is_empty();
     if is_undecided && outcome.is_ok() {
         let mut judge = Judge::new(run.runner().config());
         if let Some(violation) = judge.violation(&CheckedRun::so_far(run.runner()), FINAL_BUDGET) {
@@ -377,7 +378,7 @@ fn recover(run: &mut RandomRun<'_>) -> Result<(), Violation> {
         return run.judge();
     }
     let config = run.runner().config().clone();
-    if config.is_one_copy() && has_long_timeouts(&config) {
+    if config.acts_as_one_copy() && has_long_timeouts(&config) {
         serve_all_clients(run, &config)?;
     }
     run.settle()?;
@@ -385,9 +386,9 @@ fn recover(run: &mut RandomRun<'_>) -> Result<(), Violation> {
         return Ok(());
     }
     if let Some(open) = run.runner().history().operations().iter().find(|operation| operation.ended.is_none()) {
-        return Err(Violation::of_invariant("liveness", format!("{} got no reply", open.op())));
+        return Err(Violation::invariant("liveness", format!("{} got no reply", open.op())));
     }
-    run.watch().invariants().when_quiet(run.runner().world())
+    run.checks().invariants().when_quiet(run.runner().world())
 }
 
 /// Demands more of our stores than a search does of any: all clients ask at once, through their own routers, and each
@@ -411,7 +412,7 @@ fn serve_all_clients(run: &mut RandomRun<'_>, config: &ClusterConfig) -> Result<
             break;
         }
         if !waiting.is_empty() && (run.runner().now() >= deadline || !run.clients_are_idle()) {
-            return Err(Violation::of_invariant("liveness", format!("{waiting:?} get no reply, without any fault")));
+            return Err(Violation::invariant("liveness", format!("{waiting:?} get no reply, without any fault")));
         }
     }
     Ok(())

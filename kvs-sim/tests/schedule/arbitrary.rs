@@ -10,8 +10,10 @@ use kvs_process::process::NodeId;
 use kvs_process::random::Probability;
 use kvs_process::store::{ClusterConfig, Guarantee};
 use kvs_process::time::{Span, Time};
-use kvs_sim::schedule::{Expected, Line, QuizAnswer, SceneHeader, Schedule, Statement, message_kinds, timer_names};
-use kvs_sim::{Input, Links, Pattern, SLOWEST, SPEEDS};
+use kvs_sim::schedule::{
+    ExpectedOutcome, Line, QuizAnswer, SceneHeader, Schedule, Statement, message_kinds, timer_names,
+};
+use kvs_sim::{CLOCK_SPEEDS, Input, Links, Pattern, SLOWDOWN_MAX};
 use proptest::prelude::*;
 use proptest::sample::Index;
 
@@ -69,18 +71,18 @@ fn values() -> impl Strategy<Value = Vec<Value>> {
     })
 }
 
-fn expected() -> impl Strategy<Value = Expected> {
+fn expected() -> impl Strategy<Value = ExpectedOutcome> {
     prop_oneof![
-        Just(Expected::Ok),
-        Just(Expected::Unknown),
-        Just(Expected::Pending),
-        Just(Expected::Refused),
-        Just(Expected::UnknownClosed),
-        version().prop_map(Expected::OkAt),
-        version().prop_map(Expected::RefusedAt),
-        (value(), version()).prop_map(|(value, version)| Expected::ValueAt(Versioned { value, version })),
-        values().prop_map(Expected::Values),
-        proptest::collection::vec(values(), 0..4).prop_map(Expected::Batch),
+        Just(ExpectedOutcome::Ok),
+        Just(ExpectedOutcome::Unknown),
+        Just(ExpectedOutcome::Pending),
+        Just(ExpectedOutcome::Refused),
+        Just(ExpectedOutcome::UnknownClosed),
+        version().prop_map(ExpectedOutcome::OkAt),
+        version().prop_map(ExpectedOutcome::RefusedAt),
+        (value(), version()).prop_map(|(value, version)| ExpectedOutcome::ValueAt(Versioned { value, version })),
+        values().prop_map(ExpectedOutcome::Values),
+        proptest::collection::vec(values(), 0..4).prop_map(ExpectedOutcome::Batch),
     ]
 }
 
@@ -181,8 +183,8 @@ fn statement(config: &ClusterConfig) -> impl Strategy<Value = Statement> + use<>
         server.clone().prop_map(Input::Pause).prop_map(Statement::Act),
         server.clone().prop_map(Input::Resume).prop_map(Statement::Act),
         (server.clone(), any::<i64>()).prop_map(|(node, offset_us)| Statement::Act(Input::Clock { node, offset_us })),
-        (server.clone(), SPEEDS).prop_map(|(node, percent)| Statement::Act(Input::ClockSpeed { node, percent })),
-        (server.clone(), 0..=SLOWEST.as_us())
+        (server.clone(), CLOCK_SPEEDS).prop_map(|(node, percent)| Statement::Act(Input::ClockSpeed { node, percent })),
+        (server.clone(), 0..=SLOWDOWN_MAX.as_us())
             .prop_map(|(node, us)| Statement::Act(Input::Slow { node, by: Span::from_us(us) })),
         (proptest::sample::select(timer_names(config)).prop_map(Into::into), node.clone())
             .prop_map(|(timer, node)| Statement::Act(Input::Fire { timer, node })),
@@ -275,9 +277,9 @@ pub(super) fn schedule() -> impl Strategy<Value = Schedule> {
                 let mut config = config.clone();
                 config.set(name, value).expect("it was tried");
                 let lines = self::lines(next + 1, statements).0;
-                Schedule { header: SceneHeader::default(), config, seed, lines, fixed: None }.into()
+                Schedule { header: SceneHeader::default(), config, seed, lines, second_part: None }.into()
             });
-            Schedule { header: front, config: config.clone(), seed, lines, fixed }
+            Schedule { header: front, config: config.clone(), seed, lines, second_part: fixed }
         })
     })
 }

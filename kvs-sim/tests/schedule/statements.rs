@@ -104,8 +104,8 @@ fn next_expectation_answers_a_question() {
     let text =
         "ask \"What?\"\nwrong \"x\": \"no\"\nright \"none\": \"yes\"\nrun 1s\nget k -> R1 expect none\nexpect agree";
     let outcome = parse_schedule(text).expect("a valid schedule").run(&mut ());
-    let [(at, Narration::Question { shown: Some(shown), .. })] = &outcome.words[..] else {
-        panic!("{:?}", outcome.words)
+    let [(at, Narration::Question { shown: Some(shown), .. })] = &outcome.narration[..] else {
+        panic!("{:?}", outcome.narration)
     };
     assert_eq!((*at, shown.line.as_str()), (Time::ZERO, "C1: get k -> R1 expect none"));
     assert!(shown.at > Time::from_us(1_000_000), "an answer takes time");
@@ -250,7 +250,7 @@ fn another_ending_goes_on_from_the_last_text() {
     let text =
         "zoo local\nsay \"a\"\nput x=1 expect ok\nsay \"b\"\nput x=2 expect ok\ninstead\nsay \"c\"\nget x expect 1";
     let schedule = parse_schedule(text).expect("a valid schedule");
-    assert_eq!(schedule.halves().map(|half| half.run(&mut ()).failure).collect::<Vec<_>>(), [None, None]);
+    assert_eq!(schedule.parts().map(|half| half.run(&mut ()).failure).collect::<Vec<_>>(), [None, None]);
     let printed = schedule.to_string();
     assert!(printed.ends_with("x=2 expect ok\ninstead\nsay \"c\"\nC1: get x expect 1\n"), "{printed}");
     assert!(parse_schedule(&format!("{text}\nfix dedupe=off")).is_err());

@@ -65,7 +65,7 @@ impl AnomalyExplanation {
             return Self::generic(player, anomaly);
         };
         let summary = Self { fix: RunWithFix::new(&explanation), ..Self::summary(player, anomaly, &explanation) };
-        if let Some(steps) = describe_steps(&Counterexample::of_anomaly(player.recording(), anomaly)) {
+        if let Some(steps) = describe_steps(&Counterexample::from_anomaly(player.recording(), anomaly)) {
             return Self { steps, background: explanation.background(), ..summary };
         }
 
@@ -154,7 +154,7 @@ pub struct RunWithFix {
 
 impl RunWithFix {
     fn new(explanation: &Explanation) -> Option<Self> {
-        let fix = explanation.remedy.as_ref()?;
+        let fix = explanation.fix.as_ref()?;
         let at = fix.experiment.at;
         Some(Self {
             advice: explanation.advice()?,

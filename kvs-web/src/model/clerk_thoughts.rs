@@ -5,8 +5,8 @@
 
 use kvs_core::stores::versioned::ConditionalPuts;
 use kvs_core::stores::versioned::clerk::{
-    BEFORE_RESTART, COPIES_POSSIBLE, FIRST_COPY, MAY_HAVE_ARRIVED, MAY_STILL_ARRIVE, NEVER_LEFT, NEVER_THERE,
-    OVERWRITES, PUT_ON_TOP, TAKEN_FOR_SUCCESS,
+    BEFORE_RESTART, BLIND_OVERWRITE, CONFLICT_ON_ONLY_ATTEMPT, COPIES_POSSIBLE, MAY_HAVE_ARRIVED, MAY_STILL_ARRIVE,
+    NO_KEY_ON_ONLY_ATTEMPT, OVERWRITES, REQUEST_DROPPED, TAKEN_FOR_SUCCESS,
 };
 use kvs_draw::player::Player;
 use kvs_process::client::RETRIED;
@@ -43,7 +43,7 @@ impl Attempts {
     fn count(marks: &[Mark]) -> Self {
         let count = |wanted: Mark| marks.iter().filter(|mark| **mark == wanted).count();
         let tried = 1 + count(RETRIED);
-        Self { tried, sent: tried.saturating_sub(count(NEVER_LEFT)) }
+        Self { tried, sent: tried.saturating_sub(count(REQUEST_DROPPED)) }
     }
 }
 
@@ -53,17 +53,17 @@ fn marks_during(trace: &[TraceEntry], operation: &Operation) -> Vec<Mark> {
     let client = operation.client();
     let start = trace.partition_point(|entry| entry.time < operation.called);
     let is_call = |what: &TraceEvent| match what {
-        TraceEvent::Told { message: Message::Called(request), .. } => request.id == id,
+        TraceEvent::ToOutside { message: Message::Called(request), .. } => request.id == id,
         _ => false,
     };
     let is_return = |what: &TraceEvent| match what {
-        TraceEvent::Told { message: Message::Returned(returned), .. } => returned.id == id,
+        TraceEvent::ToOutside { message: Message::Returned(returned), .. } => returned.id == id,
         _ => false,
     };
 
     trace[start..]
         .iter()
-        .map(|entry| &entry.what)
+        .map(|entry| &entry.event)
         .skip_while(|what| !is_call(what))
         .take_while(|what| !is_return(what))
         .filter_map(|what| match what {
@@ -120,8 +120,12 @@ fn explain_mark(op: &KVSOperation, mark: Mark) -> Option<String> {
              the outcome is unknown."
                 .into()
         }
-        NEVER_THERE => "The key doesn't exist, and I sent the request only once. So the write did not happen.".into(),
-        FIRST_COPY => format!("The request was refused: {cause}. I sent it only once, so the write did not happen."),
+        NO_KEY_ON_ONLY_ATTEMPT => {
+            "The key doesn't exist, and I sent the request only once. So the write did not happen.".into()
+        }
+        CONFLICT_ON_ONLY_ATTEMPT => {
+            format!("The request was refused: {cause}. I sent it only once, so the write did not happen.")
+        }
         TAKEN_FOR_SUCCESS => {
             format!(
                 "This was a retry, and {cause}. I assume that was my own write and report success, but I can't know."
@@ -131,7 +135,7 @@ fn explain_mark(op: &KVSOperation, mark: Mark) -> Option<String> {
             "I wanted to create the key, but it already existed. I asked for its version and overwrote the value."
                 .into()
         }
-        PUT_ON_TOP => {
+        BLIND_OVERWRITE => {
             "There was another version. I overwrote it with the same value, without reading what I replaced.".into()
         }
         _ => return None,

@@ -2,11 +2,11 @@
 //!
 //! Trace entries record the line that caused them. Many of them belong to heartbeats and other routine work, so
 //! [`latest`] looks for a *notable* line: one at which a server left a mark, changed its data, or sent something new.
-//! `code/code.js` then displays the function around that line.
+//! `code/code-element.js` then displays the function around that line.
 
 use std::fmt::Write;
 
-use kvs_draw::figure::is_plain;
+use kvs_draw::figure::is_plain_mark;
 use kvs_draw::player::Player;
 use kvs_lesson::playthrough::Playthrough;
 use kvs_process::options::OptionValue;
@@ -56,11 +56,11 @@ pub fn sending_line(player: &Player, id: Sequence) -> Option<ExecutedLine> {
             due: envelope.sent,
             message: envelope.message.clone(),
         };
-        return ExecutedLine::new(&TraceEntry { time: envelope.sent, what, line: envelope.line }, player);
+        return ExecutedLine::new(&TraceEntry { time: envelope.sent, event: what, line: envelope.line }, player);
     }
 
     let mut current_entries = player.trace().iter().rev().take_while(|entry| entry.time == player.now());
-    current_entries.find_map(|entry| match entry.what {
+    current_entries.find_map(|entry| match entry.event {
         TraceEvent::Sent { id: other, .. } | TraceEvent::Lost { id: other, .. } if other == id => {
             ExecutedLine::new(entry, player)
         }
@@ -109,12 +109,12 @@ fn arriving_reply_line(trace: &[TraceEntry], player: &Player) -> Option<Executed
         .iter()
         .rev()
         .take_while(|entry| entry.time == player.now())
-        .any(|entry| matches!(entry.what, TraceEvent::Delivered { to, .. } if is_client(to)));
+        .any(|entry| matches!(entry.event, TraceEvent::Delivered { to, .. } if is_client(to)));
     if !has_arrived {
         return None;
     }
 
-    let reply = trace.iter().rfind(|entry| matches!(entry.what, TraceEvent::Sent { to, .. } if is_client(to)))?;
+    let reply = trace.iter().rfind(|entry| matches!(entry.event, TraceEvent::Sent { to, .. } if is_client(to)))?;
     ExecutedLine::new(reply, player)
 }
 
@@ -138,8 +138,8 @@ fn first_notable_line(run: &GuidedPlayer) -> Option<ExecutedLine> {
 
 /// Splits a trace into steps. A step is one cause, such as a delivery or a timer, followed by its effects.
 fn steps(trace: &[TraceEntry]) -> impl DoubleEndedIterator<Item = &[TraceEntry]> {
-    use TraceEvent::{Lost, Marked, Sent, Told};
-    trace.chunk_by(|_, next| matches!(next.what, Sent { .. } | Lost { .. } | Marked { .. } | Told { .. }))
+    use TraceEvent::{Lost, Marked, Sent, ToOutside};
+    trace.chunk_by(|_, next| matches!(next.event, Sent { .. } | Lost { .. } | Marked { .. } | ToOutside { .. }))
 }
 
 /// Returns the first notable line of a step, ignoring the nodes and messages that the pictures hide.
@@ -148,29 +148,29 @@ fn notable_line(step: &[TraceEntry], run: &GuidedPlayer) -> Option<ExecutedLine>
     let is_shown = |node: NodeId| run.player.config().is_server(node) && !is_hidden(run.player.names().name(node));
 
     // The reply to a periodic message, such as a heartbeat, is routine too.
-    let routine_from = match &step.first()?.what {
+    let routine_from = match &step.first()?.event {
         TraceEvent::Delivered { from, message, .. } if message.is_periodic() => Some(*from),
         _ => None,
     };
-    let is_notable = |entry: &&TraceEntry| match &entry.what {
+    let is_notable = |entry: &&TraceEntry| match &entry.event {
         TraceEvent::Sent { from, to, message, .. } | TraceEvent::Lost { from, to, message, .. } => {
             let is_new = !message.is_periodic() && routine_from != Some(*to);
             is_new && is_shown(*from) && !is_hidden(run.player.names().name(*to)) && !is_hidden(&message.kind())
         }
-        TraceEvent::Marked { node, mark, .. } => is_shown(*node) && !is_plain(run.player.config(), *mark),
+        TraceEvent::Marked { node, mark, .. } => is_shown(*node) && !is_plain_mark(run.player.config(), *mark),
         TraceEvent::Delivered { to: node, .. } | TraceEvent::Fired { node, .. } => is_shown(*node),
         _ => false,
     };
 
     // Marks take precedence: they show a server's decisions, such as skipping a rule that is switched off.
-    let marks = step.iter().filter(|entry| matches!(entry.what, TraceEvent::Marked { .. }));
+    let marks = step.iter().filter(|entry| matches!(entry.event, TraceEvent::Marked { .. }));
     marks.chain(step).filter(is_notable).find_map(|entry| ExecutedLine::new(entry, &run.player))
 }
 
 /// Returns a line of text for each safety rule that is switched off: `option=value`, a space, and the option's help.
 pub fn rules_off(run: &GuidedPlayer) -> String {
     // Naming the rule would give away the answer to a question that the scene has yet to ask.
-    if run.playthrough.as_ref().is_some_and(Playthrough::asks_later) {
+    if run.playthrough.as_ref().is_some_and(Playthrough::has_unanswered_question) {
         return String::new();
     }
 

@@ -143,7 +143,7 @@ impl<'a> AttributeValues<'a> {
         for &(name, value) in pairs {
             let index = ATTRIBUTES.iter().position(|known| *known == name);
             let index = index.ok_or_else(|| EmbedError::Unknown(shorten(name)))?;
-            given.take(name, value)?;
+            given.record(name, value)?;
             // Trimming a schedule would shift the line numbers in its error messages.
             attributes.0[index] = Some(if name == "schedule" { value } else { value.trim() });
         }
@@ -202,7 +202,7 @@ impl<'a> AttributeValues<'a> {
 /// Opens a shared link, given as a whole URL or as its fragment. A link brings its own store, options and seed.
 fn open_link(link: &str, library: &Library) -> Result<Start, EmbedError> {
     let fragment = link.rsplit('#').next().unwrap_or(link);
-    match fragment.strip_prefix(share::SCHEDULE) {
+    match fragment.strip_prefix(share::SCHEDULE_PREFIX) {
         Some(encoded) => {
             let text = author::link(&share::decode_schedule(encoded)?, &author::no_files, library)?;
             open_schedule(&text, &AttributeValues::default(), library)
@@ -229,7 +229,7 @@ fn open_preset(attributes: &AttributeValues<'_>, catalog: &Catalog) -> Result<St
 /// Starts a run without inputs. The `store` attribute is a name from the catalog, or the path of a Rust file.
 fn open_store(attributes: &AttributeValues<'_>, read: ReadFile<'_>, library: &Library) -> Result<Start, EmbedError> {
     let store = match attributes.get("store") {
-        Some(path) if author::is_rust(path) => {
+        Some(path) if author::is_rust_file(path) => {
             let text = read(path).map_err(|error| EmbedError::File(error.to_string()))?;
             author::load_store(path, &text, library)?
         }
@@ -248,7 +248,7 @@ fn open_schedule(text: &str, attributes: &AttributeValues<'_>, library: &Library
     let in_schedule = library.written_name(&config);
     if let Some(name) = attributes.get("store")
         && name != in_schedule
-        && (author::is_rust(name) || find_store(name, library.catalog())?.name != in_schedule)
+        && (author::is_rust_file(name) || find_store(name, library.catalog())?.name != in_schedule)
     {
         return Err(EmbedError::OtherStore { in_schedule, in_attribute: shorten(name) });
     }
@@ -256,13 +256,13 @@ fn open_schedule(text: &str, attributes: &AttributeValues<'_>, library: &Library
     let mut schedule = Schedule::parse_for(text, &attributes.apply_options(config)?)?;
     if let Some(seed) = attributes.seed()? {
         schedule.seed = seed;
-        if let Some(fixed) = &mut schedule.fixed {
+        if let Some(fixed) = &mut schedule.second_part {
             fixed.seed = seed;
         }
     }
 
     let scene = Scene::new(&schedule, library).map_err(|failure| EmbedError::Failed(failure.to_string()))?;
-    author::check_opening(&schedule, &scene, text)?;
+    author::check_on_open(&schedule, &scene, text)?;
     Ok(Start::from_scene(scene.into()))
 }
 
@@ -317,7 +317,7 @@ pub fn with_options(mut config: ClusterConfig, options: &str) -> Result<ClusterC
         let Some((name, value)) = word.split_once('=') else {
             return Err(EmbedError::invalid_value("options", "options such as replicas=5", word));
         };
-        given.take(name, value)?;
+        given.record(name, value)?;
         config.set(name, value)?;
     }
     given.check_effects(&config)?;

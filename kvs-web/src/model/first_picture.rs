@@ -15,13 +15,13 @@ pub fn first_picture(scene: &Rc<Scene>, width: u32, height: u32) -> Option<Strin
     }
 
     let reader = SimulatedReader::new(scene.clone()).ok()?;
-    let playthrough = reader.reading();
+    let playthrough = reader.playthrough();
     let drawing = if let Some(game) = playthrough.game() {
         figure::order::draw(game, width.into())
-    } else if let Some(diagram) = playthrough.sheet() {
+    } else if let Some(diagram) = playthrough.puzzle_diagram() {
         diagram.board().draw(width.into(), height.into())
     } else {
-        let options = playthrough.direction(&reader.player);
+        let options = playthrough.stage_options(&reader.player);
         return Some(stage::to_bare_svg(&reader.player, &options, width.into(), height.into()));
     };
 
@@ -32,7 +32,7 @@ pub fn first_picture(scene: &Rc<Scene>, width: u32, height: u32) -> Option<Strin
 
 /// Draws a scene in which the reader writes a lattice. It executes the drawing task directly, without a worker.
 fn draw_lattice(scene: &Scene, width: u32, height: u32) -> Option<String> {
-    let task = Workbench::new(scene).ok()?.draw((width, height))?;
+    let task = Workbench::new(scene).ok()?.draw_task((width, height))?;
     let mut svg = None;
     let mut keep_picture = |reply| {
         if let TaskReply::Viewed(_, Ok(view)) = reply {

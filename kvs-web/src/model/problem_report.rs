@@ -39,7 +39,7 @@ impl ProblemReport {
 /// Returns a link to the run, or its schedule if no playground could open that link.
 fn describe_run(run: &GuidedPlayer, playthrough: &Playthrough, playground: &str) -> String {
     // In a puzzle, the reader's moves are recorded by the diagram, while the player keeps the author's run.
-    let puzzle = playthrough.sheet().and_then(RunDiagram::attempt).map(|attempt| attempt.play().runner());
+    let puzzle = playthrough.puzzle_diagram().and_then(RunDiagram::attempt).map(|attempt| attempt.play().runner());
 
     // A link can't refer to a store that was loaded from an author's file.
     let scene = playthrough.scene();

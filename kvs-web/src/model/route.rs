@@ -25,7 +25,7 @@ use crate::model::zoo::opening::Opening;
 
 /// A page of the playground.
 #[derive(Clone, Debug, PartialEq)]
-pub enum Route {
+pub enum PageRoute {
     /// The front page.
     Front,
     /// The Workshop, with the part of the address after `workshop/`.
@@ -50,7 +50,7 @@ pub enum RouteError {
     Comparison(#[from] ComparisonError),
 }
 
-impl Route {
+impl PageRoute {
     /// Parses an address fragment, without `#`. The input is untrusted.
     pub fn parse(fragment: &str, library: &Library) -> Result<Self, RouteError> {
         // Programs that detect URLs in a text often include the punctuation that follows them.
@@ -109,15 +109,15 @@ mod tests {
     use crate::model::test_library;
 
     fn run(fragment: &str) -> Start {
-        match Route::parse(fragment, test_library()) {
-            Ok(Route::Run(start)) => (*start).clone(),
+        match PageRoute::parse(fragment, test_library()) {
+            Ok(PageRoute::Run(start)) => (*start).clone(),
             other => panic!("{fragment} leads to {other:?}"),
         }
     }
 
     #[test]
     fn an_empty_fragment_opens_the_front_page() {
-        assert_eq!(Route::parse("", test_library()), Ok(Route::Front));
+        assert_eq!(PageRoute::parse("", test_library()), Ok(PageRoute::Front));
     }
 
     #[test]
@@ -146,8 +146,8 @@ mod tests {
         let text = "title \"Mine\"\nzoo local\nsay \"C1 writes.\"\nput x=1 expect ok";
         let scene = run(&share::encode_schedule(text)).scene.expect("a scene");
         assert_eq!(scene.header.title.as_deref(), Some("Mine"));
-        let error =
-            Route::parse(&share::encode_schedule("zoo elephant"), test_library()).expect_err("there is no such store");
+        let error = PageRoute::parse(&share::encode_schedule("zoo elephant"), test_library())
+            .expect_err("there is no such store");
         assert!(error.to_string().contains("elephant"), "{error}");
     }
 
@@ -159,11 +159,11 @@ mod tests {
 
     #[test]
     fn an_invalid_comparison_falls_back_to_the_default_one() {
-        let expected = Route::Comparison(Rc::new(ComparisonLink::with_defaults(test_library().catalog())));
-        assert_eq!(Route::parse("compare", test_library()).as_ref(), Ok(&expected));
-        let error = Route::parse("compare?scenario=hail", test_library()).expect_err("there is no such scenario");
+        let expected = PageRoute::Comparison(Rc::new(ComparisonLink::with_defaults(test_library().catalog())));
+        assert_eq!(PageRoute::parse("compare", test_library()).as_ref(), Ok(&expected));
+        let error = PageRoute::parse("compare?scenario=hail", test_library()).expect_err("there is no such scenario");
         assert!(error.to_string().contains("(hail)"), "{error}");
-        assert_eq!(Route::fallback(&error, test_library()), expected);
+        assert_eq!(PageRoute::fallback(&error, test_library()), expected);
     }
 
     #[test]
@@ -174,7 +174,7 @@ mod tests {
             ("schedule/", "This link is damaged"),
             ("?", "names an unknown store"),
         ] {
-            let sentence = Route::parse(fragment, test_library()).expect_err(fragment).to_string();
+            let sentence = PageRoute::parse(fragment, test_library()).expect_err(fragment).to_string();
             assert!(sentence.contains(words) && sentence.contains("new run"), "{sentence}");
         }
     }
@@ -182,8 +182,8 @@ mod tests {
     proptest! {
         #[test]
         fn arbitrary_fragments_do_not_panic(text in "\\PC{0,80}") {
-            let _parsed = Route::parse(&text, test_library());
-            let _parsed = Route::parse(&format!("schedule/{text}"), test_library());
+            let _parsed = PageRoute::parse(&text, test_library());
+            let _parsed = PageRoute::parse(&format!("schedule/{text}"), test_library());
         }
     }
 }

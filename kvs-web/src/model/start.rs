@@ -71,7 +71,7 @@ impl Start {
     pub(crate) fn from_link(link: &str, catalog: &Catalog) -> Result<Self, ShareError> {
         if let Some(link) = link.strip_suffix(REPLAY) {
             let start = Self::from_link(link, catalog)?;
-            return Ok(Self { at: Time::ZERO, steps_back: 0, speed: Speed::REAL, autoplay: true, ..start });
+            return Ok(Self { at: Time::ZERO, steps_back: 0, speed: Speed::REAL_TIME, autoplay: true, ..start });
         }
 
         let (recording, at) = share::decode(link, catalog)?;

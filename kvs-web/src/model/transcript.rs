@@ -37,12 +37,14 @@ impl Filter {
     }
 
     fn admits(self, entry: &TraceEntry) -> bool {
-        let is_client_event = matches!(entry.what, TraceEvent::Told { .. });
+        let is_client_event = matches!(entry.event, TraceEvent::ToOutside { .. });
         match self {
             Self::All => true,
             Self::KeyEvents => entry.is_key_event(),
             Self::Clients => is_client_event,
-            Self::Faults => (entry.is_key_event() && !is_client_event) || matches!(entry.what, TraceEvent::Lost { .. }),
+            Self::Faults => {
+                (entry.is_key_event() && !is_client_event) || matches!(entry.event, TraceEvent::Lost { .. })
+            }
         }
     }
 }
@@ -83,10 +85,10 @@ pub fn newest_first(player: &Player, filter: Filter) -> impl Iterator<Item = Log
 }
 
 fn kind(entry: &TraceEntry) -> LineKind {
-    match entry.what {
+    match entry.event {
         TraceEvent::Lost { .. } | TraceEvent::Crashed { .. } => LineKind::Fault,
-        TraceEvent::Did(_) => LineKind::Input,
-        TraceEvent::Told { .. } => LineKind::Client,
+        TraceEvent::Input(_) => LineKind::Input,
+        TraceEvent::ToOutside { .. } => LineKind::Client,
         TraceEvent::Marked { .. } => LineKind::Mark,
         _ => LineKind::Other,
     }
@@ -124,13 +126,13 @@ impl Announcer {
     pub fn say(&mut self, player: &Player, now_ms: f64) -> &str {
         if self.config.as_ref() != Some(player.config()) {
             // A switch of stores replays the run, and that replay shouldn't be read out.
-            let announced = if self.config.is_some() { player.entries() } else { 0 };
+            let announced = if self.config.is_some() { player.entry_count() } else { 0 };
             *self = Self { announced, config: Some(player.config().clone()), ..Self::default() };
         }
 
         let is_too_soon = player.is_playing()
             && self.announced_at_ms.is_some_and(|announced_at_ms| now_ms - announced_at_ms < PAUSE_MIN_MS);
-        let entry_count = player.entries();
+        let entry_count = player.entry_count();
         if is_too_soon || entry_count == self.announced {
             return &self.words;
         }

@@ -5,7 +5,7 @@ use std::rc::Rc;
 use gloo_events::EventListener;
 use yew::prelude::*;
 
-use crate::model::route::Route;
+use crate::model::route::PageRoute;
 use crate::ui::address::{current_fragment, mark_visited, set_title};
 use crate::ui::app::{App, AppLocation, PageVisit};
 use crate::ui::compare::page::ComparisonPage;
@@ -44,26 +44,26 @@ fn listen_for_navigation(dispatcher: UseReducerDispatcher<Navigation>) -> Option
 /// The page that a fragment leads to. An invalid fragment leads to a fallback page, which shows the error.
 #[component]
 fn Page(navigation: &Navigation) -> Html {
-    let parsed = use_memo(navigation.clone(), |navigation| match Route::parse(&navigation.fragment, library()) {
+    let parsed = use_memo(navigation.clone(), |navigation| match PageRoute::parse(&navigation.fragment, library()) {
         Ok(route) => (Rc::new(route), None),
-        Err(error) => (Rc::new(Route::fallback(&error, library())), Some(AttrValue::from(error.to_string()))),
+        Err(error) => (Rc::new(PageRoute::fallback(&error, library())), Some(AttrValue::from(error.to_string()))),
     });
     let (route, error) = &*parsed;
 
     use_effect_with(route.clone(), |route| match &**route {
-        Route::Front => set_title("Break a key-value store"),
-        Route::Comparison(_) => set_title("Side by side"),
-        Route::Workshop(_) => set_title("Workshop"),
+        PageRoute::Front => set_title("Break a key-value store"),
+        PageRoute::Comparison(_) => set_title("Side by side"),
+        PageRoute::Workshop(_) => set_title("Workshop"),
         // The app sets the title itself, since it depends on the store.
-        Route::Run(_) => {}
+        PageRoute::Run(_) => {}
     });
 
     let number = navigation.number;
     match &**route {
-        Route::Front => html! { <Front /> },
-        Route::Workshop(file) => html! { <Workshop {number} file={file.clone()} /> },
-        Route::Comparison(link) => html! { <ComparisonPage {number} link={link.clone()} error={error.clone()} /> },
-        Route::Run(start) => {
+        PageRoute::Front => html! { <Front /> },
+        PageRoute::Workshop(file) => html! { <Workshop {number} file={file.clone()} /> },
+        PageRoute::Comparison(link) => html! { <ComparisonPage {number} link={link.clone()} error={error.clone()} /> },
+        PageRoute::Run(start) => {
             let visit = PageVisit { number, start: start.clone(), error: error.clone() };
             html! { <App location={AppLocation::Page(visit)} /> }
         }

@@ -1,5 +1,5 @@
 //! Cuts out of the stores what the page can show of them: the functions that have a context, and the lines at which
-//! safety options have their effect. Prints them as a JavaScript module, which `kvs-web/code/code.js` imports.
+//! safety options have their effect. Prints them as a JavaScript module, which `kvs-web/code/sources.js` imports.
 //!
 //! Runs in the top folder of the repository. The arguments are the folders to read: `kvs-process/src`,
 //! `kvs-core/src`, and those of more stores, of which all functions are kept.

@@ -30,7 +30,7 @@ fn backup_with(option: &str, value: &str) -> [ClusterConfig; 2] {
 /// Returns the seed of the first failure, and its sentence.
 fn first_failure(config: ClusterConfig, runs: u32) -> Option<(u64, String)> {
     match (Search { runs, shrinks: false, ..Search::new(config, CheckTarget::Claims, &[]) }).run(&mut |_| true) {
-        SearchVerdict::Failed { counterexample, seed, .. } => Some((seed, counterexample.what())),
+        SearchVerdict::Failed { counterexample, seed, .. } => Some((seed, counterexample.summary())),
         verdict => {
             assert!(matches!(verdict, SearchVerdict::Passed { .. }));
             None
@@ -59,7 +59,7 @@ fn a_file_has_the_options_and_claims_of_its_compiled_store() {
             let properties =
                 (store.replication(), store.protocol.vocabulary(), store.protocol.operations(), testability);
             let (options, survives) = (store.options().collect::<Vec<_>>(), store.protocol.survives(&store));
-            format!("{:#?}", (options, survives, store.own_claims(), properties, &store.custom.fixed_options))
+            format!("{:#?}", (options, survives, store.strongest_claims(), properties, &store.custom.fixed_options))
         });
         assert_eq!(interpreted, compiled);
     }
@@ -125,7 +125,7 @@ fn a_panic_or_an_endless_loop_outside_of_the_steps_fails_the_run_at_its_line() {
 fn watch<T>(config: ClusterConfig, look: impl Fn(&World) -> T) -> Vec<T> {
     let (hunt, observer) = (RandomRuns::new(config), &mut ());
     let mut random = RandomRun::new(&hunt, 3, observer);
-    random.faults().unwrap();
+    random.play_fault_phase().unwrap();
     let mut runner = Runner::new(random.runner().recording().clone(), &mut ());
     (0..300).map_while(|_| runner.step(&mut ()).then(|| look(runner.world()))).collect()
 }
@@ -258,10 +258,10 @@ fn a_lattice_file_takes_the_same_rust_as_a_store() {
             fn label(&self) -> String { self.0.to_string() }
         }
         #[test] fn starts_at_7() { assert_eq!(Top::<u8>::default().0, 7) }";
-    let lattice = Lattice::of_file(text, &[]).unwrap();
+    let lattice = Lattice::from_file(text, &[]).unwrap();
     assert_eq!(lattice.label(&lattice.bottom().unwrap()).unwrap(), "7");
     assert_eq!(lattice.notes().passed_tests, 1);
     let with_context =
         text.replace("type Update = u8;", "type Update = u8; fn context(&self) -> VectorClock { todo!() }");
-    assert_eq!(Lattice::of_file(&with_context, &[]).err().unwrap().line, line_of(text, "type Update"));
+    assert_eq!(Lattice::from_file(&with_context, &[]).err().unwrap().line, line_of(text, "type Update"));
 }

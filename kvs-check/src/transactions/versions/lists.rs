@@ -7,7 +7,7 @@ use alloc::vec::Vec;
 
 use super::{CommitEvidence, ExternalRead, ListOrder, VersionTable, WriteVisibility};
 use crate::transactions::anomaly::{IsolationAnomaly, Phenomenon, report_read};
-use crate::transactions::{MicroOp, NONE, count};
+use crate::transactions::{MicroOp, NONE, to_u32};
 
 /// A list that a committed transaction has read.
 #[derive(Clone, Copy)]
@@ -47,7 +47,7 @@ impl<'a> VersionTable<'a> {
     /// disagree with it. All other reads are prefixes of these, and add nothing to the order.
     fn collect_list_reads(&mut self) -> Vec<ListRead<'a>> {
         let mut reads: Vec<_> =
-            (0..count(self.key_count())).map(|key| ListRead { key, reader: NONE, values: &[] }).collect();
+            (0..to_u32(self.key_count())).map(|key| ListRead { key, reader: NONE, values: &[] }).collect();
         for (reader, transaction) in (0..).zip(self.transactions) {
             for request in &transaction.requests {
                 let (MicroOp::Append { key, .. } | MicroOp::ReadList { key, .. }) = *request else { continue };

@@ -14,7 +14,7 @@ use core::ops::Range;
 
 use super::anomaly::{IsolationAnomaly, Phenomenon, report_lost_update};
 use super::groups::Groups;
-use super::{CommitStatus, MicroOp, NONE, Transaction, count};
+use super::{CommitStatus, MicroOp, NONE, Transaction, to_u32};
 
 /// A write or an append.
 ///
@@ -187,7 +187,7 @@ impl<'a> VersionTable<'a> {
         let writes = &self.writes[range.start as usize..range.end as usize];
         let start = writes.partition_point(|write| compare(write).is_lt());
         let length = writes[start..].partition_point(|write| compare(write).is_eq());
-        range.start + count(start)..range.start + count(start + length)
+        range.start + to_u32(start)..range.start + to_u32(start + length)
     }
 
     /// Returns the writes in a range that were not made by `reader`.
@@ -221,11 +221,11 @@ impl<'a> VersionTable<'a> {
 
     /// Returns the version that a key has before any write.
     pub(super) fn initial(&self, key: u32) -> u32 {
-        count(self.writes.len()) + key
+        to_u32(self.writes.len()) + key
     }
 
     pub(super) fn key(&self, version: u32) -> u32 {
-        self.writes.get(version as usize).map_or_else(|| version - count(self.writes.len()), |write| write.key)
+        self.writes.get(version as usize).map_or_else(|| version - to_u32(self.writes.len()), |write| write.key)
     }
 
     /// Returns the transaction that wrote a version. Returns None for an initial version.

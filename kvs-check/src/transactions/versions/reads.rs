@@ -7,12 +7,12 @@ use alloc::vec::Vec;
 
 use super::{CommitEvidence, ExternalRead, VersionTable, WriteVisibility};
 use crate::transactions::anomaly::{IsolationAnomaly, Phenomenon, report_read};
-use crate::transactions::{CommitStatus, MicroOp, NONE, count};
+use crate::transactions::{CommitStatus, MicroOp, NONE, to_u32};
 
 impl VersionTable<'_> {
     /// Matches the reads of all transactions that may have committed.
     pub(super) fn match_all_reads(&mut self, anomalies: &mut Vec<IsolationAnomaly>) {
-        let all = 0..count(self.transactions.len());
+        let all = 0..to_u32(self.transactions.len());
         let mut own = OwnRequests::new(self.key_count());
 
         // This list grows during the loop, as reads prove that further transactions have committed.
@@ -65,7 +65,7 @@ impl VersionTable<'_> {
         anomalies: &mut Vec<IsolationAnomaly>,
     ) {
         let transaction = &self.transactions[reader as usize];
-        let first = count(self.reads.len());
+        let first = to_u32(self.reads.len());
         own.previous.clear();
         for request in &transaction.requests {
             let key = request.key();
@@ -84,7 +84,7 @@ impl VersionTable<'_> {
                 self.reads.push(read);
             }
         }
-        self.reads_by_transaction[reader as usize] = first..count(self.reads.len());
+        self.reads_by_transaction[reader as usize] = first..to_u32(self.reads.len());
     }
 
     /// If the read of a committed transaction has only one source, records that the writer has committed, too, at the
@@ -164,7 +164,7 @@ impl OwnRequests {
 
     /// Adds the next request. Returns the indices of the earlier requests for its key, the latest first.
     fn add(&mut self, transaction: u32, key: u32) -> impl Iterator<Item = u32> {
-        let index = count(self.previous.len());
+        let index = to_u32(self.previous.len());
         let latest = core::mem::replace(&mut self.latest[key as usize], LatestRequest { transaction, index });
         self.previous.push(if latest.transaction == transaction { latest.index } else { NONE });
         core::iter::successors(self.before(index), |index| self.before(*index))

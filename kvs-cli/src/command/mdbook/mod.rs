@@ -10,7 +10,7 @@ use std::fmt::{Display, Write};
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use kvs_lesson::author::{Mistake, check_opening, is_rust, load_store, named_files};
+use kvs_lesson::author::{Mistake, check_on_open, is_rust_file, load_store, named_files};
 use kvs_lesson::library::Library;
 use kvs_lesson::scene::{Moments, PassageText, Scene, Still, StillKind};
 use serde_json::{Map, Value};
@@ -126,7 +126,7 @@ impl Preprocessor<'_> {
                 self.scenes.push(scene);
             }
         } else if let Some(path) = local_path("store")
-            && is_rust(path)
+            && is_rust_file(path)
         {
             let code = chapter.read_referenced(path).map_err(at_first_line)?;
             load_store(path, &code, self.library)?;
@@ -216,7 +216,7 @@ fn to_html(source: &ScheduleSource, words: &[&str], library: &Library) -> Result
     }
     let schedule = parse_with_plain_names(&source.link(library)?, library)?;
     let scene = Scene::new(&schedule, library)?;
-    check_opening(&schedule, &scene, &source.text)?;
+    check_on_open(&schedule, &scene, &source.text)?;
 
     let moments = match words {
         [] => return scene_element(&scene, source, library),
@@ -265,7 +265,7 @@ fn files_attribute(source: &ScheduleSource, library: &Library) -> Result<String,
 /// Draws the first part of a scene, and returns the `src` and `alt` attributes for the image. The image is a data URL,
 /// because a preprocessor can't add files to a book.
 fn image_attributes(scene: &Scene, pictures: &[StillKind], moments: Moments) -> String {
-    let svg = Still::new(pictures).of_scene(scene, &scene.parts[0], moments);
+    let svg = Still::new(pictures).draw_scene(scene, &scene.parts[0], moments);
 
     let mut url = String::from("data:image/svg+xml,");
     for byte in svg.bytes() {

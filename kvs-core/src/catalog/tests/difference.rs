@@ -11,30 +11,30 @@ fn config(name: &str) -> ClusterConfig {
 #[test]
 fn equal_configs_have_no_differences() {
     for store in catalog::built_in().stores() {
-        assert_eq!(store.config().changes_of_claims(&store.config()), []);
+        assert_eq!(store.config().claim_changes(&store.config()), []);
     }
 }
 
 #[test]
 fn raft_adds_durability_to_a_single_server() {
-    let changes = config("local").changes_of_claims(&config("raft"));
+    let changes = config("local").claim_changes(&config("raft"));
     assert!(changes.contains(&ClaimChange::Secured(Guarantee::Durability, Fault::Crash)), "{changes:?}");
     assert!(changes.iter().all(ClaimChange::is_gain), "{changes:?}");
 
-    let back = config("raft").changes_of_claims(&config("local"));
+    let back = config("raft").claim_changes(&config("local"));
     assert_eq!(back.len(), changes.len());
     assert!(!back.iter().any(ClaimChange::is_gain), "{back:?}");
 }
 
 #[test]
 fn implied_guarantees_are_not_listed() {
-    let changes = config("replicated").changes_of_claims(&config("local"));
+    let changes = config("replicated").claim_changes(&config("local"));
     assert_eq!(changes, [ClaimChange::Gained(Guarantee::Linearizability), ClaimChange::Lost(Guarantee::Convergence)]);
 }
 
 #[test]
 fn gossip_trades_linearizability_for_convergence() {
-    let changes = config("local").changes_of_claims(&config("replicated"));
+    let changes = config("local").claim_changes(&config("replicated"));
     assert!(changes.contains(&ClaimChange::Lost(Guarantee::Linearizability)), "{changes:?}");
     assert!(changes.contains(&ClaimChange::Gained(Guarantee::Convergence)), "{changes:?}");
 }

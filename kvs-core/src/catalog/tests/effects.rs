@@ -13,7 +13,7 @@ fn store(text: &str) -> Result<ClusterConfig, OptionError> {
     let mut config = catalog::built_in().get(words.next().expect("a store")).config();
     let mut given = DistinctOptions::default();
     for (name, value) in words.filter_map(|word| word.split_once('=')) {
-        given.take(name, value)?;
+        given.record(name, value)?;
         config.set(name, value)?;
     }
     given.check_effects(&config)?;

@@ -58,7 +58,7 @@ fn some_settings(config: &ClusterConfig) -> Vec<(&'static OptionSpec, String)> {
 fn with_settings(mut config: ClusterConfig, settings: [(&str, &str); 2]) -> Option<ClusterConfig> {
     let mut given = DistinctOptions::default();
     for (name, value) in settings {
-        given.take(name, value).ok()?;
+        given.record(name, value).ok()?;
         config.set(name, value).ok()?;
     }
     given.check_effects(&config).ok()?;

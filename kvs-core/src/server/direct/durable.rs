@@ -11,7 +11,7 @@ use kvs_process::data::SortedMap;
 use kvs_process::disk::journal::Journal;
 use kvs_process::disk::{Disk, StorageFault};
 use kvs_process::model::{
-    HybridTimestamp, KVSOperation, Key, Request, RequestId, Response, Seen, StateMachine, Stored,
+    HybridTimestamp, KVSOperation, Key, Request, RequestId, Response, Seen, StateMachine, StoredCrdt,
 };
 use kvs_process::process::{Context, NodeId, StoreContext};
 use serde::{Deserialize, Serialize};
@@ -37,7 +37,7 @@ pub(super) enum Record {
     /// In a lattice store: keys have changed.
     Changed {
         /// The new value of each changed key, or None if the key is no longer stored.
-        entries: Vec<(Key, Option<Stored>)>,
+        entries: Vec<(Key, Option<StoredCrdt>)>,
         /// The response to the write that caused the change. It must be in the same record: if a crash lost only the
         /// response, the client's retry would become a second write, newer than any write made since.
         response: Option<Arc<Response>>,
@@ -52,7 +52,7 @@ pub(super) struct Checkpoint {
     /// The values of a plain store.
     core: KVSCore,
     /// The values of a lattice store.
-    entries: SortedMap<Key, Stored>,
+    entries: SortedMap<Key, StoredCrdt>,
     dormant: Dormant,
     clock: HybridTimestamp,
     /// The last response to each client.
@@ -156,20 +156,20 @@ impl DirectServer {
     /// Appends a record, and writes a checkpoint if the journal has grown too long.
     pub(super) fn log(&mut self, record: &Record, cx: &mut Context<'_, Self>) {
         self.journal.append(cx.disk(), record);
-        if self.journal.is_due(self.options.limits.records(CHECKPOINT_AFTER_RECORDS), cx.disk()) {
+        if self.journal.is_checkpoint_due(self.options.limits.records(CHECKPOINT_AFTER_RECORDS), cx.disk()) {
             self.checkpoint(cx);
         }
     }
 
     /// Returns the values that a recovery from this disk would restore. Always empty for lattice stores.
     pub fn replay(&self, disk: &Disk) -> KVSCore {
-        apply_records(Journal::<_, _>::look(disk)).core
+        apply_records(Journal::<_, _>::peek(disk)).core
     }
 
     /// Whether the server `me`, after recovering from `disk`, would have a dormant death certificate for `key`, or an
     /// active one that it must later keep dormant. `store` is only used to decode the values.
     pub(crate) fn replays_certificate(store: &LatticeKVSCore, disk: &Disk, key: &Key, me: NodeId) -> bool {
-        let Checkpoint { entries, dormant, .. } = apply_records(Journal::<_, _>::look(disk));
+        let Checkpoint { entries, dormant, .. } = apply_records(Journal::<_, _>::peek(disk));
         let stored = entries.get(key).and_then(|stored| store.decoded(stored));
         let certificate = stored.as_ref().and_then(certificate_of);
         let sites = certificate.and_then(|certificate| certificate.retained_by.as_deref());

@@ -11,7 +11,7 @@ use core::time::Duration;
 
 use kvs_process::message::Message;
 use kvs_process::model::{
-    Clocks, KVSOperation, KVSResponse, KVStoreError, Keyless, Replica, ReplicaId, Request, Response, Stored,
+    Clocks, KVSOperation, KVSResponse, KVStoreError, Keyless, Replica, ReplicaId, Request, Response, StoredCrdt,
     VectorClock,
 };
 use kvs_process::process::{Context, Mark, NodeId, StoreContext, SyncContext};
@@ -151,7 +151,7 @@ impl DirectServer {
                 if !op.is_write
                     && let Entries::Lattice(store) = &*entries =>
             {
-                store.get(&op.key).map_or_else(KVSResponse::nothing, Stored::read_whole)
+                store.get(&op.key).map_or_else(KVSResponse::nothing, StoredCrdt::read_whole)
             }
             KVSOperation::MGet(keys) => entries.as_storage().read_several(keys),
             KVSOperation::GetAll => {

@@ -8,7 +8,7 @@
 use alloc::sync::Arc;
 
 use kvs_process::model::{
-    CausalVersion, Dependencies, HybridTimestamp, KVSOperation, Key, Merge, Request, Seen, Stored, VectorClock,
+    CausalVersion, Dependencies, HybridTimestamp, KVSOperation, Key, Merge, Request, Seen, StoredCrdt, VectorClock,
 };
 use kvs_process::process::Context;
 use kvs_process::store::component::server::ServerRule;
@@ -93,7 +93,7 @@ impl DirectServer {
         let Entries::Lattice(store) = &*self.entries_for(request) else { return None };
         let op = &request.op;
         let mut dependencies = Dependencies::default();
-        let mut depend_on = |key: &Key, stored: &Stored| {
+        let mut depend_on = |key: &Key, stored: &StoredCrdt| {
             let Some(version) = stored.version() else { return };
             let Some(causes) = stored.dependencies() else { return };
             let reads_deletion = !op.is_write() && stored.values().is_empty();
@@ -123,5 +123,5 @@ impl DirectServer {
 
 /// Whether `store` has this version of `key`, or a newer one.
 fn has_version(store: &LatticeKVSCore, key: &Key, version: CausalVersion) -> bool {
-    store.get(key).and_then(Stored::version) >= Some(version)
+    store.get(key).and_then(StoredCrdt::version) >= Some(version)
 }

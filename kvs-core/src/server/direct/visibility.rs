@@ -19,8 +19,8 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use kvs_process::data::SortedMap;
-use kvs_process::message::sharding::{Inventory, Message, RESEND, Timer};
-use kvs_process::model::{CausalVersion, Dependencies, Key, Merge, Seen, Stored};
+use kvs_process::message::sharding::{Inventory, Message, RESEND_INTERVAL, Timer};
+use kvs_process::model::{CausalVersion, Dependencies, Key, Merge, Seen, StoredCrdt};
 use kvs_process::process::{Context, Mark, NodeId, StoreContext};
 use kvs_process::status::StorageRef;
 use kvs_process::store::component::server::ServerRule;
@@ -41,7 +41,7 @@ pub(crate) struct Visibility {
     /// The values that readers get.
     visible: LatticeKVSCore,
     /// The versions that are newer than the visible ones.
-    held: Vec<(Key, Stored)>,
+    held: Vec<(Key, StoredCrdt)>,
     /// The last reply of each other server of the site.
     #[serde(skip)]
     inventories: SortedMap<NodeId, Arc<Inventory>>,
@@ -62,7 +62,7 @@ impl Visibility {
         StorageRef::Lattice(&self.visible)
     }
 
-    pub(crate) fn held(&self) -> &[(Key, Stored)] {
+    pub(crate) fn held(&self) -> &[(Key, StoredCrdt)] {
         &self.held
     }
 
@@ -93,10 +93,10 @@ impl Visibility {
     }
 
     /// Returns the versions in the store that are neither visible nor held.
-    fn new_versions_in(&self, store: &LatticeKVSCore) -> Vec<(Key, Stored)> {
+    fn new_versions_in(&self, store: &LatticeKVSCore) -> Vec<(Key, StoredCrdt)> {
         let mut new = Vec::new();
         for (key, stored) in store.iter() {
-            let is_newer = self.visible.get(key).and_then(Stored::version) < stored.version();
+            let is_newer = self.visible.get(key).and_then(StoredCrdt::version) < stored.version();
             if is_newer && !self.is_held(key, stored) {
                 new.push((key.clone(), stored.clone()));
             }
@@ -104,7 +104,7 @@ impl Visibility {
         new
     }
 
-    fn is_held(&self, key: &Key, stored: &Stored) -> bool {
+    fn is_held(&self, key: &Key, stored: &StoredCrdt) -> bool {
         self.held.iter().any(|(other, held)| other == key && held.version() == stored.version())
     }
 
@@ -126,7 +126,7 @@ impl Visibility {
             }
         }
         // Drop the released versions, and any older versions that they have overtaken.
-        self.held.retain(|(key, held)| self.visible.get(key).and_then(Stored::version) < held.version());
+        self.held.retain(|(key, held)| self.visible.get(key).and_then(StoredCrdt::version) < held.version());
     }
 }
 
@@ -194,7 +194,7 @@ impl DirectServer {
             for server in sharding.others_at_site() {
                 cx.send_common(server, Message::DepCheck);
             }
-            cx.set_timer(Timer::DepCheck.into(), RESEND);
+            cx.set_timer(Timer::DepCheck.into(), RESEND_INTERVAL);
         }
     }
 

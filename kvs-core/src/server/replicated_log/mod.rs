@@ -241,7 +241,7 @@ impl<A: Agreement> ReplicatedLog<A> {
             cx.durably().send_common_for(line, to, message);
             return;
         }
-        match self.agreement.unasked() {
+        match self.agreement.reply_route() {
             ReplyRoute::Discarded => {}
             ReplyRoute::Client => cx.durably().send_common_for(line, id.client.node, message),
             ReplyRoute::Proxies(proxies) => {

@@ -130,7 +130,7 @@ impl<A: Agreement> ReplicatedLog<A> {
             return;
         }
         self.mover.tried = Some(phase);
-        cx.set_timer(LogTimer::Handoff, sharding::RESEND);
+        cx.set_timer(LogTimer::Handoff, sharding::RESEND_INTERVAL);
 
         if attempt == MoveAttempt::Retry {
             self.mover.repeated += 1;

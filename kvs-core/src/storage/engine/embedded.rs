@@ -16,7 +16,7 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use kvs_process::data::SortedMap;
-use kvs_process::disk::frame::{HEAD, LogEnd, SealedRecord, UNREADABLE, frame, read_log, sealed, take_frame};
+use kvs_process::disk::frame::{HEADER_BYTES, LogEnd, SealedRecord, UNREADABLE, frame, read_log, sealed, take_frame};
 use kvs_process::model::Key;
 use serde::{Deserialize, Serialize};
 
@@ -134,7 +134,7 @@ impl EmbeddedDbStorage {
 
         self.log_length = bytes.len();
         for record in log.records {
-            self.log_bytes += (HEAD + record.len()) as u64;
+            self.log_bytes += (HEADER_BYTES + record.len()) as u64;
             let effect = postcard::from_bytes(record).map_err(|_| damaged(&name, 0, "this is not a log"))?;
             self.apply_in_memory(effect);
         }

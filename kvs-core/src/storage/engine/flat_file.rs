@@ -22,7 +22,7 @@ use super::{
 };
 
 /// The file of a flat file store.
-pub const STORE: &str = "store.jsonl";
+pub const STORE_FILE: &str = "store.jsonl";
 /// The new content, before it replaces the store's file.
 const REPLACEMENT: &str = "store.jsonl.new";
 
@@ -65,7 +65,7 @@ impl FlatFileStorage {
             store.replace(files)?;
         } else if store.has_file && options.mode != FlatFileMode::RewriteInPlace {
             // If the previous process was killed, the data just read may not be durable yet. Sync it before serving it.
-            files.sync(STORE)?;
+            files.sync(STORE_FILE)?;
             files.sync_directory()?;
         }
         Ok(store)
@@ -73,7 +73,7 @@ impl FlatFileStorage {
 
     /// Reads the file into memory, if it exists. Returns whether it ends in a torn block.
     fn load(&mut self, files: &dyn Files) -> Result<bool, StorageFault> {
-        let Some(bytes) = files.read(STORE)? else { return Ok(false) };
+        let Some(bytes) = files.read(STORE_FILE)? else { return Ok(false) };
         self.has_file = true;
 
         let content = lines::parse(self.options.format, &bytes);
@@ -81,7 +81,7 @@ impl FlatFileStorage {
             && !self.may_be_torn(&content)
         {
             let what = String::from("this line is invalid, or a block's checksum does not match");
-            return Err(StorageFault::Damaged { file: STORE.into(), position, what });
+            return Err(StorageFault::Damaged { file: STORE_FILE.into(), position, what });
         }
 
         for effect in content.effects {
@@ -108,12 +108,12 @@ impl FlatFileStorage {
         match self.options.mode {
             FlatFileMode::RewriteInPlace => {
                 self.kept.apply_effect(effect);
-                files.truncate(STORE)?;
-                files.append(STORE, &lines::encode(self.options.format, &self.kept.to_effect()))?;
+                files.truncate(STORE_FILE)?;
+                files.append(STORE_FILE, &lines::encode(self.options.format, &self.kept.to_effect()))?;
             }
             FlatFileMode::Append if !needs_compaction => {
-                files.append(STORE, &lines::encode(self.options.format, &effect))?;
-                files.sync(STORE)?;
+                files.append(STORE_FILE, &lines::encode(self.options.format, &effect))?;
+                files.sync(STORE_FILE)?;
                 if !self.has_file {
                     files.sync_directory()?;
                 }
@@ -134,7 +134,7 @@ impl FlatFileStorage {
         files.truncate(REPLACEMENT)?;
         files.append(REPLACEMENT, &lines::encode(self.options.format, &self.kept.to_effect()))?;
         files.sync(REPLACEMENT)?;
-        files.rename(REPLACEMENT, STORE)?;
+        files.rename(REPLACEMENT, STORE_FILE)?;
         files.sync_directory()?;
         self.written = self.kept.iter().len();
         Ok(())
@@ -164,7 +164,7 @@ impl Storage for FlatFileStorage {
         let Plan { effect, versions } = self.kept.plan(batch)?;
         if let Err(fault) = self.write(files, effect) {
             let why = format!("an earlier change failed: {fault}");
-            self.broken = Some(StorageFault::Io { file: STORE.into(), why });
+            self.broken = Some(StorageFault::Io { file: STORE_FILE.into(), why });
             return Err(fault.into());
         }
         Ok(versions)

@@ -56,7 +56,7 @@ pub use directory::Directory;
 pub use embedded::EmbeddedDbStorage;
 pub use error::StorageError;
 pub use files::Files;
-pub use flat_file::{FlatFileStorage, STORE, unreadable_bytes};
+pub use flat_file::{FlatFileStorage, STORE_FILE, unreadable_bytes};
 use kvs_process::disk::StorageFault;
 use kvs_process::model::{Key, Value};
 pub use memory::InMemoryStorage;

@@ -79,7 +79,10 @@ impl StateMachine for KVStoreSMR {
 
     /// Leaves out the subscriptions and the metrics, which belong to one replica.
     fn snapshot(&self) -> model::Snapshot {
-        model::Snapshot::of(Snapshot { state: self.state.clone(), is_compressed: self.config.snapshot_compression })
+        model::Snapshot::from_data(Snapshot {
+            state: self.state.clone(),
+            is_compressed: self.config.snapshot_compression,
+        })
     }
 
     fn restore(&mut self, snapshot: &model::Snapshot) -> Option<()> {

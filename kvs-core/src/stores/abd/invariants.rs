@@ -12,7 +12,9 @@ use alloc::vec::Vec;
 use kvs_process::data::SortedMap;
 use kvs_process::model::{KVSOperation, Key, Request, RequestId, Response, Value};
 use kvs_process::process::{NodeId, Server};
-use kvs_process::store::invariant::{Checked, ClusterView, Facts, Invariant, Step, WorldEvent, check, violated};
+use kvs_process::store::invariant::{
+    ClusterView, Invariant, InvariantResult, ObservedStep, RunFacts, WorldEvent, check, violated,
+};
 
 use super::{Abd, Message, Options, Register, RegisterList, Round, Tag};
 
@@ -40,7 +42,7 @@ struct CoordinatorReply {
 }
 
 impl Invariant for AbdInvariants {
-    fn on_event(&mut self, event: &WorldEvent<'_>, facts: &Facts) -> Checked {
+    fn on_event(&mut self, event: &WorldEvent<'_>, facts: &RunFacts) -> InvariantResult {
         // A message reveals its sender's state even if the network loses it.
         let (WorldEvent::Sent { from, to, message, .. } | WorldEvent::Lost { from, to, message, .. }) = event else {
             return Ok(());
@@ -65,12 +67,12 @@ impl Invariant for AbdInvariants {
         Ok(())
     }
 
-    fn on_reply(&mut self, server: NodeId, request: &Request, response: &Arc<Response>) -> Checked {
+    fn on_reply(&mut self, server: NodeId, request: &Request, response: &Arc<Response>) -> InvariantResult {
         self.replies.push(CoordinatorReply { server, op: request.op.clone(), response: response.clone() });
         Ok(())
     }
 
-    fn after_step(&mut self, cluster: &dyn ClusterView, _facts: &Facts) -> Checked {
+    fn after_step(&mut self, cluster: &dyn ClusterView, _facts: &RunFacts) -> InvariantResult {
         for reply in core::mem::take(&mut self.replies) {
             self.check_reply(&reply, cluster).map_err(|violated| violated.at(reply.server))?;
         }
@@ -78,7 +80,7 @@ impl Invariant for AbdInvariants {
     }
 
     /// Checks that none of a replica's tags is older than a tag that the replica has reported before.
-    fn on_step(&mut self, step: &Step<'_>) -> Checked {
+    fn on_step(&mut self, step: &ObservedStep<'_>) -> InvariantResult {
         let Some(abd) = step.server().and_then(Server::get::<Abd>) else { return Ok(()) };
         let mut reported = self.reported.get(&step.node).into_iter().flatten();
         match reported.find(|(key, tag)| abd.tags().get(*key) < Some(*tag)) {
@@ -105,7 +107,7 @@ impl AbdInvariants {
     }
 
     /// Checks that a write quorum has the value that a reply confirms or returns, or a newer value.
-    fn check_reply(&self, reply: &CoordinatorReply, cluster: &dyn ClusterView) -> Checked {
+    fn check_reply(&self, reply: &CoordinatorReply, cluster: &dyn ClusterView) -> InvariantResult {
         let Some(key) = reply.op.key() else { return Ok(()) };
         let Some(coordinator) = cluster.server(reply.server).and_then(Server::get::<Abd>) else { return Ok(()) };
         let Some(tag) = self.tag_of_response(key, &reply.response) else { return Ok(()) };
@@ -137,13 +139,13 @@ impl AbdInvariants {
     }
 
     /// Checks that no two values share a tag.
-    fn check_value(&mut self, entry: &Register) -> Checked {
+    fn check_value(&mut self, entry: &Register) -> InvariantResult {
         let known = self.values.entry((entry.key.clone(), entry.tag)).or_insert_with(|| entry.value.clone());
         check(*known == entry.value, "unique tags", || format!("{entry} has the tag of another value"))
     }
 
     /// Checks that a write has one tag, however often its client has sent it.
-    fn check_tag(&mut self, id: RequestId, entry: &Register) -> Checked {
+    fn check_tag(&mut self, id: RequestId, entry: &Register) -> InvariantResult {
         let known = *self.tags.entry(id).or_insert(entry.tag);
         check(known == entry.tag, "one tag per write", || {
             format!("{id} is stored as {entry}, but already had the tag {known}")

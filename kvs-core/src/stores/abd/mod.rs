@@ -264,7 +264,7 @@ impl Abd {
     fn write(&mut self, record: &Record, cx: &mut Context<'_, Self>) {
         self.registers.apply(record);
         self.journal.append(cx.disk(), record);
-        if self.journal.is_due(self.options.limits.records(CHECKPOINT_AFTER_RECORDS), cx.disk()) {
+        if self.journal.is_checkpoint_due(self.options.limits.records(CHECKPOINT_AFTER_RECORDS), cx.disk()) {
             self.journal.checkpoint(cx.disk(), &self.registers);
         }
     }

@@ -6,7 +6,7 @@ use alloc::vec::Vec;
 
 use kvs_process::client::ClientOptions;
 use kvs_process::process::{NodeId, Server};
-use kvs_process::routing::Retries;
+use kvs_process::routing::RetryPolicy;
 use kvs_process::store::invariant::InvariantList;
 use kvs_process::store::{
     Claim, ClusterConfig, Fault, Figure, Guarantee, OptionError, PartNames, Replication, Role, Store, StoreInfo,
@@ -86,8 +86,8 @@ impl StoreProtocol for Options {
         }
     }
 
-    fn retries(&self) -> Retries {
-        if self.one_coordinator { Retries::ReadsAnywhere } else { Retries::Anywhere }
+    fn retries(&self) -> RetryPolicy {
+        if self.one_coordinator { RetryPolicy::ReadsAnywhere } else { RetryPolicy::Anywhere }
     }
 
     fn has_server_options(&self) -> bool {

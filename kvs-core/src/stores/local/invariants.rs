@@ -15,7 +15,7 @@ use kvs_process::message::Message;
 use kvs_process::model::{ClientId, KVSOperation, KVSResponse, Key, Request, RequestId, Response, Value, VectorClock};
 use kvs_process::process::{NodeId, Server};
 use kvs_process::store::component::server::ServerOptions;
-use kvs_process::store::invariant::{Checked, Facts, Invariant, Step, WorldEvent, check, violated};
+use kvs_process::store::invariant::{Invariant, InvariantResult, ObservedStep, RunFacts, WorldEvent, check, violated};
 
 use crate::server::DirectServer;
 use crate::storage::{KVSCore, Sessions};
@@ -50,7 +50,7 @@ pub(super) struct LocalInvariants {
 }
 
 impl Invariant for LocalInvariants {
-    fn on_event(&mut self, event: &WorldEvent<'_>, _facts: &Facts) -> Checked {
+    fn on_event(&mut self, event: &WorldEvent<'_>, _facts: &RunFacts) -> InvariantResult {
         match event {
             WorldEvent::Delivered { message: Message::Request(request), .. } => self.on_request(request),
             WorldEvent::Crashed { .. } => self.has_crashed = true,
@@ -59,11 +59,11 @@ impl Invariant for LocalInvariants {
         Ok(())
     }
 
-    fn on_reply(&mut self, _server: NodeId, _request: &Request, response: &Arc<Response>) -> Checked {
+    fn on_reply(&mut self, _server: NodeId, _request: &Request, response: &Arc<Response>) -> InvariantResult {
         self.check_answer(response)
     }
 
-    fn on_step(&mut self, step: &Step<'_>) -> Checked {
+    fn on_step(&mut self, step: &ObservedStep<'_>) -> InvariantResult {
         let disk = step.cluster.disk(step.node);
         let Some(server) = step.server() else { return Ok(()) };
         self.check_state(server, disk)
@@ -96,7 +96,7 @@ impl LocalInvariants {
     }
 
     /// Checks a reply as it leaves the server. From then on, a crash must not erase the writes that it depends on.
-    fn check_answer(&mut self, response: &Response) -> Checked {
+    fn check_answer(&mut self, response: &Response) -> InvariantResult {
         let newest = self.expected.get(&response.id.client);
         let Some(expected) = newest.filter(|newest| newest.sequence == response.id.sequence) else {
             // The client has moved on to another request and ignores this answer.
@@ -116,7 +116,7 @@ impl LocalInvariants {
     }
 
     /// Checks that the server's data equals both the reference map and the result of replaying its journal.
-    fn check_state(&mut self, server: &Server, disk: &Disk) -> Checked {
+    fn check_state(&mut self, server: &Server, disk: &Disk) -> InvariantResult {
         let Some(core) = server.storage().machine::<KVSCore>() else { return Ok(()) };
         let Some(server) = server.get::<DirectServer>() else { return Ok(()) };
         let stored: ReferenceMap = core.iter().map(|(key, value)| (key.clone(), value.clone())).collect();
@@ -145,7 +145,7 @@ impl LocalInvariants {
 
     /// Checks the state after a crash. With a journal, it must be the result of a prefix of the writes that
     /// includes all acknowledged ones.
-    fn check_recovery(&mut self, sessions: &Sessions, stored: &ReferenceMap) -> Checked {
+    fn check_recovery(&mut self, sessions: &Sessions, stored: &ReferenceMap) -> InvariantResult {
         let kept = if self.has_journal { self.surviving_writes(sessions, stored) } else { Some(0) };
         let Some(kept) = kept else { return violated("durable prefix", self.describe_loss(stored)) };
 

@@ -282,7 +282,7 @@ impl Acceptor {
         // Wait for at least one record per accepted slot, so that a checkpoint costs no more than the records did.
         let accepted = u32::try_from(self.durable.accepted.len()).unwrap_or(u32::MAX);
         let min_records = accepted.max(self.config.limits.records(CHECKPOINT_AFTER_RECORDS));
-        if self.journal.is_due(min_records, cx.disk()) {
+        if self.journal.is_checkpoint_due(min_records, cx.disk()) {
             self.checkpoint(cx);
         }
     }

@@ -20,7 +20,8 @@ use kvs_process::model::RequestId;
 use kvs_process::process::{NodeId, Server};
 use kvs_process::replication::{LogCommand, ReadMode};
 use kvs_process::store::invariant::{
-    Checked, ClusterView, Facts, Invariant, Loss, PreviousStates, Step, WorldEvent, check, violated, violated_at,
+    ClusterView, Invariant, InvariantResult, LossReason, ObservedStep, PreviousStates, RunFacts, WorldEvent, check,
+    violated, violated_at,
 };
 use kvs_process::store::{ClusterConfig, Node, Role};
 use kvs_process::time::Instant;
@@ -76,10 +77,10 @@ struct ForwardedRead {
 }
 
 impl Invariant for PaxosInvariants {
-    fn on_event(&mut self, event: &WorldEvent<'_>, _facts: &Facts) -> Checked {
+    fn on_event(&mut self, event: &WorldEvent<'_>, _facts: &RunFacts) -> InvariantResult {
         match event {
             WorldEvent::Sent { from, message, .. }
-            | WorldEvent::Lost { from, message, why: Loss::Random | Loss::Cut, .. }
+            | WorldEvent::Lost { from, message, why: LossReason::Random | LossReason::Cut, .. }
                 if let Some(message) = message.get() =>
             {
                 self.check_sent(*from, message)
@@ -88,11 +89,11 @@ impl Invariant for PaxosInvariants {
         }
     }
 
-    fn on_step(&mut self, step: &Step<'_>) -> Checked {
+    fn on_step(&mut self, step: &ObservedStep<'_>) -> InvariantResult {
         if let Some(acceptor) = acceptor_of(step.state) {
             let before = self.last_promised.replace(step, acceptor.promised()).unwrap_or_default();
             self.check_acceptor(step.node, before, acceptor, step.cluster)?;
-            self.check_granted(step.node, acceptor, step.cluster.stopwatch(step.node))?;
+            self.check_granted(step.node, acceptor, step.cluster.monotonic_clock(step.node))?;
         }
         if let Some(proposer) = proposer_of(step.state) {
             self.check_proposer(step.node, proposer)?;
@@ -105,7 +106,7 @@ impl Invariant for PaxosInvariants {
     }
 
     /// Checks the leaders that have passed on reads in this step.
-    fn after_step(&mut self, cluster: &dyn ClusterView, _facts: &Facts) -> Checked {
+    fn after_step(&mut self, cluster: &dyn ClusterView, _facts: &RunFacts) -> InvariantResult {
         for node in core::mem::take(&mut self.forwarders) {
             let Some(proposer) = proposer_of(cluster.node(node)) else { continue };
             if proposer.leader().is_some_and(|leader| !leader.has_recovered_log()) {
@@ -132,7 +133,7 @@ impl PaxosInvariants {
     }
 
     /// Checks a message as it leaves a node.
-    fn check_sent(&mut self, from: NodeId, message: &Message) -> Checked {
+    fn check_sent(&mut self, from: NodeId, message: &Message) -> InvariantResult {
         match message {
             Message::P1b { promised, .. } => {
                 self.record_promise(from, *promised);
@@ -167,7 +168,7 @@ impl PaxosInvariants {
     }
 
     /// Checks that a proposal contradicts neither its own ballot nor a command that a lower ballot has chosen.
-    fn check_proposal(&mut self, P2a { ballot, slot, command }: &P2a) -> Checked {
+    fn check_proposal(&mut self, P2a { ballot, slot, command }: &P2a) -> InvariantResult {
         let known = self.proposed.entry((*slot, *ballot)).or_insert_with(|| command.clone());
         check(known == command, "one proposal per ballot", || {
             format!("ballot {ballot} proposed {known} for slot {slot}, and then {command}")
@@ -186,7 +187,7 @@ impl PaxosInvariants {
 
     /// Counts a vote. If the command is then chosen, checks that no other command was chosen for the slot, or proposed
     /// in a higher ballot.
-    fn check_vote(&mut self, acceptor: NodeId, slot: u64, ballot: Ballot) -> Checked {
+    fn check_vote(&mut self, acceptor: NodeId, slot: u64, ballot: Ballot) -> InvariantResult {
         let Some(command) = self.proposed.get(&(slot, ballot)) else { return Ok(()) };
         let votes = self.votes.entry((slot, ballot)).or_default();
         votes.insert(acceptor);
@@ -211,7 +212,7 @@ impl PaxosInvariants {
     }
 
     /// Checks that a command that is sent to a replica was really chosen, and executes it on the reference machine.
-    fn check_decision(&mut self, slot: u64, command: &LogCommand) -> Checked {
+    fn check_decision(&mut self, slot: u64, command: &LogCommand) -> InvariantResult {
         let known = self.decided.entry(slot).or_insert_with(|| command.clone());
         check(known == command, "learned values are chosen", || {
             format!("slot {slot} was decided as {known}, and then as {command}")
@@ -235,7 +236,7 @@ impl PaxosInvariants {
         before: Ballot,
         acceptor: &Acceptor,
         cluster: &dyn ClusterView,
-    ) -> Checked {
+    ) -> InvariantResult {
         let promised = acceptor.promised();
         let least = self.promised.get(&node).copied().unwrap_or_default().max(before);
         check(promised >= least, "monotonic promises", || {
@@ -266,7 +267,7 @@ impl PaxosInvariants {
     }
 
     /// Checks that an acceptor remembers each lease that it has granted until the lease ends, even across crashes.
-    fn check_granted(&mut self, node: NodeId, acceptor: &Acceptor, now: Instant) -> Checked {
+    fn check_granted(&mut self, node: NodeId, acceptor: &Acceptor, now: Instant) -> InvariantResult {
         if let Some(lease) = acceptor.lease(now) {
             self.leased_until.insert(node, lease.until);
         } else if acceptor.promised() == Ballot::default() {
@@ -280,7 +281,7 @@ impl PaxosInvariants {
     }
 
     /// Checks that a ballot has one leader, and that `f + 1` acceptors have promised it.
-    fn check_proposer(&mut self, node: NodeId, proposer: &Proposer) -> Checked {
+    fn check_proposer(&mut self, node: NodeId, proposer: &Proposer) -> InvariantResult {
         let Some(ballot) = proposer.leader().map(Leader::ballot) else { return Ok(()) };
         let other = *self.leaders.entry(ballot).or_insert(node);
         check(other == node, "one leader per ballot", || format!("it leads ballot {ballot}, and so does {other}"))?;
@@ -293,7 +294,7 @@ impl PaxosInvariants {
 
     /// Checks that as long as a leader has a lease, `f + 1` acceptors follow no higher ballot and would promise none.
     /// An acceptor that is down counts as bound, because it must honor the lease when it restarts.
-    fn check_leases(&mut self, cluster: &dyn ClusterView) -> Checked {
+    fn check_leases(&mut self, cluster: &dyn ClusterView) -> InvariantResult {
         self.trusts_clocks = self.trusts_clocks && cluster.has_bounded_drift();
         if !self.trusts_clocks {
             return Ok(());
@@ -301,13 +302,16 @@ impl PaxosInvariants {
 
         for node in self.nodes.clone().map(NodeId).filter(|node| cluster.is_up(*node)) {
             let Some(proposer) = proposer_of(cluster.node(node)) else { continue };
-            let Some(leader) = proposer.leader().filter(|leader| leader.has_lease(cluster.stopwatch(node))) else {
+            let Some(leader) = proposer.leader().filter(|leader| leader.has_lease(cluster.monotonic_clock(node)))
+            else {
                 continue;
             };
 
             let ballot = leader.ballot();
             let is_bound = |node: NodeId| match acceptor_of(cluster.node(node)) {
-                Some(acceptor) => acceptor.lease(cluster.stopwatch(node)).is_some_and(|lease| lease.ballot == ballot),
+                Some(acceptor) => {
+                    acceptor.lease(cluster.monotonic_clock(node)).is_some_and(|lease| lease.ballot == ballot)
+                }
                 None => true,
             };
             let unbound =

@@ -212,7 +212,7 @@ impl Leader {
         while self.has_room() && !self.queue.is_empty() {
             let count = self.queue.len().min(self.config.batch.max(1) as usize);
             let requests: Vec<Arc<Request>> = self.queue.drain(..count).collect();
-            self.send_p2a(self.next_slot, LogCommand::of(&requests), cx);
+            self.send_p2a(self.next_slot, LogCommand::from_requests(&requests), cx);
         }
     }
 

@@ -9,7 +9,7 @@ use kvs_process::options::{
     CLUSTER, Condition, LIMITS, Limits, Needs, ORDER, RuleSet, SAFETY, choices, options, rules,
 };
 use kvs_process::process::{Mark, NodeId};
-use kvs_process::replication::{Counted, READS, ReadMode};
+use kvs_process::replication::{READS, ReadMode, VoteCounting};
 use kvs_process::time::Span;
 
 // Some options have an effect only under one of these conditions.
@@ -77,7 +77,7 @@ options! {
         /// How the acceptors' votes are counted. Per acceptor: a repeated vote counts once. Per message: a repeated
         /// vote counts twice.
         #[option(SAFETY.named("votes-counted", "Votes are counted"))]
-        pub counted: Counted = Counted::Voters,
+        pub counted: VoteCounting = VoteCounting::Voters,
         /// Which value a new leader proposes when acceptors report several for one slot. The safe choice is the value
         /// with the highest ballot. With “Any value”, a decided value can be replaced.
         #[option(SAFETY.named("adopts", "A new leader adopts"))]

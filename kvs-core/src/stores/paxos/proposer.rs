@@ -192,7 +192,7 @@ impl Proposer {
             cluster: cluster.clone(),
             proposer_id: u32::try_from(index + 1).unwrap_or(u32::MAX),
             max_num: 0,
-            journal: Journal::in_files("journal-ballot-"),
+            journal: Journal::with_prefix("journal-ballot-"),
             ballot: Ballot::default(),
             seen: Ballot::default(),
             phase: ProposerPhase::Follower,

@@ -14,7 +14,7 @@ use kvs_process::disk::journal::Journal;
 use kvs_process::message::Label;
 use kvs_process::model::{Request, Sender};
 use kvs_process::process::{Event, Mark, NodeId, Protocol, StoreContext};
-use kvs_process::replication::{LogCommand, READ_ALONE, ReadMode};
+use kvs_process::replication::{LogCommand, READ_LOCALLY, ReadMode};
 use kvs_process::status::{EntryState, LogEntry, ServerRole, ServerStatus};
 use serde::{Deserialize, Serialize};
 
@@ -147,7 +147,7 @@ impl AgreementProgress for Replica {
         Some(Self::applied(self))
     }
 
-    fn unasked(&self) -> ReplyRoute<'_> {
+    fn reply_route(&self) -> ReplyRoute<'_> {
         ReplyRoute::Proxies(&self.cluster.proxies)
     }
 }
@@ -159,7 +159,7 @@ impl Replica {
         Self {
             config: config.clone(),
             cluster: cluster.clone(),
-            snapshots: Journal::in_files(FILE_PREFIX),
+            snapshots: Journal::with_prefix(FILE_PREFIX),
             snapshot: 0,
             enforcer,
             executed: SortedMap::new(),
@@ -334,7 +334,7 @@ impl Replica {
     fn read(&self, request: &Arc<Request>, cx: &mut ReplicaContext<'_, Self>) {
         if !cx.machine.needs_slot(request) {
             if self.config.reads == ReadMode::Local {
-                cx.mark(READ_ALONE, u64::from(request.id.sequence));
+                cx.mark(READ_LOCALLY, u64::from(request.id.sequence));
             }
             cx.read(request);
         } else if let Some(leader) = self.cluster.proposer(self.leader.proposer_id) {
@@ -354,7 +354,7 @@ impl Replica {
 
     /// Returns the first slot that the snapshot on a disk does not cover; 0 if there is no snapshot.
     pub(super) fn durable_slot(disk: &Disk) -> u64 {
-        let kept = Journal::<Checkpoint, ()>::in_files(FILE_PREFIX).recover(disk).ok().flatten();
+        let kept = Journal::<Checkpoint, ()>::with_prefix(FILE_PREFIX).recover(disk).ok().flatten();
         kept.map_or(0, |(snapshot, _)| snapshot.slot_out)
     }
 }

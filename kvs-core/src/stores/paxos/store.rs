@@ -67,7 +67,7 @@ impl StoreProtocol for PaxosConfig {
     }
 
     fn claims(&self, _config: &ClusterConfig) -> Vec<Claim> {
-        Claim::of_log(self.reads)
+        Claim::for_replicated_log(self.reads)
     }
 
     fn invariants(&self, config: &ClusterConfig, list: &mut InvariantList) {

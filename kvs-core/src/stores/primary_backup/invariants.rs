@@ -24,7 +24,7 @@ use kvs_process::model::{ClientId, KVSOperation, Request, RequestId, Response};
 use kvs_process::process::{NodeId, Server};
 use kvs_process::store::ClusterConfig;
 use kvs_process::store::invariant::{
-    Checked, ClusterView, Facts, Invariant, PreviousStates, Step, check, violated, violated_at,
+    ClusterView, Invariant, InvariantResult, ObservedStep, PreviousStates, RunFacts, check, violated, violated_at,
 };
 
 use super::{Form, Member, Options, PrimaryBackup, Reads, ViewService};
@@ -37,7 +37,7 @@ const FIRST_VIEW: u32 = 1;
 
 /// The part of a replica's state that is compared from one step to the next.
 #[derive(Clone, Copy)]
-struct ReplicaProgress {
+struct ObservedReplica {
     view: u32,
     complete_in: u32,
     last_op: u64,
@@ -45,7 +45,7 @@ struct ReplicaProgress {
     applies_last: bool,
 }
 
-impl ReplicaProgress {
+impl ObservedReplica {
     fn new(replica: &PrimaryBackup) -> Self {
         Self {
             view: replica.view.number,
@@ -63,7 +63,7 @@ pub(super) struct PrimaryBackupInvariants {
     servers: Range<u32>,
     /// Whether the group is one shard of a larger store.
     is_shard: bool,
-    previous: PreviousStates<ReplicaProgress>,
+    previous: PreviousStates<ObservedReplica>,
     /// Whether servers recognize retries by their client table.
     dedupe: bool,
     /// Whether operations go along a chain.
@@ -91,7 +91,7 @@ pub(super) struct PrimaryBackupInvariants {
 impl Invariant for PrimaryBackupInvariants {
     /// Checks that all answers to one request are equal. Skips reads that a server may answer without asking the
     /// others.
-    fn on_reply(&mut self, server: NodeId, request: &Request, response: &Arc<Response>) -> Checked {
+    fn on_reply(&mut self, server: NodeId, request: &Request, response: &Arc<Response>) -> InvariantResult {
         // A shard executes these requests again on each retry, so their replies may differ.
         let is_repeatable = request.op.is_asked_in_parts() || matches!(request.op, KVSOperation::Transaction(_));
         if (!request.op.is_write() && self.has_local_reads) || (self.is_shard && is_repeatable) {
@@ -104,11 +104,11 @@ impl Invariant for PrimaryBackupInvariants {
         })
     }
 
-    fn on_step(&mut self, step: &Step<'_>) -> Checked {
+    fn on_step(&mut self, step: &ObservedStep<'_>) -> InvariantResult {
         let Some(log) = step.state.get::<ReplicatedLog<PrimaryBackup>>() else { return Ok(()) };
         let machine = log.machine();
         let replica = log.agreement();
-        let now = ReplicaProgress::new(replica);
+        let now = ObservedReplica::new(replica);
         let before = self.previous.replace(step, now);
 
         if let Some(before) = before
@@ -132,7 +132,7 @@ impl Invariant for PrimaryBackupInvariants {
         Ok(())
     }
 
-    fn after_step(&mut self, cluster: &dyn ClusterView, _facts: &Facts) -> Checked {
+    fn after_step(&mut self, cluster: &dyn ClusterView, _facts: &RunFacts) -> InvariantResult {
         // Leases guarantee nothing once clocks have drifted too far.
         self.trusts_clocks = self.trusts_clocks && cluster.has_bounded_drift();
 
@@ -142,7 +142,7 @@ impl Invariant for PrimaryBackupInvariants {
         self.check_service(cluster)
     }
 
-    fn when_quiet(&self, cluster: &dyn ClusterView, _facts: &Facts) -> Checked {
+    fn when_quiet(&self, cluster: &dyn ClusterView, _facts: &RunFacts) -> InvariantResult {
         self.check_backups(cluster)
     }
 }
@@ -167,7 +167,7 @@ impl PrimaryBackupInvariants {
     /// Checks that the newest active primary knows every request that was answered in this step, unless its view
     /// is older than the one in which the operation was completed. The answering server may have waited for its disk
     /// and moved on to a view that isn't active yet.
-    fn check_answers(&mut self, cluster: &dyn ClusterView) -> Checked {
+    fn check_answers(&mut self, cluster: &dyn ClusterView) -> InvariantResult {
         for (node, response) in core::mem::take(&mut self.new_answers) {
             let completing_view = completed_in(cluster, node, response.id);
             let last = self.complete.entry((completing_view, response.id.client)).or_insert(0);
@@ -188,7 +188,7 @@ impl PrimaryBackupInvariants {
     }
 
     /// In a chain: checks that the tail has every operation that a server before it no longer waits for.
-    fn check_tail(&self, cluster: &dyn ClusterView) -> Checked {
+    fn check_tail(&self, cluster: &dyn ClusterView) -> InvariantResult {
         if !self.is_chain {
             return Ok(());
         }
@@ -216,7 +216,7 @@ impl PrimaryBackupInvariants {
     /// Checks that the primary of an acknowledged view was active. The view service continues from such a view and
     /// assumes that its members have the state, so an acknowledgment from another server or an earlier incarnation must
     /// not count.
-    fn check_service(&self, cluster: &dyn ClusterView) -> Checked {
+    fn check_service(&self, cluster: &dyn ClusterView) -> InvariantResult {
         let Some(node) = self.service.filter(|node| cluster.is_up(*node)) else { return Ok(()) };
         let Some(service) = cluster.node(node).get::<ViewService>() else { return Ok(()) };
         let view = service.view().number;
@@ -228,7 +228,7 @@ impl PrimaryBackupInvariants {
     }
 
     /// Checks that servers that have applied the same operation of the same view have equal states.
-    fn check_state(&mut self, node: NodeId, machine: &Machine, replica: &PrimaryBackup) -> Checked {
+    fn check_state(&mut self, node: NodeId, machine: &Machine, replica: &PrimaryBackup) -> InvariantResult {
         if replica.complete_in == 0 {
             return Ok(());
         }
@@ -243,7 +243,7 @@ impl PrimaryBackupInvariants {
 
     /// Checks that a primary that becomes active knows every request that its view or an earlier one has answered. If a
     /// late acknowledgment makes it active after a later view has begun, it can't complete anything any more.
-    fn check_new_primary(&self, machine: &Machine, replica: &PrimaryBackup) -> Checked {
+    fn check_new_primary(&self, machine: &Machine, replica: &PrimaryBackup) -> InvariantResult {
         let view = replica.view.number;
         for ((completing_view, client), sequence) in &self.complete {
             if self.dedupe && *completing_view <= view && machine.served.last_sequence(*client) < *sequence {
@@ -256,7 +256,7 @@ impl PrimaryBackupInvariants {
 
     /// Checks that as long as a server has a lease, no newer view is active, and the view service announces no view
     /// without the server.
-    fn check_leases(&self, cluster: &dyn ClusterView) -> Checked {
+    fn check_leases(&self, cluster: &dyn ClusterView) -> InvariantResult {
         if !self.trusts_clocks {
             return Ok(());
         }
@@ -265,7 +265,7 @@ impl PrimaryBackupInvariants {
             self.service.filter(|node| cluster.is_up(*node)).and_then(|node| cluster.node(node).get::<ViewService>());
 
         for LiveReplica { node, replica, .. } in live_replicas(cluster, &self.servers) {
-            if !replica.has_lease(cluster.stopwatch(node)) {
+            if !replica.has_lease(cluster.monotonic_clock(node)) {
                 continue;
             }
             let view = replica.view.number;
@@ -291,7 +291,7 @@ impl PrimaryBackupInvariants {
     }
 
     /// Checks that only one server completes operations in a view, and that all its backups have applied them.
-    fn check_completed(&mut self, node: NodeId, replica: &PrimaryBackup, cluster: &dyn ClusterView) -> Checked {
+    fn check_completed(&mut self, node: NodeId, replica: &PrimaryBackup, cluster: &dyn ClusterView) -> InvariantResult {
         let view = replica.view.number;
         let primary = *self.primaries.entry(view).or_insert(node);
         check(primary == node, "one primary per view", || {
@@ -312,7 +312,7 @@ impl PrimaryBackupInvariants {
     }
 
     /// Checks that all backups have the same operations as their primary.
-    fn check_backups(&self, cluster: &dyn ClusterView) -> Checked {
+    fn check_backups(&self, cluster: &dyn ClusterView) -> InvariantResult {
         let Some(primary) = newest_primary(cluster, &self.servers) else { return Ok(()) };
         let expected = primary.replica.last_op;
         for LiveReplica { node, replica, .. } in live_replicas(cluster, &self.servers) {
@@ -331,8 +331,8 @@ impl PrimaryBackupInvariants {
 
 /// Checks that a server applies the operations of a view in order and without gaps, and never returns to the state of
 /// an older view.
-fn check_order(before: ReplicaProgress, now: &PrimaryBackup) -> Checked {
-    let ReplicaProgress { complete_in, last_op, .. } = before;
+fn check_order(before: ObservedReplica, now: &PrimaryBackup) -> InvariantResult {
+    let ObservedReplica { complete_in, last_op, .. } = before;
     let view = now.complete_in;
     let opn = now.last_op;
     check(view >= complete_in, "operations in order", || {
@@ -351,7 +351,7 @@ fn check_order(before: ReplicaProgress, now: &PrimaryBackup) -> Checked {
 }
 
 /// Checks that the members of a view that becomes active have the state with which it starts.
-fn check_members(primary: &PrimaryBackup, cluster: &dyn ClusterView, servers: &Range<u32>) -> Checked {
+fn check_members(primary: &PrimaryBackup, cluster: &dyn ClusterView, servers: &Range<u32>) -> InvariantResult {
     let view = &primary.view;
     for LiveReplica { node, replica, .. } in live_replicas(cluster, servers) {
         if replica.follows() && replica.view == *view && replica.complete_in < view.number {

@@ -328,7 +328,7 @@ impl PrimaryBackup {
         self.recent.push((opn, self.view.number, request.clone()));
         if self.options.journal {
             self.journal.append(cx.disk(), &Record { opn, request: request.clone() });
-            if self.journal.is_due(self.options.limits.records(CHECKPOINT_AFTER_RECORDS), cx.disk()) {
+            if self.journal.is_checkpoint_due(self.options.limits.records(CHECKPOINT_AFTER_RECORDS), cx.disk()) {
                 self.checkpoint(cx);
             }
         }

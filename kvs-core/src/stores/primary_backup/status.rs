@@ -53,7 +53,7 @@ impl AgreementProgress for PrimaryBackup {
         !self.is_member()
     }
 
-    fn unasked(&self) -> ReplyRoute<'_> {
+    fn reply_route(&self) -> ReplyRoute<'_> {
         // The tail of a chain replies to clients that sent their requests to the head.
         if self.options.form == Form::Chain { ReplyRoute::Client } else { ReplyRoute::Discarded }
     }

@@ -25,7 +25,7 @@ const EPOCH: u32 = 1;
 
 /// A replica's message about a slot. The replica may resend it, but never changes it, not even after a crash.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Said {
+pub enum SlotMessage {
     /// The request that the replica proposes for the slot.
     Proposal(LogCommand),
     /// The first round of a phase: the replica's current estimate of the outcome.
@@ -44,7 +44,7 @@ pub enum Said {
     },
 }
 
-impl Said {
+impl SlotMessage {
     /// Returns the phase that the message belongs to; 0 for a proposal.
     pub(super) fn phase(&self) -> u32 {
         match self {
@@ -56,11 +56,11 @@ impl Said {
 
 /// The next step of a replica.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Turn {
+pub enum AgreementStep {
     /// Send a message to all replicas.
-    Say {
+    Broadcast {
         /// The message.
-        said: Said,
+        said: SlotMessage,
         /// Whether the coin chose the value.
         by_coin: bool,
     },
@@ -105,7 +105,7 @@ struct PhaseMessages {
 
 /// How far a replica has come in the agreement.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
-pub enum Awaited {
+pub enum AgreementStage {
     /// Waiting for proposals.
     #[default]
     Proposals,
@@ -120,7 +120,7 @@ pub enum Awaited {
 /// One replica's view of the agreement on a slot.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct SlotAgreement {
-    stage: Awaited,
+    stage: AgreementStage,
     proposals: SortedMap<NodeId, LogCommand>,
     phases: SortedMap<u32, PhaseMessages>,
     /// The request that a majority has proposed, as learned from another replica's state or recovered from disk.
@@ -129,43 +129,43 @@ pub struct SlotAgreement {
 
 impl SlotAgreement {
     /// Restores the state after a crash from the replica's own messages and the request it had stored.
-    pub fn restored(me: NodeId, sent: &[Said], held: Option<LogCommand>, parameters: Parameters<'_>) -> Self {
+    pub fn restore(me: NodeId, sent: &[SlotMessage], held: Option<LogCommand>, parameters: Parameters<'_>) -> Self {
         let mut agreement = Self { held, ..Self::default() };
         for said in sent {
-            agreement.hear(me, said.clone(), parameters);
+            agreement.record(me, said.clone(), parameters);
             agreement.stage = match said {
-                Said::Proposal(_) => Awaited::Proposals,
-                Said::State { phase, .. } => Awaited::States(*phase),
-                Said::Vote { phase, .. } => Awaited::Votes(*phase),
+                SlotMessage::Proposal(_) => AgreementStage::Proposals,
+                SlotMessage::State { phase, .. } => AgreementStage::States(*phase),
+                SlotMessage::Vote { phase, .. } => AgreementStage::Votes(*phase),
             };
         }
         agreement
     }
 
     /// Returns what the replica is waiting for, or the decision.
-    pub fn stage(&self) -> Awaited {
+    pub fn stage(&self) -> AgreementStage {
         self.stage
     }
 
     /// Returns the current phase; 0 while the replica waits for proposals, and once the slot is decided.
     pub fn phase(&self) -> u32 {
         match self.stage {
-            Awaited::Proposals | Awaited::Decided(_) => 0,
-            Awaited::States(phase) | Awaited::Votes(phase) => phase,
+            AgreementStage::Proposals | AgreementStage::Decided(_) => 0,
+            AgreementStage::States(phase) | AgreementStage::Votes(phase) => phase,
         }
     }
 
     /// Records a message of any replica, this one included. Duplicates change nothing.
-    pub fn hear(&mut self, from: NodeId, said: Said, parameters: Parameters<'_>) {
+    pub fn record(&mut self, from: NodeId, said: SlotMessage, parameters: Parameters<'_>) {
         let is_final = parameters.options.votes_are_frozen;
         match said {
-            Said::Proposal(command) => {
+            SlotMessage::Proposal(command) => {
                 self.proposals.entry(from).or_insert(command);
             }
-            Said::State { phase, value } => {
+            SlotMessage::State { phase, value } => {
                 self.phases.entry(phase).or_default().states.entry(from).or_insert(value);
             }
-            Said::Vote { phase, vote } => {
+            SlotMessage::Vote { phase, vote } => {
                 let votes = &mut self.phases.entry(phase).or_default().votes;
                 let known = votes.entry(from).or_insert(vote);
                 if !is_final {
@@ -176,25 +176,25 @@ impl SlotAgreement {
     }
 
     /// Records the request that came with a state of 1.
-    pub fn hold(&mut self, request: LogCommand) {
+    pub fn record_request(&mut self, request: LogCommand) {
         self.held = Some(request);
     }
 
     /// Returns the next message to send, or the decision, if enough messages have arrived. `toss` tosses the replica's
     /// own coin.
-    pub fn turn(&mut self, parameters: Parameters<'_>, toss: &mut dyn FnMut() -> bool) -> Option<Turn> {
+    pub fn advance(&mut self, parameters: Parameters<'_>, toss: &mut dyn FnMut() -> bool) -> Option<AgreementStep> {
         if self.received_in_round()? < parameters.quorum() {
             return None;
         }
 
         match self.stage {
-            Awaited::Proposals => {
+            AgreementStage::Proposals => {
                 let has_majority = self.majority_proposal(parameters).is_some();
-                Some(Turn::Say { said: self.begin_phase(1, has_majority), by_coin: false })
+                Some(AgreementStep::Broadcast { said: self.begin_phase(1, has_majority), by_coin: false })
             }
-            Awaited::States(phase) => Some(self.vote(phase, parameters, toss)),
-            Awaited::Votes(phase) => self.end_phase(phase, parameters, toss),
-            Awaited::Decided(_) => None,
+            AgreementStage::States(phase) => Some(self.vote(phase, parameters, toss)),
+            AgreementStage::Votes(phase) => self.end_phase(phase, parameters, toss),
+            AgreementStage::Decided(_) => None,
         }
     }
 
@@ -202,27 +202,32 @@ impl SlotAgreement {
     /// about the current phase.
     fn received_in_round(&self) -> Option<u32> {
         match self.stage {
-            Awaited::Proposals => Some(count(self.proposals.keys())),
-            Awaited::States(phase) => Some(count(self.phases.get(&phase)?.states.keys())),
-            Awaited::Votes(phase) => Some(count(self.phases.get(&phase)?.votes.keys())),
-            Awaited::Decided(_) => None,
+            AgreementStage::Proposals => Some(count(self.proposals.keys())),
+            AgreementStage::States(phase) => Some(count(self.phases.get(&phase)?.states.keys())),
+            AgreementStage::Votes(phase) => Some(count(self.phases.get(&phase)?.votes.keys())),
+            AgreementStage::Decided(_) => None,
         }
     }
 
     /// Enters a phase with `value` as the replica's state, and returns the message that announces it.
-    fn begin_phase(&mut self, phase: u32, value: bool) -> Said {
-        self.stage = Awaited::States(phase);
-        Said::State { phase, value }
+    fn begin_phase(&mut self, phase: u32, value: bool) -> SlotMessage {
+        self.stage = AgreementStage::States(phase);
+        SlotMessage::State { phase, value }
     }
 
     /// Counts the votes of a phase, and either decides or begins the next phase.
-    fn end_phase(&mut self, phase: u32, parameters: Parameters<'_>, toss: &mut dyn FnMut() -> bool) -> Option<Turn> {
+    fn end_phase(
+        &mut self,
+        phase: u32,
+        parameters: Parameters<'_>,
+        toss: &mut dyn FnMut() -> bool,
+    ) -> Option<AgreementStep> {
         let votes = &self.phases.get(&phase)?.votes;
         let votes_for = |value| count(votes.values().filter(|vote| **vote == Some(value)));
 
         if let Some(value) = [true, false].into_iter().find(|value| votes_for(*value) > parameters.faulty_max()) {
-            self.stage = Awaited::Decided(value);
-            return Some(Turn::Decide(value));
+            self.stage = AgreementStage::Decided(value);
+            return Some(AgreementStep::Decide(value));
         }
 
         // Even a single vote must be followed: another replica may have seen `f + 1` such votes and decided.
@@ -231,18 +236,18 @@ impl SlotAgreement {
             Coin::Common => parameters.coin(phase),
             Coin::Private => toss(),
         });
-        Some(Turn::Say { said: self.begin_phase(phase + 1, value), by_coin: voted_value.is_none() })
+        Some(AgreementStep::Broadcast { said: self.begin_phase(phase + 1, value), by_coin: voted_value.is_none() })
     }
 
     /// Computes the vote from the states received so far. States that arrive later do not change it.
-    fn vote(&mut self, phase: u32, parameters: Parameters<'_>, toss: &mut dyn FnMut() -> bool) -> Turn {
-        self.stage = Awaited::Votes(phase);
+    fn vote(&mut self, phase: u32, parameters: Parameters<'_>, toss: &mut dyn FnMut() -> bool) -> AgreementStep {
+        self.stage = AgreementStage::Votes(phase);
         let majority_state = self.majority_state(phase, parameters);
         let vote = match parameters.options.without_majority {
             WithoutMajority::Question => majority_state,
             WithoutMajority::Random => majority_state.or_else(|| Some(toss())),
         };
-        Turn::Say { said: Said::Vote { phase, vote }, by_coin: false }
+        AgreementStep::Broadcast { said: SlotMessage::Vote { phase, vote }, by_coin: false }
     }
 
     fn majority_state(&self, phase: u32, parameters: Parameters<'_>) -> Option<bool> {
@@ -254,15 +259,15 @@ impl SlotAgreement {
 
     /// Returns a new vote if states that arrived after the replica voted lead to a different one. Sending it is unsafe,
     /// so this is used only if `votes_are_frozen` is off.
-    pub(super) fn changed_vote(&self, me: NodeId, parameters: Parameters<'_>) -> Option<Said> {
-        let Awaited::Votes(phase) = self.stage else { return None };
+    pub(super) fn changed_vote(&self, me: NodeId, parameters: Parameters<'_>) -> Option<SlotMessage> {
+        let AgreementStage::Votes(phase) = self.stage else { return None };
         let mine = *self.phases.get(&phase)?.votes.get(&me)?;
         let vote = self.majority_state(phase, parameters);
-        (vote != mine).then_some(Said::Vote { phase, vote })
+        (vote != mine).then_some(SlotMessage::Vote { phase, vote })
     }
 
     /// Returns the request that a majority has proposed, as far as this replica knows.
-    pub fn most_proposed(&self, parameters: Parameters<'_>) -> Option<&LogCommand> {
+    pub fn majority_request(&self, parameters: Parameters<'_>) -> Option<&LogCommand> {
         self.majority_proposal(parameters).or(self.held.as_ref())
     }
 
@@ -277,7 +282,7 @@ impl SlotAgreement {
     /// Returns the slot's request if 1 is decided; None if this replica does not have it.
     pub fn request(&self, me: NodeId, parameters: Parameters<'_>) -> Option<&LogCommand> {
         match parameters.options.agree_on {
-            AgreeOn::Request => self.most_proposed(parameters),
+            AgreeOn::Request => self.majority_request(parameters),
             AgreeOn::Bit => self.proposals.get(&me),
         }
     }

@@ -11,7 +11,7 @@ use kvs_process::process::StoreContext;
 use kvs_process::replication::majority;
 use serde::{Deserialize, Serialize};
 
-use super::agreement::{Parameters, Said, SlotAgreement};
+use super::agreement::{Parameters, SlotAgreement, SlotMessage};
 use super::{COMPACTED, Cx, LogCommand, Message, RESUMED, Rabia, Rule, SILENT};
 use crate::storage::MachineSnapshot;
 
@@ -19,7 +19,7 @@ use crate::storage::MachineSnapshot;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) enum Record {
     /// A message that the replica is about to send.
-    Said { slot: u64, said: Said },
+    Said { slot: u64, said: SlotMessage },
     /// The request that a majority has proposed. Once the replica knows it, it is stored before the next message.
     Held { slot: u64, command: LogCommand },
     /// The final content of a slot.
@@ -35,7 +35,7 @@ pub(super) struct Checkpoint {
     /// Past decisions, kept for replicas that lack them.
     decided: SortedMap<u64, LogCommand>,
     /// The replica's own messages about the open slot.
-    said: Vec<Said>,
+    said: Vec<SlotMessage>,
     /// The request that a majority has proposed for the open slot, if known.
     held: Option<LogCommand>,
     /// After damage to its disk, the replica takes no part in slots before this one.
@@ -70,11 +70,11 @@ impl Rabia {
         if self.is_silent() {
             self.said.clear();
         }
-        if let Some(Said::Proposal(mine)) = self.said.first() {
+        if let Some(SlotMessage::Proposal(mine)) = self.said.first() {
             cx.mark(RESUMED, self.slot);
             self.pending.add(mine, cx.machine);
             let parameters = Parameters { options: &self.options, ..self.parameters() };
-            self.agreement = SlotAgreement::restored(self.me, &self.said, majority_request, parameters);
+            self.agreement = SlotAgreement::restore(self.me, &self.said, majority_request, parameters);
         }
         self.checkpoint(cx);
 
@@ -134,7 +134,7 @@ impl Rabia {
         };
         if self.options.rules.is_on(Rule::PersistVotes) {
             checkpoint.said = self.said.clone();
-            checkpoint.held = self.agreement.most_proposed(self.parameters()).cloned();
+            checkpoint.held = self.agreement.majority_request(self.parameters()).cloned();
         }
 
         self.promise_slot();

@@ -21,7 +21,9 @@ use kvs_process::model::{KVSOperation, RequestId};
 use kvs_process::process::{NodeId, Server};
 use kvs_process::replication::{LogCommand, majority};
 use kvs_process::store::ClusterConfig;
-use kvs_process::store::invariant::{Checked, Facts, Invariant, Loss, Step, WorldEvent, check, violated};
+use kvs_process::store::invariant::{
+    Invariant, InvariantResult, LossReason, ObservedStep, RunFacts, WorldEvent, check, violated,
+};
 
 use super::agreement::Parameters;
 use super::{Message, MissedSlots, Rabia, RabiaOptions, Rule};
@@ -51,7 +53,7 @@ pub(super) struct RabiaInvariants {
 }
 
 impl Invariant for RabiaInvariants {
-    fn on_event(&mut self, event: &WorldEvent<'_>, facts: &Facts) -> Checked {
+    fn on_event(&mut self, event: &WorldEvent<'_>, facts: &RunFacts) -> InvariantResult {
         match event {
             WorldEvent::Delivered { from, to, message, .. }
                 if let Some(Message::Vote { slot, phase, vote }) = message.get() =>
@@ -60,7 +62,7 @@ impl Invariant for RabiaInvariants {
                 Ok(())
             }
             WorldEvent::Sent { from, message, .. }
-            | WorldEvent::Lost { from, message, why: Loss::Random | Loss::Cut, .. }
+            | WorldEvent::Lost { from, message, why: LossReason::Random | LossReason::Cut, .. }
                 if let Some(message) = message.get() =>
             {
                 self.check_sent(*from, message, facts)
@@ -71,7 +73,7 @@ impl Invariant for RabiaInvariants {
 
     /// Checks that a replica that has sent state 1 for its open slot has the slot's request, even after a crash.
     /// It could be the only running replica that knows the request.
-    fn on_step(&mut self, step: &Step<'_>) -> Checked {
+    fn on_step(&mut self, step: &ObservedStep<'_>) -> InvariantResult {
         let Some(rabia) = step.server().and_then(agreement::<Rabia>) else { return Ok(()) };
         let slot = rabia.applied();
         let mut phases = self.states.range((slot, 1)..(slot, u32::MAX));
@@ -82,7 +84,7 @@ impl Invariant for RabiaInvariants {
             return Ok(());
         }
 
-        check(rabia.agreement().most_proposed(self.parameters(slot)).is_some(), "request retention", || {
+        check(rabia.agreement().majority_request(self.parameters(slot)).is_some(), "request retention", || {
             format!("it has sent state 1 for slot {slot}, but lacks the request")
         })
     }
@@ -99,7 +101,7 @@ impl RabiaInvariants {
     }
 
     /// Checks a message as it leaves a replica.
-    fn check_sent(&mut self, from: NodeId, message: &Message, facts: &Facts) -> Checked {
+    fn check_sent(&mut self, from: NodeId, message: &Message, facts: &RunFacts) -> InvariantResult {
         match message {
             Message::Proposal { slot, command } => {
                 let known = self.proposals.entry(*slot).or_default().entry(from).or_insert_with(|| command.clone());
@@ -122,7 +124,7 @@ impl RabiaInvariants {
 
     /// Checks that a replica keeps its state within a phase, and that the state follows from the previous phase: from a
     /// vote, or else from the common coin.
-    fn check_state(&mut self, from: NodeId, slot_phase: SlotPhase, value: bool) -> Checked {
+    fn check_state(&mut self, from: NodeId, slot_phase: SlotPhase, value: bool) -> InvariantResult {
         let (slot, phase) = slot_phase;
         let known = *self.states.entry(slot_phase).or_default().entry(from).or_insert(value);
         check(known == value, "no equivocation", || {
@@ -159,7 +161,7 @@ impl RabiaInvariants {
     }
 
     /// Checks that a replica keeps its vote within a phase, and that the states of a majority back the vote.
-    fn check_vote(&mut self, from: NodeId, slot_phase: SlotPhase, vote: Option<bool>) -> Checked {
+    fn check_vote(&mut self, from: NodeId, slot_phase: SlotPhase, vote: Option<bool>) -> InvariantResult {
         let (slot, phase) = slot_phase;
         let votes = self.votes.entry(slot_phase).or_default();
         check(*votes.entry(from).or_insert(vote) == vote, "no equivocation", || {
@@ -186,7 +188,7 @@ impl RabiaInvariants {
     }
 
     /// Checks that once `f + 1` replicas have voted for a value, all states of the next phase have that value.
-    fn check_value_locking(&self, slot_phase: SlotPhase) -> Checked {
+    fn check_value_locking(&self, slot_phase: SlotPhase) -> InvariantResult {
         let (slot, phase) = slot_phase;
         let votes = || self.votes.get(&slot_phase).into_iter().flat_map(SortedMap::values);
         let is_decided = |value: &bool| {
@@ -201,7 +203,7 @@ impl RabiaInvariants {
     }
 
     /// Checks that all replicas decide the same for a slot, that a majority proposed it, and that clients requested it.
-    fn check_decision(&mut self, from: NodeId, slot: u64, command: &LogCommand, facts: &Facts) -> Checked {
+    fn check_decision(&mut self, from: NodeId, slot: u64, command: &LogCommand, facts: &RunFacts) -> InvariantResult {
         if let Some((other, known)) = self.decisions.get(&slot) {
             return check(known == command, "slot agreement", || {
                 format!("slot {slot} is {command} here, but {known} at {other}")

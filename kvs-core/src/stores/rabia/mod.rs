@@ -44,12 +44,12 @@ use kvs_process::disk::journal::Journal;
 use kvs_process::message::Label;
 use kvs_process::model::{KVSOperation, Request, RequestId};
 use kvs_process::process::{Event, Mark, NodeId, Protocol, StoreContext};
-use kvs_process::replication::{LogCommand, READ_ALONE, ReadMode};
+use kvs_process::replication::{LogCommand, READ_LOCALLY, ReadMode};
 use kvs_process::status::{Activity, EntryState, LogEntry, ServerRole, ServerStatus};
 use kvs_process::time::Span;
 use serde::Serialize;
 
-use self::agreement::{Awaited, Parameters, Said, SlotAgreement, Turn};
+use self::agreement::{AgreementStage, AgreementStep, Parameters, SlotAgreement, SlotMessage};
 pub use self::coin::{Coin, common_coin};
 use self::durable::{Checkpoint, Record};
 pub use self::message::{Message, MissedSlots, Timer};
@@ -112,7 +112,7 @@ pub struct Rabia {
     /// Past decisions, kept for replicas that lack them.
     decided: SortedMap<u64, LogCommand>,
     /// This replica's own messages about the open slot.
-    said: Vec<Said>,
+    said: Vec<SlotMessage>,
     /// After damage to its disk, the replica takes no part in slots before this one, because it could contradict
     /// messages that it has sent and forgotten.
     #[serde(skip)]
@@ -151,9 +151,11 @@ impl Agreement for Rabia {
                 Message::Forward { command } => self.on_forward(&command, cx),
                 Message::Proposal { slot, command } => self.on_proposal(from, slot, command, cx),
                 Message::State { slot, phase, value, request } => {
-                    self.on_state(from, slot, Said::State { phase, value }, request, cx);
+                    self.on_state(from, slot, SlotMessage::State { phase, value }, request, cx);
                 }
-                Message::Vote { slot, phase, vote } => self.on_slot_message(from, slot, Said::Vote { phase, vote }, cx),
+                Message::Vote { slot, phase, vote } => {
+                    self.on_slot_message(from, slot, SlotMessage::Vote { phase, vote }, cx)
+                }
                 Message::Decision { slot, command } => self.on_decision(from, slot, command, cx),
                 Message::CatchUp { from: slot } => self.on_catch_up(from, slot, cx),
                 Message::CatchUpReply { until, missed } => self.on_catch_up_reply(from, until, &missed, cx),
@@ -167,7 +169,7 @@ impl Agreement for Rabia {
         // A read in the log is linearizable; a local read may be stale.
         let is_read = !cx.machine.needs_slot(request) && !matches!(request.op, KVSOperation::Batch(_));
         if is_read && self.options.reads == ReadMode::Local {
-            cx.mark(READ_ALONE, u64::from(request.id.sequence));
+            cx.mark(READ_LOCALLY, u64::from(request.id.sequence));
             cx.read(request);
             return;
         }
@@ -207,7 +209,7 @@ impl AgreementProgress for Rabia {
         let phase = self.agreement.phase();
         let state = if phase == 0 { EntryState::Proposed } else { EntryState::Accepted };
         let open = match self.said.first() {
-            Some(Said::Proposal(command)) => Some(LogEntry::new(self.slot, command, None, state)),
+            Some(SlotMessage::Proposal(command)) => Some(LogEntry::new(self.slot, command, None, state)),
             _ => None,
         };
         let activity = if self.said.is_empty() {
@@ -270,7 +272,7 @@ impl Rabia {
 
     /// Queues the gathered requests as one command, and forwards it so that the other replicas can propose it too.
     fn send_batch(&mut self, cx: &mut Cx<'_>) {
-        let command = LogCommand::of(&core::mem::take(&mut self.gathering));
+        let command = LogCommand::from_requests(&core::mem::take(&mut self.gathering));
         let is_new = self.pending.add(&command, cx.machine);
         if is_new {
             self.send_to_all(&Message::Forward { command }, cx);
@@ -293,16 +295,16 @@ impl Rabia {
                 cx.mark(ADOPTED, slot);
             }
         }
-        self.on_slot_message(from, slot, Said::Proposal(command), cx);
+        self.on_slot_message(from, slot, SlotMessage::Proposal(command), cx);
     }
 
-    fn on_state(&mut self, from: NodeId, slot: u64, state: Said, request: Option<LogCommand>, cx: &mut Cx<'_>) {
+    fn on_state(&mut self, from: NodeId, slot: u64, state: SlotMessage, request: Option<LogCommand>, cx: &mut Cx<'_>) {
         self.on_slot_message(from, slot, state, cx);
         let agreement = if slot == self.slot { Some(&mut self.agreement) } else { self.later.get_mut(&slot) };
         if let Some(agreement) = agreement
             && let Some(request) = request
         {
-            agreement.hold(request);
+            agreement.record_request(request);
         }
 
         // A deliberate bug, if votes are not frozen: a late state makes the replica change its vote.
@@ -316,7 +318,7 @@ impl Rabia {
 
     /// Passes a proposal, state or vote to the agreement on its slot. If that slot is already decided here, answers
     /// with the decision.
-    fn on_slot_message(&mut self, from: NodeId, slot: u64, said: Said, cx: &mut Cx<'_>) {
+    fn on_slot_message(&mut self, from: NodeId, slot: u64, said: SlotMessage, cx: &mut Cx<'_>) {
         self.record_slot(from, slot);
         if slot < self.slot {
             self.send_decision(from, slot, cx);
@@ -333,7 +335,7 @@ impl Rabia {
 
         let parameters = Parameters { options: &self.options, slot, ..self.parameters() };
         let agreement = if is_open { &mut self.agreement } else { self.later.entry(slot).or_default() };
-        agreement.hear(from, said, parameters);
+        agreement.record(from, said, parameters);
     }
 
     fn on_decision(&mut self, from: NodeId, slot: u64, command: LogCommand, cx: &mut Cx<'_>) {
@@ -368,21 +370,21 @@ impl Rabia {
                 let Some(command) = self.pending.first().cloned() else { return };
                 cx.set_timer(Timer::Resend, self.options.resend_after);
                 self.resend_is_set = true;
-                self.send_durably(Said::Proposal(command), cx);
+                self.send_durably(SlotMessage::Proposal(command), cx);
             }
 
             // Naming `options` again borrows only that field, so that `agreement` can be changed.
             let parameters = Parameters { options: &self.options, ..self.parameters() };
-            let step = self.agreement.turn(parameters, &mut || cx.random_below(2) == 1);
+            let step = self.agreement.advance(parameters, &mut || cx.random_below(2) == 1);
             match step {
-                Some(Turn::Say { said, by_coin }) => {
+                Some(AgreementStep::Broadcast { said, by_coin }) => {
                     if by_coin {
                         cx.mark(TOSSED, self.slot);
                     }
                     self.send_durably(said, cx);
                 }
                 // The next iteration picks up the decision through `outcome`.
-                Some(Turn::Decide(_)) => {}
+                Some(AgreementStep::Decide(_)) => {}
                 None => {
                     let Some(command) = self.outcome() else { return };
                     self.decide(&command, DecisionSource::Votes, cx);
@@ -394,20 +396,20 @@ impl Rabia {
     /// Returns the command that the votes have decided, if this replica has it.
     fn outcome(&self) -> Option<LogCommand> {
         match self.agreement.stage() {
-            Awaited::Decided(false) => Some(LogCommand::Noop),
-            Awaited::Decided(true) => self.agreement.request(self.me, self.parameters()).cloned(),
-            Awaited::Proposals | Awaited::States(_) | Awaited::Votes(_) => None,
+            AgreementStage::Decided(false) => Some(LogCommand::Noop),
+            AgreementStage::Decided(true) => self.agreement.request(self.me, self.parameters()).cloned(),
+            AgreementStage::Proposals | AgreementStage::States(_) | AgreementStage::Votes(_) => None,
         }
     }
 
     /// Writes a message about the open slot to disk and sends it to all.
     #[track_caller]
-    fn send_durably(&mut self, said: Said, cx: &mut Cx<'_>) {
+    fn send_durably(&mut self, said: SlotMessage, cx: &mut Cx<'_>) {
         if cx.rule(Rule::PersistVotes, true) {
             // Store the majority's request too. After a crash, this replica may have to send it with a state of 1 while
             // all other replicas that know it are down.
             if !self.has_stored_request
-                && let Some(command) = self.agreement.most_proposed(self.parameters()).cloned()
+                && let Some(command) = self.agreement.majority_request(self.parameters()).cloned()
             {
                 self.journal.append(cx.disk(), &Record::Held { slot: self.slot, command });
                 self.has_stored_request = true;
@@ -417,20 +419,20 @@ impl Rabia {
 
         self.send_to_all(&self.message(&said), cx);
         let parameters = Parameters { options: &self.options, ..self.parameters() };
-        self.agreement.hear(self.me, said.clone(), parameters);
+        self.agreement.record(self.me, said.clone(), parameters);
         self.said.push(said);
     }
 
     /// Builds the network message for this replica's proposal, state or vote for the open slot.
-    fn message(&self, said: &Said) -> Message {
+    fn message(&self, said: &SlotMessage) -> Message {
         let slot = self.slot;
         match *said {
-            Said::Proposal(ref command) => Message::Proposal { slot, command: command.clone() },
-            Said::State { phase, value } => {
-                let request = if value { self.agreement.most_proposed(self.parameters()).cloned() } else { None };
+            SlotMessage::Proposal(ref command) => Message::Proposal { slot, command: command.clone() },
+            SlotMessage::State { phase, value } => {
+                let request = if value { self.agreement.majority_request(self.parameters()).cloned() } else { None };
                 Message::State { slot, phase, value, request }
             }
-            Said::Vote { phase, vote } => Message::Vote { slot, phase, vote },
+            SlotMessage::Vote { phase, vote } => Message::Vote { slot, phase, vote },
         }
     }
 
@@ -448,7 +450,7 @@ impl Rabia {
 
         let proposed = self.said.first().cloned();
         self.execute(command.clone(), cx);
-        if let Some(Said::Proposal(mine)) = proposed
+        if let Some(SlotMessage::Proposal(mine)) = proposed
             && mine != *command
         {
             self.pending.add(&mine, cx.machine);

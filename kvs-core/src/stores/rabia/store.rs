@@ -60,7 +60,7 @@ impl StoreProtocol for RabiaOptions {
     }
 
     fn claims(&self, _config: &ClusterConfig) -> Vec<Claim> {
-        Claim::of_log(self.reads)
+        Claim::for_replicated_log(self.reads)
     }
 
     fn invariants(&self, config: &ClusterConfig, list: &mut InvariantList) {

@@ -104,7 +104,7 @@ impl Raft {
 
     /// Returns the log stored on a disk.
     pub(super) fn log_on_disk(disk: &Disk) -> Option<Log> {
-        let (durable, records) = RaftJournal::look(disk)?;
+        let (durable, records) = RaftJournal::peek(disk)?;
         Some(durable.replay(records).log)
     }
 
@@ -130,7 +130,7 @@ impl Raft {
 
         let min_records = self.options.limits.records(CHECKPOINT_AFTER_RECORDS);
         // A snapshot writes a checkpoint anyway, so don't write one now if a snapshot is about to be taken.
-        if !self.may_compact(self.commit) && self.journal.is_due(min_records, cx.disk()) {
+        if !self.may_compact(self.commit) && self.journal.is_checkpoint_due(min_records, cx.disk()) {
             self.checkpoint(cx);
         }
     }

@@ -82,7 +82,7 @@ impl Raft {
     /// - The leader may rely on a lease from this server.
     fn ignores_candidate(&self, candidate: NodeId, cx: &mut Cx<'_>) -> bool {
         let now = cx.now();
-        if !self.members().has(candidate) {
+        if !self.members().contains(candidate) {
             return self.hears_leader(now);
         }
         cx.rule(Rule::HeedLeader, self.has_granted_lease(now))
@@ -169,7 +169,7 @@ impl Raft {
     }
 
     pub(super) fn on_pre_vote_reply(&mut self, from: NodeId, term: u64, granted: bool, cx: &mut Cx<'_>) {
-        if !granted || term != self.term.saturating_add(1) || !self.members().has(from) {
+        if !granted || term != self.term.saturating_add(1) || !self.members().contains(from) {
             return;
         }
         let RaftRole::PreCandidate(votes) = &mut self.role else { return };
@@ -244,7 +244,7 @@ impl Raft {
     }
 
     pub(super) fn on_vote_reply(&mut self, from: NodeId, term: u64, granted: bool, cx: &mut Cx<'_>) {
-        if !granted || term != self.term || !self.members().has(from) {
+        if !granted || term != self.term || !self.members().contains(from) {
             return;
         }
         let RaftRole::Candidate(votes) = &mut self.role else { return };

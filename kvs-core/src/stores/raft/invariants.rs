@@ -30,7 +30,8 @@ use kvs_process::process::{NodeId, Server};
 use kvs_process::replication::{LogCommand, Members, ReadMode};
 use kvs_process::store::ClusterConfig;
 use kvs_process::store::invariant::{
-    Checked, ClusterView, Facts, Invariant, PreviousStates, Step, WorldEvent, check, violated, violated_at,
+    ClusterView, Invariant, InvariantResult, ObservedStep, PreviousStates, RunFacts, WorldEvent, check, violated,
+    violated_at,
 };
 
 use super::log::Entry;
@@ -89,7 +90,7 @@ pub(super) struct RaftInvariants {
 }
 
 impl Invariant for RaftInvariants {
-    fn on_event(&mut self, event: &WorldEvent<'_>, _facts: &Facts) -> Checked {
+    fn on_event(&mut self, event: &WorldEvent<'_>, _facts: &RunFacts) -> InvariantResult {
         match event {
             WorldEvent::Sent { from, to, message, .. } if let Some(message) = message.get() => {
                 self.check_sent(*from, *to, message)
@@ -112,7 +113,7 @@ impl Invariant for RaftInvariants {
         }
     }
 
-    fn on_step(&mut self, step: &Step<'_>) -> Checked {
+    fn on_step(&mut self, step: &ObservedStep<'_>) -> InvariantResult {
         let Some(server) = step.server() else { return Ok(()) };
         let Some(raft) = agreement::<Raft>(server) else { return Ok(()) };
         let before = self.past.replace(step, RaftState::new(raft));
@@ -120,7 +121,7 @@ impl Invariant for RaftInvariants {
         self.reference.check(server, AgreementProgress::applied(raft))
     }
 
-    fn after_step(&mut self, cluster: &dyn ClusterView, _facts: &Facts) -> Checked {
+    fn after_step(&mut self, cluster: &dyn ClusterView, _facts: &RunFacts) -> InvariantResult {
         for node in core::mem::take(&mut self.crashed_alone) {
             self.forget_lost_entries(node, &Raft::log_on_disk(cluster.disk(node)).unwrap_or_default());
         }
@@ -128,7 +129,7 @@ impl Invariant for RaftInvariants {
     }
 
     /// Checks that the members are those of the last requested configuration.
-    fn when_quiet(&self, cluster: &dyn ClusterView, _facts: &Facts) -> Checked {
+    fn when_quiet(&self, cluster: &dyn ClusterView, _facts: &RunFacts) -> InvariantResult {
         let asked = servers(cluster, &self.servers)
             .filter_map(|(_, raft)| raft.requested_members())
             .max_by_key(|asked| asked.view);
@@ -173,7 +174,7 @@ impl RaftInvariants {
     }
 
     /// Records the vote and the term that a message reveals, and checks that its sender votes once per term.
-    fn check_sent(&mut self, from: NodeId, to: NodeId, message: &Message) -> Checked {
+    fn check_sent(&mut self, from: NodeId, to: NodeId, message: &Message) -> InvariantResult {
         let vote = match message {
             Message::RequestVote { term, .. } => Some((*term, from)),
             Message::VoteReply { term, granted: true } => Some((*term, to)),
@@ -201,7 +202,7 @@ impl RaftInvariants {
         before: Option<&RaftState>,
         raft: &Raft,
         cluster: &dyn ClusterView,
-    ) -> Checked {
+    ) -> InvariantResult {
         let term = raft.term();
         let highest_term = self.terms.get(&node).copied().max(before.map(|before| before.term)).unwrap_or(0);
         check(term >= highest_term, "monotonic terms", || {
@@ -243,7 +244,7 @@ impl RaftInvariants {
     }
 
     /// Checks that a server starts an election only after a majority has granted pre-votes for exactly that term.
-    fn check_pre_votes(&self, node: NodeId, raft: &Raft) -> Checked {
+    fn check_pre_votes(&self, node: NodeId, raft: &Raft) -> InvariantResult {
         let Some(votes) = &self.pre_votes else { return Ok(()) };
         let voters = votes.get(&(node, raft.term()));
         let has_granted = |server: &&NodeId| **server == node || voters.is_some_and(|voters| voters.contains(server));
@@ -256,7 +257,7 @@ impl RaftInvariants {
 
     /// Checks that a majority has voted for a new leader. A leader may change the members in the step in which it is
     /// elected, so a majority of either the old or the new members will do.
-    fn check_votes(&self, node: NodeId, before: Option<&RaftState>, raft: &Raft) -> Checked {
+    fn check_votes(&self, node: NodeId, before: Option<&RaftState>, raft: &Raft) -> InvariantResult {
         let term = raft.term();
         let has_voted = |server: &&NodeId| **server == node || self.votes.get(&(**server, term)) == Some(&node);
         let votes = |members: &Members| members.servers.iter().filter(has_voted).count();
@@ -271,7 +272,7 @@ impl RaftInvariants {
 
     /// Checks log matching by induction: entries with the same index and term have the same command and the same
     /// previous term.
-    fn check_log_matching(&mut self, before: Option<&RaftState>, raft: &Raft) -> Checked {
+    fn check_log_matching(&mut self, before: Option<&RaftState>, raft: &Raft) -> InvariantResult {
         let is_known = |index: u64, term: u64| {
             before
                 .is_some_and(|before| before.log.base() == raft.log().base() && before.log.term_at(index) == Some(term))
@@ -317,7 +318,7 @@ impl RaftInvariants {
 
     /// Checks that a snapshot has the members of the last committed change that it covers. A later change may
     /// still be deleted from the log.
-    fn check_snapshot(&self, log: &Log) -> Checked {
+    fn check_snapshot(&self, log: &Log) -> InvariantResult {
         let end = log.base().index;
         let found = log.base_members();
         // A cluster's only member can commit an entry and compact it in one step, so these checks never see the entry.
@@ -336,14 +337,14 @@ impl RaftInvariants {
     }
 
     /// Checks the lease of each leader that has one. Stops checking for good once the clocks have drifted too much.
-    fn check_leases(&mut self, cluster: &dyn ClusterView) -> Checked {
+    fn check_leases(&mut self, cluster: &dyn ClusterView) -> InvariantResult {
         self.trusts_clocks = self.trusts_clocks && cluster.has_bounded_drift();
         if !self.trusts_clocks {
             return Ok(());
         }
 
         for (node, raft) in servers(cluster, &self.servers) {
-            if raft.has_lease(cluster.stopwatch(node)) {
+            if raft.has_lease(cluster.monotonic_clock(node)) {
                 self.check_lease(node, raft, cluster)?;
             }
         }
@@ -352,12 +353,12 @@ impl RaftInvariants {
 
     /// Checks that a majority has not voted in a later term than the leader's, and would refuse to. A server that is
     /// down counts as refusing, because it must honor the lease when it restarts.
-    fn check_lease(&self, node: NodeId, leader: &Raft, cluster: &dyn ClusterView) -> Checked {
+    fn check_lease(&self, node: NodeId, leader: &Raft, cluster: &dyn ClusterView) -> InvariantResult {
         let term = leader.term();
         let members = leader.members();
         let has_voted_later = |server| self.votes.range((server, term + 1)..=(server, u64::MAX)).next().is_some();
         let may_vote = |server| {
-            running_server(cluster, server).is_some_and(|raft| !raft.is_bound_by_lease(cluster.stopwatch(server)))
+            running_server(cluster, server).is_some_and(|raft| !raft.is_bound_by_lease(cluster.monotonic_clock(server)))
         };
 
         let unbound = members.servers.iter().filter(|&&server| has_voted_later(server) || may_vote(server)).count();
@@ -400,7 +401,7 @@ fn was_alone(node: NodeId, log: &Log) -> bool {
 }
 
 /// Checks that a leader still has all its earlier entries, except for those that a snapshot has replaced.
-fn check_append_only(before: &Log, after: &Log) -> Checked {
+fn check_append_only(before: &Log, after: &Log) -> InvariantResult {
     for (index, entry) in before.iter().filter(|(index, _)| *index > after.base().index) {
         check(after.get(index) == Some(entry), "leader append-only", || {
             format!("it leads, but has changed its own slot {index}")
@@ -410,13 +411,13 @@ fn check_append_only(before: &Log, after: &Log) -> Checked {
 }
 
 /// Checks that majorities of successive configurations overlap.
-fn check_overlapping_majorities(before: Option<&RaftState>, raft: &Raft) -> Checked {
+fn check_overlapping_majorities(before: Option<&RaftState>, raft: &Raft) -> InvariantResult {
     if before.is_some_and(|before| before.log.last_change_index() == raft.log().last_change_index()) {
         return Ok(());
     }
     let mut last = raft.log().base_members();
     for (index, next) in raft.log().changes().rev() {
-        if !last.always_meet(next) {
+        if !last.majorities_overlap(next) {
             return violated(
                 "overlapping majorities",
                 format!("slot {index} changes the members from {last} to {next}, which can have separate majorities"),
@@ -429,7 +430,7 @@ fn check_overlapping_majorities(before: Option<&RaftState>, raft: &Raft) -> Chec
 
 /// Checks that a follower has all entries that the leader has recorded as matched, unless a later leader has deleted
 /// them since.
-fn check_match_indices(raft: &Raft, cluster: &dyn ClusterView) -> Checked {
+fn check_match_indices(raft: &Raft, cluster: &dyn ClusterView) -> InvariantResult {
     for (node, matched) in raft.matched() {
         let Some(follower) = running_server(cluster, node) else { continue };
         // A damaged disk may lose entries. That is safe, because the follower still votes as if it had them.
@@ -448,7 +449,7 @@ fn check_match_indices(raft: &Raft, cluster: &dyn ClusterView) -> Checked {
 /// Checks that a majority of the members has each committed entry; for members that are down, their disks count.
 /// In one step, a leader may change the members several times and commit entries in between, so a majority of any of
 /// these member sets suffices.
-fn check_commit_quorum(before: &RaftState, raft: &Raft, cluster: &dyn ClusterView) -> Checked {
+fn check_commit_quorum(before: &RaftState, raft: &Raft, cluster: &dyn ClusterView) -> InvariantResult {
     let committed = raft.committed();
     let known = raft.log().term_at(committed).or_else(|| before.log.term_at(committed));
     let Some(term) = known else { return Ok(()) };
@@ -505,6 +506,6 @@ impl LogProtocol for RaftOptions {
 
     /// A server must catch up only if the leader counts it as a voting member.
     fn must_catch_up(&self, node: NodeId, servers: &Range<u32>, cluster: &dyn ClusterView) -> bool {
-        leader(cluster, servers).is_none_or(|(_, raft)| raft.members().has(node))
+        leader(cluster, servers).is_none_or(|(_, raft)| raft.members().contains(node))
     }
 }

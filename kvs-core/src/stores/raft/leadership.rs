@@ -57,7 +57,7 @@ impl Leadership {
     pub(super) fn take_responsive(&mut self, members: &Members) -> u32 {
         let heard = core::mem::take(&mut self.heard);
         self.heard.add(self.me);
-        heard.voters().filter(|server| members.has(*server)).count() as u32
+        heard.voters().filter(|server| members.contains(*server)).count() as u32
     }
 
     /// Returns the greatest number that a majority of the members has reached. The leader itself has reached `mine`; it

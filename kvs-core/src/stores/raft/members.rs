@@ -27,7 +27,7 @@ impl Raft {
 
     /// Whether this server is a voting member.
     pub(super) fn is_member(&self) -> bool {
-        self.members().has(self.me)
+        self.members().contains(self.me)
     }
 
     /// Whether this server may start an election. Members may, and so may a removed server until it knows that its
@@ -101,8 +101,8 @@ impl Raft {
         let RaftRole::Leader(leadership) = &self.role else { return None };
         let now = cx.now();
         let is_silent = |server: &NodeId| leadership.is_silent(*server, now, self.options.election_timeout);
-        let joining = || asked.servers.iter().copied().filter(|server| !members.has(*server));
-        let leaving = || members.servers.iter().copied().filter(|server| !asked.has(*server));
+        let joining = || asked.servers.iter().copied().filter(|server| !members.contains(*server));
+        let leaving = || members.servers.iter().copied().filter(|server| !asked.contains(*server));
 
         if let Some(dead) = leaving().find(is_silent) {
             return Some(members.without(asked.view, dead));
@@ -114,7 +114,7 @@ impl Raft {
         }
 
         let awaits_learner = joining().any(|server| !is_silent(&server));
-        let staying = members.servers.iter().filter(|server| asked.has(**server)).count();
+        let staying = members.servers.iter().filter(|server| asked.contains(**server)).count();
         if awaits_learner || staying < asked.majority() as usize {
             return None;
         }
@@ -166,7 +166,7 @@ impl Raft {
     /// may request votes, which the members ignore.
     fn remove_servers(&mut self, members: &Members, asked: &Members, cx: &mut Cx<'_>) {
         let RaftRole::Leader(leadership) = &self.role else { return };
-        let is_gone = |server: &NodeId| !members.has(*server) && !asked.has(*server);
+        let is_gone = |server: &NodeId| !members.contains(*server) && !asked.contains(*server);
         let gone: Vec<NodeId> = leadership.followers().filter(is_gone).collect();
         for server in gone {
             cx.mark(LEAVES, server_number(server));
@@ -222,17 +222,17 @@ mod tests {
     fn majorities_overlap_when_one_server_changes() {
         for n in 1..8 {
             let members = Members::new(1, (0..n).map(NodeId));
-            assert!(members.always_meet(&members));
-            assert!(members.always_meet(&members.with(2, NodeId(9))));
-            assert!(members.with(2, NodeId(9)).always_meet(&members));
+            assert!(members.majorities_overlap(&members));
+            assert!(members.majorities_overlap(&members.with(2, NodeId(9))));
+            assert!(members.with(2, NodeId(9)).majorities_overlap(&members));
         }
     }
 
     #[test]
     fn majorities_may_not_overlap_when_two_servers_change() {
-        assert!(!members(&[0, 1, 2]).always_meet(&members(&[0, 1, 2, 3, 4])));
-        assert!(!members(&[0, 1, 2]).always_meet(&members(&[0, 3, 4])));
-        assert!(!members(&[0]).always_meet(&members(&[1])));
-        assert!(members(&[0, 1, 2, 3]).always_meet(&members(&[0, 1, 2])));
+        assert!(!members(&[0, 1, 2]).majorities_overlap(&members(&[0, 1, 2, 3, 4])));
+        assert!(!members(&[0, 1, 2]).majorities_overlap(&members(&[0, 3, 4])));
+        assert!(!members(&[0]).majorities_overlap(&members(&[1])));
+        assert!(members(&[0, 1, 2, 3]).majorities_overlap(&members(&[0, 1, 2])));
     }
 }

@@ -8,7 +8,7 @@ use alloc::sync::Arc;
 
 use kvs_process::model::Request;
 use kvs_process::process::StoreContext;
-use kvs_process::replication::{LogCommand, READ_ALONE, ReadMode};
+use kvs_process::replication::{LogCommand, READ_LOCALLY, ReadMode};
 use kvs_process::time::Instant;
 use serde::Serialize;
 
@@ -32,7 +32,7 @@ impl Raft {
 
         match mode {
             ReadMode::Local => {
-                cx.mark(READ_ALONE, u64::from(request.id.sequence));
+                cx.mark(READ_LOCALLY, u64::from(request.id.sequence));
                 cx.read(request);
             }
             ReadMode::Lease if self.has_lease(cx.now()) => cx.read(request),

@@ -258,7 +258,7 @@ impl Raft {
         }
 
         if self.may_compact(self.applied)
-            && self.journal.is_due(0, cx.disk())
+            && self.journal.is_checkpoint_due(0, cx.disk())
             && let Some(last) = self.log.position(self.applied)
         {
             self.compact(cx.machine.snapshot(), last, cx);

@@ -126,7 +126,7 @@ impl StoreProtocol for GossipConfig {
         Vocabulary {
             messages: crate::gossip::KINDS,
             timers: Timer::VARIANTS,
-            plain_marks: &[crate::gossip::COOLED, crate::gossip::DIFFERENCE_FOUND],
+            redundant_marks: &[crate::gossip::COOLED, crate::gossip::DIFFERENCE_FOUND],
             ..Vocabulary::default()
         }
     }

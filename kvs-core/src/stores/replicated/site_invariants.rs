@@ -13,7 +13,7 @@ use kvs_process::model::{CausalVersion, Key};
 use kvs_process::process::NodeId;
 use kvs_process::store::ClusterConfig;
 use kvs_process::store::invariant::{
-    Checked, ClusterView, Facts, Invariant, PreviousStates, Step, WorldEvent, violated, violated_at,
+    ClusterView, Invariant, InvariantResult, ObservedStep, PreviousStates, RunFacts, WorldEvent, violated, violated_at,
 };
 
 use crate::server::DirectServer;
@@ -31,12 +31,12 @@ pub(super) struct SiteInvariants {
 }
 
 impl Invariant for SiteInvariants {
-    fn on_event(&mut self, event: &WorldEvent<'_>, _facts: &Facts) -> Checked {
+    fn on_event(&mut self, event: &WorldEvent<'_>, _facts: &RunFacts) -> InvariantResult {
         match event {
             WorldEvent::Crashed { node } => {
                 self.crashed.insert(self.site_of(*node));
             }
-            WorldEvent::Asked { message: Message::Sharding(sharding::Message::View { .. }), .. } => {
+            WorldEvent::FromOutside { message: Message::Sharding(sharding::Message::View { .. }), .. } => {
                 self.has_resharded = true;
             }
             _ => {}
@@ -44,7 +44,7 @@ impl Invariant for SiteInvariants {
         Ok(())
     }
 
-    fn on_step(&mut self, step: &Step<'_>) -> Checked {
+    fn on_step(&mut self, step: &ObservedStep<'_>) -> InvariantResult {
         let Some(visibility) = step.state.get().and_then(DirectServer::visibility) else { return Ok(()) };
         let site = self.site_of(step.node);
         if self.has_resharded || self.crashed.contains(&site) {
@@ -67,7 +67,7 @@ impl Invariant for SiteInvariants {
         Ok(())
     }
 
-    fn when_quiet(&self, cluster: &dyn ClusterView, _facts: &Facts) -> Checked {
+    fn when_quiet(&self, cluster: &dyn ClusterView, _facts: &RunFacts) -> InvariantResult {
         if !self.crashed.is_empty() {
             return Ok(());
         }
@@ -97,7 +97,7 @@ impl SiteInvariants {
 
     /// Whether a server of a site stores this version of a key, or a greater one.
     fn site_stores(&self, site: u32, key: &Key, version: CausalVersion, cluster: &dyn ClusterView) -> bool {
-        let stored_at = |node: NodeId| cluster.server(node)?.storage().kept(key).version;
+        let stored_at = |node: NodeId| cluster.server(node)?.storage().entry(key).version;
         cluster.node_ids().any(|node| self.site_of(node) == site && stored_at(node) >= Some(version))
     }
 }

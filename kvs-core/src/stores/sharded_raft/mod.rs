@@ -1,7 +1,7 @@
 //! A sharded store in which the servers of each shard keep a replicated log. They use Raft by default, and the option
 //! `ordering` selects another protocol.
 
-use kvs_process::options::{Setting, choices, option};
+use kvs_process::options::{OptionType, choices, option};
 use kvs_process::store::{AnyProtocol, ProtocolChoice, Shards, Store, StoreInfo};
 
 use super::paxos::PaxosConfig;

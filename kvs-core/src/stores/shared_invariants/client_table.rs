@@ -5,7 +5,7 @@
 
 use alloc::sync::Arc;
 
-use kvs_process::store::invariant::{Checked, Invariant, PreviousStates, Step, violated};
+use kvs_process::store::invariant::{Invariant, InvariantResult, ObservedStep, PreviousStates, violated};
 
 use super::{LogProtocol, sessions};
 use crate::storage::Sessions;
@@ -25,7 +25,7 @@ impl ClientTableInvariants {
 }
 
 impl Invariant for ClientTableInvariants {
-    fn on_step(&mut self, step: &Step<'_>) -> Checked {
+    fn on_step(&mut self, step: &ObservedStep<'_>) -> InvariantResult {
         let Some(server) = step.server() else { return Ok(()) };
         let table = match &self.protocol {
             Some(protocol) => protocol.log(server).map(|log| (protocol.view(server), &log.machine().served)),

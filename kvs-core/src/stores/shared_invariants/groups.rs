@@ -16,7 +16,8 @@ use kvs_process::process::{NodeId, Server};
 use kvs_process::routing::view::ShardName;
 use kvs_process::store::ClusterConfig;
 use kvs_process::store::invariant::{
-    Checked, ClusterView, Facts, Invariant, PreviousStates, Step, WorldEvent, check, violated, violated_at,
+    ClusterView, Invariant, InvariantResult, ObservedStep, PreviousStates, RunFacts, WorldEvent, check, violated,
+    violated_at,
 };
 
 use super::{DecidedPosition, LogProtocol};
@@ -52,15 +53,15 @@ struct GroupMemberState {
 }
 
 impl Invariant for GroupInvariants {
-    fn on_event(&mut self, event: &WorldEvent<'_>, _facts: &Facts) -> Checked {
+    fn on_event(&mut self, event: &WorldEvent<'_>, _facts: &RunFacts) -> InvariantResult {
         match event {
-            WorldEvent::Told { message: Message::Called(request), .. } => {
+            WorldEvent::ToOutside { message: Message::Called(request), .. } => {
                 self.keys.extend(request.op.keys().iter().cloned());
                 if request.op.is_write() {
                     self.writes.insert(request.id, None);
                 }
             }
-            WorldEvent::Asked { message: Message::Sharding(sharding::Message::View { views }), .. } => {
+            WorldEvent::FromOutside { message: Message::Sharding(sharding::Message::View { views }), .. } => {
                 self.newest_epoch = views.last().map_or(0, |view| view.epoch).max(self.newest_epoch);
             }
             WorldEvent::Crashed { node } if self.has_single_server_groups || self.protocol.needs_no_majority() => {
@@ -81,7 +82,7 @@ impl Invariant for GroupInvariants {
         Ok(())
     }
 
-    fn on_step(&mut self, step: &Step<'_>) -> Checked {
+    fn on_step(&mut self, step: &ObservedStep<'_>) -> InvariantResult {
         let Some(server) = step.server() else { return Ok(()) };
         let Some(machine) = self.protocol.log(server).map(ReplicatedLog::machine) else { return Ok(()) };
         let Some(group) = machine.group() else { return Ok(()) };
@@ -120,7 +121,7 @@ impl Invariant for GroupInvariants {
     }
 
     /// Checks that all groups have the newest shard map, and that no keys are left to move.
-    fn when_quiet(&self, cluster: &dyn ClusterView, _facts: &Facts) -> Checked {
+    fn when_quiet(&self, cluster: &dyn ClusterView, _facts: &RunFacts) -> InvariantResult {
         for node in cluster.node_ids().filter(|node| cluster.is_up(*node)) {
             let Some(server) = cluster.server(node) else { continue };
             let Some(log) = self.protocol.log(server).filter(|log| !log.agreement().is_idle()) else { continue };
@@ -160,7 +161,7 @@ impl GroupInvariants {
     }
 
     /// Checks that no other group serves a key that `group` serves.
-    fn check_owners(&self, group: &Group) -> Checked {
+    fn check_owners(&self, group: &Group) -> InvariantResult {
         let others = || self.groups.values().map(|(_, other)| other).filter(|other| other.name() != group.name());
         for key in self.keys.iter().filter(|key| group.serves(key)) {
             if let Some(other) = others().find(|other| other.serves(key)) {
@@ -175,7 +176,7 @@ impl GroupInvariants {
 
     /// Checks that only one group executes each write. No keys may have arrived between `before` and `now`, because a
     /// move also brings entries from the other group's client table.
-    fn check_writes(&mut self, before: &Sessions, now: &Sessions, group: &Group) -> Checked {
+    fn check_writes(&mut self, before: &Sessions, now: &Sessions, group: &Group) -> InvariantResult {
         let is_new = |id: &RequestId| before.last_sequence(id.client) != id.sequence;
         for id in now.iter().map(|response| response.id).filter(is_new) {
             let Some(executed_by) = self.writes.get_mut(&id) else { continue };
@@ -188,7 +189,7 @@ impl GroupInvariants {
     }
 
     /// Checks that a group deletes keys that have moved only after their new owner has stored them.
-    fn check_deletion(&self, before: &Group, now: &Group) -> Checked {
+    fn check_deletion(&self, before: &Group, now: &Group) -> InvariantResult {
         let is_missing = |receiver: &&ShardName| {
             self.groups.get(*receiver).is_some_and(|(_, receiver)| {
                 receiver.epoch() < now.epoch()
@@ -206,7 +207,13 @@ impl GroupInvariants {
     }
 
     /// Checks that the keys that `server` has just received from other groups have arrived with all their data.
-    fn check_arrival(&self, before: &Group, server: &Server, group: &Group, cluster: &dyn ClusterView) -> Checked {
+    fn check_arrival(
+        &self,
+        before: &Group,
+        server: &Server,
+        group: &Group,
+        cluster: &dyn ClusterView,
+    ) -> InvariantResult {
         for source in before.waiting_for().iter().filter(|source| !group.waiting_for().contains(*source)) {
             let mut servers = cluster.node_ids().filter_map(|node| cluster.server(node));
             let Some(sender) = servers.find(|other| self.is_handing_over(other, source, group)) else { continue };
@@ -237,6 +244,6 @@ fn has_arrived_intact(key: &Key, sender: &Server, receiver: &Server) -> bool {
     let received = receiver.storage();
     match (sent.machine::<Records>(), received.machine::<Records>()) {
         (Some(sent), Some(received)) => sent.get(key).is_none_or(|record| received.get(key) == Some(record)),
-        _ => !sent.holds(key) || received.kept(key) == sent.kept(key),
+        _ => !sent.contains_key(key) || received.entry(key) == sent.entry(key),
     }
 }

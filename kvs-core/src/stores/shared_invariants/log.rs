@@ -19,7 +19,7 @@ use kvs_process::process::{NodeId, Server};
 use kvs_process::replication::ReadMode;
 use kvs_process::store::ClusterConfig;
 use kvs_process::store::invariant::{
-    Checked, ClusterView, Facts, Invariant, PreviousStates, Step, WorldEvent, check, violated_at,
+    ClusterView, Invariant, InvariantResult, ObservedStep, PreviousStates, RunFacts, WorldEvent, check, violated_at,
 };
 use kvs_process::time::Time;
 
@@ -72,9 +72,9 @@ struct ExpectedState {
 }
 
 impl Invariant for LogInvariants {
-    fn on_event(&mut self, event: &WorldEvent<'_>, _facts: &Facts) -> Checked {
+    fn on_event(&mut self, event: &WorldEvent<'_>, _facts: &RunFacts) -> InvariantResult {
         match event {
-            WorldEvent::Told { message: Message::Called(request), .. } if !request.op.is_write() => {
+            WorldEvent::ToOutside { message: Message::Called(request), .. } if !request.op.is_write() => {
                 self.required_by_read.insert(request.id, self.max_applied);
             }
             WorldEvent::Crashed { node } => {
@@ -89,7 +89,7 @@ impl Invariant for LogInvariants {
         Ok(())
     }
 
-    fn on_reply(&mut self, server: NodeId, request: &Request, response: &Arc<Response>) -> Checked {
+    fn on_reply(&mut self, server: NodeId, request: &Request, response: &Arc<Response>) -> InvariantResult {
         if !request.op.is_write() {
             self.reads.push((server, response.id));
             return Ok(());
@@ -106,7 +106,7 @@ impl Invariant for LogInvariants {
     }
 
     /// Checks that a server executes no slot twice.
-    fn on_step(&mut self, step: &Step<'_>) -> Checked {
+    fn on_step(&mut self, step: &ObservedStep<'_>) -> InvariantResult {
         let Some(server) = step.server() else { return Ok(()) };
         let Some(applied) = self.applied(server) else { return Ok(()) };
         self.max_applied = applied.max(self.max_applied);
@@ -123,7 +123,7 @@ impl Invariant for LogInvariants {
         Ok(())
     }
 
-    fn after_step(&mut self, cluster: &dyn ClusterView, _facts: &Facts) -> Checked {
+    fn after_step(&mut self, cluster: &dyn ClusterView, _facts: &RunFacts) -> InvariantResult {
         for (node, id) in core::mem::take(&mut self.reads) {
             if let Some(server) = cluster.server(node) {
                 self.check_read(id, server, cluster).map_err(|violated| violated.at(node))?;
@@ -149,7 +149,7 @@ impl Invariant for LogInvariants {
 
     /// Checks that all members have executed the slots that another server executed long enough ago. The delay is
     /// needed because followers may learn of the last slot only with the next heartbeat.
-    fn when_quiet(&self, cluster: &dyn ClusterView, facts: &Facts) -> Checked {
+    fn when_quiet(&self, cluster: &dyn ClusterView, facts: &RunFacts) -> InvariantResult {
         let is_old = |state: &ExpectedState| state.reached_at + facts.catching_up_time <= cluster.now();
         let Some((&newest, _)) = self.states.iter().rev().find(|(_, state)| is_old(state)) else { return Ok(()) };
 
@@ -202,7 +202,7 @@ impl LogInvariants {
 
     /// Checks that the server that answers a read has executed all slots that any server had executed when the read
     /// started.
-    fn check_read(&mut self, id: RequestId, server: &Server, cluster: &dyn ClusterView) -> Checked {
+    fn check_read(&mut self, id: RequestId, server: &Server, cluster: &dyn ClusterView) -> InvariantResult {
         if self.trusts_clocks && !cluster.has_bounded_drift() {
             self.are_reads_fresh = false;
         }
@@ -214,7 +214,7 @@ impl LogInvariants {
     }
 
     /// Checks that a server has the same state as the other servers had after the same number of slots.
-    fn compare_state(&mut self, node: NodeId, server: &Server, now: Time) -> Checked {
+    fn compare_state(&mut self, node: NodeId, server: &Server, now: Time) -> InvariantResult {
         let Some(applied) = self.applied(server) else { return Ok(()) };
         let Some(log) = self.protocol.log(server) else { return Ok(()) };
         self.compared.insert(node, applied);

@@ -112,7 +112,7 @@ pub(super) fn add_log_invariants<P: LogProtocol + Clone, I: Invariant + 'static>
         list.add(ShardingInvariants::new(config, shards));
         list.add(GroupInvariants::new(shared(), config));
     }
-    if config.takes(OperationKind::Subscribe) {
+    if config.supports(OperationKind::Subscribe) {
         list.add(NoticeInvariants::default());
     }
     if let Some(options) = config.values.downcast_ref::<TransactionOptions>() {

@@ -6,10 +6,12 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use kvs_process::data::SortedMap;
-use kvs_process::message::{Message, Notice, Noticed};
+use kvs_process::message::{Message, Notice, NoticeReport};
 use kvs_process::model::{ChangePosition, Key, PublishedChange, Queued};
 use kvs_process::process::NodeId;
-use kvs_process::store::invariant::{Checked, ClusterView, Facts, Invariant, WorldEvent, check, violated_at};
+use kvs_process::store::invariant::{
+    ClusterView, Invariant, InvariantResult, RunFacts, WorldEvent, check, violated_at,
+};
 
 #[derive(Clone, Default)]
 pub(super) struct NoticeInvariants {
@@ -31,20 +33,20 @@ struct ReceivedNotices {
 }
 
 impl Invariant for NoticeInvariants {
-    fn on_event(&mut self, event: &WorldEvent<'_>, _facts: &Facts) -> Checked {
+    fn on_event(&mut self, event: &WorldEvent<'_>, _facts: &RunFacts) -> InvariantResult {
         match event {
-            WorldEvent::Told { node, message: Message::Noticed(noticed) } => self.on_notice(*node, noticed),
+            WorldEvent::ToOutside { node, message: Message::Noticed(noticed) } => self.on_notice(*node, noticed),
             _ => Ok(()),
         }
     }
 
-    fn when_quiet(&self, _cluster: &dyn ClusterView, _facts: &Facts) -> Checked {
+    fn when_quiet(&self, _cluster: &dyn ClusterView, _facts: &RunFacts) -> InvariantResult {
         self.check_none_missed()
     }
 }
 
 impl NoticeInvariants {
-    fn on_notice(&mut self, client: NodeId, noticed: &Noticed) -> Checked {
+    fn on_notice(&mut self, client: NodeId, noticed: &NoticeReport) -> InvariantResult {
         let received = self.subscriptions.entry((client, noticed.id)).or_insert_with(|| ReceivedNotices {
             prefix: noticed.prefix.clone(),
             latest: None,
@@ -73,7 +75,7 @@ impl NoticeInvariants {
     }
 
     /// Checks that no subscription missed a change that another one was notified of.
-    fn check_none_missed(&self) -> Checked {
+    fn check_none_missed(&self) -> InvariantResult {
         for ((client, _), ReceivedNotices { prefix, pairs, .. }) in &self.subscriptions {
             for (first, next) in pairs {
                 let mut between = self.known.range(*first..*next).skip(1);
@@ -93,13 +95,13 @@ mod tests {
 
     use super::*;
 
-    fn notification(slot: u64, value: &str) -> Noticed {
+    fn notification(slot: u64, value: &str) -> NoticeReport {
         let key = Key::new("k").expect("short");
         let value = Value::new(value).expect("short");
         let change = ChangeNotification::KeySet { key: key.clone(), value, old_value: None };
         let published = PublishedChange { position: ChangePosition { slot, i: 0 }, cause: Cause::Client, change };
         let notice = Notice::Queued(Queued::Change(published.into()));
-        Noticed { id: 1, server: NodeId(0), prefix: key, notice }
+        NoticeReport { id: 1, server: NodeId(0), prefix: key, notice }
     }
 
     const ONE: NodeId = NodeId(3);
@@ -119,7 +121,7 @@ mod tests {
 
     #[test]
     fn detects_unreported_gaps_in_notifications() {
-        let lagged = Noticed { notice: Notice::Queued(Queued::Lagged { n: 1 }), ..notification(0, "") };
+        let lagged = NoticeReport { notice: Notice::Queued(Queued::Lagged { n: 1 }), ..notification(0, "") };
         for (loss, is_valid) in [(None, false), (Some(lagged), true)] {
             let mut invariants = NoticeInvariants::default();
             for (client, noticed) in [

@@ -7,7 +7,7 @@ use alloc::vec::Vec;
 use kvs_process::model::MachineState;
 use kvs_process::process::Server;
 use kvs_process::replication::LogCommand;
-use kvs_process::store::invariant::{Checked, check};
+use kvs_process::store::invariant::{InvariantResult, check};
 
 use crate::storage::{Group, KVSCore, Machine};
 
@@ -49,7 +49,7 @@ impl ReferenceMachine {
     }
 
     /// Checks that a server's data equals that of the reference after the same number of slots.
-    pub(in crate::stores) fn check(&self, server: &Server, applied: Option<u64>) -> Checked {
+    pub(in crate::stores) fn check(&self, server: &Server, applied: Option<u64>) -> InvariantResult {
         let Some(applied) = applied else { return Ok(()) };
         let Some(core) = server.storage().machine::<KVSCore>() else { return Ok(()) };
         let expected = usize::try_from(applied).ok().and_then(|applied| self.states.get(applied));

@@ -28,7 +28,7 @@ use kvs_process::process::NodeId;
 use kvs_process::routing::map::{Placement, ShardMap};
 use kvs_process::routing::view::{ShardName, ShardView};
 use kvs_process::store::invariant::{
-    Checked, ClusterView, Facts, Invariant, PreviousStates, Step, WorldEvent, violated, violated_at,
+    ClusterView, Invariant, InvariantResult, ObservedStep, PreviousStates, RunFacts, WorldEvent, violated, violated_at,
 };
 use kvs_process::store::{ClusterConfig, Shards};
 
@@ -86,9 +86,9 @@ struct PlacedKeys {
 }
 
 impl Invariant for ShardingInvariants {
-    fn on_event(&mut self, event: &WorldEvent<'_>, _facts: &Facts) -> Checked {
+    fn on_event(&mut self, event: &WorldEvent<'_>, _facts: &RunFacts) -> InvariantResult {
         match event {
-            WorldEvent::Told { node, message: Message::Called(request) } => {
+            WorldEvent::ToOutside { node, message: Message::Called(request) } => {
                 self.keys.extend(request.op.keys().iter().cloned());
                 self.routed.push(*node);
             }
@@ -113,7 +113,7 @@ impl Invariant for ShardingInvariants {
         Ok(())
     }
 
-    fn on_step(&mut self, step: &Step<'_>) -> Checked {
+    fn on_step(&mut self, step: &ObservedStep<'_>) -> InvariantResult {
         let Some(server) = step.server() else { return Ok(()) };
         let Some(sharding) = sharding(server) else { return Ok(()) };
         let Some(sessions) = sessions(server) else { return Ok(()) };
@@ -145,7 +145,7 @@ impl Invariant for ShardingInvariants {
     }
 
     /// Checks where requests and gossip went in this step.
-    fn after_step(&mut self, cluster: &dyn ClusterView, _facts: &Facts) -> Checked {
+    fn after_step(&mut self, cluster: &dyn ClusterView, _facts: &RunFacts) -> InvariantResult {
         // A disk can also be lost while its server is down.
         for (node, has_lost_disk) in self.down.iter_mut().filter(|(_, has_lost_disk)| !**has_lost_disk) {
             if cluster.disk(*node).files().next().is_none() {
@@ -173,14 +173,14 @@ impl Invariant for ShardingInvariants {
         Ok(())
     }
 
-    fn when_quiet(&self, cluster: &dyn ClusterView, _facts: &Facts) -> Checked {
+    fn when_quiet(&self, cluster: &dyn ClusterView, _facts: &RunFacts) -> InvariantResult {
         self.check_settled(cluster)
     }
 }
 
 impl ShardingInvariants {
     pub(in crate::stores) fn new(config: &ClusterConfig, shards: &Shards) -> Self {
-        let first_map = config.first_map();
+        let first_map = config.initial_shard_map();
         let views = SortedMap::from([(1, first_map.view().clone())]);
         let is_ring = matches!(shards.options.placement, Placement::Ring(_));
         let is_unreplicated = config.protocol.downcast_ref::<gossip::GossipConfig>().is_none();
@@ -252,11 +252,11 @@ impl ShardingInvariants {
     }
 
     fn map_for(&mut self, view: &Arc<ShardView>) -> Arc<ShardMap> {
-        self.maps.entry(view.epoch).or_insert_with(|| self.first_map.of(view.clone()).into()).clone()
+        self.maps.entry(view.epoch).or_insert_with(|| self.first_map.with_view(view.clone()).into()).clone()
     }
 
     /// Checks that a client agrees with the servers on the owner of every key.
-    fn check_routing(&mut self, client: &ClientNode) -> Checked {
+    fn check_routing(&mut self, client: &ClientNode) -> InvariantResult {
         let router = client.router();
         let map = self.map_for(router.map().view());
         let Some(key) = self.keys.iter().find(|key| router.shard(key) != map.owner(key)) else { return Ok(()) };
@@ -272,7 +272,7 @@ impl ShardingInvariants {
 
     /// Checks that a server applies no request that it has refused. The client may have sent the request to
     /// another server since.
-    fn check_refusals(&self, node: NodeId, before: &Sessions, now: &Sessions) -> Checked {
+    fn check_refusals(&self, node: NodeId, before: &Sessions, now: &Sessions) -> InvariantResult {
         let is_new = |id: &RequestId| before.last_sequence(id.client) != id.sequence;
         for id in now.iter().map(|served| served.id).filter(is_new) {
             if let Some(refused) = self.refused.get(&(node, id))
@@ -287,7 +287,7 @@ impl ShardingInvariants {
 
     /// Checks that a server still knows after a crash which writes it has forwarded. Otherwise a retry could go to
     /// another server.
-    fn check_forwarded(&self, node: NodeId, sharding: &Sharding) -> Checked {
+    fn check_forwarded(&self, node: NodeId, sharding: &Sharding) -> InvariantResult {
         let Some(forwarded) = &self.forwarded else { return Ok(()) };
         for (_, &id) in forwarded.iter().filter(|((server, _), _)| *server == node) {
             let preceding = RequestId { sequence: id.sequence.saturating_sub(1), ..id };
@@ -302,10 +302,10 @@ impl ShardingInvariants {
     }
 
     /// Checks that a server deletes a key that it does not own only after all owners have acknowledged it.
-    fn check_handed_over(&self, node: NodeId, before: &Sharding, now: &Sharding) -> Checked {
+    fn check_handed_over(&self, node: NodeId, before: &Sharding, now: &Sharding) -> InvariantResult {
         let map = before.map();
         let still_leaving = now.leaving();
-        let is_deleted = |key: &Key| !still_leaving.holds(key) && now.ownership(key) == Ownership::Elsewhere;
+        let is_deleted = |key: &Key| !still_leaving.contains_key(key) && now.ownership(key) == Ownership::Elsewhere;
         for key in before.leaving().keys().into_iter().filter(is_deleted) {
             let has_acknowledged = |owner: &NodeId| {
                 let route = HandoffRoute { sender: node, receiver: *owner, epoch: map.view().epoch };
@@ -329,7 +329,7 @@ impl ShardingInvariants {
 
     /// Checks a server's shard map against the other maps of the same epoch, or, if it is the first of its epoch,
     /// against the previous map.
-    fn check_map(&mut self, map: &ShardMap) -> Checked {
+    fn check_map(&mut self, map: &ShardMap) -> InvariantResult {
         let view = map.view();
         match self.views.get(&view.epoch) {
             Some(known) if known != view => {
@@ -348,7 +348,13 @@ impl ShardingInvariants {
     }
 
     /// Checks that a server owns the keys that it stores, and that no other shard serves them.
-    fn check_keys(&self, node: NodeId, keys: &[Key], sharding: &Sharding, cluster: &dyn ClusterView) -> Checked {
+    fn check_keys(
+        &self,
+        node: NodeId,
+        keys: &[Key],
+        sharding: &Sharding,
+        cluster: &dyn ClusterView,
+    ) -> InvariantResult {
         let map = sharding.map();
         let view = map.view();
         for key in keys {
@@ -383,13 +389,13 @@ impl ShardingInvariants {
                 && cluster.is_up(*other)
                 && sharding.map().shard_of(key).name != *own_shard
                 && sharding.ownership(key) == Ownership::Here
-                && server.storage().holds(key)
+                && server.storage().contains_key(key)
         };
         cluster.node_ids().filter(|other| *other != node).find(serves_key)
     }
 
     /// Checks that keys move only to shards that join and from shards that leave.
-    fn check_moved_keys(&self, before: &ShardMap, after: &ShardMap) -> Checked {
+    fn check_moved_keys(&self, before: &ShardMap, after: &ShardMap) -> InvariantResult {
         if !self.is_ring {
             return Ok(());
         }
@@ -412,7 +418,7 @@ impl ShardingInvariants {
     }
 
     /// Checks that all servers use the newest shard map and that no keys are left to move.
-    fn check_settled(&self, cluster: &dyn ClusterView) -> Checked {
+    fn check_settled(&self, cluster: &dyn ClusterView) -> InvariantResult {
         let newest = self.views.keys().next_back().copied().unwrap_or(1);
         for node in cluster.node_ids().filter(|node| cluster.is_up(*node)) {
             let Some(sharding) = cluster.server(node).and_then(sharding) else { continue };

@@ -23,7 +23,8 @@ use kvs_process::model::transaction::{
 use kvs_process::model::{KVSOperation, KVSResponse, Key, Request, RequestId, Response};
 use kvs_process::process::NodeId;
 use kvs_process::store::invariant::{
-    Checked, ClusterView, Facts, Invariant, PreviousStates, Step, WorldEvent, check, violated, violated_at,
+    ClusterView, Invariant, InvariantResult, ObservedStep, PreviousStates, RunFacts, WorldEvent, check, violated,
+    violated_at,
 };
 
 use super::LogProtocol;
@@ -67,16 +68,17 @@ pub(super) struct TransactionInvariants {
 }
 
 impl Invariant for TransactionInvariants {
-    fn on_event(&mut self, event: &WorldEvent<'_>, _facts: &Facts) -> Checked {
+    fn on_event(&mut self, event: &WorldEvent<'_>, _facts: &RunFacts) -> InvariantResult {
         match event {
-            WorldEvent::Told { node, message: Message::Called(request) } => {
+            WorldEvent::ToOutside { node, message: Message::Called(request) } => {
                 if request.op == KVSOperation::Transaction(TransactionOp::Begin) {
                     // Keep any earlier reads: a second `Begin` is refused, and the open transaction continues.
                     self.read.entry(*node).or_default();
                 }
                 self.last_operation.insert(*node, request.op.clone());
             }
-            WorldEvent::Told { node, message: Message::Returned(returned) } => match self.last_operation.get(node) {
+            WorldEvent::ToOutside { node, message: Message::Returned(returned) } => match self.last_operation.get(node)
+            {
                 Some(KVSOperation::Get(key)) if returned.outcome.is_success() => {
                     if let Some(keys) = self.read.get_mut(node) {
                         keys.insert(key.clone());
@@ -98,7 +100,7 @@ impl Invariant for TransactionInvariants {
         Ok(())
     }
 
-    fn on_reply(&mut self, _server: NodeId, request: &Request, response: &Arc<Response>) -> Checked {
+    fn on_reply(&mut self, _server: NodeId, request: &Request, response: &Arc<Response>) -> InvariantResult {
         let KVSOperation::Transaction(op) = &request.op else { return Ok(()) };
         let KVSResponse::Transaction(reply) = &response.result else { return Ok(()) };
 
@@ -132,7 +134,7 @@ impl Invariant for TransactionInvariants {
     }
 
     /// Checks that locks end only by their own transactions, and that rollbacks are kept.
-    fn on_step(&mut self, step: &Step<'_>) -> Checked {
+    fn on_step(&mut self, step: &ObservedStep<'_>) -> InvariantResult {
         let Some(server) = step.server() else { return Ok(()) };
         let Some(records) = server.storage().machine::<Records>() else { return Ok(()) };
         let view = self.protocol.view(server);
@@ -167,7 +169,7 @@ impl Invariant for TransactionInvariants {
     }
 
     /// Checks that no write of a committed transaction is missing.
-    fn when_quiet(&self, cluster: &dyn ClusterView, _facts: &Facts) -> Checked {
+    fn when_quiet(&self, cluster: &dyn ClusterView, _facts: &RunFacts) -> InvariantResult {
         for (start, transaction) in
             self.transactions.iter().filter(|(_, transaction)| transaction.committed_at.is_some())
         {
@@ -187,7 +189,7 @@ impl Invariant for TransactionInvariants {
 
 impl TransactionState {
     /// Records that a server has confirmed the commit of a key, and checks its timestamp and its order.
-    fn record_commit(&mut self, command: &ShardCommand, at: Timestamp) -> Checked {
+    fn record_commit(&mut self, command: &ShardCommand, at: Timestamp) -> InvariantResult {
         let ShardCommand { key, start, .. } = command;
         if let Some(other) = self.committed_at
             && other != at
@@ -206,7 +208,7 @@ impl TransactionState {
         })
     }
 
-    fn check_atomicity(&self, start: Timestamp) -> Checked {
+    fn check_atomicity(&self, start: Timestamp) -> InvariantResult {
         check(!self.is_rolled_back || self.committed_at.is_none(), "atomic commit", || {
             format!("transaction {start} is committed at one key and rolled back at another")
         })
@@ -228,7 +230,7 @@ impl TransactionInvariants {
 
     /// Records a command that a client sends. When a serializable transaction commits, checks that it has locked all
     /// keys that it has read.
-    fn on_command(&mut self, client: NodeId, command: &ShardCommand) -> Checked {
+    fn on_command(&mut self, client: NodeId, command: &ShardCommand) -> InvariantResult {
         let transaction = self.transactions.entry(command.start).or_default();
         if matches!(
             command.action,

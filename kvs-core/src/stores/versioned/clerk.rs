@@ -54,7 +54,7 @@ options! {
         pub create: Create = Create::Fails,
         /// What a client does after a version conflict: report an error, or retry with the new version. Retrying
         /// overwrites a value that the client hasn't read.
-        #[option(SAFETY.named("retry", "Version conflict").marked(PUT_ON_TOP))]
+        #[option(SAFETY.named("retry", "Version conflict").marked(BLIND_OVERWRITE))]
         pub on_mismatch: OnMismatch = OnMismatch::Told,
     }
 }
@@ -90,9 +90,9 @@ choices! {
 }
 
 /// The client has dropped its own request.
-pub const NEVER_LEFT: Mark = Mark("request dropped before it was sent: no copy can arrive");
+pub const REQUEST_DROPPED: Mark = Mark("request dropped before it was sent: no copy can arrive");
 /// Only one copy was sent, so the refusal is final.
-pub const FIRST_COPY: Mark = Mark("version conflict on the only attempt: the write did not happen");
+pub const CONFLICT_ON_ONLY_ATTEMPT: Mark = Mark("version conflict on the only attempt: the write did not happen");
 /// An earlier copy may have been executed.
 pub const MAY_HAVE_ARRIVED: Mark = Mark("version conflict on retry: the first attempt may have succeeded (ErrMaybe)");
 /// An earlier copy may have been executed before the server restarted.
@@ -101,7 +101,7 @@ pub const BEFORE_RESTART: Mark =
 /// The network may have duplicated the request.
 pub const COPIES_POSSIBLE: Mark = Mark("version conflict, but the network may have duplicated the request (ErrMaybe)");
 /// Only one copy was sent, so the refusal is final.
-pub const NEVER_THERE: Mark = Mark("no such key on the only attempt: the write did not happen");
+pub const NO_KEY_ON_ONLY_ATTEMPT: Mark = Mark("no such key on the only attempt: the write did not happen");
 /// Another copy may arrive after the key has reached the expected version.
 pub const MAY_STILL_ARRIVE: Mark = Mark("no such version yet: another copy of the request may still succeed");
 /// Not safe: the clerk may mistake another client's write for its own.
@@ -109,7 +109,7 @@ pub const TAKEN_FOR_SUCCESS: Mark = Mark("took a refused retry for the success o
 /// Not safe: the clerk overwrites an existing key.
 pub const OVERWRITES: Mark = Mark("found that the key exists, and went on to overwrite it");
 /// Not safe: the clerk overwrites a newer version.
-pub const PUT_ON_TOP: Mark = Mark("got a version conflict, and overwrote the new version unread");
+pub const BLIND_OVERWRITE: Mark = Mark("got a version conflict, and overwrote the new version unread");
 
 /// The client library of the versioned store.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -141,7 +141,7 @@ enum Conclusion {
 impl ClientLibrary for Clerk {
     /// Starts the user's next operation. A put without a version gets the version that this client last read or wrote.
     fn start(&mut self, connection: &mut Connection, cx: &mut Context<'_, ClientNode>) {
-        let Some(call) = connection.waiting().pop_front() else { return };
+        let Some(call) = connection.waiting_calls_mut().pop_front() else { return };
         self.attempt = 0;
         self.copies = 0;
         self.incarnation_before = self.incarnation;
@@ -161,7 +161,7 @@ impl ClientLibrary for Clerk {
     fn transmit(&mut self, server: NodeId, request: &Arc<Request>, cx: &mut Context<'_, ClientNode>) {
         self.attempt += 1;
         if PacketLossWrapper::new(self.options.request_loss).drops(cx) {
-            cx.mark(NEVER_LEFT, u64::from(request.id.sequence));
+            cx.mark(REQUEST_DROPPED, u64::from(request.id.sequence));
             return;
         }
         self.copies += 1;
@@ -292,7 +292,7 @@ impl Clerk {
         } else if self.has_server_restarted() {
             (BEFORE_RESTART, Outcome::MaybeClosed)
         } else {
-            (NEVER_THERE, Outcome::Ok(KVSResponse::Refused(KVStoreError::KeyNotFound)))
+            (NO_KEY_ON_ONLY_ATTEMPT, Outcome::Ok(KVSResponse::Refused(KVStoreError::KeyNotFound)))
         };
         cx.mark(mark, subject);
         Conclusion::Finished(outcome)
@@ -312,7 +312,7 @@ impl Clerk {
             && let KVSOperation::PutIf(key, value, _) = op
             && let KVStoreError::VersionMismatch { actual, .. } = error
         {
-            cx.mark(PUT_ON_TOP, subject);
+            cx.mark(BLIND_OVERWRITE, subject);
             return Conclusion::FollowUp(KVSOperation::PutIf(key.clone(), value.clone(), actual));
         }
         if self.options.create == Create::Overwrites
@@ -342,7 +342,7 @@ impl Clerk {
         } else if self.has_server_restarted() {
             (BEFORE_RESTART, Outcome::MaybeClosed)
         } else {
-            (FIRST_COPY, Outcome::Ok(KVSResponse::Refused(error)))
+            (CONFLICT_ON_ONLY_ATTEMPT, Outcome::Ok(KVSResponse::Refused(error)))
         };
         cx.mark(mark, subject);
         Conclusion::Finished(outcome)

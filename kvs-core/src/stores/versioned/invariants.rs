@@ -21,7 +21,9 @@ use kvs_process::model::{
 };
 use kvs_process::process::{NodeId, Server};
 use kvs_process::status::StorageRef;
-use kvs_process::store::invariant::{Checked, ClusterView, Facts, Invariant, WorldEvent, check, violated, violated_at};
+use kvs_process::store::invariant::{
+    ClusterView, Invariant, InvariantResult, RunFacts, WorldEvent, check, violated, violated_at,
+};
 
 use crate::stores::shared_invariants::{after_power_loss, format_entries};
 use crate::stores::versioned::VersionedOptions;
@@ -73,7 +75,7 @@ struct ReplacedVersion {
 }
 
 impl Invariant for VersionedInvariants {
-    fn on_event(&mut self, event: &WorldEvent<'_>, facts: &Facts) -> Checked {
+    fn on_event(&mut self, event: &WorldEvent<'_>, facts: &RunFacts) -> InvariantResult {
         match event {
             WorldEvent::Crashed { .. } => {
                 self.crashes += 1;
@@ -81,23 +83,25 @@ impl Invariant for VersionedInvariants {
                 self.answers.clear();
                 Ok(())
             }
-            WorldEvent::Told { message: Message::Returned(returned), .. } => match facts.requests.get(&returned.id) {
-                Some(request) => self.check_outcome(request, &returned.outcome),
-                None => Ok(()),
-            },
+            WorldEvent::ToOutside { message: Message::Returned(returned), .. } => {
+                match facts.requests.get(&returned.id) {
+                    Some(request) => self.check_outcome(request, &returned.outcome),
+                    None => Ok(()),
+                }
+            }
             _ => Ok(()),
         }
     }
 
-    fn on_reply(&mut self, _server: NodeId, request: &Request, response: &Arc<Response>) -> Checked {
+    fn on_reply(&mut self, _server: NodeId, request: &Request, response: &Arc<Response>) -> InvariantResult {
         self.check_answer(request, &response.result)
     }
 
-    fn after_step(&mut self, cluster: &dyn ClusterView, _facts: &Facts) -> Checked {
+    fn after_step(&mut self, cluster: &dyn ClusterView, _facts: &RunFacts) -> InvariantResult {
         self.check_store(cluster).map_err(|violated| violated.at(self.server))
     }
 
-    fn when_quiet(&self, _cluster: &dyn ClusterView, _facts: &Facts) -> Checked {
+    fn when_quiet(&self, _cluster: &dyn ClusterView, _facts: &RunFacts) -> InvariantResult {
         self.check_put_counts()
     }
 }
@@ -130,7 +134,7 @@ impl VersionedInvariants {
     }
 
     /// Records the version that a reply reveals, and checks that the server confirms only one put per version.
-    fn check_answer(&mut self, request: &Request, result: &KVSResponse) -> Checked {
+    fn check_answer(&mut self, request: &Request, result: &KVSResponse) -> InvariantResult {
         let Some(key) = request.op.key() else { return Ok(()) };
         match (&request.op, result) {
             (KVSOperation::PutIf(_, _, named), KVSResponse::PutAt(version)) => {
@@ -158,7 +162,7 @@ impl VersionedInvariants {
     }
 
     /// Counts the outcome that a client reports, and checks that only one put per version is reported as successful.
-    fn check_outcome(&mut self, request: &Request, outcome: &Outcome) -> Checked {
+    fn check_outcome(&mut self, request: &Request, outcome: &Outcome) -> InvariantResult {
         let KVSOperation::PutIf(key, _, named) = &request.op else { return Ok(()) };
         match outcome {
             // Skip keys for which this server has never confirmed a put: they may belong to another shard.
@@ -180,7 +184,7 @@ impl VersionedInvariants {
         Ok(())
     }
 
-    fn check_store(&mut self, cluster: &dyn ClusterView) -> Checked {
+    fn check_store(&mut self, cluster: &dyn ClusterView) -> InvariantResult {
         if cluster.is_up(self.server)
             && let Some(StorageRef::Versioned(store)) = cluster.server(self.server).map(Server::storage)
         {
@@ -215,7 +219,7 @@ impl VersionedInvariants {
     }
 
     /// Checks that the versions of each key count 1, 2, 3, ….
-    fn check_versions(&mut self, store: &VersionMap) -> Checked {
+    fn check_versions(&mut self, store: &VersionMap) -> InvariantResult {
         if *store == self.stored {
             return Ok(());
         }
@@ -245,7 +249,7 @@ impl VersionedInvariants {
 
     /// Checks that the state after a crash is the result of a prefix of the writes, which includes all that answers
     /// depend on.
-    fn check_recovery(&mut self, store: &VersionMap) -> Checked {
+    fn check_recovery(&mut self, store: &VersionMap) -> InvariantResult {
         let kept = if self.is_durable() { self.surviving_writes(store) } else { Some(0) };
         let Some(kept) = kept else {
             let what = format!(
@@ -279,7 +283,7 @@ impl VersionedInvariants {
 
     /// Checks that each key's version lies between the number of puts that certainly succeeded and the number that may
     /// have succeeded.
-    fn check_put_counts(&self) -> Checked {
+    fn check_put_counts(&self) -> InvariantResult {
         if self.has_forgotten() {
             return Ok(());
         }

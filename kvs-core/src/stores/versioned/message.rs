@@ -61,6 +61,6 @@ impl Payload for ClerkMessage {
 
 impl From<ClerkMessage> for Message {
     fn from(message: ClerkMessage) -> Self {
-        Self::of_library(message, |message| Label::lazy(message.into(), message).among(Self::common_kinds()))
+        Self::from_library(message, |message| Label::lazy(message.into(), message).among(Self::common_kinds()))
     }
 }

@@ -166,7 +166,7 @@ impl Axis {
     }
 
     /// Returns the time of the knot that is nearest to a position.
-    pub fn nearest(&self, position: f64) -> Time {
+    pub fn nearest_time(&self, position: f64) -> Time {
         let distance = |knot: &Knot| (knot.position - position).abs();
         self.knots.iter().min_by(|a, b| distance(a).total_cmp(&distance(b))).map_or(Time::ZERO, |knot| knot.stamp.time)
     }

@@ -7,7 +7,7 @@
 use kvs_process::process::NodeId;
 use kvs_process::status::ServerRole;
 
-use super::Tone;
+use super::CircleTone;
 use super::fields::{CELL_GAP, CardCell, CardField, FieldContent, card_fields};
 use crate::colors::hue_of_term;
 use crate::figure::RunView;
@@ -96,7 +96,7 @@ pub(super) fn draw_frame(run: RunView<'_>, canvas: &mut Canvas, node: NodeId, ar
     let is_culprit = run
         .options
         .circle
-        .is_some_and(|circle| circle.node == node && circle.tone == Tone::Bad && circle.at <= run.world.now());
+        .is_some_and(|circle| circle.node == node && circle.tone == CircleTone::Bad && circle.at <= run.world.now());
     let look = if is_culprit { "outline thick bad" } else { "outline muted" };
     canvas.rounded(look, area, CORNER_RADIUS);
 }

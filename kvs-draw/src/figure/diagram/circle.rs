@@ -23,9 +23,9 @@ pub struct Circle {
     /// The server that takes the step.
     pub node: NodeId,
     /// The label beside the circle, which says what the server does wrong.
-    pub words: Option<String>,
+    pub label: Option<String>,
     /// Why the step is circled.
-    pub tone: Tone,
+    pub tone: CircleTone,
 }
 
 impl Circle {
@@ -36,17 +36,17 @@ impl Circle {
 
     /// Whether this circle blames a failure on a step that `node` takes at `time`.
     pub(super) fn blames(&self, time: Time, node: NodeId) -> bool {
-        self.is_around(time, node) && self.tone == Tone::Bad
+        self.is_around(time, node) && self.tone == CircleTone::Bad
     }
 
     fn is_labeled_with(&self, event: &MarkEvent) -> bool {
-        self.words.as_deref() == Some(event.mark.0)
+        self.label.as_deref() == Some(event.mark.0)
     }
 }
 
 /// The meaning of a [`Circle`], which decides its color.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Tone {
+pub enum CircleTone {
     /// The run goes wrong here.
     Bad,
     /// A rule prevents the failure here.
@@ -55,7 +55,7 @@ pub enum Tone {
     Neutral,
 }
 
-impl Tone {
+impl CircleTone {
     fn look(self) -> &'static str {
         match self {
             Self::Bad => "stroke thick bad",
@@ -117,7 +117,7 @@ impl Diagram<'_> {
 
     /// Writes the circle's label above or below it.
     pub(super) fn label_circle(&self, canvas: &mut Canvas, center: Point) {
-        let Some(Circle { node, words: Some(text), .. }) = self.run.options.circle else { return };
+        let Some(Circle { node, label: Some(text), .. }) = self.run.options.circle else { return };
         canvas.describe(&format!("{} {text}", self.run.name(*node)));
 
         // On a narrow screen, the label would cover arrows.

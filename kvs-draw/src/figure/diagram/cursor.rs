@@ -25,18 +25,18 @@ const SQUARE_CORNER_RADIUS: f64 = 2.5;
 #[derive(Clone, Copy)]
 pub struct StepCursor<'a> {
     /// All stops, in order. A diagram in real time begins shortly before the first stop.
-    pub stops: &'a [Stop],
+    pub stops: &'a [CursorStop],
     /// The stop that the cursor points at.
-    pub chosen: Stop,
+    pub chosen: CursorStop,
     /// The stop to draw a circle around.
-    pub circled: Option<Stop>,
+    pub circled: Option<CursorStop>,
     /// The world after the chosen stop, which the servers' cards show. If None, no cards are drawn.
     pub world: Option<&'a World>,
 }
 
 /// A step at which the cursor can stop.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Stop {
+pub struct CursorStop {
     /// The time of the step.
     pub at: Time,
     /// The number of inputs applied by the end of the step. This orders steps that happen at the same time.
@@ -45,7 +45,7 @@ pub struct Stop {
     pub marked: Option<NodeId>,
 }
 
-impl Stop {
+impl CursorStop {
     pub(super) fn stamp(&self) -> Stamp {
         Stamp { time: self.at, inputs: self.inputs }
     }
@@ -53,7 +53,7 @@ impl Stop {
 
 impl Axis {
     /// Returns the position at which the cursor is drawn for a stop.
-    pub fn x_of_stop(&self, stop: &Stop) -> f64 {
+    pub fn position_of_stop(&self, stop: &CursorStop) -> f64 {
         self.position(stop.stamp())
     }
 }
@@ -113,7 +113,7 @@ impl Diagram<'_> {
         });
     }
 
-    fn mark_stop(&self, canvas: &mut Canvas, stop: &Stop) {
+    fn mark_stop(&self, canvas: &mut Canvas, stop: &CursorStop) {
         let Some(on_line) = stop.marked.and_then(|node| self.point_on_line(node, stop.stamp())) else { return };
 
         // The square goes beside the line, because the step may already have a sign on the line.

@@ -10,7 +10,7 @@ use kvs_process::message::{Message, Routine};
 use kvs_process::model::RequestId;
 use kvs_process::process::{Mark, NodeId};
 use kvs_process::store::ClusterConfig;
-use kvs_process::store::invariant::{Loss, Sequence};
+use kvs_process::store::invariant::{LossReason, Sequence};
 use kvs_process::time::Time;
 use kvs_sim::{Fate, Input, Operation, TraceEntry, TraceEvent};
 
@@ -39,7 +39,7 @@ impl<'a> Events<'a> {
 
         // Trace entries don't say how many inputs came before them, so count back from the current moment.
         let until_now = &trace[range.start..run.player.trace().len()];
-        let later_inputs = until_now.iter().filter(|entry| matches!(entry.what, TraceEvent::Did(_))).count();
+        let later_inputs = until_now.iter().filter(|entry| matches!(entry.event, TraceEvent::Input(_))).count();
         let inputs = run.player.inputs_done().saturating_sub(later_inputs);
 
         let mut events = Self::default();
@@ -89,7 +89,7 @@ pub(super) struct TracedFlight<'a> {
     pub(super) due: Time,
     /// When the message was delivered or lost.
     pub(super) ended: Option<Stamp>,
-    pub(super) loss: Option<Loss>,
+    pub(super) loss: Option<LossReason>,
     /// Whether the network created this message as a copy of another.
     pub(super) is_duplicate: bool,
     /// Whether the message changes its receiver's values or role, or causes the step that the debugger circles. Only
@@ -124,8 +124,8 @@ pub(super) struct MarkEvent {
 }
 
 /// Whether a mark only repeats what the messages in a figure already show.
-pub fn is_plain(config: &ClusterConfig, mark: Mark) -> bool {
-    [RETRIED, REDIRECTED].contains(&mark) || config.protocol.vocabulary().plain_marks.contains(&mark)
+pub fn is_plain_mark(config: &ClusterConfig, mark: Mark) -> bool {
+    [RETRIED, REDIRECTED].contains(&mark) || config.protocol.vocabulary().redundant_marks.contains(&mark)
 }
 
 /// A timer that has fired.
@@ -158,8 +158,8 @@ enum StepTrigger {
 impl<'a> EventCollector<'a> {
     fn read(&mut self, entry: &'a TraceEntry) {
         self.now.time = entry.time;
-        match &entry.what {
-            TraceEvent::Did(input) => {
+        match &entry.event {
+            TraceEvent::Input(input) => {
                 self.now.inputs += 1;
                 self.trigger = match input {
                     Input::Message { fate: Fate::Duplicate, .. } => StepTrigger::Duplication,
@@ -195,11 +195,15 @@ impl<'a> EventCollector<'a> {
                 } else {
                     // A message on a cut link is lost at once, without a `Sent` entry.
                     let flight = self.new_flight(*id, *from, *to, message, entry.time);
-                    self.events.flights.push(TracedFlight { ended: Some(self.now), loss: Some(Loss::Cut), ..flight });
+                    self.events.flights.push(TracedFlight {
+                        ended: Some(self.now),
+                        loss: Some(LossReason::Cut),
+                        ..flight
+                    });
                 }
             }
-            TraceEvent::Told { message: Message::Called(request), .. } => self.begin_bar(request.id),
-            TraceEvent::Told { message: Message::Returned(returned), .. } => self.end_bar(returned.id),
+            TraceEvent::ToOutside { message: Message::Called(request), .. } => self.begin_bar(request.id),
+            TraceEvent::ToOutside { message: Message::Returned(returned), .. } => self.end_bar(returned.id),
             TraceEvent::Marked { node, mark, .. } => self.add_mark(*node, *mark),
             _ => {}
         }
@@ -247,7 +251,7 @@ impl<'a> EventCollector<'a> {
     }
 
     fn add_mark(&mut self, node: NodeId, mark: Mark) {
-        if is_plain(self.run.config, mark) || self.run.hides(node) {
+        if is_plain_mark(self.run.config, mark) || self.run.hides(node) {
             return;
         }
 

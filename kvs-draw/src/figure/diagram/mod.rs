@@ -28,10 +28,10 @@ mod words;
 use kvs_process::process::NodeId;
 
 pub use self::axis::Axis;
-pub use self::circle::{Circle, Tone};
-pub use self::cursor::{StepCursor, Stop, draw_margins};
+pub use self::circle::{Circle, CircleTone};
+pub use self::cursor::{CursorStop, StepCursor, draw_margins};
 use self::events::TracedFlight;
-pub use self::events::is_plain;
+pub use self::events::is_plain_mark;
 pub use self::moves::{Controls, MoveOptions, TurnedPages};
 use super::RunView;
 use super::canvas::{Canvas, END, LINE, MARGIN, MIDDLE, START, text_width};

@@ -4,7 +4,7 @@
 //! affected request also gets a verdict that says what is wrong. All lengths are in pixels.
 
 use super::events::OperationBar;
-use super::{Diagram, HALF_STRIP, LABEL_OFFSET, Tone};
+use super::{CircleTone, Diagram, HALF_STRIP, LABEL_OFFSET};
 use crate::figure::canvas::{Canvas, END, LINE, MARGIN, MIDDLE, START, text_width};
 use crate::figure::labels::spot;
 use crate::figure::{OutcomeLabel, culprit};
@@ -48,7 +48,8 @@ impl Diagram<'_> {
 
         // Some stores allow stale reads, so a diagram of moves shows a reply as wrong only if it circles a failure.
         let options = self.run.options;
-        let may_be_wrong = options.moves.is_none() || options.circle.is_some_and(|circle| circle.tone == Tone::Bad);
+        let may_be_wrong =
+            options.moves.is_none() || options.circle.is_some_and(|circle| circle.tone == CircleTone::Bad);
         if may_be_wrong && culprit::is_wrong(self.run, bar.number) {
             OutcomeLabel { tone: "bad", ..label }
         } else {

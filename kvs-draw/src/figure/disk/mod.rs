@@ -68,7 +68,7 @@ struct RecentCrash {
 }
 
 fn recent_crash(run: RunView<'_>) -> Option<RecentCrash> {
-    run.player.trace().iter().rev().take(CRASH_AGE_MAX).find_map(|entry| match entry.what {
+    run.player.trace().iter().rev().take(CRASH_AGE_MAX).find_map(|entry| match entry.event {
         TraceEvent::Crashed { node } => Some(RecentCrash { node, world_before: run.player.before_last_crash(node)? }),
         _ => None,
     })
@@ -104,7 +104,7 @@ fn draw_memory(
     let area = painter.measure(canvas, REQUEST_HEIGHT, &rows);
     canvas.rounded("outline muted", area, CORNER_RADIUS);
     // A storage engine may keep some of its values only on disk, so "memory" would be the wrong title.
-    let place = if run.config.takes(OperationKind::ConditionalPut) { "engine" } else { "memory" };
+    let place = if run.config.supports(OperationKind::ConditionalPut) { "engine" } else { "memory" };
     painter.draw_contents(canvas, area, &format!("{}'s {place}", run.name(node)), &rows);
 
     if crash.is_some() {

@@ -298,7 +298,7 @@ fn is_clock_behind(faults: &[FaultSpan<'_>], client: NodeId) -> bool {
 /// Returns the sentence below the figure. It names the anomaly rather than the isolation level that forbids it, because
 /// the store may never have claimed that level.
 fn verdict(run: RunView<'_>, anomaly: &Anomaly) -> String {
-    let contradiction = run.player.run().map(|whole| Contradiction::of(&whole, anomaly));
+    let contradiction = run.player.checked_run().map(|whole| Contradiction::find(&whole, anomaly));
     let Some(Contradiction::NotIsolated { phenomenon, .. }) = contradiction else { return "Not isolated".into() };
     let title = phenomenon.title();
     let name = title.split_once(" (").map_or(title, |(name, _code)| name);

@@ -8,7 +8,7 @@ use kvs_process::message::Message;
 use kvs_process::model::transaction::{
     Mutation, ShardAction, ShardCommand, Timestamp, TransactionOp, TransactionReply,
 };
-use kvs_process::model::{KVSOperation, KVSResponse, Key, Outcome, Request, Response, ShownValues};
+use kvs_process::model::{DisplayValues, KVSOperation, KVSResponse, Key, Outcome, Request, Response};
 use kvs_process::process::NodeId;
 use kvs_sim::{Input, Links, Operation, TraceEvent};
 
@@ -22,7 +22,7 @@ pub(super) fn latest_steps(run: RunView<'_>) -> Vec<LaneStep<'_>> {
     let trace = run.player.trace();
     let mut collector = StepCollector::default();
     for entry in &trace[trace.len().saturating_sub(ENTRIES_MAX)..] {
-        collector.read(run, &entry.what);
+        collector.read(run, &entry.event);
     }
     collector.steps.retain(|step| !run.hides(step.client));
     collector.steps
@@ -127,20 +127,20 @@ impl<'a> StepCollector<'a> {
         match event {
             TraceEvent::Sent { message: Message::Request(request), .. } => self.pending.push(request),
             TraceEvent::Sent { message: Message::Response(response), .. } => self.on_response(run, response),
-            TraceEvent::Told { node, message: Message::Called(request) } => {
+            TraceEvent::ToOutside { node, message: Message::Called(request) } => {
                 // An operation normally becomes a step when it returns. Its call is only shown while it is pending.
                 let last = run.player.last_operation_of(*node);
                 if last.is_some_and(|last| last.id == request.id && run.outcome(last).is_none()) {
                     self.add_wait(*node, request.op.to_string(), "waits…");
                 }
             }
-            TraceEvent::Told { message: Message::Returned(returned), .. } => {
+            TraceEvent::ToOutside { message: Message::Returned(returned), .. } => {
                 let mut recent = run.player.history().numbered().rev().take(SEARCH_LIMIT);
                 if let Some((number, operation)) = recent.find(|(_, operation)| operation.id == returned.id) {
                     self.on_return(run, number, operation, &returned.outcome);
                 }
             }
-            TraceEvent::Did(Input::Cut(Links::Between(groups))) => {
+            TraceEvent::Input(Input::Cut(Links::Between(groups))) => {
                 for group in groups {
                     if let [node] = group[..]
                         && !run.config.is_server(node)
@@ -200,7 +200,7 @@ impl<'a> StepCollector<'a> {
                     Some(KVSResponse::GetAt(found)) => Some(found.version.number),
                     _ => values.is_empty().then_some(0),
                 };
-                let value = if values.is_empty() { result } else { ShownValues(values).to_string() };
+                let value = if values.is_empty() { result } else { DisplayValues(values).to_string() };
                 self.add(client, LaneStepKind::Read { key, version }, StepLabel::plain(format!("read {key}"), value));
                 if is_standalone {
                     self.add(client, LaneStepKind::End { committed_at: None }, StepLabel::default());

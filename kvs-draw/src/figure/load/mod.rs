@@ -22,7 +22,7 @@ use self::rates::RateChart;
 use self::servers::QueueRow;
 use super::canvas::{Canvas, MARGIN, text_width};
 use super::faults::recent_faults;
-use super::{RunView, count};
+use super::{RunView, floor_to_usize};
 use crate::geometry::{Point, point};
 use crate::player::LoadSample;
 
@@ -187,7 +187,7 @@ fn percent_of_second(us: f64) -> usize {
 }
 
 fn rounded(number: f64) -> usize {
-    count(number + 0.5)
+    floor_to_usize(number + 0.5)
 }
 
 /// Fills the area between a curve and the horizontal line at `bottom`.

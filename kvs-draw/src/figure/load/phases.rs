@@ -8,7 +8,7 @@ use kvs_sim::Input;
 use super::{LoadFigure, rate, rounded};
 use crate::figure::canvas::{Canvas, LINE, MARGIN, MIDDLE};
 use crate::figure::labels::spot;
-use crate::figure::{RunView, duration};
+use crate::figure::{RunView, format_duration};
 use crate::geometry::point;
 use crate::player::{LoadSample, SAMPLE_INTERVAL_US};
 
@@ -87,7 +87,7 @@ impl LoadPhase<'_> {
         canvas.line("stroke rule", &[point(left, figure.rows_top), point(left, figure.rows_bottom())]);
 
         let below_chart = spot(right, figure.chart_bottom + TIME_LABEL_OFFSET, MIDDLE);
-        canvas.label("muted", &duration(self.last.time.as_us()), &[below_chart]);
+        canvas.label("muted", &format_duration(self.last.time.as_us()), &[below_chart]);
 
         let center_x = (left + right) / 2.0;
         match self.traffic {
@@ -109,7 +109,11 @@ impl LoadPhase<'_> {
 
         let has_details = width > DETAILS_WIDTH;
         if has_details && let Some(latency_us) = self.mean_latency_us(run) {
-            canvas.label("", &format!("replies take {}", duration(latency_us)), &[spot(x, LATENCY_LINE_Y, MIDDLE)]);
+            canvas.label(
+                "",
+                &format!("replies take {}", format_duration(latency_us)),
+                &[spot(x, LATENCY_LINE_Y, MIDDLE)],
+            );
         }
 
         let percent = self.answered_percent();

@@ -158,7 +158,7 @@ impl<'a> RateChart<'a> {
         let y = self.y_of(capacity as f64);
         canvas.line("stroke dashed", &[point(left, y), point(right, y)]);
 
-        let subject = if self.figure.run.config.asked_ids().count() == 1 { "the server" } else { "all servers" };
+        let subject = if self.figure.run.config.entry_points().count() == 1 { "the server" } else { "all servers" };
         let above = y - CAPACITY_LABEL_RISE;
         let spots = [
             spot(left + MARGIN, above, START),
@@ -199,7 +199,7 @@ fn capacity(config: &ClusterConfig) -> Option<u64> {
     if config.is_ordered() || is_replicated {
         return None;
     }
-    let servers = config.asked_ids().count() as u64;
+    let servers = config.entry_points().count() as u64;
     let capacity = (servers * US_PER_SECOND).checked_div(config.load.request_time.as_us())?;
     (capacity > 0).then_some(capacity)
 }

@@ -168,7 +168,8 @@ impl<'a> QueueRow<'a> {
 
     fn owns_popular_key(&self) -> bool {
         let config = self.figure.run.config;
-        config.sharding.is_some() && Key::new(POPULAR_KEY).is_ok_and(|key| config.first_map().owns(self.node, &key))
+        config.sharding.is_some()
+            && Key::new(POPULAR_KEY).is_ok_and(|key| config.initial_shard_map().owns(self.node, &key))
     }
 
     fn load(&self, sample: &LoadSample) -> ServerLoad {

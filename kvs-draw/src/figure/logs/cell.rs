@@ -9,7 +9,7 @@ use kvs_process::status::{LogEntry, Term};
 use super::server_log::{ServerLog, is_committed};
 use crate::colors::hue_of_term;
 use crate::figure::canvas::{BOX_PADDING, Canvas, LINE, text_width};
-use crate::figure::{RunView, count};
+use crate::figure::{RunView, floor_to_usize};
 use crate::geometry::{Point, point};
 
 /// A cell must be higher than this to have a badge.
@@ -38,7 +38,7 @@ pub(super) fn draw(run: RunView<'_>, canvas: &mut Canvas, log: &ServerLog<'_>, i
         canvas.rect("stroke dashed rule", top_left, size);
         Vec::new()
     };
-    lines.truncate(count(size.y / LINE).max(1));
+    lines.truncate(floor_to_usize(size.y / LINE).max(1));
 
     // Center the lines vertically, counting the badge as one more line.
     let badge = if size.y > TWO_LINES_HEIGHT { replaced } else { None };

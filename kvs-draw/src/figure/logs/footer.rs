@@ -59,17 +59,17 @@ impl<'a> ColumnFooter<'a> {
         let CopyTally { copies, voters, status } = CopyTally::new(logs, entry);
 
         let is_next_committed = logs.iter().any(|log| log.entry(self.index + 1).is_some_and(is_committed));
-        if status == CommitStatus::Committed && !is_next_committed {
+        if status == EntryVerdict::Committed && !is_next_committed {
             self.outline_copies(canvas, entry);
         }
 
         let (look, verdict) = match status {
-            CommitStatus::Pending => ("muted", "not yet"),
+            EntryVerdict::Pending => ("muted", "not yet"),
             // The color shows which of the competing entries is being counted.
-            CommitStatus::Contested => (entry_hue(self.figure.run, entry), "not yet"),
-            CommitStatus::Committed => ("good", "committed"),
-            CommitStatus::Disputed => ("bad", "disputed"),
-            CommitStatus::Overwritten => ("bad", "overwritten"),
+            EntryVerdict::Contested => (entry_hue(self.figure.run, entry), "not yet"),
+            EntryVerdict::Committed => ("good", "committed"),
+            EntryVerdict::Disputed => ("bad", "disputed"),
+            EntryVerdict::Overwritten => ("bad", "overwritten"),
         };
         if canvas.is_narrow() || self.grid.column_width < ONE_LINE_WIDTH {
             self.write_line(canvas, look, &format!("{copies} of {voters}"));
@@ -116,11 +116,11 @@ impl<'a> ColumnFooter<'a> {
 struct CopyTally {
     copies: usize,
     voters: usize,
-    status: CommitStatus,
+    status: EntryVerdict,
 }
 
 #[derive(Clone, Copy, PartialEq)]
-enum CommitStatus {
+enum EntryVerdict {
     /// No server knows the entry to be committed.
     Pending,
     /// The entry is not committed, and some server has a different one.
@@ -144,13 +144,13 @@ impl CopyTally {
             logs.iter().filter_map(|log| log.replaced_entry(entry.index)).any(|old| old.is_copy_of(entry));
 
         let status = if !is_committed(entry) {
-            if has_rival { CommitStatus::Contested } else { CommitStatus::Pending }
+            if has_rival { EntryVerdict::Contested } else { EntryVerdict::Pending }
         } else if is_outnumbered && was_replaced {
-            CommitStatus::Overwritten
+            EntryVerdict::Overwritten
         } else if is_outnumbered || rivals().any(is_committed) {
-            CommitStatus::Disputed
+            EntryVerdict::Disputed
         } else {
-            CommitStatus::Committed
+            EntryVerdict::Committed
         };
         Self { copies, voters, status }
     }

@@ -19,7 +19,7 @@ use self::footer::ColumnFooter;
 use self::server_log::{ServerLog, logs_of_active_group};
 use super::canvas::{Canvas, END, LINE, MARGIN, MIDDLE, START};
 use super::labels::spot;
-use super::{RunView, count};
+use super::{RunView, floor_to_usize};
 use crate::geometry::point;
 
 const HEADING_WIDTH: f64 = 132.0;
@@ -59,7 +59,7 @@ pub(super) fn draw(run: RunView<'_>, canvas: &mut Canvas) -> f64 {
     }
 
     let usual_width = if canvas.is_narrow() { NARROW_COLUMN_WIDTH } else { COLUMN_WIDTH };
-    let mut columns = count((canvas.width - figure.left) / usual_width).min(COLUMNS_MAX) as u64;
+    let mut columns = floor_to_usize((canvas.width - figure.left) / usual_width).min(COLUMNS_MAX) as u64;
 
     // Try to show the whole logs in an exported file. Do the same if no-ops are hidden: then the subject is the terms.
     let range = figure.index_range();

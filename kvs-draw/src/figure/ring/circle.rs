@@ -9,7 +9,7 @@ use super::{RingFigure, draw_dots};
 use crate::figure::canvas::{Canvas, MIDDLE, extend_path};
 use crate::figure::labels::Spot;
 use crate::geometry::{Point, point};
-use crate::keyspace::{Keyspace, RingArc, standing_by};
+use crate::keyspace::{Keyspace, RingArc, spare_servers};
 use crate::markup::number;
 
 /// With more arcs than this, their tokens are not drawn.
@@ -43,7 +43,7 @@ const HINT_OFFSET: Point = point(0.0, 32.0);
 
 /// Whether the ring is sparse enough to show the names of its tokens or of its keys.
 pub(super) fn has_labels(keyspace: &Keyspace) -> bool {
-    keyspace.arcs.len() <= TOKENS_MAX || keyspace.dots.len() <= NAMED_KEYS_MAX
+    keyspace.arcs.len() <= TOKENS_MAX || keyspace.keys.len() <= NAMED_KEYS_MAX
 }
 
 pub(super) struct RingCircle<'a> {
@@ -68,8 +68,8 @@ impl<'a> RingCircle<'a> {
         if self.keyspace.arcs.len() <= TOKENS_MAX {
             self.draw_tokens(canvas);
         }
-        if self.keyspace.dots.len() <= NAMED_KEYS_MAX {
-            for dot in &self.keyspace.dots {
+        if self.keyspace.keys.len() <= NAMED_KEYS_MAX {
+            for dot in &self.keyspace.keys {
                 let at = self.inside_ring(dot.at, KEY_NAME_INSET);
                 canvas.label("", dot.key.as_str(), &[Spot { at, anchor: MIDDLE }]);
             }
@@ -94,7 +94,7 @@ impl<'a> RingCircle<'a> {
     }
 
     fn draw_keys(&self, canvas: &mut Canvas, shard: usize, hue: &str) {
-        let is_crowded = self.keyspace.dots.len() > LARGE_DOTS_MAX;
+        let is_crowded = self.keyspace.keys.len() > LARGE_DOTS_MAX;
         let diameter = if is_crowded { SMALL_DOT_DIAMETER } else { LARGE_DOT_DIAMETER };
         let insets = if is_crowded { SMALL_DOT_INSETS } else { LARGE_DOT_INSETS };
 
@@ -103,7 +103,7 @@ impl<'a> RingCircle<'a> {
             let fade = if !has_moved && self.keyspace.moved > 0 { "ahead" } else { "" };
             let mut centers = self
                 .keyspace
-                .dots
+                .keys
                 .iter()
                 .zip(insets.iter().cycle())
                 .filter(|(key, _)| key.shard == shard && key.has_moved == has_moved)
@@ -138,8 +138,8 @@ impl<'a> RingCircle<'a> {
 
     /// Draws the first spare shard inside the ring, if the reader may add it by dragging it onto the ring.
     fn draw_spare(&self, canvas: &mut Canvas) {
-        let Some((right, down)) = self.figure.run.options.spare else { return };
-        let Some((name, servers)) = standing_by(self.figure.run.player).into_iter().next() else { return };
+        let Some((right, down)) = self.figure.run.options.spare_drag else { return };
+        let Some((name, servers)) = spare_servers(self.figure.run.player).into_iter().next() else { return };
 
         let is_center_free = self.keyspace.moved == 0;
         let home = self.center + if is_center_free { SPARE_OFFSET } else { DISPLACED_SPARE_OFFSET };

@@ -100,7 +100,7 @@ impl<'a> RingFigure<'a> {
         let rows = ShardRows::new(self, left, canvas.width, room_for_rows);
         let mut bottom = rows.draw(canvas, top + TITLE_HEIGHT);
         if let Some(previous_view) = self.previous_view
-            && !self.keyspace.dots.is_empty()
+            && !self.keyspace.keys.is_empty()
         {
             bottom = self.draw_comparison(canvas, previous_view, point(left, bottom));
         }
@@ -118,7 +118,7 @@ impl<'a> RingFigure<'a> {
     /// Shows how many keys the last change moved, and how many it would have moved if the store placed its keys the
     /// other way. Returns the bottom edge.
     fn draw_comparison(&self, canvas: &mut Canvas, previous_view: &Arc<ShardView>, top_left: Point) -> f64 {
-        let keys = &self.keyspace.dots;
+        let keys = &self.keyspace.keys;
         let moved = self.keyspace.moved as usize;
         let actual = if self.has_ring() { "On the ring" } else { "With hash mod n" };
         let label = format!("{actual}, {moved} of {} keys move", keys.len());
@@ -126,7 +126,7 @@ impl<'a> RingFigure<'a> {
 
         let other_placement = if self.has_ring() { Placement::Modulo } else { Placement::Ring(RingOptions::default()) };
         let old_map = ShardMap::new(other_placement, previous_view.clone());
-        let new_map = old_map.of(self.view.clone());
+        let new_map = old_map.with_view(self.view.clone());
         let would_move =
             keys.iter().filter(|dot| old_map.shard_of(&dot.key).name != new_map.shard_of(&dot.key).name).count();
         let alternative = if self.has_ring() { "With hash mod n" } else { "On a ring" };
@@ -141,7 +141,7 @@ impl<'a> RingFigure<'a> {
 
         let corner = top_left + point(0.0, BAR_OFFSET);
         let full_width = canvas.width - top_left.x - MARGIN;
-        let moved_width = full_width * moved as f64 / self.keyspace.dots.len() as f64;
+        let moved_width = full_width * moved as f64 / self.keyspace.keys.len() as f64;
         canvas.rect("solid rule", corner, point(full_width, BAR_THICKNESS));
         canvas.rect(&format!("solid {look}"), corner, point(moved_width, BAR_THICKNESS));
         top_left.y + BAR_ROW_HEIGHT

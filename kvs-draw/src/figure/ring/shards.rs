@@ -9,7 +9,7 @@ use kvs_process::routing::view::Shard;
 
 use super::{RingFigure, draw_dots};
 use crate::figure::canvas::{Canvas, END, LINE, START};
-use crate::figure::count;
+use crate::figure::floor_to_usize;
 use crate::geometry::{Point, point};
 use crate::keyspace::ShardShare;
 
@@ -55,7 +55,7 @@ impl<'a> ShardRows<'a> {
         let most_keys = figure.keyspace.shards.iter().map(|share| share.keys as usize).max().unwrap_or(0).max(1);
         let area_per_dot = grid_width * grid_height / most_keys as f64 * GRID_COVERAGE;
         let ideal_spacing = area_per_dot.sqrt().clamp(DOT_SPACING_MIN, DOT_SPACING_MAX);
-        let dots_per_column = count(grid_height / ideal_spacing).min(most_keys / GRID_COLUMNS_MIN).max(1);
+        let dots_per_column = floor_to_usize(grid_height / ideal_spacing).min(most_keys / GRID_COLUMNS_MIN).max(1);
         let columns = most_keys.div_ceil(dots_per_column);
         let dot_spacing = ideal_spacing.min(grid_width / columns as f64);
 
@@ -100,7 +100,7 @@ impl<'a> ShardRows<'a> {
 
     /// Draws the keys that stayed with a shard, and then those from each previous owner. Returns the number of dots.
     fn draw_keys(&self, canvas: &mut Canvas, shard: usize, hue: &str, y: f64) -> usize {
-        let keys = self.figure.keyspace.dots.iter().filter(|key| key.shard == shard);
+        let keys = self.figure.keyspace.keys.iter().filter(|key| key.shard == shard);
         let stayed = keys.clone().filter(|key| !key.has_moved).count();
         let fade = if self.figure.previous_view.is_some() { "ahead" } else { "" };
         self.fill_grid(canvas, &format!("{hue} {fade}"), 0..stayed, y);
@@ -124,7 +124,7 @@ impl<'a> ShardRows<'a> {
             let line = (cell % self.dots_per_column) as f64;
             point(self.grid_left + self.dot_spacing * (column + 0.5), y + self.dot_spacing * (line - middle_line))
         });
-        let diameter = count(self.dot_spacing * DOT_SCALE).max(1);
+        let diameter = floor_to_usize(self.dot_spacing * DOT_SCALE).max(1);
         draw_dots(canvas, look, diameter as u64, &mut centers);
     }
 

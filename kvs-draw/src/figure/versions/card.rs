@@ -9,7 +9,7 @@ use kvs_process::time::Time;
 use super::VersionsFigure;
 use super::history::{VersionCard, writes_at};
 use crate::figure::canvas::{BOX_PADDING, Canvas, LINE, MIDDLE};
-use crate::figure::{OutcomeLabel, SEARCH_LIMIT, duration};
+use crate::figure::{OutcomeLabel, SEARCH_LIMIT, format_duration};
 use crate::geometry::{Point, point};
 
 /// Where the upper of two lines of text goes, relative to their middle.
@@ -174,7 +174,7 @@ impl VersionsFigure<'_> {
 fn draw_timestamp(canvas: &mut Canvas, timestamp: Time, left_middle: Point, width: f64) {
     let middle = point(left_middle.x + width / 2.0 - TIMESTAMP_INSET, left_middle.y);
     canvas.text_in("muted", middle + UPPER_LINE, width - 2.0 * TIMESTAMP_INSET, "stamp");
-    canvas.text_in("", middle + LOWER_LINE, width - BOX_PADDING, &duration(timestamp.as_us()));
+    canvas.text_in("", middle + LOWER_LINE, width - BOX_PADDING, &format_duration(timestamp.as_us()));
 }
 
 /// Abbreviates a server's name to one character: the last one for names like `S1` or `Sx`, and otherwise the first.

@@ -15,7 +15,7 @@ pub(super) use self::history::{latest_key, writes_at};
 use super::canvas::{Canvas, LINE, MARGIN, MIDDLE, START, text_width};
 use super::faults::{FaultSpan, FaultTarget, recent_faults};
 use super::labels::spot;
-use super::{RunView, count};
+use super::{RunView, floor_to_usize};
 use crate::geometry::{Point, point};
 use crate::player::StoredValue;
 
@@ -94,11 +94,11 @@ struct VersionsFigure<'a> {
 
 impl<'a> VersionsFigure<'a> {
     fn new(run: RunView<'a>, canvas: &Canvas, key: &'a str, cards: Vec<VersionCard<'a>>) -> Self {
-        let shard = cards.last().and_then(|card| run.config.home(card.node));
+        let shard = cards.last().and_then(|card| run.config.home_shard(card.node));
         let replicas: Vec<NodeId> = run
             .config
             .server_ids()
-            .filter(|&node| run.config.home(node) == shard && run.config.takes_requests(node) && !run.hides(node))
+            .filter(|&node| run.config.home_shard(node) == shard && run.config.takes_requests(node) && !run.hides(node))
             .take(ROWS_MAX)
             .collect();
         let name_widths = replicas.iter().map(|node| text_width("strong", run.name(*node)));
@@ -111,7 +111,7 @@ impl<'a> VersionsFigure<'a> {
             COLUMN_WIDTH_MIN + metadata.width(replicas.len())
         };
         let columns = cards.iter().map(|card| card.column + 1).max().unwrap_or(1);
-        let visible_columns = count((canvas.width - left) / width_min).clamp(1, columns.max(COLUMNS_MIN));
+        let visible_columns = floor_to_usize((canvas.width - left) / width_min).clamp(1, columns.max(COLUMNS_MIN));
         let first_column = columns.saturating_sub(visible_columns);
         let column_width = (canvas.width - left) / visible_columns as f64;
         let column_gap = (column_width - width_min).clamp(COLUMN_GAP_MIN, COLUMN_GAP_MAX);

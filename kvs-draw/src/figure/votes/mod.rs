@@ -13,7 +13,7 @@ use kvs_process::store::Role;
 use self::column::RoundColumn;
 use self::rounds::{VoteRound, latest_rounds};
 use super::canvas::{Canvas, MARGIN, START, text_width};
-use super::{Figure, RunView, count, culprit};
+use super::{Figure, RunView, culprit, floor_to_usize};
 use crate::geometry::point;
 
 /// An exported file shows up to this many rounds, even if they don't fit side by side.
@@ -83,7 +83,7 @@ impl<'a> VotesFigure<'a> {
         let left = names_width(run, canvas, run.config.server_ids().filter(is_voter));
 
         let width_min = if canvas.is_narrow() { NARROW_COLUMN_WIDTH_MIN } else { COLUMN_WIDTH_MIN };
-        let columns_max = count((canvas.width - left) / width_min).max(1);
+        let columns_max = floor_to_usize((canvas.width - left) / width_min).max(1);
         let rounds_max = if run.options.is_file { columns_max.max(ROUNDS_IN_FILE) } else { columns_max };
         let mut rounds = latest_rounds(run.player.trace(), ROUNDS_READ_PER_SHOWN * rounds_max);
 

@@ -7,7 +7,7 @@
 use kvs_process::message::{RoundId, RoundStep};
 use kvs_process::process::NodeId;
 use kvs_process::status::Ballot;
-use kvs_process::store::invariant::Loss;
+use kvs_process::store::invariant::LossReason;
 use kvs_sim::{TraceEntry, TraceEvent};
 
 /// How many of the latest trace entries are read.
@@ -18,7 +18,7 @@ pub(super) fn latest_rounds(trace: &[TraceEntry], limit: usize) -> Vec<VoteRound
     let mut collector = RoundCollector { rounds: Vec::new(), limit };
     let recent = &trace[trace.len().saturating_sub(ENTRIES_MAX)..];
     for (position, entry) in recent.iter().enumerate() {
-        collector.read(position, &entry.what);
+        collector.read(position, &entry.event);
     }
     let mut rounds = collector.rounds;
 
@@ -173,7 +173,7 @@ impl RoundCollector {
                     None => self.open(VoteRound::new(from, id, step, position)),
                 };
                 let vote = match event {
-                    TraceEvent::Lost { why: Loss::Cut, .. } => Vote::Lost("cut off"),
+                    TraceEvent::Lost { why: LossReason::Cut, .. } => Vote::Lost("cut off"),
                     TraceEvent::Lost { .. } => Vote::Lost("lost"),
                     _ => Vote::Pending,
                 };

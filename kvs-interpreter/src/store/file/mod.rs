@@ -21,7 +21,7 @@ pub(super) use self::label::{FilePayload, PayloadKind};
 pub(super) use self::protocol::compose;
 pub(super) use self::status::FileState;
 use crate::check::TypeChecker;
-use crate::error::{Position, Result, Trap, TrapResult};
+use crate::error::{Result, SourcePosition, Trap, TrapResult};
 use crate::fuel::Fuel;
 use crate::layout::Layout;
 use crate::machine::{self, NoHost};
@@ -59,7 +59,7 @@ impl FileHooks {
     /// Checks that a file has what a store needs, and nothing that the interpreter would skip.
     pub(super) fn expect_store(file: &File, text: &str) -> Result<()> {
         if !file.implements("Process") {
-            return Err(Position::START.error("a store needs an `impl Process` for the state of its servers"));
+            return Err(SourcePosition::START.error("a store needs an `impl Process` for the state of its servers"));
         }
         find_server_function(file)?;
         File::expect_imports(text)?;
@@ -94,7 +94,7 @@ impl FileHooks {
 
 fn find_server_function(file: &File) -> Result<&Function> {
     file.server().ok_or_else(|| {
-        Position::START.error(
+        SourcePosition::START.error(
             "a store needs a function `server` that says what it guarantees, such as `pub fn server() -> \
              Servers<Server> { Servers::new(3).claiming(Claim::new(Guarantee::Linearizability, &[Fault::Wipe])) }`",
         )
@@ -106,7 +106,7 @@ struct EntryPoint {
     function: FunctionId,
     result: Layout,
     /// The position of the wrapped function. Errors without a position of their own are reported here.
-    at: Position,
+    at: SourcePosition,
 }
 
 impl EntryPoint {

@@ -16,7 +16,7 @@ use kvs_process::options::{OptionSpec, OptionValue, Options};
 use kvs_process::process::{NodeId, Server};
 use kvs_process::routing::RoutingOptions;
 use kvs_process::store::invariant::{
-    Checked, ClusterView, ConsensusInvariants, Facts, Invariant, InvariantList, violated,
+    ClusterView, ConsensusInvariants, Invariant, InvariantList, InvariantResult, RunFacts, violated,
 };
 use kvs_process::store::{
     AnyProtocol, Claim, ClusterConfig, Fault, Guarantee, OptionError, PartNames, Store, StoreInfo, StoreProtocol,
@@ -209,7 +209,7 @@ impl fmt::Debug for FileProtocol {
 struct FileInvariants(Range<u32>);
 
 impl Invariant for FileInvariants {
-    fn after_step(&mut self, cluster: &dyn ClusterView, _: &Facts) -> Checked {
+    fn after_step(&mut self, cluster: &dyn ClusterView, _: &RunFacts) -> InvariantResult {
         match run_check::<(String, String)>(|hooks| &hooks.invariant, self.0.clone().map(NodeId), cluster) {
             Ok(None) => Ok(()),
             Ok(Some((name, why))) => broken_invariant(intern(&name).unwrap_or(ERROR), &shortened(&why, TEXT_MAX)),

@@ -252,7 +252,7 @@ struct StatusHead {
 }
 
 #[derive(Deserialize)]
-enum LogCommand {
+enum ReportedCommand {
     Nothing,
     Request(RequestId, KVSOperation),
     Custom(String),
@@ -260,16 +260,16 @@ enum LogCommand {
 
 #[derive(Deserialize)]
 struct LibraryLogEntry {
-    command: LogCommand,
+    command: ReportedCommand,
     term: Option<Term>,
 }
 
 impl From<LibraryLogEntry> for LogEntry {
     fn from(LibraryLogEntry { command, term }: LibraryLogEntry) -> Self {
         let entry = match command {
-            LogCommand::Nothing => Self::no_op(),
-            LogCommand::Request(id, op) => Self::of(id, op),
-            LogCommand::Custom(text) => Self::custom(&format_args!("{text}")),
+            ReportedCommand::Nothing => Self::no_op(),
+            ReportedCommand::Request(id, op) => Self::of(id, op),
+            ReportedCommand::Custom(text) => Self::custom(&format_args!("{text}")),
         };
         Self { term, ..entry }
     }

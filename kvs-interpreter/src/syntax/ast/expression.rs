@@ -8,9 +8,9 @@ use alloc::vec::Vec;
 use core::ops::{Range, RangeInclusive};
 
 use super::{Mutability, Path, PathRoot, PathSegment, SyntaxNode, Type};
-use crate::error::Position;
+use crate::error::SourcePosition;
 use crate::integer::Integer;
-use crate::operator::{Arithmetic, Comparison};
+use crate::operator::{Arithmetic, ComparisonOp};
 
 pub(crate) type Expr = SyntaxNode<ExprKind>;
 
@@ -66,7 +66,7 @@ pub(crate) enum ExprKind {
 #[derive(Clone, Copy)]
 pub(crate) enum Operator {
     Arithmetic(Arithmetic),
-    Compare(Comparison),
+    Compare(ComparisonOp),
     And,
     Or,
     Assign,
@@ -107,21 +107,21 @@ pub(crate) enum Statement {
 
 /// Constructors for the code that the parser generates when it expands macros and desugars syntax.
 impl Expr {
-    pub(crate) fn unit(at: Position) -> Self {
+    pub(crate) fn unit(at: SourcePosition) -> Self {
         Self::new(at, ExprKind::Tuple(Vec::new()))
     }
 
     /// Returns a path to an item of the interpreter's library.
-    pub(crate) fn library(at: Position, name: &str) -> Self {
+    pub(crate) fn library(at: SourcePosition, name: &str) -> Self {
         Self::new(at, ExprKind::Path(Path::new(PathRoot::Expansion, name)))
     }
 
-    pub(crate) fn variable(at: Position, name: &str) -> Self {
+    pub(crate) fn variable(at: SourcePosition, name: &str) -> Self {
         Self::new(at, ExprKind::Path(Path::new(PathRoot::Here, name)))
     }
 
     /// Returns an expression that creates a `String` with this text.
-    pub(crate) fn string(at: Position, text: &str) -> Self {
+    pub(crate) fn string(at: SourcePosition, text: &str) -> Self {
         Self::library_call(at, "display", vec![Self::new(at, ExprKind::Text(text.into()))])
     }
 
@@ -129,7 +129,7 @@ impl Expr {
         Self::new(self.at, ExprKind::Borrow(Mutability::Shared, self))
     }
 
-    pub(crate) fn library_call(at: Position, name: &str, arguments: Vec<Self>) -> Self {
+    pub(crate) fn library_call(at: SourcePosition, name: &str, arguments: Vec<Self>) -> Self {
         Self::new(at, ExprKind::Call(Self::library(at, name), arguments))
     }
 }
@@ -168,7 +168,7 @@ pub(crate) enum PatternKind {
 
 impl Pattern {
     /// Returns the pattern `name` or `mut name`.
-    pub(crate) fn variable(at: Position, name: &str, mutability: Mutability) -> Self {
+    pub(crate) fn variable(at: SourcePosition, name: &str, mutability: Mutability) -> Self {
         let is_mutable = mutability == Mutability::Mutable;
         Self::new(at, PatternKind::Binding { name: name.into(), is_mutable, by_reference: None, inner: None })
     }

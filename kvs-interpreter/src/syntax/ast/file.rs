@@ -10,11 +10,11 @@ use alloc::vec::Vec;
 use kvs_process::options::OptionValue;
 
 use super::{Alias, Definition, Function, Impl, ImplKind, Import, Module, ModuleId, ROOT};
-use crate::error::{Error, Position, Result, Span};
+use crate::error::{Error, Result, SourcePosition, SourceSpan};
 
 /// Where a source file comes from.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum FileOrigin {
+pub(crate) enum SourceOrigin {
     /// The file that the reader edits. It is the only file whose tokens have positions.
     Reader,
     /// Another file of the reader's store.
@@ -25,7 +25,7 @@ pub(crate) enum FileOrigin {
 
 /// The items of a source file, including those inside its modules and functions.
 pub(crate) struct File {
-    pub(crate) origin: FileOrigin,
+    pub(crate) origin: SourceOrigin,
     /// Whether cargo would compile this file on its own. If so, it must have all imports and derives that rustc
     /// requires.
     pub(crate) is_standalone: bool,
@@ -38,7 +38,7 @@ pub(crate) struct File {
     pub(crate) modules: Vec<Module>,
     pub(crate) imports: Vec<Import>,
     /// The module and the span of each item that is marked `pub`.
-    pub(crate) public_items: Vec<(ModuleId, Span)>,
+    pub(crate) public_items: Vec<(ModuleId, SourceSpan)>,
     /// The entries of the `rules!` and `options!` macros.
     pub(crate) settings: Vec<SettingDecl>,
     /// The items that the reader may not change when editing an existing store, such as `fn status`.
@@ -51,7 +51,7 @@ pub(crate) struct File {
 }
 
 impl File {
-    pub(crate) fn new(origin: FileOrigin) -> Self {
+    pub(crate) fn new(origin: SourceOrigin) -> Self {
         Self {
             origin,
             is_standalone: false,
@@ -90,7 +90,7 @@ impl File {
     }
 
     /// Returns the index of the innermost function whose body contains `at`.
-    pub(crate) fn function_at(&self, at: Position) -> Option<usize> {
+    pub(crate) fn function_at(&self, at: SourcePosition) -> Option<usize> {
         // The parser adds a function when it reaches its end, so nested functions come first.
         self.functions.iter().position(|function| function.body.as_ref().is_some_and(|body| body.span.contains(at)))
     }
@@ -98,14 +98,14 @@ impl File {
 
 /// An item that the reader may not edit.
 pub(crate) struct FixedItem {
-    pub(crate) at: Position,
+    pub(crate) at: SourcePosition,
     /// The item's tokens, concatenated, so that a comparison ignores whitespace and comments.
     pub(crate) tokens: String,
 }
 
 /// A `#[test]` function.
 pub(crate) struct TestFn {
-    pub(crate) at: Position,
+    pub(crate) at: SourcePosition,
     pub(crate) name: String,
     pub(crate) is_ignored: bool,
     /// For a `#[should_panic]` test, the text that the panic message must contain. It may be empty.

@@ -8,14 +8,14 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use super::{Expr, ExprKind, Path, Pattern, Type};
-use crate::error::{Position, Span};
-use crate::value::Tag;
+use crate::error::{SourcePosition, SourceSpan};
+use crate::value::Discriminant;
 
 /// Identifies a module by the position of its opening brace.
-pub(crate) type ModuleId = Position;
+pub(crate) type ModuleId = SourcePosition;
 
 /// The top-level module, which all files of a store share.
-pub(crate) const ROOT: ModuleId = Position { line: 0, column: 1 };
+pub(crate) const ROOT: ModuleId = SourcePosition { line: 0, column: 1 };
 
 /// A `mod`, or a block that contains items, which acts as an anonymous module.
 pub(crate) struct Module {
@@ -23,12 +23,12 @@ pub(crate) struct Module {
     pub(crate) id: ModuleId,
     pub(crate) name: Option<String>,
     pub(crate) parent: ModuleId,
-    pub(crate) span: Span,
+    pub(crate) span: SourceSpan,
 }
 
 /// A single name or glob that a `use` imports.
 pub(crate) struct Import {
-    pub(crate) at: Position,
+    pub(crate) at: SourcePosition,
     pub(crate) module: ModuleId,
     pub(crate) path: Vec<String>,
     /// The name under which the item is imported, or `None` for a glob.
@@ -37,7 +37,7 @@ pub(crate) struct Import {
 
 /// A `type` item.
 pub(crate) struct Alias {
-    pub(crate) at: Position,
+    pub(crate) at: SourcePosition,
     pub(crate) module: ModuleId,
     /// The alias's name. The parser also generates aliases such as `Process::Message`, by which the library refers to
     /// the types of the user's `impl Process`.
@@ -62,7 +62,7 @@ impl Alias {
 
 /// The definition of an enum or a struct. A struct is represented as a single variant.
 pub(crate) struct Definition {
-    pub(crate) at: Position,
+    pub(crate) at: SourcePosition,
     pub(crate) module: ModuleId,
     pub(crate) name: String,
     pub(crate) has_pub: bool,
@@ -85,12 +85,12 @@ impl Definition {
 }
 
 pub(crate) struct Variant {
-    pub(crate) at: Position,
+    pub(crate) at: SourcePosition,
     pub(crate) name: String,
     /// The discriminant.
-    pub(crate) tag: Tag,
+    pub(crate) tag: Discriminant,
     /// The number that `postcard` writes for this variant.
-    pub(crate) encoded_tag: Tag,
+    pub(crate) encoded_tag: Discriminant,
     pub(crate) is_default: bool,
     /// The fields. Tuple fields are named `0`, `1`, and so on.
     pub(crate) fields: Vec<Field>,
@@ -98,7 +98,7 @@ pub(crate) struct Variant {
 
 impl Variant {
     /// Returns the only variant of a struct or a tuple.
-    pub(crate) fn for_struct(at: Position, name: &str, fields: Vec<Field>) -> Self {
+    pub(crate) fn for_struct(at: SourcePosition, name: &str, fields: Vec<Field>) -> Self {
         Self { at, name: name.into(), tag: 0, encoded_tag: 0, is_default: true, fields }
     }
 }
@@ -121,7 +121,7 @@ pub(crate) struct Generics {
 
 /// The header of an `impl` block or of a trait.
 pub(crate) struct Impl {
-    pub(crate) at: Position,
+    pub(crate) at: SourcePosition,
     pub(crate) generics: Generics,
     pub(crate) ty: Type,
     pub(crate) kind: ImplKind,
@@ -144,7 +144,7 @@ pub(crate) enum ImplKind {
 
 /// A function, a method or a constant.
 pub(crate) struct Function {
-    pub(crate) at: Position,
+    pub(crate) at: SourcePosition,
     pub(crate) module: ModuleId,
     pub(crate) name: String,
     pub(crate) is_public: bool,

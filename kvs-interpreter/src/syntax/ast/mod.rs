@@ -14,25 +14,25 @@ use alloc::boxed::Box;
 pub(crate) use self::expression::{
     Arm, BlockLines, Closure, Expr, ExprKind, Operator, Pattern, PatternKind, Statement,
 };
-pub(crate) use self::file::{File, FileOrigin, FixedItem, SettingDecl, TestFn};
+pub(crate) use self::file::{File, FixedItem, SettingDecl, SourceOrigin, TestFn};
 pub(crate) use self::item::{
     Alias, Definition, Field, Function, FunctionKind, Generics, Impl, ImplKind, Import, Module, ModuleId, ROOT, Variant,
 };
 pub(crate) use self::types::{Mutability, Path, PathRoot, PathSegment, Type, TypeKind};
-use crate::error::{Position, Span};
+use crate::error::{SourcePosition, SourceSpan};
 
 /// An expression, a pattern or a type, with its location in the source code.
 #[derive(Clone)]
 pub(crate) struct SyntaxNode<T> {
     /// The position at which errors are reported. For `a + b`, this is the operator.
-    pub(crate) at: Position,
+    pub(crate) at: SourcePosition,
     /// The full extent of an expression. It is empty for generated expressions, and for patterns and types.
-    pub(crate) span: Span,
+    pub(crate) span: SourceSpan,
     pub(crate) kind: Box<T>,
 }
 
 impl<T> SyntaxNode<T> {
-    pub(crate) fn new(at: Position, kind: T) -> Self {
-        Self { at, span: Span { start: at, end: at }, kind: kind.into() }
+    pub(crate) fn new(at: SourcePosition, kind: T) -> Self {
+        Self { at, span: SourceSpan { start: at, end: at }, kind: kind.into() }
     }
 }

@@ -8,7 +8,7 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use super::{Expr, SyntaxNode};
-use crate::error::Position;
+use crate::error::SourcePosition;
 
 pub(crate) type Type = SyntaxNode<TypeKind>;
 
@@ -26,7 +26,7 @@ pub(crate) enum TypeKind {
 }
 
 impl Type {
-    pub(crate) fn named(at: Position, name: &str) -> Self {
+    pub(crate) fn named(at: SourcePosition, name: &str) -> Self {
         Self::new(at, TypeKind::Path(Path::new(PathRoot::Here, name)))
     }
 
@@ -65,7 +65,7 @@ pub(crate) enum PathRoot {
 /// One name of a path, with its generic arguments.
 #[derive(Clone)]
 pub(crate) struct PathSegment {
-    pub(crate) at: Position,
+    pub(crate) at: SourcePosition,
     pub(crate) name: String,
     pub(crate) arguments: Vec<Type>,
     /// The associated type bindings, such as `Item = u8`.
@@ -79,7 +79,7 @@ impl PathSegment {
     /// The name of the segment `<Type>` or `<Type as Trait>`, whose arguments are that type and that trait.
     pub(crate) const QUALIFIED: &str = "<";
 
-    pub(crate) fn new(at: Position, name: &str) -> Self {
+    pub(crate) fn new(at: SourcePosition, name: &str) -> Self {
         Self { at, name: name.into(), arguments: Vec::new(), bindings: Vec::new(), is_in_type: false }
     }
 
@@ -91,7 +91,7 @@ impl PathSegment {
 
 impl Path {
     pub(crate) fn new(root: PathRoot, name: &str) -> Self {
-        Self { root, modules: Vec::new(), owner: None, last: PathSegment::new(Position::HIDDEN, name) }
+        Self { root, modules: Vec::new(), owner: None, last: PathSegment::new(SourcePosition::HIDDEN, name) }
     }
 
     /// Returns the name if it could be that of a variable or a type parameter.

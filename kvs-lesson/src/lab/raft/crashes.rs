@@ -15,37 +15,37 @@ use crate::lab::setup::TestSetup;
 pub(super) const TESTS: &[Test] = &[
     Test {
         name: "vote_survives",
-        demands: "A vote must be on disk before it is sent (rules 3 and 7).",
+        requirement: "A vote must be on disk before it is sent (rules 3 and 7).",
         section: "raft.html#the-server-in-the-middle",
         kind: TestKind::Script(vote_survives),
     },
     Test {
         name: "term_survives",
-        demands: "A term must be on disk before a message names it (rule 7).",
+        requirement: "A term must be on disk before a message names it (rule 7).",
         section: "raft-log.html#saved-is-not-the-same-as-on-disk",
         kind: TestKind::Script(term_survives),
     },
     Test {
         name: "entries_survive",
-        demands: "A copy of an entry, even the leader's, counts only after it is on disk (rule 7).",
+        requirement: "A copy of an entry, even the leader's, counts only after it is on disk (rule 7).",
         section: "raft-log.html#saved-is-not-the-same-as-on-disk",
         kind: TestKind::Script(entries_survive),
     },
     Test {
         name: "repair_survives",
-        demands: "A changed log must be saved even if it hasn't grown (rule 7).",
+        requirement: "A changed log must be saved even if it hasn't grown (rule 7).",
         section: "raft-log.html#saved-is-not-the-same-as-on-disk",
         kind: TestKind::Script(repair_survives),
     },
     Test {
         name: "all_restart",
-        demands: "Servers that restart must rebuild their data and continue.",
+        requirement: "Servers that restart must rebuild their data and continue.",
         section: "raft-log.html#saved-is-not-the-same-as-on-disk",
         kind: TestKind::Script(all_restart),
     },
     Test {
         name: "random_crashes",
-        demands: "The store must be linearizable and make progress despite crashes.",
+        requirement: "The store must be linearizable and make progress despite crashes.",
         section: "raft-proof.html#is-it-right-now",
         kind: TestKind::Random(random_crashes),
     },

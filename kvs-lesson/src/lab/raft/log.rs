@@ -13,25 +13,25 @@ use crate::lab::setup::TestSetup;
 pub(super) const TESTS: &[Test] = &[
     Test {
         name: "put_and_get",
-        demands: "Every server must execute each put. A later get must return the value that was written.",
+        requirement: "Every server must execute each put. A later get must return the value that was written.",
         section: "raft-log.html#when-is-a-write-safe",
         kind: TestKind::Script(put_and_get),
     },
     Test {
         name: "majority_commits",
-        demands: "An entry is committed only when a majority has it (rule 4).",
+        requirement: "An entry is committed only when a majority has it (rule 4).",
         section: "raft-log.html#when-is-a-write-safe",
         kind: TestKind::Script(majority_commits),
     },
     Test {
         name: "follower_lost",
-        demands: "The leader and one follower are a majority of three.",
+        requirement: "The leader and one follower are a majority of three.",
         section: "raft-proof.html#will-it-ever-answer",
         kind: TestKind::Script(follower_lost),
     },
     Test {
         name: "lost_appends",
-        demands: "A leader must send entries again until the follower has them.",
+        requirement: "A leader must send entries again until the follower has them.",
         section: "raft-proof.html#will-it-ever-answer",
         kind: TestKind::Script(lost_appends),
     },

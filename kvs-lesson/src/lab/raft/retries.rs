@@ -17,31 +17,31 @@ use crate::lab::setup::TestSetup;
 pub(super) const TESTS: &[Test] = &[
     Test {
         name: "lost_reply",
-        demands: "A retry of an executed request must get the reply again.",
+        requirement: "A retry of an executed request must get the reply again.",
         section: "raft-proof.html#retries",
         kind: TestKind::Script(lost_reply),
     },
     Test {
         name: "early_retry",
-        demands: "A request takes effect once, even if a copy arrives before it is committed.",
+        requirement: "A request takes effect once, even if a copy arrives before it is committed.",
         section: "raft-proof.html#retries",
         kind: TestKind::Script(early_retry),
     },
     Test {
         name: "late_retry",
-        demands: "A request takes effect once, even if a copy arrives after crashes and elections.",
+        requirement: "A request takes effect once, even if a copy arrives after crashes and elections.",
         section: "raft-proof.html#retries",
         kind: TestKind::Script(late_retry),
     },
     Test {
         name: "no_false_refusal",
-        demands: "A server must not refuse a request if another copy of it may still take effect.",
+        requirement: "A server must not refuse a request if another copy of it may still take effect.",
         section: "raft-proof.html#retries",
         kind: TestKind::Script(no_false_refusal),
     },
     Test {
         name: "random_retries",
-        demands: "The store must be linearizable and make progress while clients retry.",
+        requirement: "The store must be linearizable and make progress while clients retry.",
         section: "raft-proof.html#retries",
         kind: TestKind::Random(random_retries),
     },

@@ -185,6 +185,6 @@ fn law_wording(law: Law) -> (&'static str, &'static str) {
             ("The merge isn't associative", "merge(merge({a}, {b}), {c}) = {x}, but merge({a}, merge({b}, {c})) = {y}")
         }
         Law::Inflation => ("An update doesn't move the value up", "after {a} comes {b}, but merge({a}, {b}) = {x}"),
-        Law::Report => ("The merge misreports whether it has changed the value", "merge({a}, {b}) = {x}"),
+        Law::ChangeReport => ("The merge misreports whether it has changed the value", "merge({a}, {b}) = {x}"),
     }
 }

@@ -47,7 +47,7 @@ impl LatticeModel {
         let mut findings = ShortRunFindings::default();
         let visit: RunVisitor<'_> = &mut |model, cluster, moves| findings.visit(model, &checks, cluster, moves);
 
-        let is_exhaustive = self.breadth_first(&[], &self.offered_moves.clone(), self.scene.searched.into(), visit);
+        let is_exhaustive = self.breadth_first(&[], &self.offered_moves.clone(), self.scene.search_depth.into(), visit);
         self.breadth_first(&[], &self.moves_of_two_replicas(), TWO_REPLICA_UPDATES_MAX, visit);
         if checks.contains(&LatticeCheck::Associative) {
             for moves in self.runs_with_three_values() {

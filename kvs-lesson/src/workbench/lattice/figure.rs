@@ -117,7 +117,7 @@ impl LatticeModel {
     /// Returns the bottom, followed by the states that the replica `owner` reaches with a few updates and no merges.
     fn local_states(&mut self, owner: usize) -> Vec<StateId> {
         let mut states = vec![StateId::BOTTOM];
-        for _ in 0..self.scene.drawn {
+        for _ in 0..self.scene.figure_depth {
             for state in states.clone().into_iter().take(BACKGROUND_MAX) {
                 for next in &self.offered_moves {
                     if let LatticeMove::Update { replica, update } = *next

@@ -58,7 +58,7 @@ impl LatticeModel {
 
     /// Returns the first random run that fails. Counts the runs that pass in `verdict`.
     fn search_random_runs(&self, config: &ClusterConfig, verdict: &mut LatticeVerdict) -> Option<Counterexample> {
-        let mut hunt = Search::new(config.clone(), CheckTarget::Claims, &["clients"]).hunt;
+        let mut hunt = Search::new(config.clone(), CheckTarget::Claims, &["clients"]).settings;
         // The book's lattices keep a counter per server, and would break if a server lost its own count.
         hunt.faults = hunt.faults.without(&[Fault::Crash, Fault::Wipe]);
         hunt.checks_progress = false;

@@ -62,7 +62,7 @@ impl LatticeSession {
     }
 
     /// Whether the last move came from the reader, rather than from a hint or a test.
-    pub fn is_readers(&self) -> bool {
+    pub fn reader_moved_last(&self) -> bool {
         self.reader_moved_last
     }
 
@@ -82,7 +82,7 @@ impl LatticeSession {
     }
 
     /// Makes a move at the moment that is shown, and discards any later moves. Does nothing if the run is full.
-    pub fn make(&mut self, next: LatticeMove) {
+    pub fn make_move(&mut self, next: LatticeMove) {
         if !self.is_full() {
             self.moves.truncate(self.shown);
             self.moves.push(next);

@@ -17,7 +17,7 @@ use super::cluster::{LatticeCluster, LatticeMove, Retraction};
 use super::table::{StateId, StateTable};
 use crate::lattice_history::latest_updates;
 use crate::library::Library;
-use crate::workbench::{Draft, Exercise, SourceKind, Submission, TaskError, cast};
+use crate::workbench::{Draft, Exercise, SourceKind, Submission, TaskError, naming_config};
 
 /// How many of a standalone file's updates get a button at each replica.
 const FILE_BUTTONS_MAX: usize = 4;
@@ -77,22 +77,22 @@ impl LatticeModel {
 
     /// Loads a standalone file into a default scene, which has three replicas and only checks convergence.
     fn from_file(text: &str) -> Result<Self, TaskError> {
-        let table = StateTable::new(Lattice::of_file(text, &[Draft::whole(text).hole()])?)?;
+        let table = StateTable::new(Lattice::from_file(text, &[Draft::whole(text).hole()])?)?;
         let buttons: Vec<String> = table.code.updates().take(FILE_BUTTONS_MAX).map(String::from).collect();
         if buttons.is_empty() {
             return Err(TaskError::NoUpdates);
         }
 
         let scene = LatticeScene {
-            searched: 0,
-            drawn: 1,
+            search_depth: 0,
+            figure_depth: 1,
             shows_contents: false,
             text: String::new(),
             replicas: vec![buttons; LatticeScene::REPLICAS_MAX],
             checks: vec![LatticeCheck::Convergent],
             goal: None,
         };
-        Self::new(table, scene, &cast())
+        Self::new(table, scene, &naming_config())
     }
 
     fn new(table: StateTable, scene: LatticeScene, config: &ClusterConfig) -> Result<Self, TaskError> {

@@ -35,7 +35,7 @@ impl LatticeModel {
     pub(crate) fn solve(&mut self, moves: &[LatticeMove], help: Help) -> Option<Vec<LatticeMove>> {
         let goal = self.scene.goal.clone()?.check;
         match help {
-            Help::Solution => self.shortest_failure(&[], self.scene.searched.into(), &goal),
+            Help::Solution => self.shortest_failure(&[], self.scene.search_depth.into(), &goal),
             // If the reader's moves lead to a dead end, the hint starts over.
             Help::Hint => self.add_hint(moves, &goal).or_else(|| self.add_hint(&[], &goal)),
         }
@@ -43,7 +43,7 @@ impl LatticeModel {
 
     /// Extends `start` by one move toward a violation of `goal`.
     fn add_hint(&mut self, start: &[LatticeMove], goal: &LatticeCheck) -> Option<Vec<LatticeMove>> {
-        let mut moves = self.shortest_failure(start, self.scene.searched.into(), goal)?;
+        let mut moves = self.shortest_failure(start, self.scene.search_depth.into(), goal)?;
         moves.truncate(start.len() + 1);
         Some(moves)
     }

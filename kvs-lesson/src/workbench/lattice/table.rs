@@ -72,7 +72,7 @@ impl StateTable {
         all: &[usize],
         latest: &[usize],
     ) -> Result<Option<String>, Error> {
-        self.within_limits()?.complaint(method, self.value(state), all, latest)
+        self.within_limits()?.run_check(method, self.value(state), all, latest)
     }
 
     /// Formats all fields of a state, such as `({B: 1}, {tea})`.
@@ -88,16 +88,16 @@ impl StateTable {
         names: &Names,
     ) -> Vec<LineValues> {
         let operation = operation.map(|operation| self.resolve(operation));
-        self.code.values(operation, read.map(|state| self.value(state)), names)
+        self.code.line_values(operation, read.map(|state| self.value(state)), names)
     }
 
     /// Returns the code, or an error once it has hit a limit of the interpreter or exceeded [`WORK_MAX`].
     fn within_limits(&self) -> Result<&Lattice, Error> {
-        if let Some(error) = self.code.limit() {
+        if let Some(error) = self.code.limit_error() {
             return Err(error.clone());
         }
         if self.code.work() > WORK_MAX {
-            return Err(self.code.too_slow());
+            return Err(self.code.too_slow_error());
         }
         Ok(&self.code)
     }

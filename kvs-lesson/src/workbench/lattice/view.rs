@@ -36,7 +36,7 @@ pub struct ReplicaView {
     /// The replica's name, such as `Berlin`.
     pub name: String,
     /// For each client, the number of its updates that have reached this replica.
-    pub heard: Vec<u32>,
+    pub update_counts: Vec<u32>,
     /// The buttons for the moves that start at this replica.
     pub buttons: Vec<ReplicaButton>,
 }
@@ -170,7 +170,7 @@ impl LatticeModel {
 
         ReplicaView {
             name: self.sites[replica].server.clone(),
-            heard: cluster.heard[replica].0[self.replicas()].into(),
+            update_counts: cluster.heard[replica].0[self.replicas()].into(),
             buttons: offered.into_iter().filter_map(|next| self.button(replica, next, cluster)).collect(),
         }
     }

@@ -37,9 +37,9 @@ thread_local! {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum LiveMode {
     /// Time passes, and the stage animates the servers and their messages.
-    Running,
+    Stage,
     /// Time stands still, and the reader makes each move.
-    Network,
+    Puzzle,
 }
 
 /// An action of the reader. Actions that don't apply to the current mode are ignored.
@@ -108,7 +108,7 @@ pub struct LiveStatus {
     /// The last move, or the reason why a click was refused.
     pub caption: String,
     /// The clients and their buttons. Empty on the stage, where they are part of the picture.
-    pub people: Vec<ClientControls>,
+    pub clients: Vec<ClientControls>,
     /// The name of the server that has taken the last step, and the values to show beside the code for that step.
     pub values: Option<(String, Vec<LineValues>)>,
 }
@@ -141,8 +141,8 @@ impl FrameRequest {
         };
 
         let (mut frame, failure) = match self.mode {
-            LiveMode::Running => (runs.stage.next_frame(&self, &tester), &runs.stage.failure),
-            LiveMode::Network => (runs.puzzle.next_frame(&self, &tester), &runs.puzzle.failure),
+            LiveMode::Stage => (runs.stage.next_frame(&self, &tester), &runs.stage.failure),
+            LiveMode::Puzzle => (runs.puzzle.next_frame(&self, &tester), &runs.puzzle.failure),
         };
         if let Some(failure) = failure {
             frame.status.failure = Some(failure.headline());

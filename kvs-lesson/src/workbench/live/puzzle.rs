@@ -15,7 +15,7 @@ use kvs_sim::schedule::{AllowedMove, SceneButton, SceneHeader, Statement, TimerB
 
 use super::{Click, ClientControls, FrameRequest, LiveFrame, LiveStatus, SEED, lattice_updates};
 use crate::puzzle::{Attempt, Puzzle, Turn};
-use crate::words::outcome;
+use crate::words::describe_outcome;
 use crate::workbench::Tester;
 use crate::workbench::failure::FailingRun;
 use crate::workbench::steps::record_steps;
@@ -35,7 +35,8 @@ pub(super) struct LivePuzzle {
 impl LivePuzzle {
     /// Starts a run, and replays those of `moves` that are possible with the current code.
     pub(super) fn new(tester: &Tester, moves: &[Move]) -> Self {
-        let config = if tester.scene.is_some() { tester.config.clone() } else { tester.default_search().hunt.config };
+        let config =
+            if tester.scene.is_some() { tester.config.clone() } else { tester.default_search().settings.config };
         let play = Play::new(&tester.with_reader_code(&config), SEED, ManualNetwork::default());
         Self::from_play(play.after(moves), tester)
     }
@@ -48,7 +49,7 @@ impl LivePuzzle {
             None => SceneHeader { buttons: request_buttons(&play).unwrap_or_default(), ..SceneHeader::default() },
         };
         let mut puzzle = Puzzle::from_attack(&play, goal_for(counterexample.as_ref()), &header);
-        puzzle.header.allowed = allowed_moves(&play);
+        puzzle.header.allowed_moves = allowed_moves(&play);
 
         let attempt = Attempt::solved(puzzle.into());
         let failure = counterexample.map(|counterexample| FailingRun::from_moves(play, counterexample));
@@ -85,8 +86,8 @@ impl LivePuzzle {
             Click::Point(x, y) => {
                 let axis = self.board.draw(width, height).axis?;
                 let along_axis = if axis.runs_down { *y } else { *x };
-                let time = axis.nearest(along_axis.into());
-                Some(Turn::Show(self.board.steps_by(time)))
+                let time = axis.nearest_time(along_axis.into());
+                Some(Turn::Show(self.board.steps_ended_by(time)))
             }
             _ => None,
         }
@@ -115,8 +116,8 @@ impl LivePuzzle {
                 .filter(|offer| offer.node == Some(client))
                 .map(|offer| (offer.label.clone(), offer.action.clone()))
                 .collect();
-            let outcome = play.runner().history().last_of(client).map(outcome);
-            status.people.push(ClientControls { name: names.name(client).into(), buttons, outcome });
+            let outcome = play.runner().history().last_of(client).map(describe_outcome);
+            status.clients.push(ClientControls { name: names.name(client).into(), buttons, outcome });
         }
 
         let shown = play.moves().len();
@@ -131,7 +132,7 @@ impl LivePuzzle {
 /// Returns the name of the last server that has run the reader's lines, and the values of those lines.
 fn last_values(play: &Play, names: &Names, tester: &Tester) -> Option<(String, Vec<LineValues>)> {
     let step = record_steps(play.runner().recording(), play.runner().now(), tester).pop()?;
-    Some((names.name(step.server).into(), step.record.values(names)))
+    Some((names.name(step.server).into(), step.record.line_values(names)))
 }
 
 /// Returns a goal that the run has reached if and only if it has a counterexample.

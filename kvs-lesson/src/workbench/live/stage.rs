@@ -41,10 +41,10 @@ impl LiveStage {
     pub(super) fn new(tester: &Tester) -> Self {
         let recording = Recording::new(tester.with_reader_code(&tester.config), SEED);
         let mut player = Player::new(recording.clone());
-        player.set_standard(Criterion::OwnGuarantees);
-        player.set_stops(true);
+        player.set_criterion(Criterion::OwnGuarantees);
+        player.set_pauses_at_violations(true);
         // Follow each request step by step, except in a scene, where the author decides what the reader looks at.
-        player.set_follows(tester.scene.is_none());
+        player.set_follows_requests(tester.scene.is_none());
 
         let monitor = InvariantMonitor::new(recording, &tester.config);
         let mut stage = Self { player, monitor, last_active: Time::ZERO, refusal: String::new(), failure: None };
@@ -73,7 +73,7 @@ impl LiveStage {
 
         let options = StageOptions {
             is_locked: self.failure.is_some(),
-            shows_latency: self.player.follows(),
+            shows_latency: self.player.follows_requests(),
             ..self.stage_options(tester)
         };
         let (width, height) = request.size;
@@ -94,9 +94,9 @@ impl LiveStage {
     /// Returns the scene's options for the stage, or default buttons for a standalone file.
     fn stage_options(&self, tester: &Tester) -> StageOptions {
         if let Some(scene) = &tester.scene {
-            return scene.direction(&self.player, &mut iter::empty());
+            return scene.stage_options(&self.player, &mut iter::empty());
         }
-        let Some(updates) = lattice_updates(&tester.config) else { return StageOptions::for_play(&self.player) };
+        let Some(updates) = lattice_updates(&tester.config) else { return StageOptions::for_free_play(&self.player) };
 
         let mut buttons = Vec::new();
         for client in tester.config.client_ids().take(UPDATING_CLIENTS) {
@@ -110,13 +110,13 @@ impl LiveStage {
     /// Advances the run by the wall-clock time since the last frame. Without one, skips to the next quiet moment.
     fn advance(&mut self, elapsed_ms: Option<u32>) {
         if let Some(elapsed_ms) = elapsed_ms {
-            let span = self.player.passes(elapsed_ms.into());
+            let span = self.player.simulated_time(elapsed_ms.into());
             // Every frame is drawn from scratch, so it doesn't matter what has changed.
-            let _changes = self.player.pass_while(span, || true);
+            let _changes = self.player.advance_by(span, || true);
         } else if self.player.is_playing() {
             // Take one step first, so that a run that is already quiet still reaches its next timer.
             self.apply(Command::StepForward);
-            if self.player.broken().is_none() {
+            if self.player.violation_stop().is_none() {
                 self.apply(Command::Skip);
             }
         }
@@ -124,7 +124,7 @@ impl LiveStage {
 
     fn click(&mut self, click: &Click, tester: &Tester) {
         self.refusal.clear();
-        let has_ended = self.failure.is_some() || self.player.broken().is_some();
+        let has_ended = self.failure.is_some() || self.player.violation_stop().is_some();
         if has_ended && *click != Click::Restart {
             return;
         }
@@ -141,7 +141,7 @@ impl LiveStage {
                 }
             }
             Click::Statements(text) => {
-                match statements::command(&self.player, text) {
+                match statements::parse_command(&self.player, text) {
                     // Stay at the current time instead of jumping ahead, so that the reader sees the statements run.
                     Ok(Command::Continue(recording, _)) => {
                         self.resume_and_apply(Command::Continue(recording, self.player.now()))
@@ -170,8 +170,8 @@ impl LiveStage {
         if let Some(counterexample) = self.monitor.catch_up(&self.player) {
             return Some(counterexample);
         }
-        let broken = self.player.broken()?;
-        Some(Counterexample::of_anomaly(self.player.recording(), &broken.anomaly))
+        let broken = self.player.violation_stop()?;
+        Some(Counterexample::from_anomaly(self.player.recording(), &broken.anomaly))
     }
 }
 

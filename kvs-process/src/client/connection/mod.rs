@@ -47,7 +47,7 @@ pub struct Connection {
     last_sequence: u32,
     pub(super) pending: Option<PendingOperation>,
     /// The user's calls that have not begun, oldest first.
-    pub(super) waiting: VecDeque<Arc<Call>>,
+    pub(super) waiting_calls_mut: VecDeque<Arc<Call>>,
     /// The causal context read for each key.
     contexts: SortedMap<Key, VectorClock>,
     /// The versions and updates, of all keys, that the session has seen.
@@ -67,7 +67,7 @@ impl Connection {
             session: 0,
             last_sequence: 0,
             pending: None,
-            waiting: VecDeque::new(),
+            waiting_calls_mut: VecDeque::new(),
             contexts: SortedMap::new(),
             seen: Seen::default(),
             workload,
@@ -81,13 +81,13 @@ impl Connection {
     }
 
     /// Returns the user's calls that have not begun, oldest first.
-    pub fn waiting(&mut self) -> &mut VecDeque<Arc<Call>> {
-        &mut self.waiting
+    pub fn waiting_calls_mut(&mut self) -> &mut VecDeque<Arc<Call>> {
+        &mut self.waiting_calls_mut
     }
 
     /// Returns the operations of the calls that have not begun, oldest first.
     pub fn waiting_operations(&self) -> impl Iterator<Item = &KVSOperation> {
-        self.waiting.iter().map(|call| &call.op)
+        self.waiting_calls_mut.iter().map(|call| &call.op)
     }
 
     /// Returns the pending request if it has this ID.

@@ -46,13 +46,13 @@ pub struct Journal<S, R, const WORDS: usize = 0> {
 
 impl<S, R, const WORDS: usize> Default for Journal<S, R, WORDS> {
     fn default() -> Self {
-        Self::in_files("journal-")
+        Self::with_prefix("journal-")
     }
 }
 
 impl<S, R, const WORDS: usize> Journal<S, R, WORDS> {
     /// Creates a journal that can share a disk with others. The names of its files are `prefix` and a number.
-    pub fn in_files(prefix: &'static str) -> Self {
+    pub fn with_prefix(prefix: &'static str) -> Self {
         Self { generation: 0, records: 0, promise: [0; WORDS], prefix, types: PhantomData }
     }
 }
@@ -81,7 +81,7 @@ impl<S: Serialize + DeserializeOwned, R: Serialize + DeserializeOwned, const WOR
     /// Fails if data that had reached the disk is damaged or missing. A checkpoint makes the journal usable again.
     pub fn recover(&mut self, disk: &Disk) -> Result<Recovered<S, R>, Box<DamagedJournal<S, R, WORDS>>> {
         let generations = generations(self.prefix, disk);
-        *self = Self { generation: generations.last().copied().unwrap_or(0), ..Self::in_files(self.prefix) };
+        *self = Self { generation: generations.last().copied().unwrap_or(0), ..Self::with_prefix(self.prefix) };
 
         // If a crash has torn the snapshot of a generation, fall back to the generation before it.
         for generation in generations.into_iter().rev() {
@@ -94,7 +94,7 @@ impl<S: Serialize + DeserializeOwned, R: Serialize + DeserializeOwned, const WOR
     }
 
     /// Returns what a recovery would find. None if the disk has no snapshot or is damaged.
-    pub fn look(disk: &Disk) -> Recovered<S, R> {
+    pub fn peek(disk: &Disk) -> Recovered<S, R> {
         Self::default().recover(disk).ok().flatten()
     }
 
@@ -116,7 +116,7 @@ impl<S: Serialize + DeserializeOwned, R: Serialize + DeserializeOwned, const WOR
     /// At least `records_min` records must have been appended since the last checkpoint. If the last snapshot is large,
     /// the records must also take as much space as that snapshot, so that checkpoints at most double what a server
     /// writes. See Ongaro's thesis, section 5.1.2.
-    pub fn is_due(&self, records_min: u32, disk: &Disk) -> bool {
+    pub fn is_checkpoint_due(&self, records_min: u32, disk: &Disk) -> bool {
         if self.records < records_min {
             return false;
         }

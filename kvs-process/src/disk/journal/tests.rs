@@ -5,7 +5,7 @@
 
 use super::*;
 use crate::disk::{CrashFate, FileDamage, Honesty};
-use crate::random::{Choose, Purpose, Stream};
+use crate::random::{Choose, Stream, StreamPurpose};
 
 /// Makes the given choices in order.
 struct FixedChoices(Vec<u32>);
@@ -35,7 +35,7 @@ fn disk_with_records(synced: u32) -> Disk {
         log.promise([record.into()]);
         log.append(&mut disk, &record);
         total += record;
-        if log.is_due(7, &disk) {
+        if log.is_checkpoint_due(7, &disk) {
             log.checkpoint(&mut disk, &total);
         }
         if record == synced {
@@ -57,7 +57,7 @@ fn assert_prefix(found: u32, synced: u32, case: core::fmt::Arguments<'_>) {
 #[test]
 fn recovers_a_prefix_when_writes_are_reordered() {
     for seed in 0..4_000 {
-        let mut random = Stream::new(seed, Purpose::Workload);
+        let mut random = Stream::new(seed, StreamPurpose::Workload);
         let synced = random.choose(WRITES + 1);
         let mut disk = disk_with_records(synced);
         disk.crash(CrashFate::Reordered, &mut random);
@@ -79,7 +79,7 @@ fn recovers_a_prefix_at_every_crash_point() {
             assert_prefix(found, synced, format_args!("{whole} writes and {bytes} bytes"));
             log.checkpoint(&mut disk, &found);
             log.append(&mut disk, &1_000);
-            assert_eq!(Log::look(&disk).map(sum), Some(found + 1_000));
+            assert_eq!(Log::peek(&disk).map(sum), Some(found + 1_000));
         }
     }
 }
@@ -103,7 +103,7 @@ fn notices_each_flipped_bit_that_loses_a_record() {
                     StorageFault::Damaged { file: at, position, .. } if at == file && *position <= index
                 ));
                 assert_eq!(damaged.promise, Some([WRITES.into()]), "{file}, byte {index}");
-                let found = Log::look(&disk.ignoring_damage(true));
+                let found = Log::peek(&disk.ignoring_damage(true));
                 assert!(found.map_or(0, sum) < total, "nothing was damaged");
             }
         }
@@ -169,7 +169,7 @@ fn notices_each_lost_end_and_missing_file() {
 
             for snapshot in [7, 8] {
                 log.checkpoint(&mut disk, &snapshot);
-                assert_eq!(Log::look(&disk).map(sum), Some(snapshot), "{damage:?}, byte {byte}");
+                assert_eq!(Log::peek(&disk).map(sum), Some(snapshot), "{damage:?}, byte {byte}");
             }
             disk.reach_medium(disk.last_write());
             assert_eq!(disk.losses().count(), 0, "{damage:?}, byte {byte}");
@@ -185,7 +185,7 @@ fn notices_damage_after_a_crash() {
     let mut noticed = 0;
     let mut harmless = 0;
     for seed in 0..20_000 {
-        let mut random = Stream::new(seed, Purpose::Workload);
+        let mut random = Stream::new(seed, StreamPurpose::Workload);
         let synced = 1 + random.choose(WRITES);
         let mut disk = disk_with_records(synced);
         disk.crash(fates[random.choose(4) as usize], &mut random);

@@ -2,7 +2,7 @@
 //!
 //! A replica applies a client's update to its own copy of a [`Crdt`], and the other replicas merge the result later.
 //! [`Replica`] gives the update the IDs and clocks that it may need. Servers and messages hold values in the
-//! type-erased form [`Stored`]. The built-in CRDTs are in `kvs-core`.
+//! type-erased form [`StoredCrdt`]. The built-in CRDTs are in `kvs-core`.
 
 mod stored;
 
@@ -11,7 +11,7 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::time::Duration;
 
-pub use stored::{AnyCrdt, ByReading, CrdtWrite, Flaw, Stored};
+pub use stored::{AnyCrdt, ByReading, CrdtWrite, Flaw, StoredCrdt};
 
 use crate::data::Data;
 use crate::model::{

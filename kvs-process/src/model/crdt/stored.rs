@@ -1,6 +1,6 @@
 //! Type-erased CRDT values.
 //!
-//! Servers and messages hold every [`Crdt`] as a [`Stored`], so that they don't have to be generic. The value behind it
+//! Servers and messages hold every [`Crdt`] as a [`StoredCrdt`], so that they don't have to be generic. The value behind it
 //! is an [`AnyCrdt`], which is either a compiled type or code that runs in the interpreter. Updates of user-defined
 //! types are also checked here: a merge must not undo them, and their result must survive serialization.
 
@@ -21,9 +21,9 @@ use crate::model::{
 };
 
 /// The replicated state of one key. A deleted key keeps its tombstone.
-pub type Stored = Erased<dyn AnyCrdt>;
+pub type StoredCrdt = Erased<dyn AnyCrdt>;
 
-impl Stored {
+impl StoredCrdt {
     /// Erases the type of a value.
     pub fn new(value: impl Crdt) -> Self {
         Self::Typed(Arc::new(value))
@@ -144,7 +144,7 @@ impl Stored {
 
         // The real cause may be the merge and not the update. If the merge breaks a law, report that law instead.
         let broken = check_laws(&states).err().unwrap_or(undone);
-        Err(Flaw { name: broken.law.name(), what: broken.to_string() })
+        Err(Flaw { name: broken.law.name(), description: broken.to_string() })
     }
 
     /// Checks that a new value survives its encoding.
@@ -162,11 +162,11 @@ impl Stored {
             }
             Some(_) => return Ok(()),
         };
-        Err(Flaw { name: "encoding", what })
+        Err(Flaw { name: "encoding", description: what })
     }
 }
 
-impl Merge for Stored {
+impl Merge for StoredCrdt {
     fn merge(&mut self, other: &Self) -> bool {
         let Some((merged, has_changed)) = self.typed().and_then(|mine| mine.merged(other)) else { return false };
         *self = merged;
@@ -177,11 +177,11 @@ impl Merge for Stored {
 /// The dyn-compatible form of [`Crdt`].
 pub trait AnyCrdt: AnyData {
     /// Decodes another value of this type.
-    fn decode(&self, bytes: &[u8]) -> Option<Stored>;
+    fn decode(&self, bytes: &[u8]) -> Option<StoredCrdt>;
     /// Returns the value after a client's write.
-    fn updated(&self, op: &KVSOperation, replica: Replica<'_>) -> Result<Stored, KVStoreError>;
+    fn updated(&self, op: &KVSOperation, replica: Replica<'_>) -> Result<StoredCrdt, KVStoreError>;
     /// Returns the merged value, and whether [`Merge::merge`] reported a change. `other` must have the same type.
-    fn merged(&self, other: &Stored) -> Option<(Stored, bool)>;
+    fn merged(&self, other: &StoredCrdt) -> Option<(StoredCrdt, bool)>;
     /// Returns the error message if interpreted code failed while computing this value. Compiled code really panics, so
     /// it always returns `None`.
     fn panic(&self) -> Option<String> {
@@ -191,7 +191,7 @@ pub trait AnyCrdt: AnyData {
     fn flaw(&self) -> Option<Flaw>;
     /// Fails the run because of `flaw`. A compiled type panics. An interpreted type returns a copy of the value that
     /// reports the flaw from [`flaw`](Self::flaw).
-    fn failing(&self, flaw: Flaw) -> Stored;
+    fn failing(&self, flaw: Flaw) -> StoredCrdt;
     /// Calls [`Crdt::check_updates`]. Skips the check if any of the writes is a [`CrdtWrite::Merge`].
     fn check_updates(&self, writes: &[&CustomOp]) -> Result<(), String>;
     /// See [`Crdt::reading`].
@@ -207,11 +207,11 @@ pub trait AnyCrdt: AnyData {
 }
 
 impl<V: Crdt> AnyCrdt for V {
-    fn decode(&self, bytes: &[u8]) -> Option<Stored> {
-        postcard::from_bytes::<V>(bytes).ok().map(Stored::new)
+    fn decode(&self, bytes: &[u8]) -> Option<StoredCrdt> {
+        postcard::from_bytes::<V>(bytes).ok().map(StoredCrdt::new)
     }
 
-    fn updated(&self, op: &KVSOperation, replica: Replica<'_>) -> Result<Stored, KVStoreError> {
+    fn updated(&self, op: &KVSOperation, replica: Replica<'_>) -> Result<StoredCrdt, KVStoreError> {
         let write = match op {
             KVSOperation::Custom(op) => op.data.to().ok_or(KVStoreError::Unsupported)?,
             _ => CrdtWrite::Update(self.update_for(op, replica.id)?),
@@ -224,24 +224,24 @@ impl<V: Crdt> AnyCrdt for V {
                 new.merge(&value);
             }
         }
-        Ok(Stored::new(new))
+        Ok(StoredCrdt::new(new))
     }
 
-    fn merged(&self, other: &Stored) -> Option<(Stored, bool)> {
+    fn merged(&self, other: &StoredCrdt) -> Option<(StoredCrdt, bool)> {
         let other = other.get();
         debug_assert!(other.is_some(), "all replicas of a store have the same type of values");
         let mut merged = self.clone();
         let has_changed = merged.merge(other?);
-        Some((Stored::new(merged), has_changed))
+        Some((StoredCrdt::new(merged), has_changed))
     }
 
     fn flaw(&self) -> Option<Flaw> {
         let reason = self.invariant().err()?;
-        Some(Flaw { name: Flaw::INVARIANT, what: format!("the invariant is broken: {reason}") })
+        Some(Flaw { name: Flaw::INVARIANT, description: format!("the invariant is broken: {reason}") })
     }
 
-    fn failing(&self, flaw: Flaw) -> Stored {
-        fail(flaw.what)
+    fn failing(&self, flaw: Flaw) -> StoredCrdt {
+        fail(flaw.description)
     }
 
     fn check_updates(&self, writes: &[&CustomOp]) -> Result<(), String> {
@@ -280,7 +280,7 @@ pub struct Flaw {
     /// The name of the invariant or law.
     pub name: &'static str,
     /// The explanation for the user. It may include a message from user-written code.
-    pub what: String,
+    pub description: String,
 }
 
 impl Flaw {
@@ -312,7 +312,7 @@ impl<V: Crdt> CrdtWrite<V, V::Update> {
 /// A wrapper that compares and prints a value by its [`Crdt::reading`], if it has one. The merge laws are checked on
 /// this wrapper.
 #[derive(Clone)]
-pub struct ByReading(pub Stored);
+pub struct ByReading(pub StoredCrdt);
 
 impl PartialEq for ByReading {
     fn eq(&self, other: &Self) -> bool {

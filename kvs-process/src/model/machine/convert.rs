@@ -41,12 +41,12 @@ pub(crate) fn from_request<M: StateMachine>(request: &Request) -> Option<Request
 }
 
 /// Converts a machine's response to the response that a server sends.
-pub(crate) fn to_answer<M: StateMachine>(response: M::Response) -> KVSResponse {
+pub(crate) fn to_response<M: StateMachine>(response: M::Response) -> KVSResponse {
     cast(response).unwrap_or_else(|response| KVSResponse::Custom(encode(&response)))
 }
 
 /// Converts a server's response to the machine's response type. Returns `None` if the machine has no such response.
-pub fn from_answer<M: StateMachine>(response: &KVSResponse) -> Option<M::Response> {
+pub fn from_response<M: StateMachine>(response: &KVSResponse) -> Option<M::Response> {
     match cast(response.clone()) {
         Ok(response) => Some(response),
         Err(KVSResponse::Custom(encoded)) => encoded.to(),

@@ -12,8 +12,8 @@ use alloc::string::String;
 use alloc::vec::Vec;
 use core::any::Any;
 
-pub use convert::{from_answer, from_op, takes_operations, to_op};
-pub(crate) use convert::{from_request, to_answer};
+pub use convert::{from_op, from_response, takes_operations, to_op};
+pub(crate) use convert::{from_request, to_response};
 pub use key_value::KeyValue;
 pub use state::{AnyMachine, MachineState};
 
@@ -108,7 +108,7 @@ pub trait StateMachine: Data + Default {
 
     /// Returns the replicated state. Replicas that have executed the same commands return equal snapshots.
     fn snapshot(&self) -> Snapshot {
-        Snapshot::of(self.clone())
+        Snapshot::from_data(self.clone())
     }
 
     /// Replaces the replicated state with a [`snapshot`](Self::snapshot). Returns `None` and changes nothing if the

@@ -11,7 +11,7 @@ use core::ops::Deref;
 
 use serde::{Serialize, Serializer};
 
-use super::{Snapshot, StateMachine, to_answer};
+use super::{Snapshot, StateMachine, to_response};
 use crate::data::AnyData;
 use crate::model::{KVSOperation, KVSResponse, Key, Value};
 use crate::time::Time;
@@ -35,7 +35,7 @@ pub trait AnyMachine: AnyData {
     /// See [`StateMachine::stored_value`].
     fn value(&self, key: &Key) -> Option<Value>;
     /// See [`StateMachine::describe`].
-    fn line(&self, key: &Key) -> Option<String>;
+    fn describe_key(&self, key: &Key) -> Option<String>;
     /// See [`StateMachine::snapshot`].
     fn save(&self) -> Snapshot;
     /// See [`StateMachine::restore`].
@@ -53,12 +53,12 @@ impl<M: StateMachine> AnyMachine for M {
 
     fn execute(&mut self, op: &KVSOperation) -> KVSResponse {
         let Some(command) = (op as &dyn Any).downcast_ref() else { return KVSResponse::UNSUPPORTED };
-        to_answer::<M>(self.apply_command(command))
+        to_response::<M>(self.apply_command(command))
     }
 
     fn execute_locally(&mut self, op: &KVSOperation) -> KVSResponse {
         let Some(command) = (op as &dyn Any).downcast_ref() else { return KVSResponse::UNSUPPORTED };
-        to_answer::<M>(self.read_locally(command))
+        to_response::<M>(self.read_locally(command))
     }
 
     fn next_slot(&mut self, logged: Time, local: Time) {
@@ -77,7 +77,7 @@ impl<M: StateMachine> AnyMachine for M {
         self.stored_value(key)
     }
 
-    fn line(&self, key: &Key) -> Option<String> {
+    fn describe_key(&self, key: &Key) -> Option<String> {
         self.describe(key)
     }
 

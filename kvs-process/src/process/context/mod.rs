@@ -23,7 +23,7 @@ use super::{Effect, Host, NodeId, PeerMessage, Process, Protocol, SendWhen, Sour
 use crate::data::{decode, fail, to_bytes};
 use crate::disk::Disk;
 use crate::message::{Codec, Message};
-use crate::model::{KVSResponse, KVStoreError, KeyValue, RequestId, StateMachine, to_answer};
+use crate::model::{KVSResponse, KVStoreError, KeyValue, RequestId, StateMachine, to_response};
 use crate::options::{OptionSpec, SafetyRule};
 use crate::time::{Instant, Span, Time};
 
@@ -46,12 +46,12 @@ pub struct Context<'a, P: Protocol<M>, M = KeyValue> {
 type EraseMessage<T> = fn(T, Option<&'static Codec>) -> Message;
 
 /// Provides contexts for a node that is not a [`Process`]: a client, or a part of a server in a test.
-pub struct Detached {
+pub struct DetachedNode {
     rules_off: Vec<&'static OptionSpec>,
     saved: SavedState,
 }
 
-impl Detached {
+impl DetachedNode {
     /// Creates the state of a node for which these safety rules are off.
     pub fn new(rules_off: Vec<&'static OptionSpec>) -> Self {
         Self { rules_off, saved: SavedState::default() }
@@ -269,7 +269,7 @@ impl<'a, P: Process<M>, M: StateMachine> Context<'a, P, M> {
     /// Replies to a client. The client takes the first reply that arrives, and ignores the others.
     #[track_caller]
     pub fn reply(&mut self, id: RequestId, response: M::Response) {
-        self.send_common(id.client.node, Message::response(id, to_answer::<M>(response)));
+        self.send_common(id.client.node, Message::response(id, to_response::<M>(response)));
     }
 
     /// Tells a client that its request has had no effect, and never will. If you aren't sure, don't reply.

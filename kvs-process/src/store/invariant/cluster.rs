@@ -6,7 +6,7 @@
 use crate::disk::Disk;
 use crate::process::{NodeId, Server};
 use crate::store::Node;
-use crate::time::{Instant, Time, go_alike};
+use crate::time::{Instant, Time, is_drift_tolerable};
 
 /// A read-only view of all nodes of a simulation, between two steps.
 pub trait ClusterView: 'static {
@@ -35,7 +35,7 @@ pub trait ClusterView: 'static {
     fn clock_speed(&self, node: NodeId) -> u32;
 
     /// Returns the reading of the node's monotonic clock.
-    fn stopwatch(&self, node: NodeId) -> Instant;
+    fn monotonic_clock(&self, node: NodeId) -> Instant;
 }
 
 impl dyn ClusterView {
@@ -51,6 +51,6 @@ impl dyn ClusterView {
 
     /// Whether all clocks run at nearly the same speed, as leases assume.
     pub fn has_bounded_drift(&self) -> bool {
-        go_alike(self.node_ids().map(|node| self.clock_speed(node)))
+        is_drift_tolerable(self.node_ids().map(|node| self.clock_speed(node)))
     }
 }

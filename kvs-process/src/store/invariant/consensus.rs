@@ -4,7 +4,9 @@ use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 use core::ops::Add;
 
-use super::{Checked, ClusterView, Facts, Invariant, PreviousStates, Step, WorldEvent, check, violated_at};
+use super::{
+    ClusterView, Invariant, InvariantResult, ObservedStep, PreviousStates, RunFacts, WorldEvent, check, violated_at,
+};
 use crate::data::SortedMap;
 use crate::disk::WriteNumber;
 use crate::process::NodeId;
@@ -98,7 +100,7 @@ enum ServerDecision {
 }
 
 impl Invariant for ConsensusInvariants {
-    fn on_event(&mut self, event: &WorldEvent<'_>, _facts: &Facts) -> Checked {
+    fn on_event(&mut self, event: &WorldEvent<'_>, _facts: &RunFacts) -> InvariantResult {
         let WorldEvent::Crashed { node } = *event else { return Ok(()) };
         for lost in self.unsynced.extract_if(.., |unsynced| unsynced.node == node) {
             match lost.decision {
@@ -113,7 +115,7 @@ impl Invariant for ConsensusInvariants {
         Ok(())
     }
 
-    fn on_step(&mut self, step: &Step<'_>) -> Checked {
+    fn on_step(&mut self, step: &ObservedStep<'_>) -> InvariantResult {
         let status = step.state.status();
         if status.may_diverge {
             return Ok(());
@@ -140,7 +142,7 @@ impl Invariant for ConsensusInvariants {
         Ok(())
     }
 
-    fn after_step(&mut self, cluster: &dyn ClusterView, _facts: &Facts) -> Checked {
+    fn after_step(&mut self, cluster: &dyn ClusterView, _facts: &RunFacts) -> InvariantResult {
         self.unsynced.retain(|unsynced| !cluster.disk(unsynced.node).admits(unsynced.write));
         Ok(())
     }
@@ -152,7 +154,7 @@ impl Invariant for ConsensusInvariants {
 
 impl ConsensusInvariants {
     /// Checks election safety for a server that has just become the leader of `term`.
-    fn check_election(&mut self, step: &Step<'_>, term: Term) -> Checked {
+    fn check_election(&mut self, step: &ObservedStep<'_>, term: Term) -> InvariantResult {
         let Some(&first) = self.leaders.get(&term) else {
             self.leaders.insert(term, step.node);
             *self.counts.elections.get_or_insert(0) += 1;
@@ -163,7 +165,7 @@ impl ConsensusInvariants {
     }
 
     /// Checks the committed entries of a server from index `first_new` on, and the entry just before that index.
-    fn check_commits(&mut self, step: &Step<'_>, status: ServerStatus<'_>, first_new: u64) -> Checked {
+    fn check_commits(&mut self, step: &ObservedStep<'_>, status: ServerStatus<'_>, first_new: u64) -> InvariantResult {
         let Some(log) = status.log else { return Ok(()) };
         let mut log = log.rev().peekable();
         if let Some(last) = log.peek() {
@@ -196,7 +198,7 @@ impl ConsensusInvariants {
     }
 
     /// Counts the uncommitted entries that a server had before this step, and that the end of its log now lacks.
-    fn count_dropped(&mut self, step: &Step<'_>, tail: &[LogEntry], next_to_apply: u64) {
+    fn count_dropped(&mut self, step: &ObservedStep<'_>, tail: &[LogEntry], next_to_apply: u64) {
         if step.has_started {
             return;
         }
@@ -214,7 +216,7 @@ impl ConsensusInvariants {
     }
 
     /// Checks state machine safety: `entry` must match the first entry that was committed at its index.
-    fn check_commit(&mut self, step: &Step<'_>, entry: LogEntry, term: Option<Term>) -> Checked {
+    fn check_commit(&mut self, step: &ObservedStep<'_>, entry: LogEntry, term: Option<Term>) -> InvariantResult {
         let decision = ServerDecision::Commit(entry.index);
         let Some(first) = self.committed.get_mut(&entry.index) else {
             self.committed.insert(entry.index, CommittedEntry { entry, by: step.node, since: term });
@@ -239,7 +241,7 @@ impl ConsensusInvariants {
 
     /// Checks leader completeness after a new commit. The committing server may be unaware that later terms already
     /// have leaders, and those leaders must have the entry, too.
-    fn check_later_leaders(&self, step: &Step<'_>) -> Checked {
+    fn check_later_leaders(&self, step: &ObservedStep<'_>) -> InvariantResult {
         let term = step.state.status().term;
         for (node, progress) in self.progress.iter() {
             if progress.leads_in > term {
@@ -251,7 +253,7 @@ impl ConsensusInvariants {
 
     /// Checks that a leader's log has every entry that was committed in an earlier term. Skips the entries that the
     /// leader has already applied.
-    fn check_leader(&self, node: NodeId, cluster: &dyn ClusterView) -> Checked {
+    fn check_leader(&self, node: NodeId, cluster: &dyn ClusterView) -> InvariantResult {
         let status = cluster.node(node).status();
         let Some(term @ (Term::Election(_) | Term::Ranked(..) | Term::View(_))) = status.term else { return Ok(()) };
         let Some(log) = status.log else { return Ok(()) };
@@ -268,7 +270,7 @@ impl ConsensusInvariants {
         Ok(())
     }
 
-    fn note_unsynced(&mut self, step: &Step<'_>, decision: ServerDecision) {
+    fn note_unsynced(&mut self, step: &ObservedStep<'_>, decision: ServerDecision) {
         let write = step.cluster.disk(step.node).last_write();
         self.unsynced.push(UnsyncedDecision { node: step.node, write, decision });
     }

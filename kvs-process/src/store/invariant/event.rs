@@ -40,7 +40,7 @@ pub enum WorldEvent<'a> {
         /// The content.
         message: &'a Message,
         /// Why it is lost.
-        why: Loss,
+        why: LossReason,
     },
     /// A message arrives. The receiver's step follows.
     Delivered {
@@ -54,14 +54,14 @@ pub enum WorldEvent<'a> {
         message: &'a Message,
     },
     /// A node receives a message from outside the simulation, such as a user's command. The node's step follows.
-    Asked {
+    FromOutside {
         /// The receiver.
         node: NodeId,
         /// The content.
         message: &'a Message,
     },
     /// A node sends a message out of the simulation, such as a client's result for its user.
-    Told {
+    ToOutside {
         /// The sender.
         node: NodeId,
         /// The content.
@@ -106,8 +106,8 @@ impl WorldEvent<'_> {
         match *self {
             Self::Sent { from, .. } | Self::Lost { from, .. } => from,
             Self::Delivered { to, .. } => to,
-            Self::Asked { node, .. }
-            | Self::Told { node, .. }
+            Self::FromOutside { node, .. }
+            | Self::ToOutside { node, .. }
             | Self::Fired { node, .. }
             | Self::Booted { node }
             | Self::Crashed { node }
@@ -119,7 +119,7 @@ impl WorldEvent<'_> {
 
 /// Why a message is lost.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Loss {
+pub enum LossReason {
     /// Random loss on the link.
     Random,
     /// The link is cut.

@@ -19,7 +19,7 @@ use core::ops::Range;
 
 pub use cluster::ClusterView;
 pub use consensus::{ConsensusCounts, ConsensusInvariants};
-pub use event::{Loss, Sequence, WorldEvent};
+pub use event::{LossReason, Sequence, WorldEvent};
 
 use crate::data::{SortedMap, SortedSet};
 use crate::model::{Request, RequestId, Response};
@@ -30,32 +30,32 @@ use crate::time::Span;
 /// A checker for one or more invariants. It can keep state, to remember what has happened earlier in the run.
 pub trait Invariant: CloneInvariant + Send + Sync {
     /// Checks an event, before any node handles it.
-    fn on_event(&mut self, _event: &WorldEvent<'_>, _facts: &Facts) -> Checked {
+    fn on_event(&mut self, _event: &WorldEvent<'_>, _facts: &RunFacts) -> InvariantResult {
         Ok(())
     }
 
     /// Checks a reply as it leaves a server. Not called again if the network or the user duplicates the reply.
-    fn on_reply(&mut self, _server: NodeId, _request: &Request, _response: &Arc<Response>) -> Checked {
+    fn on_reply(&mut self, _server: NodeId, _request: &Request, _response: &Arc<Response>) -> InvariantResult {
         Ok(())
     }
 
     /// Checks a server that has taken a step and is still up.
-    fn on_step(&mut self, _step: &Step<'_>) -> Checked {
+    fn on_step(&mut self, _step: &ObservedStep<'_>) -> InvariantResult {
         Ok(())
     }
 
     /// Checks the whole cluster after each event or input. Called after the `on_*` methods.
-    fn after_step(&mut self, _cluster: &dyn ClusterView, _facts: &Facts) -> Checked {
+    fn after_step(&mut self, _cluster: &dyn ClusterView, _facts: &RunFacts) -> InvariantResult {
         Ok(())
     }
 
     /// Checks the cluster once the run is quiet.
-    fn when_quiet(&self, _cluster: &dyn ClusterView, _facts: &Facts) -> Checked {
+    fn when_quiet(&self, _cluster: &dyn ClusterView, _facts: &RunFacts) -> InvariantResult {
         Ok(())
     }
 
     /// Whether the servers have nothing left to do, so that a run can end early.
-    fn is_quiet(&self, cluster: &dyn ClusterView, facts: &Facts) -> bool {
+    fn is_quiet(&self, cluster: &dyn ClusterView, facts: &RunFacts) -> bool {
         self.when_quiet(cluster, facts).is_ok()
     }
 
@@ -84,22 +84,22 @@ impl Clone for Box<dyn Invariant> {
 }
 
 /// The result of checking invariants.
-pub type Checked = Result<(), Violated>;
+pub type InvariantResult = Result<(), InvariantViolation>;
 
 /// A violation of an invariant.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Violated {
+pub struct InvariantViolation {
     /// The invariant's name, such as "election safety". A shrunk run must violate an invariant with the same name.
     pub name: &'static str,
     /// The node at fault. If `None`, the simulator blames the node whose event, reply or step was being checked.
     pub node: Option<NodeId>,
     /// A description, with the keys, values and requests involved.
-    pub what: String,
+    pub description: String,
     /// Whether a user's code has written the description.
-    pub has_users_words: bool,
+    pub is_user_written: bool,
 }
 
-impl Violated {
+impl InvariantViolation {
     /// Names the node that violates the invariant.
     #[must_use]
     pub fn at(self, node: NodeId) -> Self {
@@ -108,23 +108,23 @@ impl Violated {
 }
 
 /// Reports a violation of the invariant with this name.
-pub fn violated(name: &'static str, what: String) -> Checked {
-    Err(Violated { name, node: None, what, has_users_words: false })
+pub fn violated(name: &'static str, what: String) -> InvariantResult {
+    Err(InvariantViolation { name, node: None, description: what, is_user_written: false })
 }
 
 /// Reports a violation at a certain node.
-pub fn violated_at(name: &'static str, node: NodeId, what: String) -> Checked {
+pub fn violated_at(name: &'static str, node: NodeId, what: String) -> InvariantResult {
     violated(name, what).map_err(|violated| violated.at(node))
 }
 
 /// Reports a violation unless `holds` is true. Calls `describe` only if there is a violation.
-pub fn check(holds: bool, name: &'static str, describe: impl FnOnce() -> String) -> Checked {
+pub fn check(holds: bool, name: &'static str, describe: impl FnOnce() -> String) -> InvariantResult {
     if holds { Ok(()) } else { violated(name, describe()) }
 }
 
 /// The data about a run that all invariants share.
 #[derive(Clone, Default)]
-pub struct Facts {
+pub struct RunFacts {
     /// The requests of all clients so far.
     pub requests: SortedMap<RequestId, Arc<Request>>,
     /// The writes that clients know to have succeeded.
@@ -134,7 +134,7 @@ pub struct Facts {
 }
 
 /// A server that has just taken a step, as passed to [`Invariant::on_step`].
-pub struct Step<'a> {
+pub struct ObservedStep<'a> {
     /// The server's ID.
     pub node: NodeId,
     /// Whether the server has just started, and has forgotten what was not on its disk.
@@ -145,7 +145,7 @@ pub struct Step<'a> {
     pub cluster: &'a dyn ClusterView,
 }
 
-impl<'a> Step<'a> {
+impl<'a> ObservedStep<'a> {
     /// Returns the server, if it stores values.
     pub fn server(&self) -> Option<&'a Server> {
         self.state.as_server()
@@ -177,7 +177,7 @@ impl<T: Clone> PreviousStates<T> {
 
     /// Stores a node's current state, and returns its previous state. Returns `None` if the node has just started or
     /// restarted.
-    pub fn replace(&mut self, step: &Step<'_>, current: T) -> Option<T> {
+    pub fn replace(&mut self, step: &ObservedStep<'_>, current: T) -> Option<T> {
         let previous = self.0.insert(step.node, current);
         if step.has_started { None } else { previous }
     }
@@ -211,7 +211,7 @@ impl InvariantList {
     }
 
     /// Returns the invariants that apply to `server`, or all invariants if `server` is `None`.
-    pub fn about(&mut self, server: Option<NodeId>) -> impl Iterator<Item = &mut Box<dyn Invariant>> {
+    pub fn for_server(&mut self, server: Option<NodeId>) -> impl Iterator<Item = &mut Box<dyn Invariant>> {
         self.0
             .iter_mut()
             .filter(move |scoped| server.is_none_or(|server| scoped.servers.contains(&server.0)))

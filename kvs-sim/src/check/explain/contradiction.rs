@@ -74,7 +74,7 @@ pub struct ReplicaValues {
 
 impl Contradiction {
     /// Finds the contradiction behind an anomaly. This needs no replay.
-    pub fn of(run: &CheckedRun<'_>, anomaly: &Anomaly) -> Self {
+    pub fn find(run: &CheckedRun<'_>, anomaly: &Anomaly) -> Self {
         let operations = run.operations();
         let subject = anomaly.subject;
         if run.config.has_transactions()
@@ -186,9 +186,9 @@ pub(super) fn values_at(world: &World, node: NodeId, key: &Key) -> Option<Vec<Va
         return None;
     }
     let server = world.node(node).as_server()?;
-    let own = server.storage().kept(key).values;
+    let own = server.storage().entry(key).values;
     match server.status().shards.and_then(|shards| shards.leaving) {
-        Some(leaving) if own.is_empty() => Some(leaving.kept(key).values),
+        Some(leaving) if own.is_empty() => Some(leaving.entry(key).values),
         _ => Some(own),
     }
 }

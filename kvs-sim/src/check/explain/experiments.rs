@@ -19,7 +19,7 @@ use super::stale_read::real_time_evidence;
 use super::{Contradiction, ExperimentResult, Explanation};
 use crate::Recording;
 use crate::check::{Anomaly, AnomalyKind, Judge, WrongRead, isolation, replicas};
-use crate::edit::{OperationRef, Rerun, Step};
+use crate::edit::{OperationRef, Rerun, ScriptStep};
 use crate::world::{Moment, Timing};
 
 /// The number of seeds that are tried, including the seed of the original run.
@@ -44,7 +44,7 @@ pub(super) struct Experimenter<'a> {
     /// The indices of the finished operations that prove the anomaly, in ascending order. Empty for a long run.
     witnesses: Vec<usize>,
     /// The inputs to replay. They wait only for witnesses, so that other slow operations don't delay them.
-    pub(super) steps: Vec<Step>,
+    pub(super) steps: Vec<ScriptStep>,
     /// The number of events that further replays may take.
     events_left: u64,
     /// Whether a replay was cut short because the budget ran out. Results are meaningless from then on.
@@ -67,7 +67,8 @@ impl<'a> Experimenter<'a> {
 
         let mut steps = original.steps.clone();
         for step in &mut steps {
-            step.after.retain(|ended| original.run.index(*ended).is_some_and(|index| witnesses.contains(&index)));
+            step.after
+                .retain(|ended| original.run.history_index(*ended).is_some_and(|index| witnesses.contains(&index)));
         }
 
         Self {
@@ -133,7 +134,7 @@ impl<'a> Experimenter<'a> {
     /// Continues a replay after its last input, until the anomaly has had its chance to happen.
     fn advance_to_anomaly(&self, replay: &mut Rerun) {
         let witnesses: Vec<OperationRef> =
-            self.witnesses.iter().map(|index| self.original.run.references[*index]).collect();
+            self.witnesses.iter().map(|index| self.original.run.operation_refs[*index]).collect();
         if self.is_small && self.anomaly.kind == AnomalyKind::WrongAnswer {
             replay.wait(&witnesses, replay.world().now().max(self.anomaly.at) + REPLY_TIMEOUT);
         } else {
@@ -250,11 +251,11 @@ impl<'a> Experimenter<'a> {
 
     /// Returns the index that an operation of the original run has in a replay.
     fn index_in(&self, replay: &Rerun, index: usize) -> Option<usize> {
-        replay.index(self.original.run.references[index])
+        replay.history_index(self.original.run.operation_refs[index])
     }
 
     fn outcome_in<'b>(&self, replay: &'b Rerun, index: usize) -> Option<&'b Outcome> {
-        replay.outcome(self.original.run.references[index])
+        replay.outcome(self.original.run.operation_refs[index])
     }
 
     /// Whether an operation has another outcome in a replay.

@@ -16,7 +16,7 @@ use super::experiments::{Experimenter, SEEDS};
 use super::options::{SuspectOption, alternatives, is_count, suspect_options, with_option};
 use super::{Experiment, ExperimentResult, Fix, FixKind, faults_ending_claim};
 use crate::check::{AnomalyKind, CheckedRun};
-use crate::edit::Step;
+use crate::edit::ScriptStep;
 use crate::{Input, Pattern, Sim};
 
 /// Why a store may have had an anomaly.
@@ -190,7 +190,7 @@ fn test_change(experimenter: &mut Experimenter<'_>, changed: &ClusterConfig, ski
             return None;
         }
         if is_shown {
-            shown = Some(Experiment { at: replay.world().now(), recording: replay.runner.finish().0, ending });
+            shown = Some(Experiment { at: replay.world().now(), recording: replay.runner.finish().0, result: ending });
         }
     }
     shown
@@ -226,11 +226,11 @@ fn comparable_store(config: &ClusterConfig) -> Option<ClusterConfig> {
     }
 
     let is_comparable = other.servers == config.servers && other.workload() == config.workload();
-    (is_comparable && !config.is_one_copy() && other.validate().is_ok()).then_some(other)
+    (is_comparable && !config.acts_as_one_copy() && other.validate().is_ok()).then_some(other)
 }
 
 /// Whether a step means the same in another store.
-fn is_portable(step: &Step, other: &Sim) -> bool {
+fn is_portable(step: &ScriptStep, other: &Sim) -> bool {
     let applies_to_any_store =
         |pattern: &Pattern| matches!(pattern.kind.as_deref(), None | Some("Request" | "Response"));
     match &step.input {

@@ -49,7 +49,7 @@ pub struct Explanation {
     /// The messages between the client that wrote a value and the client that got the wrong answer.
     pub path: Vec<Hop>,
     /// The option or store that prevents the anomaly, if one was found.
-    pub remedy: Option<Fix>,
+    pub fix: Option<Fix>,
     /// Whether the run [is small](is_small).
     pub is_small: bool,
     /// The faults of the run that end the store's claim to the guarantee. `None` if the store makes no such claim.
@@ -97,7 +97,7 @@ pub struct Experiment {
     /// The instant that corresponds to the anomaly.
     pub at: Time,
     /// How the replay compares with the original run.
-    pub ending: ExperimentResult,
+    pub result: ExperimentResult,
 }
 
 /// How an experiment ends.
@@ -148,7 +148,7 @@ impl Explanation {
         let original = OriginalRun::new(recording, anomaly);
         let outline = Self::without_fix(recording, &original, anomaly)?;
         let fix = fix::find(&mut Experimenter::new(&original, &outline));
-        Some(Self { remedy: fix, routes: original.routes, ..outline })
+        Some(Self { fix: fix, routes: original.routes, ..outline })
     }
 
     /// Finds only what is wrong, without looking for a fix. Takes at most two replays.
@@ -174,7 +174,7 @@ impl Explanation {
             _ => anomaly.clone(),
         };
 
-        let contradiction = Contradiction::of(&run, &anomaly);
+        let contradiction = Contradiction::find(&run, &anomaly);
         let is_small = is_small(recording, anomaly.at);
         let is_after_faults = anomaly.guarantee == Guarantee::Durability
             && Judge::new(config)
@@ -184,7 +184,7 @@ impl Explanation {
         Some(Self {
             is_after_faults,
             path: path::find(original, &anomaly, &contradiction, is_small),
-            remedy: None,
+            fix: None,
             is_small,
             claim_ended_by: faults_ending_claim(&run, config, anomaly.guarantee),
             recording: recording.clone(),

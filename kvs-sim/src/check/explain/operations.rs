@@ -5,13 +5,13 @@ use kvs_process::time::Time;
 
 use crate::Operation;
 use crate::check::run::{is_refused, successful_reply};
-use crate::edit::is_open;
+use crate::edit::is_open_traffic;
 
 /// Returns what an operation writes to `key`, if anything. Ignores custom operations, whose meaning is up to the user.
 pub(super) fn write_of(operation: &Operation, key: &Key) -> Option<Write> {
     match operation.op() {
         KVSOperation::Custom(_) => None,
-        op => Write::of(op, key),
+        op => Write::from_op(op, key),
     }
 }
 
@@ -52,7 +52,7 @@ pub(super) fn has_seen(read: &Operation, write: &Operation) -> bool {
 pub(super) fn is_same_client(one: &Operation, other: &Operation) -> bool {
     let is_same_session = one.id.client == other.id.client;
     let is_same_node = one.client() == other.client();
-    is_same_session || (is_same_node && !is_open(one) && !is_open(other))
+    is_same_session || (is_same_node && !is_open_traffic(one) && !is_open_traffic(other))
 }
 
 /// Whether the client of `write` knew about the `earlier` write, because it had made that write or read its value.

@@ -51,18 +51,18 @@ fn costs_a_claim(config: &ClusterConfig, option: &OptionSpec, default: OptionVal
         .into_iter()
         .chain([default])
         .filter_map(|value| with_option(config, option, value))
-        .any(|other| config.changes_of_claims(&other).iter().any(ClaimChange::is_gain))
+        .any(|other| config.claim_changes(&other).iter().any(ClaimChange::is_gain))
 }
 
 /// Whether resetting an option leaves all keys on their servers, and doesn't merely take guarantees away.
 fn is_no_weaker(config: &ClusterConfig, reset: &ClusterConfig, guarantee: Guarantee) -> bool {
-    if reset.first_map() != config.first_map() {
+    if reset.initial_shard_map() != config.initial_shard_map() {
         return false;
     }
 
     let claims_guarantee = |config: &ClusterConfig| config.claims().iter().any(|claim| claim.guarantee == guarantee);
     let keeps_guarantee = claims_guarantee(config) && claims_guarantee(reset);
-    let changes = config.changes_of_claims(reset);
+    let changes = config.claim_changes(reset);
     changes.is_empty() || keeps_guarantee || changes.iter().any(ClaimChange::is_gain)
 }
 

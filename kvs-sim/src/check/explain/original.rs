@@ -15,14 +15,14 @@ use kvs_process::store::invariant::{Sequence, WorldEvent};
 use kvs_process::time::{Span, Time};
 
 use crate::check::{Anomaly, AnomalyKind, replicas};
-use crate::edit::{Rerun, Step};
+use crate::edit::{Rerun, ScriptStep};
 use crate::world::{Observer, Timing};
 use crate::{Operation, Recording};
 
 /// A run up to an anomaly.
 pub(super) struct OriginalRun {
     /// The inputs, in a form that can be applied to a changed run.
-    pub(super) steps: Vec<Step>,
+    pub(super) steps: Vec<ScriptStep>,
     /// The run at the anomaly.
     pub(super) run: Rerun,
     /// The random streams of the run, with which a changed run can get the same message delays.
@@ -159,7 +159,7 @@ impl RequestRoutes {
 }
 
 impl Observer for RequestRoutes {
-    fn saw(&mut self, now: Time, event: WorldEvent<'_>) {
+    fn on_event(&mut self, now: Time, event: WorldEvent<'_>) {
         match event {
             WorldEvent::Sent { id, from, to, message, .. } => self.on_sent(now, Transit { id, from, to }, message),
             // A message that is lost at once has no `Sent` event.

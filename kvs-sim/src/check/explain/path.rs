@@ -125,7 +125,7 @@ impl WriteSpread {
         while runner.has_step_by(until) && runner.step(&mut spread) {
             for server in original.config().server_ids() {
                 let is_stored =
-                    values_at(runner.world(), server, key).is_some_and(|values| spread.write.is_in(&values));
+                    values_at(runner.world(), server, key).is_some_and(|values| spread.write.is_reflected_in(&values));
                 let mut log = runner.world().node(server).status().log.into_iter().flatten();
                 if is_stored || log.any(|entry| entry.has(request)) {
                     spread.origin.get_or_insert(server);
@@ -148,7 +148,7 @@ impl WriteSpread {
 }
 
 impl Observer for WriteSpread {
-    fn saw(&mut self, _: Time, event: WorldEvent<'_>) {
+    fn on_event(&mut self, _: Time, event: WorldEvent<'_>) {
         match event {
             WorldEvent::Delivered { to, message, .. } => {
                 let is_the_request = message.as_request().is_some_and(|request| request.id == self.request);

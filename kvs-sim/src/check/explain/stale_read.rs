@@ -148,7 +148,7 @@ fn causal_evidence(operations: &[Operation], anomaly: &Anomaly, key: &Key, write
 fn is_stale(operations: &[Operation], read: &Operation, key: &Key, write: &Operation, cutoff: Time) -> bool {
     let Some((read_ended, _)) = successful_reply(read) else { return false };
     let Some(values) = values_read(read, key) else { return false };
-    if is_refused(write) || write_of(write, key).is_none_or(|write| write.is_in(values)) {
+    if is_refused(write) || write_of(write, key).is_none_or(|write| write.is_reflected_in(values)) {
         return false;
     }
     if !values.is_empty() {

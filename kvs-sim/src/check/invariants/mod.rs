@@ -14,7 +14,7 @@ use kvs_process::model::{KVSOperation, Outcome, RequestId, Response};
 use kvs_process::process::NodeId;
 use kvs_process::store::ClusterConfig;
 use kvs_process::store::invariant::{
-    Checked, ConsensusCounts, Facts, InvariantList, Step, Violated, WorldEvent, violated,
+    ConsensusCounts, InvariantList, InvariantResult, InvariantViolation, ObservedStep, RunFacts, WorldEvent, violated,
 };
 use kvs_process::time::Time;
 
@@ -28,7 +28,7 @@ use crate::world::{Observer, World};
 #[derive(Clone)]
 pub struct Invariants {
     all: InvariantList,
-    facts: Facts,
+    facts: RunFacts,
     /// Every answer that a server gave.
     answers: SortedMap<RequestId, Vec<Arc<Response>>>,
     /// The number of servers. They have the lowest node IDs, and the clients follow.
@@ -54,7 +54,7 @@ impl Invariants {
         config.protocol.invariants(config, &mut all);
         Self {
             all,
-            facts: Facts { catching_up_time: catching_up_time(config), ..Facts::default() },
+            facts: RunFacts { catching_up_time: catching_up_time(config), ..RunFacts::default() },
             answers: SortedMap::new(),
             servers: config.servers as usize,
             active_servers: Vec::new(),
@@ -77,12 +77,12 @@ impl Invariants {
             if !world.is_up(node) {
                 continue;
             }
-            let step = Step { node, has_started, state: world.node(node), cluster: world };
-            let checked = self.all.about(Some(node)).try_for_each(|invariant| invariant.on_step(&step));
+            let step = ObservedStep { node, has_started, state: world.node(node), cluster: world };
+            let checked = self.all.for_server(Some(node)).try_for_each(|invariant| invariant.on_step(&step));
             checked.map_err(|violated| to_violation(violated, Some(node)))?;
         }
 
-        let checked = self.all.about(None).try_for_each(|invariant| invariant.after_step(world, &self.facts));
+        let checked = self.all.for_server(None).try_for_each(|invariant| invariant.after_step(world, &self.facts));
         checked.map_err(|violated| to_violation(violated, None))
     }
 
@@ -98,7 +98,7 @@ impl Invariants {
     }
 
     /// Keeps the first violation until the end of the step.
-    fn record_result(&mut self, checked: Checked, node: NodeId) {
+    fn record_result(&mut self, checked: InvariantResult, node: NodeId) {
         if let Err(violated) = checked {
             self.violation.get_or_insert(to_violation(violated, Some(node)));
         }
@@ -122,7 +122,7 @@ impl Invariants {
     /// Remembers the request that an event introduces, if any, so that replies can be checked against it.
     fn record_request(&mut self, event: WorldEvent<'_>) {
         let request = match event {
-            WorldEvent::Told { message: Message::Called(request), .. } => request,
+            WorldEvent::ToOutside { message: Message::Called(request), .. } => request,
             // A client that coordinates a transaction sends requests of its own, which are not announced as calls.
             WorldEvent::Sent { message: Message::Request(request), .. }
             | WorldEvent::Lost { message: Message::Request(request), .. }
@@ -150,40 +150,41 @@ impl Invariants {
 
         let checked = match self.facts.requests.get(&response.id) {
             None => violated("valid replies", format!("{} got a reply, but was never sent", response.id)),
-            Some(request) => {
-                self.all.about(Some(server)).try_for_each(|invariant| invariant.on_reply(server, request, response))
-            }
+            Some(request) => self
+                .all
+                .for_server(Some(server))
+                .try_for_each(|invariant| invariant.on_reply(server, request, response)),
         };
         self.record_result(checked, server);
     }
 }
 
 /// Attributes a violation to the node that the invariant names, or else to the node that was being checked.
-fn to_violation(violated: Violated, checked_node: Option<NodeId>) -> Violation {
+fn to_violation(violated: InvariantViolation, checked_node: Option<NodeId>) -> Violation {
     Violation {
         node: violated.node.or(checked_node).filter(|node| *node != NodeId::OUTSIDE),
-        has_users_words: violated.has_users_words,
-        ..Violation::of_invariant(violated.name, violated.what)
+        is_user_written: violated.is_user_written,
+        ..Violation::invariant(violated.name, violated.description)
     }
 }
 
 impl Observer for Invariants {
-    fn saw(&mut self, _now: Time, event: WorldEvent<'_>) {
+    fn on_event(&mut self, _now: Time, event: WorldEvent<'_>) {
         self.record_request(event);
 
         let node = event.node();
         let server = self.is_server(node).then_some(node);
-        let checked = self.all.about(server).try_for_each(|invariant| invariant.on_event(&event, &self.facts));
+        let checked = self.all.for_server(server).try_for_each(|invariant| invariant.on_event(&event, &self.facts));
         self.record_result(checked, node);
 
         match event {
             WorldEvent::Delivered { to: node, .. }
-            | WorldEvent::Asked { node, .. }
+            | WorldEvent::FromOutside { node, .. }
             | WorldEvent::Fired { node, .. } => {
                 self.mark_active(ActiveServer { node, has_started: false });
             }
             WorldEvent::Booted { node } => self.mark_active(ActiveServer { node, has_started: true }),
-            WorldEvent::Told { message: Message::Returned(returned), .. } => {
+            WorldEvent::ToOutside { message: Message::Returned(returned), .. } => {
                 let request = self.facts.requests.get(&returned.id);
                 if matches!(returned.outcome, Outcome::Ok(_)) && request.is_some_and(|request| request.op.is_write()) {
                     self.facts.acknowledged.insert(returned.id);

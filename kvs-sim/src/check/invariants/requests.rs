@@ -15,7 +15,7 @@ use kvs_process::model::{
     RequestId, Response, Value,
 };
 use kvs_process::process::NodeId;
-use kvs_process::store::invariant::{Checked, Facts, Invariant, WorldEvent, check, violated};
+use kvs_process::store::invariant::{Invariant, InvariantResult, RunFacts, WorldEvent, check, violated};
 use kvs_process::store::{ClusterConfig, Guarantee};
 
 #[derive(Clone, Default)]
@@ -31,21 +31,21 @@ pub(super) struct RequestInvariants {
 }
 
 impl Invariant for RequestInvariants {
-    fn on_event(&mut self, event: &WorldEvent<'_>, facts: &Facts) -> Checked {
+    fn on_event(&mut self, event: &WorldEvent<'_>, facts: &RunFacts) -> InvariantResult {
         match event {
-            WorldEvent::Told { message: Message::Called(request), .. } => {
+            WorldEvent::ToOutside { message: Message::Called(request), .. } => {
                 let puts = request.op.puts().into_iter();
                 self.written.extend(puts.map(|(key, value)| (key.clone(), value.clone())));
                 Ok(())
             }
-            WorldEvent::Told { message: Message::Returned(returned), .. } => {
+            WorldEvent::ToOutside { message: Message::Returned(returned), .. } => {
                 facts.requests.get(&returned.id).map_or(Ok(()), |request| self.on_return(request, returned))
             }
             _ => Ok(()),
         }
     }
 
-    fn on_reply(&mut self, _server: NodeId, request: &Request, response: &Arc<Response>) -> Checked {
+    fn on_reply(&mut self, _server: NodeId, request: &Request, response: &Arc<Response>) -> InvariantResult {
         let is_refused_for_transaction = self.has_transactions
             && matches!(response.result.refusal(), Some(KVStoreError::NoTransaction | KVStoreError::Conflict));
         check(is_refused_for_transaction || is_valid_reply(&request.op, &response.result), "valid replies", || {
@@ -66,7 +66,7 @@ impl RequestInvariants {
         Self { has_transactions: config.has_transactions(), has_registers, ..Self::default() }
     }
 
-    fn on_return(&mut self, request: &Request, returned: &Return) -> Checked {
+    fn on_return(&mut self, request: &Request, returned: &Return) -> InvariantResult {
         let is_first_return = self.ended.insert(returned.id);
         check(is_first_return, "valid replies", || format!("{} ended twice", returned.id))?;
 

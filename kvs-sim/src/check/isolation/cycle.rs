@@ -6,12 +6,12 @@
 
 use alloc::vec::Vec;
 
-use kvs_check::numbers::Numbers;
+use kvs_check::numbers::Numbering;
 use kvs_check::transactions::{CommitStatus, CycleStep, Dependency, IsolationAnomaly, IsolationLevel, Phenomenon};
 use kvs_process::model::Key;
 use kvs_process::store::Names;
 
-use crate::check::observed::{Access, ObservedTransaction};
+use crate::check::observed::{ObservedAccess, ObservedTransaction};
 
 /// An anomaly, together with the transactions and keys that its numbers refer to.
 pub(super) struct DependencyCycle<'a> {
@@ -20,21 +20,21 @@ pub(super) struct DependencyCycle<'a> {
     pub(super) involved: Vec<u32>,
     /// All transactions of the run, indexed by their numbers.
     pub(super) transactions: &'a [ObservedTransaction<'a>],
-    keys: &'a Numbers<&'a Key>,
+    keys: &'a Numbering<&'a Key>,
     pub(super) names: &'a Names,
 }
 
 /// A read, and another transaction's write of the same key that the read did not see.
 pub(super) struct ReadWriteConflict<'a> {
-    pub(super) read: &'a Access<'a>,
-    pub(super) write: &'a Access<'a>,
+    pub(super) read: &'a ObservedAccess<'a>,
+    pub(super) write: &'a ObservedAccess<'a>,
 }
 
 impl<'a> DependencyCycle<'a> {
     pub(super) fn new(
         anomaly: IsolationAnomaly,
         transactions: &'a [ObservedTransaction<'a>],
-        keys: &'a Numbers<&'a Key>,
+        keys: &'a Numbering<&'a Key>,
         names: &'a Names,
     ) -> Self {
         Self { involved: anomaly.transactions(), anomaly, transactions, keys, names }

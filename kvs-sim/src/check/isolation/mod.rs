@@ -10,7 +10,7 @@ mod words;
 use alloc::string::String;
 use alloc::vec::Vec;
 
-use kvs_check::numbers::{Numbers, number};
+use kvs_check::numbers::{Numbering, number};
 use kvs_check::transactions::{IsolationLevel, MicroOp, Phenomenon, Transaction, check};
 use kvs_check::{Budget, Verdict};
 use kvs_process::model::{Key, Value};
@@ -74,8 +74,8 @@ pub(super) fn judge(
     budget: Budget,
 ) -> Verdict<IsolationFailure> {
     let observed = transactions(history, events);
-    let mut keys = Numbers::new();
-    let mut values = Numbers::new();
+    let mut keys = Numbering::new();
+    let mut values = Numbering::new();
     let numbered: Vec<_> = observed.iter().map(|transaction| translate(transaction, &mut keys, &mut values)).collect();
 
     check(&numbered, level, budget).map(|anomaly| {
@@ -92,8 +92,8 @@ pub(super) fn judge(
 /// Translates a transaction for the checker, which expects numbers in place of keys and values.
 fn translate<'a>(
     transaction: &ObservedTransaction<'a>,
-    keys: &mut Numbers<&'a Key>,
-    values: &mut Numbers<&'a Value>,
+    keys: &mut Numbering<&'a Key>,
+    values: &mut Numbering<&'a Value>,
 ) -> Transaction {
     let mut requests = Vec::with_capacity(transaction.accesses.len());
     for access in &transaction.accesses {

@@ -10,7 +10,7 @@ use kvs_check::transactions::{CycleStep, Dependency, Phenomenon};
 use kvs_process::model::{Key, Value};
 
 use super::cycle::{DependencyCycle, ReadWriteConflict};
-use crate::check::observed::{Access, ObservedTransaction};
+use crate::check::observed::{ObservedAccess, ObservedTransaction};
 use crate::words::time;
 
 impl DependencyCycle<'_> {
@@ -206,7 +206,7 @@ impl DependencyCycle<'_> {
     }
 
     /// Whether a read found nothing, or a value that some transaction wrote with the timestamp that the read returned.
-    fn is_committed(&self, read: &Access<'_>) -> bool {
+    fn is_committed(&self, read: &ObservedAccess<'_>) -> bool {
         if read.value.is_none() {
             return true;
         }

@@ -231,7 +231,7 @@ impl LiveCheck {
         let put = if has_single_key { request.op.puts().first().map(|(_, value)| *value) } else { None };
         let write_order = self.write_order;
         for key in self.keys_of(&request.op) {
-            let access = simplified(op.on(id(key.as_str())));
+            let access = simplified(op.access_to(id(key.as_str())));
             self.watched(&key).on_call(index, client, access, put, write_order);
         }
     }
@@ -256,7 +256,7 @@ impl LiveCheck {
             _ => StoreOp::nothing(),
         };
         for key in self.keys_of(op) {
-            let found = simplified(answer.on(id(key.as_str()))).found;
+            let found = simplified(answer.access_to(id(key.as_str()))).found;
             let may_be_evicted = self.evicts && found == Observed::Nothing;
             let history = &mut self.watched(&key).history;
             if !outcome.is_success() || may_be_evicted {
@@ -291,13 +291,13 @@ impl LiveCheck {
 }
 
 impl Observer for LiveCheck {
-    fn saw(&mut self, now: Time, event: WorldEvent<'_>) {
-        let WorldEvent::Told { message, .. } = event else { return };
+    fn on_event(&mut self, now: Time, event: WorldEvent<'_>) {
+        let WorldEvent::ToOutside { message, .. } = event else { return };
         if let Some(keyless) = &mut self.keyless {
-            keyless.history.saw(now, event);
+            keyless.history.on_event(now, event);
         }
         if let Some(transactions) = &mut self.transactions {
-            transactions.history.saw(now, event);
+            transactions.history.on_event(now, event);
             if matches!(message, Message::Returned(_)) && self.found.is_none() {
                 self.found = transactions.check_last_reply(now);
             }

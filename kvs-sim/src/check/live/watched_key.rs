@@ -31,7 +31,7 @@ impl WatchedKey {
         put: Option<&Value>,
         order: WriteOrder,
     ) {
-        let may_expire = matches!(access.change, Modification::PutFor(_));
+        let may_expire = matches!(access.change, Modification::PutExpiring(_));
         if may_expire {
             // Model the expiry as a delete that can take effect at any later time.
             self.history.call(index, client, Access { change: Modification::Delete, ..access });

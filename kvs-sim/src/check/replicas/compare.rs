@@ -34,7 +34,7 @@ pub(super) fn find_difference(world: &World) -> Option<ReplicaDifference> {
 ///
 /// With several shards, returns the highest count of any shard. Ignores servers that are down or idle, such as a server
 /// that is neither the primary nor a backup.
-pub fn states(world: &World) -> usize {
+pub fn count_distinct_states(world: &World) -> usize {
     let mut highest_count = 0;
     for group in replica_groups(world) {
         let distinct: SortedSet<_> = group

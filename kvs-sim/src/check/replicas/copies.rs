@@ -96,7 +96,7 @@ fn server_has_replaced(node: NodeId, server: &Server, key: &Key, value: &Value) 
 }
 
 fn storage_has(storage: StorageRef<'_>, key: &Key, value: &Value) -> bool {
-    storage.kept(key).values.contains(value)
+    storage.entry(key).values.contains(value)
 }
 
 /// Whether a server that is down will have this value after a restart. Boots a copy of the server to find out.
@@ -120,7 +120,7 @@ fn message_carries(config: &ClusterConfig, message: &Message, key: &Key, value: 
             parcels.iter().any(|(parcel_key, parcel)| parcel_key == key && parcel.values().contains(value))
         }
         // Servers that act as a single copy must have a write before they confirm it, so their messages don't count.
-        Message::Peer(message) if !config.is_one_copy() => {
+        Message::Peer(message) if !config.acts_as_one_copy() => {
             message.label().carries(&Write { key: key.clone(), value: Some(value.clone()) })
         }
         // A duplicate of the client's request may still arrive and write the value again.

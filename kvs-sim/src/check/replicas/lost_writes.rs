@@ -13,11 +13,11 @@ use kvs_process::time::Time;
 
 use super::copies::{has_copy, is_known_as_replaced, may_be_served};
 use crate::check::{CheckedRun, Proof};
-use crate::{Ended, Input, Operation};
+use crate::{Input, Operation, OperationEnd};
 
 /// An operation that writes `key`.
 #[derive(Clone, Copy)]
-struct KeyWrite<'a> {
+struct WriteOperation<'a> {
     /// The index of the operation in the history.
     index: usize,
     operation: &'a Operation,
@@ -41,13 +41,13 @@ pub(in crate::check) fn is_write_lost(run: &CheckedRun<'_>, index: usize) -> boo
         return find_lost_delete(run, Time::ZERO).is_some_and(|proof| proof.operations.contains(&index));
     }
     puts.into_iter().any(|(key, value)| {
-        !may_be_overwritten(run, KeyWrite { index, operation, key }, Time::ZERO) && !has_copy(run, key, value)
+        !may_be_overwritten(run, WriteOperation { index, operation, key }, Time::ZERO) && !has_copy(run, key, value)
     })
 }
 
 fn find_lost_put(run: &CheckedRun<'_>, excused_until: Time) -> Option<Proof> {
     for write in newest_writes(run) {
-        let KeyWrite { index, operation, key } = write;
+        let WriteOperation { index, operation, key } = write;
         let (KVSOperation::Put(_, value) | KVSOperation::PutIf(_, value, _)) = operation.op() else { continue };
         let is_lost = operation.called >= excused_until
             && is_acknowledged(run, index)
@@ -70,7 +70,7 @@ fn find_lost_delete(run: &CheckedRun<'_>, excused_until: Time) -> Option<Proof> 
 
     let operations = run.operations();
     for write in newest_writes(run) {
-        let KeyWrite { index, operation, key } = write;
+        let WriteOperation { index, operation, key } = write;
         let must_be_remembered = matches!(operation.op(), KVSOperation::Delete(_))
             && operation.called >= excused_until
             && is_acknowledged(run, index)
@@ -109,14 +109,14 @@ fn only_put_of(operations: &[Operation], key: &Key, value: &Value) -> Option<usi
 }
 
 /// Returns the newest write of each key that was not refused, in the order of their calls.
-fn newest_writes<'a>(run: &CheckedRun<'a>) -> Vec<KeyWrite<'a>> {
-    let mut newest: Vec<KeyWrite<'a>> = Vec::new();
+fn newest_writes<'a>(run: &CheckedRun<'a>) -> Vec<WriteOperation<'a>> {
+    let mut newest: Vec<WriteOperation<'a>> = Vec::new();
     for (index, operation) in run.operations().iter().enumerate().rev() {
         if let Some(key) = operation.op().written()
             && !newest.iter().any(|write| write.key == key)
             && !is_refused_by_now(run, index)
         {
-            newest.push(KeyWrite { index, operation, key });
+            newest.push(WriteOperation { index, operation, key });
         }
     }
     newest.reverse();
@@ -128,8 +128,8 @@ fn newest_writes<'a>(run: &CheckedRun<'a>) -> Vec<KeyWrite<'a>> {
 /// That is true of every write that was not refused and had not ended when `write` began. A write from before
 /// `excused_until` counts even if it had ended, because a duplicate of its request may still reach a server that has
 /// forgotten it.
-fn may_be_overwritten(run: &CheckedRun<'_>, write: KeyWrite<'_>, excused_until: Time) -> bool {
-    let KeyWrite { index, operation, key } = write;
+fn may_be_overwritten(run: &CheckedRun<'_>, write: WriteOperation<'_>, excused_until: Time) -> bool {
+    let WriteOperation { index, operation, key } = write;
     // If only causality orders writes, an earlier write can still win, unless this write's client knew about it.
     let known_values = can_earlier_write_win(run).then(|| values_known_before(run, write));
 
@@ -160,7 +160,7 @@ fn can_earlier_write_win(run: &CheckedRun<'_>) -> bool {
 }
 
 /// Returns the values of the key that the client of `write` had written or read before.
-fn values_known_before<'a>(run: &CheckedRun<'a>, write: KeyWrite<'_>) -> SortedSet<&'a Value> {
+fn values_known_before<'a>(run: &CheckedRun<'a>, write: WriteOperation<'_>) -> SortedSet<&'a Value> {
     let mut known = SortedSet::new();
     for (index, operation) in run.operations()[..write.index].iter().enumerate() {
         if operation.id.client != write.operation.id.client {
@@ -168,7 +168,7 @@ fn values_known_before<'a>(run: &CheckedRun<'a>, write: KeyWrite<'_>) -> SortedS
         }
         known.extend(values_put(operation, write.key));
 
-        let Some(Ended { outcome: Outcome::Ok(response), .. }) = run.ended(index) else { continue };
+        let Some(OperationEnd { outcome: Outcome::Ok(response), .. }) = run.ended(index) else { continue };
         if operation.op().key() == Some(write.key) {
             known.extend(response.values().unwrap_or_default());
         }

@@ -18,8 +18,8 @@ use kvs_process::process::{NodeId, Server};
 use kvs_process::store::Names;
 use kvs_process::time::Time;
 
+pub use self::compare::count_distinct_states;
 pub(super) use self::compare::replica_groups;
-pub use self::compare::states;
 use self::compare::{ReplicaDifference, find_difference, holds_back_values};
 pub(super) use self::copies::has_copy;
 use self::lost_writes::find_lost_write;
@@ -75,7 +75,7 @@ pub(super) fn durability(run: &CheckedRun<'_>, excused_until: Time) -> Verdict<P
         return Verdict::Undecided(HIDDEN_VALUES);
     }
     // An acknowledged write is in the logs of a majority, but the servers may not have executed it yet.
-    if run.config.is_one_copy() && may_lag(run) {
+    if run.config.acts_as_one_copy() && may_lag(run) {
         return Verdict::Undecided(Undecided::NotYet("some servers may have to catch up"));
     }
     find_lost_write(run, excused_until).map_or(Verdict::Holds, Verdict::Broken)
@@ -89,13 +89,13 @@ pub fn have_caught_up(run: &CheckedRun<'_>) -> bool {
         |server| is_running(world, server) && !is_resharding(world, server) && !holds_back_values(world, server);
     config.server_ids().all(is_settled)
         && find_difference(world).is_none()
-        && states(world) <= 1
+        && count_distinct_states(world) <= 1
         && find_lost_write(run, Time::ZERO).is_none()
 }
 
 /// Whether the cluster has no copy of a value, although the servers have had enough time to execute its write.
 pub(super) fn is_value_lost(run: &CheckedRun<'_>, key: &Key, value: &Value) -> bool {
-    let may_still_appear = run.config.is_one_copy() && may_lag(run);
+    let may_still_appear = run.config.acts_as_one_copy() && may_lag(run);
     !may_still_appear && !has_copy(run, key, value)
 }
 

@@ -1,6 +1,6 @@
 //! How long the checks wait before they expect replicas to agree.
 
-use kvs_process::message::sharding::RESEND as HANDOFF_RESEND;
+use kvs_process::message::sharding::RESEND_INTERVAL as HANDOFF_RESEND;
 use kvs_process::store::{ClusterConfig, Replication};
 use kvs_process::time::Span;
 
@@ -23,7 +23,7 @@ pub fn settling_time(config: &ClusterConfig) -> Span {
         Replication::Gossip { round, .. } => Some(round),
         _ => None,
     };
-    let is_replicated = gossip_interval.is_some() || config.is_one_copy() || config.servers > 1;
+    let is_replicated = gossip_interval.is_some() || config.acts_as_one_copy() || config.servers > 1;
     let is_sharded = config.sharding.is_some();
     if !is_replicated && !is_sharded {
         return Span::ZERO;
@@ -41,7 +41,7 @@ pub fn catching_up_time(config: &ClusterConfig) -> Span {
     let settling = settling_time(config);
     if config.has_groups() {
         settling.saturating_mul(SHARD_GROUPS_SLOWDOWN)
-    } else if config.is_one_copy() {
+    } else if config.acts_as_one_copy() {
         Span::from_us(settling.as_us() / ONE_COPY_SPEEDUP)
     } else {
         settling

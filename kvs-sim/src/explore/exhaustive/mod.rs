@@ -37,7 +37,7 @@ pub fn explore(
     bounds: Bounds,
     may_go_on: &mut impl FnMut(u64) -> bool,
 ) -> Exploration<Counterexample> {
-    let config = &standing_still(config);
+    let config = &exploration_config(config);
     let first = ClusterState::new(config, calls, bounds);
     let limits = SearchLimits { states: bounds.states, breadth: BREADTH };
 
@@ -54,7 +54,7 @@ pub fn explore(
     Exploration {
         states: exploration.states,
         steps: exploration.steps,
-        deepest: exploration.deepest,
+        max_depth: exploration.max_depth,
         is_complete: exploration.is_complete,
         found: exploration.found.map(|(state, violation)| state.to_counterexample(config, violation)),
         is_nearest: exploration.is_nearest,
@@ -64,7 +64,7 @@ pub fn explore(
 
 /// Adapts a configuration so that the search makes all decisions: links don't deliver, lose or duplicate messages by
 /// themselves, and disks sync at once.
-pub fn standing_still(config: &ClusterConfig) -> ClusterConfig {
+pub fn exploration_config(config: &ClusterConfig) -> ClusterConfig {
     let mut adapted = config.clone();
     adapted.links.latency_min = LATENCY;
     adapted.links.latency_max = LATENCY;

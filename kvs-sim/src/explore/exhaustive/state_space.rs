@@ -48,7 +48,7 @@ pub struct Exploration<Found> {
     /// The number of steps that were tried.
     pub steps: u64,
     /// The number of steps in the longest path that the search has followed to a new state.
-    pub deepest: u32,
+    pub max_depth: u32,
     /// Whether all reachable states were explored.
     pub is_complete: bool,
     /// The first match.
@@ -108,7 +108,7 @@ pub fn search<S: StateSpace, Match>(
     let mut exploration = Exploration {
         states: 1,
         steps: 0,
-        deepest: 0,
+        max_depth: 0,
         is_complete: false,
         found: None,
         is_nearest: true,
@@ -147,7 +147,7 @@ pub fn search<S: StateSpace, Match>(
             let reached_by = Some(TakenChoice { choices: choices.clone(), index });
             queue.push_back(QueuedState { state, depth, reached_by });
             exploration.states += 1;
-            exploration.deepest = exploration.deepest.max(depth);
+            exploration.max_depth = exploration.max_depth.max(depth);
             let is_report_due = exploration.states.is_multiple_of(REPORT_INTERVAL);
             if exploration.states >= limits.states || (is_report_due && !may_go_on(exploration.states)) {
                 return exploration;

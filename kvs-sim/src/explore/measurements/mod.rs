@@ -16,21 +16,21 @@ use kvs_process::process::NodeId;
 use kvs_process::store::invariant::WorldEvent;
 use kvs_process::time::{Span, Time};
 
-use self::staleness::{AnsweredRead, answered_reads};
+use self::staleness::{MeasuredRead, answered_reads};
 use super::served::{REPLY_DEADLINE, ServedTime, served};
-use crate::check::{CheckedRun, Judge, Judgment, states};
+use crate::check::{CheckedRun, Judge, Judgment, count_distinct_states};
 use crate::world::{Moment, Observer};
-use crate::{Ended, History, Input, Operation, Recording, Runner};
+use crate::{History, Input, Operation, OperationEnd, Recording, Runner};
 
 /// The measurements of a run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Measurements {
     /// Every guarantee that applies to the run, with its verdict.
-    pub judgements: Vec<Judgment>,
+    pub judgments: Vec<Judgment>,
     /// How much of the time clients were served during the faults; see [`served`].
     pub served: Vec<ServedTime>,
     /// The number of requested operations, including those that still wait for their client to be idle.
-    pub asked: u64,
+    pub requested: u64,
     /// The number of answered operations.
     pub answered: u64,
     /// The number of operations that had no effect: refused, or timed out before they could take effect.
@@ -67,7 +67,7 @@ pub struct Percentiles {
 
 impl Percentiles {
     /// Returns the percentiles of these durations; None if there are none.
-    pub fn of(mut spans: Vec<Span>) -> Option<Self> {
+    pub fn from_spans(mut spans: Vec<Span>) -> Option<Self> {
         spans.sort();
         let percentile = |percent: usize| {
             let rank = (spans.len() * percent).div_ceil(100);
@@ -106,12 +106,12 @@ pub struct Sample {
 
 impl Measurements {
     /// Replays a run up to `until` and measures it. Each point of a time series covers an interval of length `every`.
-    pub fn of(recording: &Recording, until: Time, every: Span) -> Self {
+    pub fn from_recording(recording: &Recording, until: Time, every: Span) -> Self {
         let (measurements, _) = Self::with_runner(recording.clone(), until, every);
         measurements
     }
 
-    /// Like [`Measurements::of`], but also returns the runner, so that the caller can continue the run.
+    /// Like [`Measurements::from_recording`], but also returns the runner, so that the caller can continue the run.
     pub(super) fn with_runner(recording: Recording, until: Time, every: Span) -> (Self, Runner) {
         let every = every.max(Span::from_ms(1));
         let mut counter = MessageCounter::default();
@@ -122,7 +122,7 @@ impl Measurements {
         while at < until {
             at = (at + every).min(until);
             runner.advance_to(at, &mut counter);
-            convergence.push(Some(Sample { value: states(runner.world()) as u64, at }));
+            convergence.push(Some(Sample { value: count_distinct_states(runner.world()) as u64, at }));
         }
 
         let operations = requested_operations(runner.inputs(), runner.history());
@@ -140,13 +140,13 @@ impl Measurements {
             operations.iter().filter(|operation| operation.outcome().is_some_and(predicate)).count() as u64
         };
         let measurements = Self {
-            judgements: Judge::new(runner.config()).judge(&CheckedRun::so_far(&runner), Budget::LIVE),
+            judgments: Judge::new(runner.config()).judge(&CheckedRun::so_far(&runner), Budget::LIVE),
             served: served(runner.recording(), runner.history(), until),
-            asked: operations.len() as u64,
+            requested: operations.len() as u64,
             answered: count(Outcome::is_success),
             failed: count(|outcome| !outcome.is_success() && !is_unknown(outcome)),
             unknown: count(is_unknown),
-            latency: Percentiles::of(operations.iter().filter_map(RequestedOperation::latency).collect()),
+            latency: Percentiles::from_spans(operations.iter().filter_map(RequestedOperation::latency).collect()),
             reads: reads.len() as u64,
             stale: reads.iter().filter(|read| read.staleness > Span::ZERO).count() as u64,
             staleness: reads.iter().map(|read| read.staleness).max().unwrap_or(Span::ZERO),
@@ -165,12 +165,12 @@ impl Measurements {
 
     /// The number of operations that were still open at the end.
     pub fn open(&self) -> u64 {
-        self.asked - self.answered - self.failed - self.unknown
+        self.requested - self.answered - self.failed - self.unknown
     }
 
     /// The number of messages per requested operation, in tenths; None if no operation was requested.
-    pub fn tenths_of_messages_an_operation(&self) -> Option<u64> {
-        (self.messages * 10).checked_div(self.asked)
+    pub fn messages_per_ten_operations(&self) -> Option<u64> {
+        (self.messages * 10).checked_div(self.requested)
     }
 }
 
@@ -180,7 +180,7 @@ struct MessageCounter {
 }
 
 impl Observer for MessageCounter {
-    fn saw(&mut self, _now: Time, event: WorldEvent<'_>) {
+    fn on_event(&mut self, _now: Time, event: WorldEvent<'_>) {
         if matches!(event, WorldEvent::Sent { .. }) {
             self.messages += 1;
         }
@@ -190,7 +190,7 @@ impl Observer for MessageCounter {
 /// An operation, timed from when it was requested. Its client may have started it later, after another operation.
 struct RequestedOperation<'a> {
     at: Time,
-    ended: Option<&'a Ended>,
+    ended: Option<&'a OperationEnd>,
 }
 
 impl RequestedOperation<'_> {
@@ -317,7 +317,7 @@ fn latency_series(operations: &[RequestedOperation<'_>], intervals: Intervals) -
     series
 }
 
-fn staleness_series(reads: &[AnsweredRead], intervals: Intervals) -> Vec<Option<Sample>> {
+fn staleness_series(reads: &[MeasuredRead], intervals: Intervals) -> Vec<Option<Sample>> {
     let mut series = vec![None; intervals.count];
     for read in reads {
         if let Some(index) = intervals.index_of(read.called) {

@@ -12,7 +12,7 @@ use kvs_process::time::{Span, Time};
 
 use crate::History;
 
-pub(super) struct AnsweredRead {
+pub(super) struct MeasuredRead {
     pub(super) called: Time,
     pub(super) ended: Time,
     /// Zero if the read has returned a current value.
@@ -20,7 +20,7 @@ pub(super) struct AnsweredRead {
 }
 
 /// Returns each answered get of a history, with its staleness.
-pub(super) fn answered_reads(history: &History) -> Vec<AnsweredRead> {
+pub(super) fn answered_reads(history: &History) -> Vec<MeasuredRead> {
     let writes_by_key = writes_by_key(history);
     let mut reads = Vec::new();
     for operation in history.operations() {
@@ -31,7 +31,7 @@ pub(super) fn answered_reads(history: &History) -> Vec<AnsweredRead> {
         {
             let writes = writes_by_key.get(key).map(Vec::as_slice).unwrap_or_default();
             let staleness = staleness(values, writes, operation.called);
-            reads.push(AnsweredRead { called: operation.called, ended: ended.at, staleness });
+            reads.push(MeasuredRead { called: operation.called, ended: ended.at, staleness });
         }
     }
     reads

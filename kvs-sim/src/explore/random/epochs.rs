@@ -26,7 +26,7 @@ use crate::{Fate, Input, Links, Operation, Pattern, Runner};
 const MOVES_PER_EPOCH: u32 = 6;
 /// The kinds of fault that epochs aim at chosen servers, and therefore don't also inject at random.
 const TARGETED_FAULTS: Faults =
-    Faults::of(&[Fault::Partition, Fault::CutLink, Fault::Crash, Fault::Pause, Fault::Delay]);
+    Faults::new(&[Fault::Partition, Fault::CutLink, Fault::Crash, Fault::Pause, Fault::Delay]);
 /// The message loss on a very bad network.
 const HEAVY_LOSS: Probability = Probability::from_percent(40);
 

@@ -35,7 +35,7 @@ impl RandomRun<'_> {
         if faults.contains(Fault::Resharding) && self.random.one_in(10) {
             return self.draw_view(server);
         }
-        if self.config.takes(OperationKind::Subscribe) && self.random.one_in(16) {
+        if self.config.supports(OperationKind::Subscribe) && self.random.one_in(16) {
             return self.draw_subscription(client, server);
         }
         let may_lose_packets = self.swarm.allowed.contains(Fault::Loss) && self.config.protocol.packet_loss().is_some();
@@ -134,7 +134,7 @@ impl RandomRun<'_> {
         let config = self.config;
         let needs_no_clock =
             |claim: &Claim| claim.guarantee == Guarantee::Linearizability && !claim.ended_by.contains(&Fault::Skew);
-        if config.is_one_copy() {
+        if config.acts_as_one_copy() {
             // Quorums and logs don't rely on wall clocks, so their clocks may be hours off.
             50_000
         } else if config.claims().iter().any(needs_no_clock) {
@@ -220,7 +220,7 @@ impl RandomRun<'_> {
     /// Draws the announcement of a new membership view, which `server` joins or leaves.
     fn draw_view(&mut self, server: NodeId) -> Option<Input> {
         let joins = self.random.one_in(2);
-        let Ok(Input::View { view, .. }) = self.runner.sim().change_of_members(&[server], joins) else { return None };
+        let Ok(Input::View { view, .. }) = self.runner.sim().membership_change(&[server], joins) else { return None };
 
         // An empty list of receivers announces the view to all servers.
         let mut to = Vec::new();
@@ -256,7 +256,7 @@ impl RandomRun<'_> {
 
         let messages = self.runner.world().in_flight();
         let (.., envelope) = messages.get(self.random.below_len(messages.len()))?;
-        let pattern = Pattern::of(envelope);
+        let pattern = Pattern::from_envelope(envelope);
         self.held_patterns.push(pattern.clone());
         Some(Input::Hold(pattern))
     }

@@ -81,7 +81,7 @@ impl MessagePicker {
 }
 
 impl Observer for MessagePicker {
-    fn saw(&mut self, _now: Time, event: WorldEvent<'_>) {
+    fn on_event(&mut self, _now: Time, event: WorldEvent<'_>) {
         match event {
             WorldEvent::Delivered { to: node, .. } | WorldEvent::Fired { node, .. } => self.last_stepped = Some(node),
             WorldEvent::Sent { from, message: Message::Response(response), .. }

@@ -84,13 +84,13 @@ pub(crate) enum CheckScope {
 
 /// A random run that has failed a check.
 pub(crate) struct FailedRun {
-    pub(crate) check: Phase,
+    pub(crate) check: FailedCheck,
     pub(crate) counterexample: Counterexample,
 }
 
 /// The kind of check that a run has failed.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Phase {
+pub(crate) enum FailedCheck {
     Safety,
     Liveness,
 }
@@ -110,7 +110,7 @@ pub struct RandomRuns {
     /// The guarantees to check.
     pub target: CheckTarget,
     /// Whether internal invariants are checked as well, or only the guarantees to clients.
-    pub watches_inside: bool,
+    pub checks_invariants: bool,
     /// Whether the store must make progress after the faults. Ignored if the store doesn't declare which faults it
     /// survives.
     pub checks_progress: bool,
@@ -124,7 +124,7 @@ impl RandomRuns {
     /// Creates the runs with the default requests and every kind of fault that applies.
     pub fn new(config: ClusterConfig) -> Self {
         let faults = default_faults(&config);
-        let deletes_percent = if config.takes(OperationKind::Delete) { 25 } else { 0 };
+        let deletes_percent = if config.supports(OperationKind::Delete) { 25 } else { 0 };
         let workload = RequestMix { keys: key_count(&config), deletes_percent, ..RequestMix::default() };
         Self {
             config,
@@ -132,7 +132,7 @@ impl RandomRuns {
             faults,
             style: None,
             target: CheckTarget::Claims,
-            watches_inside: true,
+            checks_invariants: true,
             checks_progress: true,
             varied: Vec::new(),
             sizes: Vec::new(),
@@ -158,7 +158,7 @@ impl RandomRuns {
     pub fn guarantees(&self) -> Vec<Guarantee> {
         match self.target {
             CheckTarget::Claims => {
-                let claimed = self.config.own_claims().into_iter().map(|claim| claim.guarantee);
+                let claimed = self.config.strongest_claims().into_iter().map(|claim| claim.guarantee);
                 claimed.filter(|guarantee| can_judge(*guarantee, &self.config)).collect()
             }
             CheckTarget::Goal(goal) => vec![goal],
@@ -195,20 +195,20 @@ impl RandomRuns {
     pub(crate) fn run_counted(&self, seed: u64, scope: CheckScope, tally: &mut Tally) -> Option<FailedRun> {
         let settings = self.with_options_of(seed);
         let failure = settings.simulate(seed, scope, &mut (), tally);
-        if failure.as_ref().is_some_and(|failure| failure.check == Phase::Safety) {
+        if failure.as_ref().is_some_and(|failure| failure.check == FailedCheck::Safety) {
             return failure;
         }
 
         // A safety violation in a tiny run takes precedence over a stall.
         match settings.tiny_runs(seed) {
-            Some(counterexample) => Some(FailedRun { check: Phase::Safety, counterexample }),
+            Some(counterexample) => Some(FailedRun { check: FailedCheck::Safety, counterexample }),
             None => failure,
         }
     }
 
     /// Creates the checks of a run.
     pub fn checks(&self) -> RunCheck {
-        RunCheck::new(self.target, &self.config).with_invariants(self.watches_inside)
+        RunCheck::new(self.target, &self.config).with_invariants(self.checks_invariants)
     }
 
     /// Whether the store has clients that can generate background traffic of plain puts and gets.
@@ -230,11 +230,11 @@ impl RandomRuns {
             Ok(after_faults) => {
                 tally.add(&run.runner, &run.checks, &self.guarantees());
                 let counterexample = self.find_stall(after_faults?, tally)?;
-                Some(FailedRun { check: Phase::Liveness, counterexample })
+                Some(FailedRun { check: FailedCheck::Liveness, counterexample })
             }
             Err(violation) => {
                 let counterexample = Counterexample::new(violation, &run.runner);
-                Some(FailedRun { check: Phase::Safety, counterexample })
+                Some(FailedRun { check: FailedCheck::Safety, counterexample })
             }
         }
     }
@@ -270,7 +270,7 @@ fn key_count(config: &ClusterConfig) -> u32 {
     const KEYS_MAX: u32 = 8;
 
     let default = RequestMix::default().keys;
-    let shard_map = config.first_map();
+    let shard_map = config.initial_shard_map();
     let owner = |number| shard_map.owner(&numbered_key(number));
     (default..=KEYS_MAX).find(|last| owner(*last) != owner(1)).unwrap_or(default)
 }
@@ -290,7 +290,7 @@ fn can_be_goal(guarantee: Guarantee, config: &ClusterConfig) -> bool {
 
     // A history with conditional puts is only checked for linearizability. If that check fails, the weaker
     // guarantees remain undecided.
-    !config.takes(OperationKind::ConditionalPut) || !Guarantee::Linearizability.implied().contains(&guarantee)
+    !config.supports(OperationKind::ConditionalPut) || !Guarantee::Linearizability.implied().contains(&guarantee)
 }
 
 /// One random run, which is checked after every event and input.
@@ -350,14 +350,14 @@ impl<'a> RandomRun<'a> {
 
     /// Runs both phases. With `checks_progress`, returns the state between them, for [`RandomRuns::find_stall`].
     fn play(&mut self, checks_progress: bool) -> Result<Option<Runner>, Violation> {
-        self.faults()?;
+        self.play_fault_phase()?;
         let after_faults = checks_progress.then(|| self.runner.clone());
         self.recover()?;
         Ok(after_faults)
     }
 
     /// Runs the fault phase.
-    pub fn faults(&mut self) -> Result<(), Violation> {
+    pub fn play_fault_phase(&mut self) -> Result<(), Violation> {
         let may_await_leader = !matches!(self.style, Style::Steady | Style::Epochs) && self.has_terms();
         if may_await_leader && !self.random.one_in(4) {
             self.await_leader()?;
@@ -380,7 +380,7 @@ impl<'a> RandomRun<'a> {
     }
 
     /// The checks that observe the run.
-    pub fn watch(&self) -> &RunCheck {
+    pub fn checks(&self) -> &RunCheck {
         &self.checks
     }
 
@@ -405,7 +405,7 @@ impl<'a> RandomRun<'a> {
     }
 
     fn queued_operations(&self, client: NodeId) -> usize {
-        self.runner.world().node(client).as_client().map_or(0, ClientNode::waiting)
+        self.runner.world().node(client).as_client().map_or(0, ClientNode::waiting_count)
     }
 
     fn has_cut_links(&self) -> bool {

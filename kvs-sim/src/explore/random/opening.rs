@@ -170,7 +170,7 @@ impl TimedRestarts<'_, '_> {
         let messages = self.run.runner.world().in_flight();
         messages
             .into_iter()
-            .filter(|(_, status, envelope)| envelope.from == server && matches!(status, MessageStatus::Travelling(_)))
+            .filter(|(_, status, envelope)| envelope.from == server && matches!(status, MessageStatus::Traveling(_)))
             .map(|(id, ..)| id)
             .collect()
     }

@@ -92,7 +92,7 @@ impl RandomRun<'_> {
             if reads_several_keys(self.config) && self.random.one_in(6) {
                 return Some(self.draw_multi_key_read());
             }
-            if self.config.takes(OperationKind::Command) && self.random.one_in(3) {
+            if self.config.supports(OperationKind::Command) && self.random.one_in(3) {
                 return self.draw_command(key);
             }
         }
@@ -118,12 +118,12 @@ impl RandomRun<'_> {
     fn draw_put(&mut self, key: Key) -> Option<KVSOperation> {
         let value = self.new_value()?;
         if self.swarm.has_conditional_writes {
-            if self.config.takes(OperationKind::CompareAndSet) && self.random.one_in(2) {
+            if self.config.supports(OperationKind::CompareAndSet) && self.random.one_in(2) {
                 // The value of the previous write is a good guess for what the key holds.
                 let expected = numbered_value(self.values_drawn.saturating_sub(1))?;
                 return Some(KVSOperation::Cas(key, expected, value));
             }
-            if self.config.takes(OperationKind::ConditionalPut) && self.random.one_in(3) {
+            if self.config.supports(OperationKind::ConditionalPut) && self.random.one_in(3) {
                 let version = Version::new(self.random.below(GUESSED_VERSIONS).into());
                 return Some(KVSOperation::PutIf(key, value, version));
             }

@@ -16,7 +16,7 @@ use kvs_process::time::Span;
 
 use super::RandomRun;
 use super::operations::ReadOrWrite;
-use crate::check::{CheckedRun, RECOVERY, SPREADING, Violation, catching_up_time, is_stuck};
+use crate::check::{CheckedRun, RECOVERY_TIME, SPREADING_TIME, Violation, catching_up_time, is_stuck};
 use crate::explore::CheckTarget;
 use crate::world::{MessageStatus, World};
 use crate::{Fate, Input};
@@ -73,7 +73,7 @@ impl RandomRun<'_> {
         // Announce the current members to all servers. A server that has missed the last view would otherwise learn
         // of it only if a peer happened to contact it.
         if self.is_partly_announced
-            && let Ok(view) = self.runner.sim().change_of_members(&[], true)
+            && let Ok(view) = self.runner.sim().membership_change(&[], true)
         {
             self.act(view)?;
         }
@@ -82,7 +82,7 @@ impl RandomRun<'_> {
             return Ok(false);
         }
         self.await_idle_clients()?;
-        if self.config.is_one_copy() {
+        if self.config.acts_as_one_copy() {
             self.announce_all_servers()?;
         }
         Ok(true)
@@ -140,7 +140,7 @@ impl RandomRun<'_> {
         }
 
         let quiet_for = self.now().since(CheckedRun::so_far(&self.runner).quiet_since);
-        self.wait(RECOVERY - quiet_for.min(RECOVERY))?;
+        self.wait(RECOVERY_TIME - quiet_for.min(RECOVERY_TIME))?;
 
         let routes = self.final_routes();
         for route in &routes {
@@ -174,7 +174,7 @@ impl RandomRun<'_> {
         let may_roam = tests_convergence || (allows_roaming && self.config.sharding.is_none());
 
         if may_roam && let Some(&client) = self.clients.first() {
-            self.config.asked_ids().map(|server| RequestRoute { client, to: Some(server) }).collect()
+            self.config.entry_points().map(|server| RequestRoute { client, to: Some(server) }).collect()
         } else {
             self.clients.iter().map(|&client| RequestRoute { client, to: None }).collect()
         }
@@ -234,7 +234,7 @@ impl RandomRun<'_> {
 
     /// Reads the single object of a store without keys at each server, once all writes have had time to spread.
     fn read_object_everywhere(&mut self) -> Result<(), Violation> {
-        self.wait(SPREADING)?;
+        self.wait(SPREADING_TIME)?;
         let Some(client) = self.clients.first().copied() else { return Ok(()) };
         for server in self.servers.clone() {
             let Some(op) = self.keyless_request(ReadOrWrite::Read) else { continue };
@@ -252,7 +252,7 @@ impl RandomRun<'_> {
             return Ok(());
         }
 
-        match self.runner.sim().change_of_members(&self.servers, true) {
+        match self.runner.sim().membership_change(&self.servers, true) {
             Ok(view) => self.act(view),
             Err(_) => Ok(()),
         }

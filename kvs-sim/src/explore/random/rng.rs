@@ -3,14 +3,14 @@
 //! The simulated network and disks have streams of their own. Still, adding or removing a single draw from this
 //! generator shifts all of its later draws, and so changes the run that a seed stands for.
 
-use kvs_process::random::{Choose, Purpose, Stream};
+use kvs_process::random::{Choose, Stream, StreamPurpose};
 
 /// A deterministic source of random choices.
 pub(crate) struct RunRng(Stream);
 
 impl RunRng {
     pub(crate) fn new(seed: u64) -> Self {
-        Self(Stream::new(seed, Purpose::Workload))
+        Self(Stream::new(seed, StreamPurpose::Workload))
     }
 
     /// Draws a seed for another generator or run.

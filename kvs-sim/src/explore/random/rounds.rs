@@ -18,7 +18,7 @@ use kvs_process::store::Fault;
 use kvs_process::time::Span;
 
 use super::operations::ReadOrWrite;
-use super::step_observer::{SentMessage, StepObserver};
+use super::step_observer::{MessageHeader, StepObserver};
 use super::{RandomRun, RunRng};
 use crate::check::Violation;
 use crate::{Fate, Input};
@@ -54,7 +54,7 @@ enum RoundPlan {
 
 /// A reply that is held back for [`RoundPlan::StaleReplies`].
 struct HeldReply {
-    message: SentMessage,
+    message: MessageHeader,
     /// The kind of message that it answers.
     answers: Cow<'static, str>,
 }
@@ -80,12 +80,12 @@ struct Rounds<'r, 'a> {
     is_reading: bool,
     last_step: StepObserver,
     /// The messages of each round that is held back by [`RoundPlan::Wait`]. No inner list is empty.
-    waiting: Vec<Vec<SentMessage>>,
+    waiting: Vec<Vec<MessageHeader>>,
     /// The messages that were left out when their round was released, oldest first.
-    late: Vec<SentMessage>,
+    late: Vec<MessageHeader>,
     held_replies: Vec<HeldReply>,
     /// The released messages whose receivers haven't replied yet.
-    awaiting_reply: Vec<SentMessage>,
+    awaiting_reply: Vec<MessageHeader>,
     /// The server that the last request has gone to.
     coordinator: NodeId,
 }
@@ -232,7 +232,7 @@ impl<'r, 'a> Rounds<'r, 'a> {
         sent.retain(|message| config.is_server(message.from) && config.is_server(message.to));
 
         while let Some(first) = sent.first().cloned() {
-            let same_kind: Vec<SentMessage> = sent.extract_if(.., |message| message.kind == first.kind).collect();
+            let same_kind: Vec<MessageHeader> = sent.extract_if(.., |message| message.kind == first.kind).collect();
             if same_kind.iter().any(|message| message.to != first.to) {
                 self.begin_round(same_kind)?;
             } else {
@@ -243,7 +243,7 @@ impl<'r, 'a> Rounds<'r, 'a> {
     }
 
     /// Holds all messages of a new round, draws its plan, and carries it out.
-    fn begin_round(&mut self, round: Vec<SentMessage>) -> Result<(), Violation> {
+    fn begin_round(&mut self, round: Vec<MessageHeader>) -> Result<(), Violation> {
         for message in &round {
             self.run.act(Input::Message { id: message.id, fate: Fate::Hold })?;
         }
@@ -267,7 +267,7 @@ impl<'r, 'a> Rounds<'r, 'a> {
     }
 
     /// Releases as many messages of a round as its plan allows. The rest may arrive late.
-    fn release_round(&mut self, mut round: Vec<SentMessage>, plan: RoundPlan) -> Result<(), Violation> {
+    fn release_round(&mut self, mut round: Vec<MessageHeader>, plan: RoundPlan) -> Result<(), Violation> {
         let sender = round[0].from;
         let kind = round[0].kind.clone();
 
@@ -323,15 +323,15 @@ impl<'r, 'a> Rounds<'r, 'a> {
         Ok(())
     }
 
-    fn deliver(&mut self, message: SentMessage) -> Result<(), Violation> {
+    fn deliver(&mut self, message: MessageHeader) -> Result<(), Violation> {
         let id = message.id;
         self.awaiting_reply.push(message);
         self.act(Input::Message { id, fate: Fate::Deliver })
     }
 
     /// Holds a message back if it is a reply that a later round can use for [`RoundPlan::StaleReplies`].
-    fn maybe_hold_reply(&mut self, message: SentMessage) -> Result<(), Violation> {
-        let is_answered = |request: &SentMessage| request.from == message.to && request.to == message.from;
+    fn maybe_hold_reply(&mut self, message: MessageHeader) -> Result<(), Violation> {
+        let is_answered = |request: &MessageHeader| request.from == message.to && request.to == message.from;
         let Some(index) = self.awaiting_reply.iter().rposition(is_answered) else { return Ok(()) };
         let request = self.awaiting_reply.remove(index);
         if !self.plans.get(&request.kind).is_some_and(|plans| plans.contains(&RoundPlan::StaleReplies)) {

@@ -12,14 +12,14 @@ use crate::world::Observer;
 
 /// The ID, the endpoints and the kind of a message, without its content.
 #[derive(Clone)]
-pub(super) struct SentMessage {
+pub(super) struct MessageHeader {
     pub(super) id: Sequence,
     pub(super) from: NodeId,
     pub(super) to: NodeId,
     pub(super) kind: Cow<'static, str>,
 }
 
-impl SentMessage {
+impl MessageHeader {
     /// Whether the message goes from one server to a different server.
     pub(super) fn is_between_servers(&self, config: &ClusterConfig) -> bool {
         self.from != self.to && config.is_server(self.from) && config.is_server(self.to)
@@ -31,7 +31,7 @@ impl SentMessage {
 pub(super) struct StepObserver {
     /// The node that has received a message, handled a timer or booted.
     pub(super) node: Option<NodeId>,
-    pub(super) sent: Vec<SentMessage>,
+    pub(super) sent: Vec<MessageHeader>,
 }
 
 impl StepObserver {
@@ -43,10 +43,10 @@ impl StepObserver {
 }
 
 impl Observer for StepObserver {
-    fn saw(&mut self, _now: Time, event: WorldEvent<'_>) {
+    fn on_event(&mut self, _now: Time, event: WorldEvent<'_>) {
         match event {
             WorldEvent::Sent { id, from, to, message, .. } => {
-                self.sent.push(SentMessage { id, from, to, kind: message.kind() });
+                self.sent.push(MessageHeader { id, from, to, kind: message.kind() });
             }
             WorldEvent::Delivered { to: node, .. } | WorldEvent::Fired { node, .. } | WorldEvent::Booted { node } => {
                 self.node = Some(node);

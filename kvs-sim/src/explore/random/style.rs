@@ -96,12 +96,12 @@ impl Style {
         let fitting = match self {
             Self::Steady | Self::Mixed | Self::OneKey => return enabled,
             Self::Epochs => return enabled.without(&[Fault::Overload]),
-            Self::Long => Faults::of(&[Roaming, Crash]),
-            Self::Rounds => Faults::of(&[Roaming, Crash, Duplicate, Delay]),
-            Self::Outage => Faults::of(&[Roaming, Crash, Partition, Pause, Delay]),
-            Self::Calm => Faults::of(&[Roaming]),
-            Self::Network => Faults::of(&[Roaming, Loss, Duplicate, Delay, BadLinks, Pause]),
-            Self::Crashes => Faults::of(&[Roaming, Crash, Wipe]),
+            Self::Long => Faults::new(&[Roaming, Crash]),
+            Self::Rounds => Faults::new(&[Roaming, Crash, Duplicate, Delay]),
+            Self::Outage => Faults::new(&[Roaming, Crash, Partition, Pause, Delay]),
+            Self::Calm => Faults::new(&[Roaming]),
+            Self::Network => Faults::new(&[Roaming, Loss, Duplicate, Delay, BadLinks, Pause]),
+            Self::Crashes => Faults::new(&[Roaming, Crash, Wipe]),
         };
         enabled.iter().filter(|fault| fitting.contains(*fault)).collect()
     }

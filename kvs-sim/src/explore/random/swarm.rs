@@ -49,7 +49,7 @@ fn draw_excluded_faults(settings: &RandomRuns, random: &mut RunRng) -> Faults {
     if settings.target != CheckTarget::Claims || random.one_in(RUNS_PER_UNRESTRICTED_RUN) {
         return Faults::NONE;
     }
-    let claims = settings.config.own_claims();
+    let claims = settings.config.strongest_claims();
     let Some(Claim { ended_by, .. }) = random.choose(&claims) else { return Faults::NONE };
 
     // Drift needn't be excluded, because a search keeps it within the bounds that claims tolerate.

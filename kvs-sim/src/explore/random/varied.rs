@@ -12,7 +12,7 @@ use kvs_process::options::OptionSpec;
 use kvs_process::store::ClusterConfig;
 
 use super::{Counterexample, RandomRuns, RunRng};
-use crate::explore::{RunCheck, first_found, without_needless_inputs};
+use crate::explore::{RunCheck, replay_checked, without_needless_inputs};
 
 /// Seeds alternate in blocks of this size between the original options and varied ones. The first block has the
 /// original options, so a bug that is easy to find is reported with the configuration that the user knows.
@@ -72,7 +72,7 @@ impl RandomRuns {
     }
 
     /// Resets each varied option of a counterexample to its original value, if the safety violation stays the same.
-    pub(crate) fn with_own_options(&self, mut found: Counterexample) -> Counterexample {
+    pub(crate) fn restore_original_options(&self, mut found: Counterexample) -> Counterexample {
         let varied_config = found.recording.config.clone();
         for option in &self.varied {
             if let Some(replayed) = self.replay_with_original(option, &found)
@@ -96,11 +96,11 @@ impl RandomRuns {
         let mut recording = found.recording.clone();
         recording.config.set(option.name, &original.to_string()).ok()?;
         let mut check = RunCheck::for_property(found.violation.property, &recording.config);
-        first_found(&mut check, &recording, found.at)
+        replay_checked(&mut check, &recording, found.at)
     }
 
     /// Returns a sentence that lists the options that the search has changed in a counterexample, if any.
-    pub fn varied_in(&self, counterexample: &Counterexample) -> Option<String> {
+    pub fn describe_varied_options(&self, counterexample: &Counterexample) -> Option<String> {
         let mut changes = Vec::new();
         for (option, value) in counterexample.recording.config.changes_since(&self.config) {
             if self.varied.iter().any(|varied| varied.name == option.name) {

@@ -35,7 +35,7 @@ impl CausedMessages {
 }
 
 impl Observer for CausedMessages {
-    fn saw(&mut self, now: Time, event: WorldEvent<'_>) {
+    fn on_event(&mut self, now: Time, event: WorldEvent<'_>) {
         match event {
             WorldEvent::Sent { id, from, message, .. } => {
                 let is_request = from.0 >= self.server_count && message.as_request().is_some();

@@ -7,7 +7,7 @@ use alloc::vec::Vec;
 
 use kvs_process::model::{BatchOperation, KVSOperation, Key, OperationKind, Value, Version, numbered_key};
 use kvs_process::process::NodeId;
-use kvs_process::random::{Purpose, Stream};
+use kvs_process::random::{Stream, StreamPurpose};
 use kvs_process::routing::RoutingOptions;
 use kvs_process::store::ClusterConfig;
 use kvs_process::time::Span;
@@ -64,7 +64,7 @@ impl DemandedRequest {
                 let value = Value::abridged(&format!("last{}", runner.history().operations().len()));
                 config.workload().request(false, number).or(Some(KVSOperation::Put(key.clone(), value)))
             }
-            Self::Custom(seed) => custom::request(config, number, &mut Stream::new(*seed, Purpose::Workload)),
+            Self::Custom(seed) => custom::request(config, number, &mut Stream::new(*seed, StreamPurpose::Workload)),
             Self::Other(op) => Some(op.clone()),
         }
     }
@@ -116,7 +116,7 @@ fn read_and_write(key: &Key, config: &ClusterConfig, random: &mut RunRng) -> [De
 /// Returns the demands on a site that is cut off: each of its clients reads and writes the recently used keys there.
 /// Returns `None` if no server of the site owns one of these keys.
 pub(super) fn for_site(site: &HealthySite, runner: &Runner) -> Option<Vec<Demand>> {
-    let map = runner.config().first_map();
+    let map = runner.config().initial_shard_map();
     let mut random = RunRng::new(runner.recording().seed);
     let mut demands = Vec::new();
 
@@ -149,16 +149,16 @@ fn other_operations(config: &ClusterConfig, key: &Key) -> Vec<KVSOperation> {
     if reads_several_keys(config) {
         operations.extend([MGet((1..=4).map(numbered_key).collect()), GetAll]);
     }
-    if config.takes(OperationKind::CompareAndSet) {
+    if config.supports(OperationKind::CompareAndSet) {
         operations.push(Cas(key.clone(), value.clone(), value.clone()));
     }
-    if config.takes(OperationKind::ConditionalPut) {
+    if config.supports(OperationKind::ConditionalPut) {
         operations.push(PutIf(key.clone(), value.clone(), Version::ABSENT));
     }
-    if config.takes(OperationKind::Delete) {
+    if config.supports(OperationKind::Delete) {
         operations.push(Delete(key.clone()));
     }
-    if config.takes(OperationKind::Command) {
+    if config.supports(OperationKind::Command) {
         let batch = Batch([BatchOperation::Get(key.clone())].into_iter().collect());
         operations.extend([PutFor(key.clone(), value, Span::from_secs(1)), Exists(key.clone()), batch]);
         operations.extend([ListKeys, Size, Clear]);

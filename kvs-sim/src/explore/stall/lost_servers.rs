@@ -157,13 +157,13 @@ fn missing_view(runner: &Runner) -> Option<Input> {
     if membership.takes_views && membership.spares.is_none() {
         // In such a store, a server that has crashed can only rejoin through a new view.
         let all_servers: Vec<NodeId> = config.server_ids().collect();
-        return runner.sim().change_of_members(&all_servers, true).ok();
+        return runner.sim().membership_change(&all_servers, true).ok();
     }
 
     // If only some servers were told of the last view, the others may never hear of it, so announce the members again.
     let last = runner.inputs().iter().rfind(|(_, input)| matches!(input, Input::View { .. }));
     let is_partial = matches!(last, Some((_, Input::View { to, .. })) if !to.is_empty());
-    if is_partial { runner.sim().change_of_members(&[], true).ok() } else { None }
+    if is_partial { runner.sim().membership_change(&[], true).ok() } else { None }
 }
 
 /// Returns the sets of servers that can stand in for each other: those with the same role in the same shard.

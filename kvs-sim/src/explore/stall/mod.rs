@@ -18,7 +18,7 @@ use kvs_process::store::{ClusterConfig, Survives};
 
 use self::lost_servers::LostServers;
 use self::trial::{Trial, TrialError};
-use super::{Counterexample, RandomRuns, Shrinking, Tally};
+use super::{Counterexample, RandomRuns, ShrinkProgress, Tally};
 use crate::shrink::Shrinker;
 use crate::{Recording, Runner};
 
@@ -72,7 +72,7 @@ pub fn has_long_timeouts(config: &ClusterConfig) -> bool {
 
     // A request may have to wait for those of all other clients: Rabia agrees on one request at a time. If that takes
     // longer than clients wait, it only ever executes requests that have already timed out.
-    let requests = if config.takes(OperationKind::Command) { u64::from(config.clients) } else { 1 };
+    let requests = if config.supports(OperationKind::Command) { u64::from(config.clients) } else { 1 };
     let client = &config.client;
     let timeout = client.retry_after.saturating_mul(u64::from(client.retries) + 1);
     timeout >= config.links.latency_max.saturating_mul(ELECTION_DELAYS + AGREEMENT_DELAYS * requests)
@@ -85,7 +85,10 @@ pub fn stall_after(recording: &Recording, tally: &mut Tally) -> Option<Counterex
 
 /// Shrinks the inputs that lead to a stall. Each attempt ends with a whole trial, so that shrinking can't turn a stall
 /// into a request that merely had bad luck.
-pub(super) fn shrink(counterexample: &Counterexample, may_go_on: &mut dyn FnMut(&Shrinking) -> bool) -> Counterexample {
+pub(super) fn shrink(
+    counterexample: &Counterexample,
+    may_go_on: &mut dyn FnMut(&ShrinkProgress) -> bool,
+) -> Counterexample {
     /// The number of steps for all attempts together, which amounts to a few seconds. Once it is used up, a final pass
     /// that only removes inputs gets the same budget again.
     const BUDGET: u64 = 1_000_000;
@@ -111,7 +114,7 @@ pub(super) fn shrink(counterexample: &Counterexample, may_go_on: &mut dyn FnMut(
             matches!(result, Err(TrialError::Stall(_))).then_some(last_input_at)
         });
 
-        let progress = Shrinking { tried: shrinker.replays, steps, inputs: shrinker.best.inputs().len() };
+        let progress = ShrinkProgress { tried: shrinker.replays, steps, inputs: shrinker.best.inputs().len() };
         if !may_go_on(&progress) {
             break;
         }

@@ -48,7 +48,7 @@ pub(super) fn counterexample(trial: &Trial, stall: &Stall) -> Counterexample {
     match stall {
         Stall::Requests { failed, .. } => violation.operations.push(failed[0]),
         Stall::EndlessMessages(index) => violation.operations.push(*index),
-        Stall::Condition { .. } => violation.has_users_words = true,
+        Stall::Condition { .. } => violation.is_user_written = true,
     }
 
     let mut recording = runner.recording().clone();
@@ -245,7 +245,7 @@ impl ServerTraffic {
 }
 
 impl Observer for ServerTraffic {
-    fn saw(&mut self, _now: Time, event: WorldEvent<'_>) {
+    fn on_event(&mut self, _now: Time, event: WorldEvent<'_>) {
         // Count messages when they arrive or get lost, because a message on a cut link has no `Sent` event.
         if let WorldEvent::Delivered { from, to, message, .. } | WorldEvent::Lost { from, to, message, .. } = event
             && from.0 < self.server_count

@@ -242,7 +242,7 @@ impl Trial {
     /// Aborts open transactions, waits for a leader, and returns demands that try the leader first.
     fn prepare_demands(&mut self) -> Result<Vec<Demand>, TrialError> {
         let config = self.runner.config();
-        let mut servers: Vec<NodeId> = config.asked_ids().filter(|server| self.healthy.contains(server)).collect();
+        let mut servers: Vec<NodeId> = config.entry_points().filter(|server| self.healthy.contains(server)).collect();
         if config.has_transactions() {
             // An open transaction may hold locks.
             for client in config.client_ids() {

@@ -75,7 +75,7 @@ impl Cursor<'_> {
     ) -> Parsed<(String, String)> {
         let column = self.column();
         let (name, value) = self.assignment()?;
-        given.take(&name, &value).map_err(|error| self.error_at(column, error))?;
+        given.record(&name, &value).map_err(|error| self.error_at(column, error))?;
         config.set(&name, &value).map_err(|error| self.error_at(column, error))?;
         Ok((name, value))
     }

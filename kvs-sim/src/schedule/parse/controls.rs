@@ -125,7 +125,7 @@ impl Cursor<'_> {
         }
 
         self.skip_to_end();
-        Ok(Control::Dial(Slider { label, positions, start, template }))
+        Ok(Control::Slider(Slider { label, positions, start, template }))
     }
 
     /// Parses a slider's statement, with `number` in place of `{}`.
@@ -192,6 +192,6 @@ fn is_allowed_in_control(statement: &Statement) -> bool {
         | Statement::Set { .. }
         | Statement::Note { .. }
         | Statement::Highlight(_) => false,
-        _ => !statement.expects(),
+        _ => !statement.has_expectation(),
     }
 }

@@ -11,7 +11,7 @@ use kvs_process::process::NodeId;
 use kvs_process::store::Guarantee;
 
 use super::cursor::{Cursor, Parsed};
-use crate::schedule::{Expected, Statement};
+use crate::schedule::{ExpectedOutcome, Statement};
 
 impl Cursor<'_> {
     /// Parses the rest of a line that starts with `expect` or `goal`.
@@ -92,9 +92,9 @@ impl Cursor<'_> {
     }
 
     /// Parses the outcome of an operation, such as `ok`, `refused @1` or the value that a read returns.
-    pub(super) fn expected_outcome(&mut self) -> Parsed<Expected> {
+    pub(super) fn expected_outcome(&mut self) -> Parsed<ExpectedOutcome> {
         if self.take_word("nothing") {
-            return Ok(Expected::Items(Vec::new()));
+            return Ok(ExpectedOutcome::Items(Vec::new()));
         }
         if self.is_followed_by("=") {
             return self.items_outcome();
@@ -106,12 +106,12 @@ impl Cursor<'_> {
         let keyword = self.peek_word();
         self.advance();
         Ok(match keyword {
-            Some("ok") => self.version()?.map_or(Expected::Ok, Expected::OkAt),
-            Some("refused") => self.version()?.map_or(Expected::Refused, Expected::RefusedAt),
-            Some("unknown-closed") => Expected::UnknownClosed,
-            Some("unavailable") => Expected::Unavailable,
-            Some("unknown") => Expected::Unknown,
-            Some("pending") => Expected::Pending,
+            Some("ok") => self.version()?.map_or(ExpectedOutcome::Ok, ExpectedOutcome::OkAt),
+            Some("refused") => self.version()?.map_or(ExpectedOutcome::Refused, ExpectedOutcome::RefusedAt),
+            Some("unknown-closed") => ExpectedOutcome::UnknownClosed,
+            Some("unavailable") => ExpectedOutcome::Unavailable,
+            Some("unknown") => ExpectedOutcome::Unknown,
+            Some("pending") => ExpectedOutcome::Pending,
             _ => {
                 self.step_back();
                 self.read_outcome()?
@@ -120,7 +120,7 @@ impl Cursor<'_> {
     }
 
     /// Parses the result of reading several keys, such as `x = 1, y = {2, 3}`.
-    fn items_outcome(&mut self) -> Parsed<Expected> {
+    fn items_outcome(&mut self) -> Parsed<ExpectedOutcome> {
         let mut items = Vec::new();
         while items.is_empty() || self.take_sign(",") {
             let key = self.key()?;
@@ -128,11 +128,11 @@ impl Cursor<'_> {
             items.push((key, self.values()?));
         }
         items.sort();
-        Ok(Expected::Items(items))
+        Ok(ExpectedOutcome::Items(items))
     }
 
     /// Parses the results of the reads in a batch, such as `{ x, none }`.
-    fn batch_outcome(&mut self) -> Parsed<Expected> {
+    fn batch_outcome(&mut self) -> Parsed<ExpectedOutcome> {
         self.expect_sign("{")?;
         let mut results = Vec::new();
         while !self.take_sign("}") {
@@ -141,18 +141,18 @@ impl Cursor<'_> {
             }
             results.push(self.values()?);
         }
-        Ok(Expected::Batch(results))
+        Ok(ExpectedOutcome::Batch(results))
     }
 
     /// Parses the result of reading one key. A single value may be followed by its version, as in `x @1`.
-    fn read_outcome(&mut self) -> Parsed<Expected> {
+    fn read_outcome(&mut self) -> Parsed<ExpectedOutcome> {
         let values = self.values()?;
-        let Some(version) = self.version()? else { return Ok(Expected::Values(values)) };
+        let Some(version) = self.version()? else { return Ok(ExpectedOutcome::Values(values)) };
         let [value] = values.as_slice() else {
             self.step_back();
             return self.expected("one value before its version");
         };
-        Ok(Expected::ValueAt(Versioned { value: value.clone(), version }))
+        Ok(ExpectedOutcome::ValueAt(Versioned { value: value.clone(), version }))
     }
 
     /// Parses the values of a key: `none`, a single value, or a set such as `{v, w}`. Returns them sorted.

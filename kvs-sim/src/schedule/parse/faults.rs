@@ -14,7 +14,7 @@ use kvs_process::store::{DistinctOptions, LinkOptions};
 
 use super::cursor::{Cursor, Parsed};
 use crate::schedule::{ParseProblem, Statement};
-use crate::{Input, Links, SLOWEST, SPEEDS};
+use crate::{CLOCK_SPEEDS, Input, Links, SLOWDOWN_MAX};
 
 impl Cursor<'_> {
     /// Parses the rest of `isolate R1`, which is short for a cut between that server and all other servers.
@@ -46,7 +46,7 @@ impl Cursor<'_> {
     pub(super) fn slow(&mut self) -> Parsed<Statement> {
         let node = self.server()?;
         let by =
-            self.parse_word("a time up to 1s, such as 20ms", |word| parse_span(word).filter(|by| *by <= SLOWEST))?;
+            self.parse_word("a time up to 1s, such as 20ms", |word| parse_span(word).filter(|by| *by <= SLOWDOWN_MAX))?;
         Ok(Statement::Act(Input::Slow { node, by }))
     }
 
@@ -57,7 +57,7 @@ impl Cursor<'_> {
 
         let input = self.parse_word("an offset, such as +500ms or -2s, or a speed from 1% to 10000%", |word| {
             if let Some(percent) = word.strip_suffix('%') {
-                let percent = percent.parse().ok().filter(|percent| SPEEDS.contains(percent))?;
+                let percent = percent.parse().ok().filter(|percent| CLOCK_SPEEDS.contains(percent))?;
                 Some(Input::ClockSpeed { node, percent })
             } else {
                 Some(Input::Clock { node, offset_us: parse_offset_us(word)? })

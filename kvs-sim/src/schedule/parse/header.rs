@@ -145,7 +145,7 @@ impl Cursor<'_> {
 
     /// Returns the names of all fields that a server's card can show in this store.
     fn known_card_fields(&self) -> Vec<String> {
-        let mut known: Vec<String> = SceneHeader::CARD.map(String::from).into();
+        let mut known: Vec<String> = SceneHeader::COMMON_CARD_FIELDS.map(String::from).into();
 
         // A store's own fields appear only in the status of a running server, so boot a cluster to find them.
         let sim = Sim::new(self.config(), self.schedule.seed, &mut ());
@@ -194,7 +194,7 @@ impl Cursor<'_> {
             let node = if timer.is_some() { self.node()? } else { self.server()? };
             nodes.push(node);
         }
-        header.allowed.push(AllowedMove { timer, nodes });
+        header.allowed_moves.push(AllowedMove { timer, nodes });
         Ok(())
     }
 
@@ -219,8 +219,8 @@ fn is_duplicate(keyword: &str, header: &SceneHeader) -> bool {
         "speed" => header.speed.is_some(),
         "listing" => header.listing.is_some(),
         "hole" => header.hole().is_some(),
-        "servers" => header.hole().is_some_and(|hole| !hole.sizes.is_empty()),
-        "carry" => header.carry.is_some(),
+        "servers" => header.hole().is_some_and(|hole| !hole.cluster_sizes.is_empty()),
+        "carry" => header.chapter_role.is_some(),
         "lattice" => header.lattice.is_some(),
         "break" => header.lattice.as_ref().is_some_and(|scene| scene.goal.is_some()),
         "finish" => header.finish.is_some(),

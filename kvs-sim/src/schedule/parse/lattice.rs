@@ -25,8 +25,8 @@ impl Cursor<'_> {
         let text = self.prose("an instruction")?;
 
         header.lattice = Some(LatticeScene {
-            searched,
-            drawn,
+            search_depth: searched,
+            figure_depth: drawn,
             shows_contents,
             text,
             replicas: Vec::new(),

@@ -31,7 +31,7 @@ impl Cursor<'_> {
             code: Vec::new(),
             suggestions: Vec::new(),
             attacks: Vec::new(),
-            sizes: Vec::new(),
+            cluster_sizes: Vec::new(),
         });
         Ok(())
     }
@@ -87,7 +87,7 @@ impl Cursor<'_> {
     /// Parses the rest of a line such as `servers 4 5`.
     pub(super) fn servers_line(&mut self, header: &mut SceneHeader) -> Parsed<()> {
         let hole = self.require_hole(header)?;
-        hole.sizes = self.one_or_more(Self::cluster_size)?;
+        hole.cluster_sizes = self.one_or_more(Self::cluster_size)?;
         Ok(())
     }
 
@@ -99,14 +99,14 @@ impl Cursor<'_> {
     /// Parses the rest of a line such as `carry 2 "who gets a vote"` or `carry all`.
     pub(super) fn carry_line(&mut self, header: &mut SceneHeader) -> Parsed<()> {
         if self.take_word("all") {
-            header.carry = Some(ChapterRole::All);
+            header.chapter_role = Some(ChapterRole::All);
             return Ok(());
         }
 
         self.require_hole(header)?;
         let number = self.number("the number of the rule, or `all`")?;
         let topic = self.prose("the topic of the rule")?;
-        header.carry = Some(ChapterRole::Rule { number, topic });
+        header.chapter_role = Some(ChapterRole::Rule { number, topic });
         Ok(())
     }
 

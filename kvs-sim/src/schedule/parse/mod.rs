@@ -187,7 +187,7 @@ impl<'a> ScheduleParser<'a> {
 
     fn finish(self) -> Schedule {
         match self.first_part {
-            Some(first_part) => Schedule { header: self.header, fixed: Some(self.part.into()), ..first_part },
+            Some(first_part) => Schedule { header: self.header, second_part: Some(self.part.into()), ..first_part },
             None => Schedule { header: self.header, ..self.part },
         }
     }

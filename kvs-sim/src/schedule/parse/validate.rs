@@ -7,11 +7,11 @@ use crate::schedule::{Control, Line, ParseError, ParseProblem, QuizAnswer, Scene
 use crate::{Fate, Input};
 
 pub(super) fn check_schedule(schedule: &Schedule) -> Result<(), ParseError> {
-    for part in schedule.halves() {
+    for part in schedule.parts() {
         check_questions_and_tasks(&part.lines, &schedule.header)?;
     }
 
-    if schedule.halves().any(|part| part.puzzle().is_some()) {
+    if schedule.parts().any(|part| part.puzzle().is_some()) {
         return check_puzzle(schedule);
     }
     if schedule.header.has_puzzle_lines() {
@@ -64,7 +64,7 @@ fn is_valid_quiz(answers: &[QuizAnswer]) -> bool {
 fn offers_value(header: &SceneHeader, option: &str, value: &str) -> bool {
     header.controls.iter().any(|control| match control {
         Control::Setting(setting) => setting.option == option && setting.values.iter().any(|offered| offered == value),
-        Control::Dial(_) => false,
+        Control::Slider(_) => false,
     })
 }
 
@@ -73,7 +73,7 @@ fn check_puzzle(schedule: &Schedule) -> Result<(), ParseError> {
     if let Some(line) = schedule.lines.iter().find(|line| !is_allowed_in_puzzle(&line.statement)) {
         return Err(ParseError::at_line_start(line.number, ParseProblem::NotAMove));
     }
-    if let Some(second_part) = &schedule.fixed {
+    if let Some(second_part) = &schedule.second_part {
         return Err(error_at_first_statement(second_part, ParseProblem::NotAMove));
     }
     Ok(())
@@ -91,7 +91,7 @@ fn is_allowed_in_puzzle(statement: &Statement) -> bool {
         Statement::Say(_) | Statement::Task(_) | Statement::View { .. } | Statement::Join(_) | Statement::Leave(_) => {
             true
         }
-        _ => statement.expects(),
+        _ => statement.has_expectation(),
     }
 }
 

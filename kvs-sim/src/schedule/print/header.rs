@@ -43,7 +43,7 @@ pub(super) fn write_scene_header(f: &mut fmt::Formatter<'_>, header: &SceneHeade
     for control in &header.controls {
         match control {
             Control::Setting(setting) => write_setting(f, setting)?,
-            Control::Dial(slider) => write_slider(f, slider)?,
+            Control::Slider(slider) => write_slider(f, slider)?,
         }
     }
     Ok(())
@@ -51,7 +51,7 @@ pub(super) fn write_scene_header(f: &mut fmt::Formatter<'_>, header: &SceneHeade
 
 /// Writes the `allow`, `finish` and `auto` lines, which define the moves of a puzzle.
 fn write_puzzle_lines(f: &mut fmt::Formatter<'_>, header: &SceneHeader, names: &Names) -> fmt::Result {
-    for AllowedMove { timer, nodes } in &header.allowed {
+    for AllowedMove { timer, nodes } in &header.allowed_moves {
         match timer {
             Some(TimerButton { name, label }) => write!(f, "allow fire {name} {}", in_quotes(label))?,
             None => write!(f, "allow reboot")?,
@@ -100,7 +100,7 @@ fn write_listing_lines(f: &mut fmt::Formatter<'_>, header: &SceneHeader) -> fmt:
             write!(f, "{hole}")?;
         }
     }
-    match &header.carry {
+    match &header.chapter_role {
         Some(ChapterRole::Rule { number, topic }) => writeln!(f, "carry {number} {}", in_quotes(topic))?,
         Some(ChapterRole::All) => writeln!(f, "carry all")?,
         None => {}
@@ -160,9 +160,9 @@ impl fmt::Display for Hole {
         for path in &self.attacks {
             writeln!(f, "attack {}", in_quotes(path))?;
         }
-        if !self.sizes.is_empty() {
+        if !self.cluster_sizes.is_empty() {
             f.write_str("servers")?;
-            for size in &self.sizes {
+            for size in &self.cluster_sizes {
                 write!(f, " {size}")?;
             }
             writeln!(f)?;

@@ -33,7 +33,7 @@ impl fmt::Display for Schedule {
         write_scene_header(f, &self.header, &names)?;
 
         write_statements(f, &self.lines, &names)?;
-        if let Some(second) = &self.fixed {
+        if let Some(second) = &self.second_part {
             write_second_part(f, self, second)?;
         }
         Ok(())

@@ -9,7 +9,7 @@ use core::fmt;
 
 use kvs_process::data::quotes::{in_quotes, quoted};
 use kvs_process::message::{Call, OpenTraffic};
-use kvs_process::model::{KVSOperation, ShownValues};
+use kvs_process::model::{DisplayValues, KVSOperation};
 use kvs_process::options::OptionValue;
 use kvs_process::process::NodeId;
 use kvs_process::routing::view::Shard;
@@ -17,7 +17,7 @@ use kvs_process::store::Names;
 use kvs_process::time::Span;
 
 use crate::schedule::tokens::fate_keyword;
-use crate::schedule::{Expected, QuizAnswer, Statement, Task};
+use crate::schedule::{ExpectedOutcome, QuizAnswer, Statement, Task};
 use crate::{Input, Links, Pattern};
 
 impl Statement {
@@ -84,7 +84,7 @@ impl fmt::Display for NamedStatement<'_> {
             Statement::Highlight(target) => write!(f, "highlight {target}"),
 
             Statement::ExpectHeld { node, key, values } => {
-                write!(f, "expect {} {key} = {}", name(node), ShownValues(values))
+                write!(f, "expect {} {key} = {}", name(node), DisplayValues(values))
             }
             Statement::ExpectAgree(true) => f.write_str("expect agree"),
             Statement::ExpectAgree(false) => f.write_str("expect disagree"),
@@ -164,7 +164,7 @@ impl NamedStatement<'_> {
         f: &mut fmt::Formatter<'_>,
         client: NodeId,
         call: &Call,
-        expect: Option<&Expected>,
+        expect: Option<&ExpectedOutcome>,
     ) -> fmt::Result {
         write!(f, "{}: ", self.names.name(client))?;
         match &call.op {
@@ -246,26 +246,26 @@ pub(super) fn pattern_text(pattern: &Pattern, names: &Names) -> String {
 }
 
 /// Formats the outcome of an operation as it is written after `expect`.
-pub(crate) fn outcome_text(expected: &Expected) -> String {
+pub(crate) fn outcome_text(expected: &ExpectedOutcome) -> String {
     match expected {
-        Expected::Ok => "ok".into(),
-        Expected::Unknown => "unknown".into(),
-        Expected::UnknownClosed => "unknown-closed".into(),
-        Expected::OkAt(version) => format!("ok @{version}"),
-        Expected::RefusedAt(version) => format!("refused @{version}"),
-        Expected::ValueAt(versioned) => format!("{} @{}", versioned.value, versioned.version),
-        Expected::Unavailable => "unavailable".into(),
-        Expected::Items(items) if items.is_empty() => "nothing".into(),
-        Expected::Items(items) => {
+        ExpectedOutcome::Ok => "ok".into(),
+        ExpectedOutcome::Unknown => "unknown".into(),
+        ExpectedOutcome::UnknownClosed => "unknown-closed".into(),
+        ExpectedOutcome::OkAt(version) => format!("ok @{version}"),
+        ExpectedOutcome::RefusedAt(version) => format!("refused @{version}"),
+        ExpectedOutcome::ValueAt(versioned) => format!("{} @{}", versioned.value, versioned.version),
+        ExpectedOutcome::Unavailable => "unavailable".into(),
+        ExpectedOutcome::Items(items) if items.is_empty() => "nothing".into(),
+        ExpectedOutcome::Items(items) => {
             let items: Vec<String> =
-                items.iter().map(|(key, values)| format!("{key} = {}", ShownValues(values))).collect();
+                items.iter().map(|(key, values)| format!("{key} = {}", DisplayValues(values))).collect();
             items.join(", ")
         }
-        Expected::Pending => "pending".into(),
-        Expected::Values(values) => ShownValues(values).to_string(),
-        Expected::Refused => "refused".into(),
-        Expected::Batch(results) => {
-            let results: Vec<String> = results.iter().map(|result| ShownValues(result).to_string()).collect();
+        ExpectedOutcome::Pending => "pending".into(),
+        ExpectedOutcome::Values(values) => DisplayValues(values).to_string(),
+        ExpectedOutcome::Refused => "refused".into(),
+        ExpectedOutcome::Batch(results) => {
+            let results: Vec<String> = results.iter().map(|result| DisplayValues(result).to_string()).collect();
             format!("batch {{ {} }}", results.join(", "))
         }
     }

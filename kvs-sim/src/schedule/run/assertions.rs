@@ -9,17 +9,17 @@ use alloc::vec::Vec;
 
 use kvs_process::data::{SortedMap, SortedSet};
 use kvs_process::message::Message;
-use kvs_process::model::{Key, ShownValues, Value};
+use kvs_process::model::{DisplayValues, Key, Value};
 use kvs_process::process::{Mark, NodeId};
 use kvs_process::store::invariant::WorldEvent;
 use kvs_process::store::{ClusterConfig, Names};
 use kvs_process::time::Time;
 
-use super::Problem;
+use super::LineProblem;
 use super::convergence::has_converged;
 use super::operation::{actual_outcome, check_outcome};
 use crate::schedule::print::outcome_text;
-use crate::schedule::{Expected, Statement};
+use crate::schedule::{ExpectedOutcome, Statement};
 use crate::world::{Observer, World};
 use crate::{Operation, TraceEntry, TraceEvent};
 
@@ -35,11 +35,11 @@ pub struct Observations {
 impl Observations {
     /// Records an event from a stored trace. For a live run, use the [`Observer`] implementation instead.
     pub fn add(&mut self, entry: &TraceEntry) {
-        match &entry.what {
+        match &entry.event {
             TraceEvent::Marked { node, mark, .. } => {
                 self.marks.insert((*node, *mark));
             }
-            TraceEvent::Told { node, message } => self.record_notice(*node, message),
+            TraceEvent::ToOutside { node, message } => self.record_notice(*node, message),
             _ => {}
         }
     }
@@ -52,12 +52,12 @@ impl Observations {
 }
 
 impl Observer for Observations {
-    fn saw(&mut self, _now: Time, event: WorldEvent<'_>) {
+    fn on_event(&mut self, _now: Time, event: WorldEvent<'_>) {
         match event {
             WorldEvent::Marked { node, mark, .. } => {
                 self.marks.insert((node, mark));
             }
-            WorldEvent::Told { node, message } => self.record_notice(node, message),
+            WorldEvent::ToOutside { node, message } => self.record_notice(node, message),
             _ => {}
         }
     }
@@ -80,7 +80,7 @@ pub struct RunState<'a> {
 impl RunState<'_> {
     /// Checks an expectation about the current state. Any other statement passes, including expectations about
     /// guarantees and invariants, which are checked elsewhere.
-    pub fn check(&self, statement: &Statement) -> Result<(), Problem> {
+    pub fn check(&self, statement: &Statement) -> Result<(), LineProblem> {
         match statement {
             Statement::ExpectHeld { node, key, values } => self.expect_held(*node, key, values),
             Statement::ExpectAgree(agree) => self.expect_agreement(*agree),
@@ -92,59 +92,59 @@ impl RunState<'_> {
         }
     }
 
-    fn expect_held(&self, node: NodeId, key: &Key, values: &[Value]) -> Result<(), Problem> {
-        let expected = ShownValues(values).to_string();
+    fn expect_held(&self, node: NodeId, key: &Key, values: &[Value]) -> Result<(), LineProblem> {
+        let expected = DisplayValues(values).to_string();
         let found = match self.world.node(node).as_server() {
             Some(server) if self.world.is_up(node) => {
-                ShownValues(server.read(key).values().unwrap_or_default()).to_string()
+                DisplayValues(server.read(key).values().unwrap_or_default()).to_string()
             }
             _ => "a server that is down".into(),
         };
-        if found == expected { Ok(()) } else { Err(Problem::mismatch(expected, found)) }
+        if found == expected { Ok(()) } else { Err(LineProblem::mismatch(expected, found)) }
     }
 
-    fn expect_agreement(&self, expected: bool) -> Result<(), Problem> {
+    fn expect_agreement(&self, expected: bool) -> Result<(), LineProblem> {
         let found = has_converged(self.world, self.config);
         if found == expected {
             return Ok(());
         }
         let describe = |agree| if agree { "equal data" } else { "different data" };
-        Err(Problem::mismatch(describe(expected), describe(found)))
+        Err(LineProblem::mismatch(describe(expected), describe(found)))
     }
 
-    fn expect_up(&self, node: NodeId, expected: bool) -> Result<(), Problem> {
+    fn expect_up(&self, node: NodeId, expected: bool) -> Result<(), LineProblem> {
         let found = self.world.is_up(node);
         if found == expected {
             return Ok(());
         }
         let describe = |is_up| format!("{} {}", self.names.name(node), if is_up { "up" } else { "down" });
-        Err(Problem::mismatch(describe(expected), describe(found)))
+        Err(LineProblem::mismatch(describe(expected), describe(found)))
     }
 
-    fn expect_last(&self, client: NodeId, expected: &Expected) -> Result<(), Problem> {
+    fn expect_last(&self, client: NodeId, expected: &ExpectedOutcome) -> Result<(), LineProblem> {
         let Some(last) = (self.last_operation)(client) else {
-            return Err(Problem::mismatch(outcome_text(expected), "no operation"));
+            return Err(LineProblem::mismatch(outcome_text(expected), "no operation"));
         };
 
         // If the run was rewound, its history may already contain an outcome that still lies in the future.
         let ends_later = last.ended.as_ref().is_some_and(|ended| ended.at > self.world.now());
-        let found = if ends_later { Expected::Pending } else { actual_outcome(last) };
+        let found = if ends_later { ExpectedOutcome::Pending } else { actual_outcome(last) };
         check_outcome(expected, &found)
     }
 
-    fn expect_mark(&self, expected: &str, node: NodeId) -> Result<(), Problem> {
+    fn expect_mark(&self, expected: &str, node: NodeId) -> Result<(), LineProblem> {
         let marks: Vec<&str> =
             self.observed.marks.iter().filter(|(reporter, _)| *reporter == node).map(|(_, mark)| mark.0).collect();
         if marks.contains(&expected) {
             return Ok(());
         }
         let found = if marks.is_empty() { "none".into() } else { marks.join("; ") };
-        Err(Problem::mismatch(format!("the mark \"{expected}\" at {}", self.names.name(node)), found))
+        Err(LineProblem::mismatch(format!("the mark \"{expected}\" at {}", self.names.name(node)), found))
     }
 
     /// Checks that the client's notifications end with `expected`. If `expected` is empty, the client must not have
     /// received any.
-    fn expect_heard(&self, client: NodeId, expected: &[String]) -> Result<(), Problem> {
+    fn expect_heard(&self, client: NodeId, expected: &[String]) -> Result<(), LineProblem> {
         let received = self.observed.notices.get(&client).map(Vec::as_slice).unwrap_or_default();
         let start = if expected.is_empty() { 0 } else { received.len().saturating_sub(expected.len()) };
         let found = &received[start..];
@@ -152,6 +152,6 @@ impl RunState<'_> {
             return Ok(());
         }
         let describe = |notices: &[String]| if notices.is_empty() { "nothing".into() } else { notices.join(" | ") };
-        Err(Problem::mismatch(describe(expected), describe(found)))
+        Err(LineProblem::mismatch(describe(expected), describe(found)))
     }
 }

@@ -27,8 +27,8 @@ use self::narration::OpenQuestion;
 pub(super) use self::narration::QUESTION_DURATION;
 pub(super) use self::network::selectable_messages;
 use self::operation::{actual_outcome, check_outcome};
-pub use self::outcome::{ExpectedVerdict, LineError, MetExpectation, Narration, Problem, ScheduleOutcome};
-use super::{Expected, Line, Schedule, Statement};
+pub use self::outcome::{ExpectedVerdict, LineError, LineProblem, MetExpectation, Narration, ScheduleOutcome};
+use super::{ExpectedOutcome, Line, Schedule, Statement};
 use crate::edit::with_options;
 use crate::world::{Moment, Observer, World};
 use crate::{Input, ManualNetwork, Recording, Refusal, Runner};
@@ -50,7 +50,7 @@ impl RunLimits {
     /// The limits for tests and the command line: a few seconds of computation, and any amount of simulated time.
     pub const TOOL: Self = Self { time: Time::MAX, events: 10_000_000 };
     /// The limits in a browser: less than a second of computation, and one hour of simulated time.
-    pub const PAGE: Self = Self { time: Time::from_us(3_600 * 1_000_000), events: 300_000 };
+    pub const BROWSER: Self = Self { time: Time::from_us(3_600 * 1_000_000), events: 300_000 };
 }
 
 /// Turns the lines of a schedule into inputs, and checks their expectations.
@@ -104,12 +104,12 @@ impl<'a> Interpreter<'a> {
 
     /// Sets the limits. The default is [`RunLimits::TOOL`].
     #[must_use]
-    pub fn within(self, limits: RunLimits) -> Self {
+    pub fn with_limits(self, limits: RunLimits) -> Self {
         Self { limits, ..self }
     }
 
     /// Returns the line that will be executed next, or `None` at the end of the schedule or after a failure.
-    pub fn line(&self) -> Option<&'a Line> {
+    pub fn peek_line(&self) -> Option<&'a Line> {
         if self.failure.is_some() {
             return None;
         }
@@ -122,15 +122,15 @@ impl<'a> Interpreter<'a> {
     }
 
     /// Executes the next line. Returns `false` if no line is left or the run has failed.
-    pub fn next_line(&mut self, observer: &mut dyn Observer) -> bool {
-        let Some(line) = self.line() else { return false };
+    pub fn execute_next_line(&mut self, observer: &mut dyn Observer) -> bool {
+        let Some(line) = self.peek_line() else { return false };
         self.next_index += 1;
 
         if let Err(problem) = self.execute(line, observer) {
             self.failure = Some(LineError { line: line.number, problem });
             return false;
         }
-        if line.statement.expects() {
+        if line.statement.has_expectation() {
             self.reveal_answer(&line.statement);
         }
         self.failure.is_none()
@@ -151,7 +151,7 @@ impl<'a> Interpreter<'a> {
             recording,
             history,
             verdicts: self.verdicts,
-            words: self.narration,
+            narration: self.narration,
             failure: self.failure,
         }
     }
@@ -160,7 +160,7 @@ impl<'a> Interpreter<'a> {
         self.runner.world()
     }
 
-    fn execute(&mut self, line: &Line, observer: &mut dyn Observer) -> Result<(), Problem> {
+    fn execute(&mut self, line: &Line, observer: &mut dyn Observer) -> Result<(), LineProblem> {
         match line.statement.clone() {
             Statement::Act(Input::Fire { node, timer }) => self.fire(node, timer, observer),
             Statement::Act(input) => self.act(input, observer),
@@ -173,8 +173,8 @@ impl<'a> Interpreter<'a> {
                 let view = ShardView { epoch: epoch.unwrap_or(newest.epoch + 1), shards: shards.into() };
                 self.act(Input::View { view, to }, observer)
             }
-            Statement::Join(nodes) => self.act(self.runner.sim().change_of_members(&nodes, true)?, observer),
-            Statement::Leave(nodes) => self.act(self.runner.sim().change_of_members(&nodes, false)?, observer),
+            Statement::Join(nodes) => self.act(self.runner.sim().membership_change(&nodes, true)?, observer),
+            Statement::Leave(nodes) => self.act(self.runner.sim().membership_change(&nodes, false)?, observer),
             Statement::Links { links: None, changes } => self.change_all_links(&changes, observer),
             Statement::Links { links: Some(links), changes } => self.change_links(links, &changes, observer),
             Statement::PacketLoss { requests, replies } => self.set_packet_loss(requests, replies, observer),
@@ -214,7 +214,7 @@ impl<'a> Interpreter<'a> {
     }
 
     /// Applies an input to the simulation, and adds it to the recording.
-    fn act(&mut self, input: Input, observer: &mut dyn Observer) -> Result<(), Problem> {
+    fn act(&mut self, input: Input, observer: &mut dyn Observer) -> Result<(), LineProblem> {
         self.advance_past_answer(observer)?;
         let observer = &mut (observer, &mut self.observations);
         match self.manual_network {
@@ -225,14 +225,14 @@ impl<'a> Interpreter<'a> {
     }
 
     /// Fires a timer. If that timer isn't set, the error lists the node's timers that are.
-    fn fire(&mut self, node: NodeId, timer: Arc<str>, observer: &mut dyn Observer) -> Result<(), Problem> {
+    fn fire(&mut self, node: NodeId, timer: Arc<str>, observer: &mut dyn Observer) -> Result<(), LineProblem> {
         match self.act(Input::Fire { node, timer }, observer) {
-            Err(Problem::Refused(Refusal::NoSuchTimer)) => {
+            Err(LineProblem::Refused(Refusal::NoSuchTimer)) => {
                 let mut set: Vec<_> = self.world().timers(node).iter().map(|(timer, _)| timer.name()).collect();
                 set.sort();
                 set.dedup();
                 let set = if set.is_empty() { "none".into() } else { set.join(", ") };
-                Err(Problem::NoSuchTimer { node: self.names.name(node).into(), set })
+                Err(LineProblem::NoSuchTimer { node: self.names.name(node).into(), set })
             }
             result => result,
         }
@@ -243,13 +243,13 @@ impl<'a> Interpreter<'a> {
         &mut self,
         client: NodeId,
         call: Arc<Call>,
-        expected: &Expected,
+        expected: &ExpectedOutcome,
         observer: &mut dyn Observer,
-    ) -> Result<(), Problem> {
-        let queued = self.world().node(client).as_client().map_or(0, ClientNode::waiting);
+    ) -> Result<(), LineProblem> {
+        let queued = self.world().node(client).as_client().map_or(0, ClientNode::waiting_count);
         let history_len = self.runner.history().operations().len();
         self.act(Input::Call { client, call }, observer)?;
-        if *expected == Expected::Pending {
+        if *expected == ExpectedOutcome::Pending {
             return Ok(());
         }
 
@@ -267,11 +267,11 @@ impl<'a> Interpreter<'a> {
         })?;
         match found {
             Some(found) => check_outcome(expected, &found),
-            None => Err(Problem::DoesNotEnd(timeout)),
+            None => Err(LineProblem::DoesNotEnd(timeout)),
         }
     }
 
-    fn check_state(&self, expectation: &Statement) -> Result<(), Problem> {
+    fn check_state(&self, expectation: &Statement) -> Result<(), LineProblem> {
         let state = RunState {
             config: self.runner.config(),
             names: &self.names,
@@ -284,7 +284,7 @@ impl<'a> Interpreter<'a> {
 
     /// Repeats the run so far with a changed option, as if the reader had changed a setting. The caller's observer
     /// doesn't see the repeated events.
-    fn rerun_with_option(&mut self, option: &str, value: &str) -> Result<(), Problem> {
+    fn rerun_with_option(&mut self, option: &str, value: &str) -> Result<(), LineProblem> {
         let mut config = self.runner.config().clone();
         config.set(option, value)?;
         config.validate()?;
@@ -297,7 +297,7 @@ impl<'a> Interpreter<'a> {
     }
 
     /// Runs until all replicas agree and no operation is pending.
-    fn settle(&mut self, observer: &mut dyn Observer) -> Result<(), Problem> {
+    fn settle(&mut self, observer: &mut dyn Observer) -> Result<(), LineProblem> {
         let settled = self.step_until(SETTLE_TIMEOUT, observer, |interpreter| {
             let world = interpreter.world();
             let is_settled = are_clients_idle(world) && has_converged(world, interpreter.runner.config());
@@ -307,23 +307,23 @@ impl<'a> Interpreter<'a> {
         if settled.is_some() {
             Ok(())
         } else if has_converged(self.world(), self.runner.config()) {
-            Err(Problem::NeverIdle(SETTLE_TIMEOUT))
+            Err(LineProblem::NeverIdle(SETTLE_TIMEOUT))
         } else {
-            Err(Problem::DoesNotSettle(SETTLE_TIMEOUT))
+            Err(LineProblem::DoesNotSettle(SETTLE_TIMEOUT))
         }
     }
 
-    fn run_for(&mut self, span: Span, observer: &mut dyn Observer) -> Result<(), Problem> {
+    fn run_for(&mut self, span: Span, observer: &mut dyn Observer) -> Result<(), LineProblem> {
         let end = self.world().now() + span;
         self.run_to(end.into(), observer)
     }
 
-    fn run_to(&mut self, until: Moment, observer: &mut dyn Observer) -> Result<(), Problem> {
+    fn run_to(&mut self, until: Moment, observer: &mut dyn Observer) -> Result<(), LineProblem> {
         if until < self.world().moment() {
-            return Err(Problem::Past(self.world().now()));
+            return Err(LineProblem::Past(self.world().now()));
         }
         if until.time > self.limits.time {
-            return Err(Problem::TooLong { until: until.time, max: self.limits.time });
+            return Err(LineProblem::TooLong { until: until.time, max: self.limits.time });
         }
 
         // Execute the events one by one to enforce the limit on their number, and then move the clock to the end.
@@ -340,7 +340,7 @@ impl<'a> Interpreter<'a> {
         timeout: Span,
         observer: &mut dyn Observer,
         find: impl Fn(&Self) -> Option<T>,
-    ) -> Result<Option<T>, Problem> {
+    ) -> Result<Option<T>, LineProblem> {
         let deadline = self.world().now() + timeout;
         loop {
             if let Some(found) = find(self) {
@@ -350,18 +350,18 @@ impl<'a> Interpreter<'a> {
                 return Ok(None);
             }
             match self.step(observer) {
-                Err(Problem::NoMoreEvents) => return Ok(None),
+                Err(LineProblem::NoMoreEvents) => return Ok(None),
                 result => result?,
             }
         }
     }
 
     /// Executes the next event. Fails if there is none, or if the run has reached its limit on events.
-    fn step(&mut self, observer: &mut dyn Observer) -> Result<(), Problem> {
+    fn step(&mut self, observer: &mut dyn Observer) -> Result<(), LineProblem> {
         if self.world().events() >= self.limits.events {
-            return Err(Problem::TooManyEvents { by: self.world().now(), max: self.limits.events });
+            return Err(LineProblem::TooManyEvents { by: self.world().now(), max: self.limits.events });
         }
         let has_happened = self.runner.step(&mut (observer, &mut self.observations));
-        if has_happened { Ok(()) } else { Err(Problem::NoMoreEvents) }
+        if has_happened { Ok(()) } else { Err(LineProblem::NoMoreEvents) }
     }
 }

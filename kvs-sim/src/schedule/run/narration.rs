@@ -8,7 +8,7 @@ use alloc::vec::Vec;
 
 use kvs_process::time::Span;
 
-use super::{Interpreter, LineError, MetExpectation, Narration, Problem};
+use super::{Interpreter, LineError, LineProblem, MetExpectation, Narration};
 use crate::schedule::{QuizAnswer, Statement};
 use crate::world::Observer;
 
@@ -24,7 +24,7 @@ pub(super) struct OpenQuestion {
 }
 
 impl Interpreter<'_> {
-    pub(super) fn show_caption(&mut self, text: String, observer: &mut dyn Observer) -> Result<(), Problem> {
+    pub(super) fn show_caption(&mut self, text: String, observer: &mut dyn Observer) -> Result<(), LineProblem> {
         self.fail_if_question_is_open();
         self.advance_past_answer(observer)?;
         self.narration.push((self.world().now(), Narration::Caption(text)));
@@ -37,7 +37,7 @@ impl Interpreter<'_> {
         answers: Vec<QuizAnswer>,
         line_number: u32,
         observer: &mut dyn Observer,
-    ) -> Result<(), Problem> {
+    ) -> Result<(), LineProblem> {
         self.fail_if_question_is_open();
 
         // A question after a task appears once the task is done, so no expectation has to reveal its answer.
@@ -59,12 +59,13 @@ impl Interpreter<'_> {
     /// Records a failure at the line of the open question, unless the run has already failed.
     pub(super) fn fail_if_question_is_open(&mut self) {
         if let Some(question) = self.open_question.take() {
-            self.failure.get_or_insert(LineError { line: question.line_number, problem: Problem::UnansweredQuestion });
+            self.failure
+                .get_or_insert(LineError { line: question.line_number, problem: LineProblem::UnansweredQuestion });
         }
     }
 
     /// Lets [`QUESTION_DURATION`] pass if an answer was revealed at the current instant.
-    pub(super) fn advance_past_answer(&mut self, observer: &mut dyn Observer) -> Result<(), Problem> {
+    pub(super) fn advance_past_answer(&mut self, observer: &mut dyn Observer) -> Result<(), LineProblem> {
         if let Some((_, Narration::Question { shown: Some(answer), .. })) = self.narration.last()
             && answer.at == self.world().now()
         {

@@ -13,7 +13,7 @@ use kvs_process::store::invariant::Sequence;
 use kvs_process::store::{ClusterConfig, LinkOptions, OptionError};
 use kvs_process::time::Span;
 
-use super::{Interpreter, Problem};
+use super::{Interpreter, LineProblem};
 use crate::schedule::vocabulary::{list_message_kinds, message_kinds};
 use crate::world::{MessageStatus, Observer, World};
 use crate::{Fate, Input, Links, Pattern, Refusal};
@@ -32,7 +32,7 @@ impl Interpreter<'_> {
         pattern: Pattern,
         number: Option<u32>,
         observer: &mut dyn Observer,
-    ) -> Result<(), Problem> {
+    ) -> Result<(), LineProblem> {
         // Without a number, `hold`, `release` and `drop all` apply to every matching message.
         if number.is_none() {
             match fate {
@@ -52,7 +52,7 @@ impl Interpreter<'_> {
         self.act(input, observer)
     }
 
-    fn drop_all(&mut self, observer: &mut dyn Observer) -> Result<(), Problem> {
+    fn drop_all(&mut self, observer: &mut dyn Observer) -> Result<(), LineProblem> {
         for id in selectable_messages(&Pattern::default(), self.world()) {
             self.act(Input::Message { id, fate: Fate::Drop }, observer)?;
         }
@@ -61,13 +61,13 @@ impl Interpreter<'_> {
 
     /// Finds the message that a statement selects in a puzzle. The default is the newest match, because old messages
     /// that the reader never delivers stay in flight.
-    fn find_in_puzzle(&self, pattern: &Pattern, index: Option<usize>) -> Result<Sequence, Problem> {
+    fn find_in_puzzle(&self, pattern: &Pattern, index: Option<usize>) -> Result<Sequence, LineProblem> {
         let mut matches = selectable_messages(pattern, self.world());
         let id = match index {
             Some(index) => matches.nth(index),
             None => matches.last(),
         };
-        id.ok_or_else(|| Problem::NoSuchMessage { in_flight: self.list_messages_in_flight() })
+        id.ok_or_else(|| LineProblem::NoSuchMessage { in_flight: self.list_messages_in_flight() })
     }
 
     /// Returns the input that applies `fate` to the matching message at `index`. If nothing matches yet, `drop` applies
@@ -78,7 +78,7 @@ impl Interpreter<'_> {
         pattern: Pattern,
         index: usize,
         observer: &mut dyn Observer,
-    ) -> Result<Input, Problem> {
+    ) -> Result<Input, LineProblem> {
         let find = |interpreter: &Self| selectable_messages(&pattern, interpreter.world()).nth(index);
         if let Some(id) = find(self) {
             return Ok(Input::Message { id, fate });
@@ -101,9 +101,9 @@ impl Interpreter<'_> {
             && !config.protocol.vocabulary().messages.is_empty()
             && !message_kinds(config).iter().any(|known| known.name == kind)
         {
-            return Err(Problem::NoSuchKind { kind: kind.into(), known: list_message_kinds(config) });
+            return Err(LineProblem::NoSuchKind { kind: kind.into(), known: list_message_kinds(config) });
         }
-        Err(Problem::NoSuchMessage { in_flight })
+        Err(LineProblem::NoSuchMessage { in_flight })
     }
 
     fn list_messages_in_flight(&self) -> String {
@@ -113,7 +113,7 @@ impl Interpreter<'_> {
             let from = self.names.name(envelope.from);
             let to = self.names.name(envelope.to);
             let remark = match status {
-                MessageStatus::Travelling(_) => "",
+                MessageStatus::Traveling(_) => "",
                 MessageStatus::Held => " (held)",
                 MessageStatus::Parked => " (waits for its sender's disk)",
             };
@@ -131,7 +131,7 @@ impl Interpreter<'_> {
         &mut self,
         changes: &[(String, String)],
         observer: &mut dyn Observer,
-    ) -> Result<(), Problem> {
+    ) -> Result<(), LineProblem> {
         set_options(&mut self.link_defaults, changes)?;
         self.act(Input::LinksEverywhere(self.link_defaults.links), observer)
     }
@@ -142,7 +142,7 @@ impl Interpreter<'_> {
         links: Links,
         changes: &[(String, String)],
         observer: &mut dyn Observer,
-    ) -> Result<(), Problem> {
+    ) -> Result<(), LineProblem> {
         let directions = links.directions();
         let mut new_options = Vec::new();
         for &(from, to) in &directions {
@@ -177,7 +177,7 @@ impl Interpreter<'_> {
         requests: Option<Probability>,
         replies: Option<Probability>,
         observer: &mut dyn Observer,
-    ) -> Result<(), Problem> {
+    ) -> Result<(), LineProblem> {
         let current = self.runner.sim().packet_loss().ok_or(Refusal::NoPacketLoss)?;
         let requests = requests.unwrap_or(current.requests);
         let replies = replies.unwrap_or(current.replies);

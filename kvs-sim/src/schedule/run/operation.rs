@@ -1,7 +1,7 @@
 //! Compares the outcome of a client's operation with what a schedule expects.
 //!
 //! The schedule language distinguishes fewer outcomes than a server has responses. For example, a successful put and a
-//! successful delete are both `ok`. So the actual outcome is first converted to an [`Expected`], which also lets an
+//! successful delete are both `ok`. So the actual outcome is first converted to an [`ExpectedOutcome`], which also lets an
 //! error message print both sides in the same syntax.
 
 use alloc::string::ToString;
@@ -9,63 +9,63 @@ use alloc::vec::Vec;
 
 use kvs_process::model::{BatchData, BatchResult, KVSOperation, KVSResponse, KVStoreError, Key, Outcome, Value};
 
-use super::Problem;
+use super::LineProblem;
 use crate::Operation;
-use crate::schedule::Expected;
+use crate::schedule::ExpectedOutcome;
 use crate::schedule::print::outcome_text;
 
-pub(super) fn check_outcome(expected: &Expected, found: &Expected) -> Result<(), Problem> {
+pub(super) fn check_outcome(expected: &ExpectedOutcome, found: &ExpectedOutcome) -> Result<(), LineProblem> {
     if expected.is_met_by(found) {
         return Ok(());
     }
-    Err(Problem::mismatch(outcome_text(expected), outcome_text(found)))
+    Err(LineProblem::mismatch(outcome_text(expected), outcome_text(found)))
 }
 
 /// Returns the outcome of an operation in the terms of the schedule language.
-pub(super) fn actual_outcome(operation: &Operation) -> Expected {
-    let Some(ended) = &operation.ended else { return Expected::Pending };
+pub(super) fn actual_outcome(operation: &Operation) -> ExpectedOutcome {
+    let Some(ended) = &operation.ended else { return ExpectedOutcome::Pending };
     match &ended.outcome {
-        Outcome::Maybe => Expected::Unknown,
-        Outcome::MaybeClosed => Expected::UnknownClosed,
-        Outcome::Unavailable => Expected::Unavailable,
+        Outcome::Maybe => ExpectedOutcome::Unknown,
+        Outcome::MaybeClosed => ExpectedOutcome::UnknownClosed,
+        Outcome::Unavailable => ExpectedOutcome::Unavailable,
         Outcome::Ok(response) => response_outcome(operation.op(), response),
     }
 }
 
-fn response_outcome(op: &KVSOperation, response: &KVSResponse) -> Expected {
+fn response_outcome(op: &KVSOperation, response: &KVSResponse) -> ExpectedOutcome {
     match response {
         // Schedules have no syntax for the contents of `Transaction` and `Custom` responses, so both count as `ok`.
         KVSResponse::PutOk
         | KVSResponse::DeleteOk
         | KVSResponse::Cleared
         | KVSResponse::Transaction(_)
-        | KVSResponse::Custom(_) => Expected::Ok,
-        KVSResponse::PutAt(version) => Expected::OkAt(*version),
-        KVSResponse::GetAt(versioned) => Expected::ValueAt(versioned.clone()),
-        KVSResponse::GetResult { values, .. } => Expected::Values(values.clone()),
-        KVSResponse::Exists(exists) => Expected::Values(bool_values(*exists)),
-        KVSResponse::Size(size) => Expected::Values(count_values(*size)),
-        KVSResponse::Keys(keys) => Expected::Values(key_values(keys)),
-        KVSResponse::Items(_) | KVSResponse::All { .. } => {
-            Expected::Items(response.items().iter().map(|item| (item.key.clone(), item.values.clone())).collect())
-        }
-        KVSResponse::Batch(_) if response.refusal().is_some() => Expected::Refused,
+        | KVSResponse::Custom(_) => ExpectedOutcome::Ok,
+        KVSResponse::PutAt(version) => ExpectedOutcome::OkAt(*version),
+        KVSResponse::GetAt(versioned) => ExpectedOutcome::ValueAt(versioned.clone()),
+        KVSResponse::GetResult { values, .. } => ExpectedOutcome::Values(values.clone()),
+        KVSResponse::Exists(exists) => ExpectedOutcome::Values(bool_values(*exists)),
+        KVSResponse::Size(size) => ExpectedOutcome::Values(count_values(*size)),
+        KVSResponse::Keys(keys) => ExpectedOutcome::Values(key_values(keys)),
+        KVSResponse::Items(_) | KVSResponse::All { .. } => ExpectedOutcome::Items(
+            response.items().iter().map(|item| (item.key.clone(), item.values.clone())).collect(),
+        ),
+        KVSResponse::Batch(_) if response.refusal().is_some() => ExpectedOutcome::Refused,
         KVSResponse::Batch(results) => batch_outcome(op, results),
-        KVSResponse::Refused(KVStoreError::VersionMismatch { actual, .. }) => Expected::RefusedAt(*actual),
-        KVSResponse::Refused(_) => Expected::Refused,
+        KVSResponse::Refused(KVStoreError::VersionMismatch { actual, .. }) => ExpectedOutcome::RefusedAt(*actual),
+        KVSResponse::Refused(_) => ExpectedOutcome::Refused,
     }
 }
 
 /// Returns the results of the reads in a successful batch, or `ok` if the batch has no reads.
-fn batch_outcome(op: &KVSOperation, results: &[BatchResult]) -> Expected {
-    let KVSOperation::Batch(commands) = op else { return Expected::Ok };
+fn batch_outcome(op: &KVSOperation, results: &[BatchResult]) -> ExpectedOutcome {
+    let KVSOperation::Batch(commands) = op else { return ExpectedOutcome::Ok };
     let reads: Vec<Vec<Value>> = commands
         .iter()
         .zip(results)
         .filter(|(command, _)| !command.is_write())
         .filter_map(|(_, result)| read_values(result))
         .collect();
-    if reads.is_empty() { Expected::Ok } else { Expected::Batch(reads) }
+    if reads.is_empty() { ExpectedOutcome::Ok } else { ExpectedOutcome::Batch(reads) }
 }
 
 /// Returns what a command in a batch has read, or `None` if it has failed or returns no data.

@@ -22,7 +22,7 @@ pub struct ScheduleOutcome {
     /// [`check::play`](crate::check::play) checks them.
     pub verdicts: Vec<ExpectedVerdict>,
     /// The captions and questions, with their times.
-    pub words: Vec<(Time, Narration)>,
+    pub narration: Vec<(Time, Narration)>,
     /// The line that failed, if any. The run ends there.
     pub failure: Option<LineError>,
 }
@@ -70,12 +70,12 @@ pub struct LineError {
     /// The line number in the text, from 1.
     pub line: u32,
     /// What went wrong.
-    pub problem: Problem,
+    pub problem: LineProblem,
 }
 
 /// Why a line failed.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum Problem {
+pub enum LineProblem {
     /// The simulation refused the input.
     #[error(transparent)]
     Refused(#[from] Refusal),
@@ -156,7 +156,7 @@ pub enum Problem {
     },
 }
 
-impl Problem {
+impl LineProblem {
     pub(super) fn mismatch(expected: impl Into<String>, found: impl Into<String>) -> Self {
         Self::Expected { expected: expected.into(), found: found.into() }
     }

@@ -121,7 +121,7 @@ impl Comparison {
         let Some(lane) = self.lanes.iter_mut().find(|lane| lane.measurements.is_none()) else { return false };
         apply(&mut lane.player, Command::Seek(self.horizon));
         apply(&mut lane.player, Command::Seek(self.now));
-        lane.measurements = Some(Measurements::of(lane.player.recording(), self.horizon, interval));
+        lane.measurements = Some(Measurements::from_recording(lane.player.recording(), self.horizon, interval));
         true
     }
 
@@ -170,7 +170,7 @@ impl Comparison {
     /// Advances all runs if they play. `elapsed_ms` is the real time since the last call. Returns whether anything has
     /// changed.
     pub fn advance(&mut self, elapsed_ms: f64) -> bool {
-        let elapsed = self.speed.passes(elapsed_ms);
+        let elapsed = self.speed.simulated_time(elapsed_ms);
         if !self.is_playing || elapsed == Span::ZERO {
             return false;
         }

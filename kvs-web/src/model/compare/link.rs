@@ -147,16 +147,16 @@ impl ComparisonLink {
             let value = value.replace("%25", "%");
             match name {
                 "scenario" => {
-                    link_parameters.take(name, &value)?;
-                    link.scenario = FaultScenario::named(&value)
+                    link_parameters.record(name, &value)?;
+                    link.scenario = FaultScenario::from_name(&value)
                         .ok_or_else(|| ComparisonError::UnknownScenario(shorten(&value)))?;
                 }
                 "seed" => {
-                    link_parameters.take(name, &value)?;
+                    link_parameters.record(name, &value)?;
                     link.seed = value.parse().map_err(|_| bad_part())?;
                 }
                 "at" => {
-                    link_parameters.take(name, &value)?;
+                    link_parameters.record(name, &value)?;
                     link.at = Time::ZERO + parse_span(&value).ok_or_else(bad_part)?;
                 }
                 "store" => {
@@ -165,7 +165,7 @@ impl ComparisonLink {
                     store_options.push(DistinctOptions::default());
                 }
                 option => {
-                    store_options.last_mut().ok_or_else(bad_part)?.take(option, &value)?;
+                    store_options.last_mut().ok_or_else(bad_part)?.record(option, &value)?;
                     link.stores.last_mut().ok_or_else(bad_part)?.set(option, &value)?;
                 }
             }

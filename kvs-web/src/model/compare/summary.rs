@@ -35,8 +35,8 @@ pub struct SummaryRow {
 /// Returns the summary of a run. All runs have the same rows in the same order.
 pub fn rows(measurements: &Measurements) -> Vec<SummaryRow> {
     vec![
-        guarantees_row(&measurements.judgements),
-        linearizability_row(&measurements.judgements),
+        guarantees_row(&measurements.judgments),
+        linearizability_row(&measurements.judgments),
         SummaryRow {
             name: "served",
             label: "Served during the faults",
@@ -142,7 +142,7 @@ fn format_served_time(shares: &[ServedTime]) -> String {
 }
 
 fn format_outcomes(measurements: &Measurements) -> String {
-    let mut text = format!("{} of {} requests", measurements.answered, measurements.asked);
+    let mut text = format!("{} of {} requests", measurements.answered, measurements.requested);
     for (count, word) in
         [(measurements.failed, "failed"), (measurements.unknown, "unknown"), (measurements.open(), "open")]
     {
@@ -169,7 +169,7 @@ fn format_stale_reads(measurements: &Measurements) -> String {
 }
 
 fn format_messages(measurements: &Measurements) -> String {
-    match measurements.tenths_of_messages_an_operation() {
+    match measurements.messages_per_ten_operations() {
         Some(tenths) => format!("{:.1} per operation", tenths as f64 / 10.0),
         None => measurements.messages.to_string(),
     }

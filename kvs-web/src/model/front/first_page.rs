@@ -17,9 +17,9 @@ const PICTURE_WIDTH: f64 = 780.0;
 const PICTURE_HEIGHT: f64 = 348.0;
 
 fn first_page() -> String {
-    let mut run = GuidedPlayer::of(&puzzle(test_library()), test_library().catalog());
+    let mut run = GuidedPlayer::from_start(&puzzle(test_library()), test_library().catalog());
     let _changes = run.arrive([]).expect("it begins");
-    let caption = run.playthrough.as_ref().and_then(|playthrough| playthrough.head().caption).expect("a caption");
+    let caption = run.playthrough.as_ref().and_then(|playthrough| playthrough.text_above().caption).expect("a caption");
     let picture = to_bare_svg(&run.player, &run.stage_options(), PICTURE_WIDTH, PICTURE_HEIGHT).replace("><", ">\n<");
     let links =
         LINKS.map(|link| format!("<a href=\"{}\">{}</a>", link.href.replace('&', "&amp;"), link.title)).join("\n");

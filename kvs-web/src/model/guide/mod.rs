@@ -113,7 +113,7 @@ impl GuidedPlayer {
     }
 
     /// Creates a player at the instant of `start`. A scene doesn't begin until [`arrive`](Self::arrive) is called.
-    pub fn of(start: &Start, catalog: &Catalog) -> Self {
+    pub fn from_start(start: &Start, catalog: &Catalog) -> Self {
         let mut run = Self::new(Player::at(start.recording.clone(), start.at), catalog);
         run.configure(start);
         run
@@ -126,7 +126,7 @@ impl GuidedPlayer {
             if self.playthrough.is_none() { Opening::recognize(&start.recording, &self.catalog) } else { None };
         self.is_zoo = false;
         // In a scene, the author decides what the reader looks at.
-        self.player.set_follows(self.wants_to_follow && self.playthrough.is_none());
+        self.player.set_follows_requests(self.wants_to_follow && self.playthrough.is_none());
         self.hidden.clone_from(&start.hidden);
         self.figure = start.figure;
         self.shows_code = start.shows_code;
@@ -139,7 +139,7 @@ impl GuidedPlayer {
         self.configure(start);
         self.is_zoo = self.playthrough.is_none();
         let criterion = if self.playthrough.is_some() { Criterion::SingleCopy } else { Criterion::OwnGuarantees };
-        self.player.set_standard(criterion);
+        self.player.set_criterion(criterion);
 
         let load = Command::Load(Box::new(recording.clone()), *at);
         let commands = [load, Command::StepsBack(*steps_back), Command::SetSpeed(*speed)];
@@ -162,7 +162,7 @@ impl GuidedPlayer {
     pub fn arrive(&mut self, commands: impl IntoIterator<Item = Command>) -> Result<Changes, CommandError> {
         if let Some(playthrough) = &mut self.playthrough {
             self.explanation = None;
-            self.player.set_stops(false);
+            self.player.set_pauses_at_violations(false);
             return playthrough.begin(&mut self.player);
         }
 
@@ -175,7 +175,7 @@ impl GuidedPlayer {
     /// Gives an empty run something to show: lets the servers elect a leader, writes a value, and starts playing.
     pub fn warm_up(&mut self) -> Result<Changes, CommandError> {
         let mut changes = Changes::default();
-        let buttons = StageOptions::for_play(&self.player).buttons;
+        let buttons = StageOptions::for_free_play(&self.player).buttons;
         if let Some(first) = buttons.first() {
             changes = self.player.apply(Command::Seek(Time::ZERO + WARM_UP))?;
             self.player.finish_seek();
@@ -195,11 +195,11 @@ impl GuidedPlayer {
     /// now, or if a scene is in the middle of a passage.
     pub fn rest_ms(&mut self) -> Option<f64> {
         if let Some(playthrough) = &self.playthrough
-            && !matches!(playthrough.phase(), PassageState::Turn | PassageState::End)
+            && !matches!(playthrough.state(), PassageState::ReadersTurn | PassageState::End)
         {
             return None;
         }
-        self.player.rest_ms()
+        self.player.idle_ms()
     }
 
     /// Whether nothing will happen until the reader begins a task, so that no animation frames are needed.
@@ -207,7 +207,7 @@ impl GuidedPlayer {
         let is_untouched =
             self.playthrough.as_ref().is_some_and(|playthrough| playthrough.needs_action_first(&self.player));
         // With reduced motion, one more frame is needed to pause the run.
-        is_untouched && !self.reduces_motion && self.player.rest_ms().is_some_and(f64::is_infinite)
+        is_untouched && !self.reduces_motion && self.player.idle_ms().is_some_and(f64::is_infinite)
     }
 
     /// Executes a command. On an error, nothing changes.
@@ -241,7 +241,7 @@ impl GuidedPlayer {
             changes = changes.and(self.player.apply(Command::Skip)?);
         }
         // Every action of the reader starts the clock, unless it has broken a guarantee by itself.
-        if is_action && !changes.broken {
+        if is_action && !changes.violation {
             changes = changes.and(self.player.apply(self.resume_command())?);
         }
         self.update_explanation();
@@ -292,7 +292,7 @@ impl GuidedPlayer {
 
     /// Tells the player whether to stop at anomalies. A scene never stops at them.
     fn update_stops(&mut self) {
-        self.player.set_stops(self.stops_at_anomalies && self.playthrough.is_none());
+        self.player.set_pauses_at_violations(self.stops_at_anomalies && self.playthrough.is_none());
     }
 
     /// Explains the anomaly at which the run has stopped, and drops the explanation when the run continues.
@@ -307,7 +307,7 @@ impl GuidedPlayer {
             }
         }
 
-        let anomaly = self.player.broken().map(|broken| broken.anomaly.clone());
+        let anomaly = self.player.violation_stop().map(|broken| broken.anomaly.clone());
         if self.explanation.as_ref().map(|explanation| &explanation.anomaly) != anomaly.as_ref() {
             self.explanation = anomaly.map(|anomaly| Rc::new(AnomalyExplanation::preliminary(&self.player, &anomaly)));
             self.is_explained_on_arrival = has_arrived;
@@ -321,11 +321,11 @@ impl GuidedPlayer {
         }
 
         // An example pauses at the instant at which its guarantee breaks.
-        let span = self.player.passes(elapsed_ms);
+        let span = self.player.simulated_time(elapsed_ms);
         let now = self.player.now();
         let end = self.example().map(|example| example.end).filter(|end| now < *end);
         let span = end.map_or(span, |end| span.min(end.since(now)));
-        let mut changes = self.player.pass_while(span, has_time);
+        let mut changes = self.player.advance_by(span, has_time);
         if end == Some(self.player.now()) {
             changes = changes.and(self.player.apply(Command::Pause)?);
         }
@@ -363,7 +363,7 @@ impl GuidedPlayer {
             GuideStep::ShowExample(found) => return self.show_example(found),
             GuideStep::FollowRequests(follows) => {
                 self.wants_to_follow = follows;
-                self.player.set_follows(follows);
+                self.player.set_follows_requests(follows);
             }
             GuideStep::RunExperiment(experiment) => return self.run_experiment(&experiment.statements),
             GuideStep::OpenStore(name) => {

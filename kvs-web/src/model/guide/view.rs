@@ -73,7 +73,7 @@ impl GuidedPlayer {
 
     /// The figure that is shown: the chosen one, or else the store's own.
     pub fn shown_figure(&self) -> Figure {
-        self.figure.unwrap_or_else(|| Figure::of(self.player.config()))
+        self.figure.unwrap_or_else(|| Figure::default_for(self.player.config()))
     }
 
     /// The nodes and kinds of messages that the pictures leave out.
@@ -84,7 +84,7 @@ impl GuidedPlayer {
     /// Returns what the stage shows, and which request buttons it offers.
     pub fn stage_options(&self) -> StageOptions {
         if let Some(playthrough) = &self.playthrough {
-            return playthrough.direction(&self.player);
+            return playthrough.stage_options(&self.player);
         }
 
         // A run that a search found uses its own keys and values, so the opening's buttons don't fit it.
@@ -95,7 +95,7 @@ impl GuidedPlayer {
             .is_some_and(|example| example.is_from_search() && inputs.starts_with(example.recording.inputs()));
         let options = match &self.opening {
             Some(opening) if !continues_found_run => opening.stage_options(&self.player),
-            _ => StageOptions::for_play(&self.player),
+            _ => StageOptions::for_free_play(&self.player),
         };
         let shows_latency = self.is_zoo || self.player.followed().is_some();
         StageOptions { hidden: self.hidden.clone(), shows_sites: true, shows_latency, shows_rumors: true, ..options }

@@ -27,7 +27,7 @@ impl GuidedPlayer {
         config.name_by_site();
         if !is_same_kind && self.figure.is_some() {
             // The chosen figure may not suit the new store.
-            self.figure = Some(Figure::of(&config));
+            self.figure = Some(Figure::default_for(&config));
         }
 
         let run = translate_run(self.player.recording(), &config);
@@ -40,16 +40,16 @@ impl GuidedPlayer {
         let new = self.player.config();
         // The old store needs all clients of the current run, and renamed nodes shouldn't count as a difference.
         let old = ClusterConfig { clients: new.clients, names: new.names.clone(), ..old.clone() };
-        let is_related =
-            old.name() == new.name() || (Composition::of(&old).is_some() && Composition::of(new).is_some());
+        let is_related = old.name() == new.name()
+            || (Composition::from_config(&old).is_some() && Composition::from_config(new).is_some());
         self.previous_store =
             (is_related && old != *new).then(|| PreviousStore::new(self.player.recording(), &old, &self.catalog));
     }
 
     /// Plays schedule statements from the current moment on. If the last one is a request, follows that request.
     pub(super) fn run_experiment(&mut self, text: &str) -> Result<Changes, CommandError> {
-        let command =
-            statements::command(&self.player, text).map_err(|error| CommandError::Statements(error.to_string()))?;
+        let command = statements::parse_command(&self.player, text)
+            .map_err(|error| CommandError::Statements(error.to_string()))?;
         let Command::Continue(recording, end) = command else {
             return Ok(Changes::default());
         };

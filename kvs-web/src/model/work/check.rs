@@ -58,8 +58,8 @@ pub struct CheckedPrefix {
 impl CheckResults {
     /// Checks a player's run right away, if it is short enough for the main thread.
     pub fn check_if_short(player: &Player, judge: &mut Judge) -> Option<Self> {
-        let run = player.run().filter(|run| run.operations().len() <= MAIN_THREAD_OPERATIONS_MAX)?;
-        Some(Self::new(judge.judge(&run, Budget::GLANCE), None))
+        let run = player.checked_run().filter(|run| run.operations().len() <= MAIN_THREAD_OPERATIONS_MAX)?;
+        Some(Self::new(judge.judge(&run, Budget::QUICK), None))
     }
 
     fn new(judgments: Vec<check::Judgment>, prefix: Option<CheckedPrefix>) -> Self {

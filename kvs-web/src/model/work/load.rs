@@ -5,7 +5,7 @@
 use kvs_lesson::share;
 use kvs_process::store::Catalog;
 use kvs_process::time::Span;
-use kvs_sim::explore::load_curve::{Capacity, LoadPoint, PERCENT, capacity, measure, with_service_times};
+use kvs_sim::explore::load_curve::{CURVE_PERCENTS, Capacity, LoadPoint, capacity, measure, with_service_times};
 use serde::{Deserialize, Serialize};
 
 use super::WorkerReport;
@@ -78,13 +78,13 @@ pub fn load_curves(stores: &[String], catalog: &Catalog, report: &mut impl FnMut
             Ok((recording, _)) => with_service_times(&recording.config),
             Err(error) => return report(WorkerReport::Refused(error.to_string())),
         };
-        let Some(Capacity { rate, limit }) = capacity(&config) else {
+        let Some(Capacity { rate, bottleneck: limit }) = capacity(&config) else {
             return report(WorkerReport::Refused(
                 "clients of this store send one request at a time, so they can't overload it".into(),
             ));
         };
 
-        let points = PERCENT.map(|percent| measure(&config, (rate * percent / 100).max(1)).into());
+        let points = CURVE_PERCENTS.map(|percent| measure(&config, (rate * percent / 100).max(1)).into());
         report(WorkerReport::Load(LoadCurve { store: index, limit: rate, limited_by: limit, points: points.into() }));
     }
 }

@@ -69,7 +69,7 @@ impl RequestCost {
             let _changes = player.apply(Command::Input(Input::Call { client, call: call.into() })).ok()?;
         }
 
-        player.set_follows(true);
+        player.set_follows_requests(true);
         let path = player.follow_last_call(player.now())?;
         path.latency().is_some().then(|| Self::from_path(path))
     }

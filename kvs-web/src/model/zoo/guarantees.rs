@@ -28,7 +28,7 @@ const WELL_KNOWN: [Guarantee; 7] = [
 
 /// Returns the claims of a store, without those that follow from others. Durability counts only if it survives a crash.
 pub fn given(config: &ClusterConfig) -> Vec<Claim> {
-    let mut claims = config.own_claims();
+    let mut claims = config.strongest_claims();
     claims.retain(|claim| match claim.guarantee {
         Guarantee::Convergence => true,
         Guarantee::Durability if claim.ended_by.contains(&Fault::Crash) => false,
@@ -106,9 +106,9 @@ pub fn search_against(guarantee: Guarantee, config: &ClusterConfig) -> SearchJob
         seed: 1,
         runs: SEARCH_RUNS,
         goal: Some(guarantee),
-        watches_inside: false,
-        without,
-        story: Vec::new(),
+        checks_invariants: false,
+        excluded_faults: without,
+        scene_requests: Vec::new(),
         code: None,
         lab: None,
     }

@@ -16,7 +16,7 @@ pub mod stats;
 pub mod swap;
 pub mod translate;
 
-use kvs_draw::keyspace::{Keyspace, holders};
+use kvs_draw::keyspace::{Keyspace, servers_of_key};
 use kvs_draw::player::Player;
 use kvs_process::model::{ObjectType, Value};
 use kvs_sim::Input;
@@ -40,7 +40,7 @@ pub fn agreement(player: &Player) -> Option<String> {
     let key = latest.op().key().cloned().or_else(|| object.map(ObjectType::key))?;
 
     let world = player.world();
-    let reads: Vec<_> = holders(player, &key)
+    let reads: Vec<_> = servers_of_key(player, &key)
         .into_iter()
         .filter(|server| world.is_up(*server))
         .filter_map(|server| Some(world.node(server).as_server()?.read(&key)))
@@ -70,8 +70,8 @@ pub fn moved_keys(player: &Player) -> Option<String> {
     }
 
     let keys = Keyspace::new(player)?;
-    let moved: Vec<String> = keys.dots.iter().filter(|dot| dot.has_moved).map(|dot| format!("`{}`", dot.key)).collect();
-    let share = format!("**{} of {}**", moved.len(), counted(keys.dots.len(), "key"));
+    let moved: Vec<String> = keys.keys.iter().filter(|dot| dot.has_moved).map(|dot| format!("`{}`", dot.key)).collect();
+    let share = format!("**{} of {}**", moved.len(), counted(keys.keys.len(), "key"));
     let names = if (1..=NAMED_MAX).contains(&moved.len()) { format!(": {}", list(moved)) } else { String::new() };
     let shards = counted(keys.shards.len(), "shard");
     Some(format!("The store now has {shards}. That moves {share}{names}. The others stay where they are."))

@@ -66,7 +66,7 @@ impl Opening {
         }
 
         schedule.config.name_by_site();
-        let outcome = play_within(RunLimits::PAGE, &schedule, &mut ());
+        let outcome = play_within(RunLimits::BROWSER, &schedule, &mut ());
         if outcome.failure.is_some() {
             return None;
         }

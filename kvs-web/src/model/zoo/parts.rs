@@ -6,7 +6,7 @@
 
 use kvs_core::catalog::parts::{BackendKind, Composition, ValueKind};
 use kvs_lesson::words::sentence;
-use kvs_process::options::{OptionKind, OptionValue, Setting as _};
+use kvs_process::options::{OptionKind, OptionType as _, OptionValue};
 use kvs_process::routing::RoutingOptions;
 use kvs_process::store::{Catalog, ClusterConfig, MenuEntry, OptionError};
 
@@ -17,7 +17,7 @@ const REPLICA_COUNTS: [&str; 4] = ["2", "3", "4", "5"];
 
 /// A part of the store's type that the reader can change.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Slot {
+pub enum TypeSlot {
     /// The type of the stored values.
     Values,
     /// `Sharded` around the backend, or nothing.
@@ -91,8 +91,8 @@ pub struct StoreType<'a> {
 
 impl<'a> StoreType<'a> {
     /// Returns the type of a store. `None` if it is not composed of the built-in parts.
-    pub fn of(config: &'a ClusterConfig, catalog: &'a Catalog) -> Option<Self> {
-        Some(Self { config, catalog, parts: Composition::of(config)? })
+    pub fn from_config(config: &'a ClusterConfig, catalog: &'a Catalog) -> Option<Self> {
+        Some(Self { config, catalog, parts: Composition::from_config(config)? })
     }
 
     /// Returns how many servers have a copy of each key.
@@ -101,18 +101,18 @@ impl<'a> StoreType<'a> {
     }
 
     /// Returns the name of the part in a slot.
-    pub fn name(&self, slot: Slot) -> String {
+    pub fn name(&self, slot: TypeSlot) -> String {
         match slot {
-            Slot::Values => self.parts.values.menu().type_name.into(),
-            Slot::Shards => shards_name(self.parts.shards),
-            Slot::Storage => self.parts.backend.menu.type_name.into(),
-            Slot::Replicas => self.replicas().to_string(),
-            Slot::Router => format!("{:?}", self.config.routing),
+            TypeSlot::Values => self.parts.values.menu().type_name.into(),
+            TypeSlot::Shards => shards_name(self.parts.shards),
+            TypeSlot::Storage => self.parts.backend.menu.type_name.into(),
+            TypeSlot::Replicas => self.replicas().to_string(),
+            TypeSlot::Router => format!("{:?}", self.config.routing),
         }
     }
 
     /// Returns all choices for a slot, including those that don't fit the other parts.
-    pub fn choices(&self, slot: Slot) -> Vec<PartChoice> {
+    pub fn choices(&self, slot: TypeSlot) -> Vec<PartChoice> {
         let mut choices = Vec::new();
         let mut offer = |name: &str, about: &str, store| {
             let is_chosen = name == self.name(slot);
@@ -121,29 +121,29 @@ impl<'a> StoreType<'a> {
         };
 
         match slot {
-            Slot::Values => {
+            TypeSlot::Values => {
                 for values in ValueKind::in_menu() {
-                    let MenuEntry { type_name, about } = values.menu();
+                    let MenuEntry { type_name, description: about } = values.menu();
                     offer(type_name, about, self.with_values(values));
                 }
             }
-            Slot::Shards => {
+            TypeSlot::Shards => {
                 for shards in SHARD_COUNTS {
                     offer(&shards_name(shards), "", self.build(Composition { shards, ..self.parts }));
                 }
             }
-            Slot::Storage => {
+            TypeSlot::Storage => {
                 for &backend in BackendKind::ALL {
-                    offer(backend.menu.type_name, backend.menu.about, self.with_backend(backend));
+                    offer(backend.menu.type_name, backend.menu.description, self.with_backend(backend));
                 }
             }
-            Slot::Replicas if self.config.option("replicas").is_none() => {}
-            Slot::Replicas => {
+            TypeSlot::Replicas if self.config.option("replicas").is_none() => {}
+            TypeSlot::Replicas => {
                 for replicas in REPLICA_COUNTS {
                     offer(replicas, "", self.with_option("replicas", replicas));
                 }
             }
-            Slot::Router => {
+            TypeSlot::Router => {
                 let OptionKind::Choice(routers) = RoutingOptions::KIND else { return choices };
                 for (name, _) in routers {
                     let Some(router) = RoutingOptions::from_value(OptionValue::Choice(name)) else { continue };
@@ -156,10 +156,10 @@ impl<'a> StoreType<'a> {
 
     /// Returns the name of this store's most important part that differs from `other`, if any does.
     pub fn difference_from(&self, other: &Self) -> Option<String> {
-        let slots = [Slot::Storage, Slot::Shards, Slot::Values, Slot::Router, Slot::Replicas];
+        let slots = [TypeSlot::Storage, TypeSlot::Shards, TypeSlot::Values, TypeSlot::Router, TypeSlot::Replicas];
         match slots.into_iter().find(|slot| self.name(*slot) != other.name(*slot))? {
-            Slot::Replicas => Some(format!("{} replicas", self.replicas())),
-            Slot::Storage if self.parts.shards.is_some() => {
+            TypeSlot::Replicas => Some(format!("{} replicas", self.replicas())),
+            TypeSlot::Storage if self.parts.shards.is_some() => {
                 Some(format!("Sharded<{}>", self.parts.backend.menu.type_name))
             }
             slot => Some(self.name(slot)),
@@ -237,7 +237,7 @@ impl<'a> StoreType<'a> {
             wanted.push(("roles", "together".into()));
         }
         if self.replicas() > 1 {
-            wanted.push(("replicas", self.name(Slot::Replicas)));
+            wanted.push(("replicas", self.name(TypeSlot::Replicas)));
         }
         let has_choice = other.option("replicas").is_some() || self.config.routing == RoutingOptions::Proxy;
         if has_choice && self.config.routing != self.config.with_defaults().routing {

@@ -6,7 +6,7 @@ use kvs_core::catalog::parts::{Composition, ValueKind};
 use kvs_core::crdt::CRDTS;
 use kvs_process::store::ClusterConfig;
 
-use super::parts::{Slot, StoreType};
+use super::parts::{StoreType, TypeSlot};
 
 impl StoreType<'_> {
     /// Returns a program that builds the store, and searches it for a run that breaks one of its guarantees.
@@ -18,7 +18,7 @@ impl StoreType<'_> {
         };
 
         // The backend appears three times in the program: as an import, as a type, and as a value.
-        let name = self.name(Slot::Storage);
+        let name = self.name(TypeSlot::Storage);
         let mut backend_imports = name.clone();
         let mut backend_type = name.clone();
         let mut backend_value =
@@ -33,7 +33,7 @@ impl StoreType<'_> {
         let module = if let ValueKind::Crdt(crdt) = values { crdt.module } else { "values" };
         let values = values.menu().type_name;
         let without_parameters = values.split_once('<').map_or(values, |(name, _)| name);
-        let router = self.name(Slot::Router);
+        let router = self.name(TypeSlot::Router);
         format!(
             r#"use kvs_zoo::backend::{backend_imports};
 use kvs_zoo::prelude::*;

@@ -36,7 +36,7 @@ pub struct PreviousStore {
 impl PreviousStore {
     /// Repeats a run in the store that was shown before.
     pub fn new(recording: &Recording, old: &ClusterConfig, catalog: &Catalog) -> Self {
-        let types = StoreType::of(old, catalog).zip(StoreType::of(&recording.config, catalog));
+        let types = StoreType::from_config(old, catalog).zip(StoreType::from_config(&recording.config, catalog));
         let part = types.and_then(|(old, new)| old.difference_from(&new));
         let name = part.map_or_else(|| "the old options".into(), |part| format!("`{part}`"));
 

@@ -43,7 +43,7 @@ pub fn translate_run(run: &Recording, config: &ClusterConfig) -> Recording {
             _ => renumbered(input, &counterpart),
         };
         let Some(input) = input else { continue };
-        if sim.foresee(&input).is_ok() {
+        if sim.dry_run(&input).is_ok() {
             translated.record(*at, input);
         }
     }

@@ -208,7 +208,7 @@ fn buttons(
     on_compare: &Callback<Option<RunWithFix>>,
 ) -> Html {
     let play = send_and_refocus(&props.send, Command::Play);
-    let before = props.player.read(Player::before_broken);
+    let before = props.player.read(Player::time_before_violation);
     let rewind = before.map(|time| send_and_refocus(&props.send, Command::Seek(time)));
     let stops = props.player.guided(|run| run.stops_at_anomalies);
 

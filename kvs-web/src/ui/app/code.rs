@@ -2,7 +2,7 @@
 
 use kvs_draw::Selection;
 use kvs_lesson::library::AuthorFile;
-use kvs_lesson::words::place_of;
+use kvs_lesson::words::source_location;
 use yew::prelude::*;
 
 use super::panel_cache::PanelGroup;
@@ -42,7 +42,7 @@ impl App {
         }
 
         let executed = selected.or_else(|| self.player.guided(code::latest));
-        let place = executed.as_ref().and_then(|executed| place_of(executed.line));
+        let place = executed.as_ref().and_then(|executed| source_location(executed.line));
         let caption = executed.as_ref().map(describe);
         let rules = self.player.guided(code::rules_off);
         let is_playing = self.player.guided(|run| run.player.is_playing());

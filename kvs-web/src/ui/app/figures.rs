@@ -43,7 +43,7 @@ impl App {
     }
 
     fn figure_header(&self, ctx: &Context<Self>, shown: Figure) -> Html {
-        let default = self.player.read(|player| Figure::of(player.config()));
+        let default = self.player.read(|player| Figure::default_for(player.config()));
         let has_shards = self.player.read(|player| player.config().sharding.is_some());
         let available = Figure::ALL.into_iter().filter(|&figure| match figure {
             Figure::Ring => has_shards,
@@ -104,7 +104,7 @@ impl FigureCanvas {
             let options = FigureOptions {
                 hidden: run.hidden(),
                 card: &stage_options.card,
-                spare: (!stage_options.is_locked).then_some(spare_offset),
+                spare_drag: (!stage_options.is_locked).then_some(spare_offset),
                 ..FigureOptions::new(width, height)
             };
 

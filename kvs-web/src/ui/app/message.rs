@@ -4,7 +4,7 @@ use std::rc::Rc;
 
 use kvs_draw::Selection;
 use kvs_draw::command::Command;
-use kvs_draw::keyspace::standing_by;
+use kvs_draw::keyspace::spare_servers;
 use kvs_draw::player::statements::Highlight;
 use kvs_draw::player::{Changes, Player};
 use kvs_lesson::playthrough::{Pane, Success};
@@ -146,8 +146,8 @@ impl App {
 
     fn add_shard(&mut self, ctx: &Context<Self>, server: NodeId) {
         self.change_run(ctx, |run| {
-            let shard = standing_by(&run.player).into_values().find(|servers| servers.contains(&server));
-            let join = run.player.sim().change_of_members(&shard.unwrap_or_default(), true)?;
+            let shard = spare_servers(&run.player).into_values().find(|servers| servers.contains(&server));
+            let join = run.player.sim().membership_change(&shard.unwrap_or_default(), true)?;
             run.apply(Command::Input(join))
         });
     }

@@ -348,7 +348,7 @@ fn start_player(location: &AppLocation) -> SharedPlayer {
             let player = Player::new(visit.start.recording.clone());
             SharedPlayer::new(GuidedPlayer::new(player, catalog))
         }
-        AppLocation::Front => SharedPlayer::new(GuidedPlayer::of(&front::puzzle(library()), catalog)),
+        AppLocation::Front => SharedPlayer::new(GuidedPlayer::from_start(&front::puzzle(library()), catalog)),
     };
 
     player.guided_mut(|run| {

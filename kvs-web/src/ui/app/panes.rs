@@ -20,7 +20,7 @@ pub(super) fn name(pane: Pane) -> &'static str {
 pub(super) fn tabs(ctx: &Context<App>, playthrough: &Playthrough, panes: &[Pane], front: Pane) -> Html {
     let tab = |&pane: &Pane| {
         let label = match pane {
-            Pane::Stage if playthrough.sheet().is_some() => "The puzzle",
+            Pane::Stage if playthrough.puzzle_diagram().is_some() => "The puzzle",
             Pane::Stage => "The cluster",
             Pane::Figure(figure) => figure.title(),
             Pane::Code => "The code",

@@ -6,7 +6,7 @@
 
 use kvs_lesson::playthrough::{Pane, PassageState, Playthrough, RuleExperiment, RunDiagram, SceneStep};
 use kvs_lesson::puzzle::Turn;
-use kvs_lesson::words::place_of;
+use kvs_lesson::words::source_location;
 use yew::prelude::*;
 
 use super::panel_cache::PanelGroup;
@@ -60,23 +60,23 @@ impl<'a> SceneView<'a> {
         let Self { app, ctx, playthrough, .. } = self;
         let header = &playthrough.scene().header;
         let title = header.title.clone().unwrap_or_else(|| "Scene".into());
-        let phase = match playthrough.phase() {
+        let phase = match playthrough.state() {
             PassageState::Playing => "playing",
             PassageState::Asking => "asking",
             PassageState::Waiting => "waiting",
-            PassageState::Turn => "turn",
+            PassageState::ReadersTurn => "turn",
             PassageState::End => "end",
         };
 
         html! {
             <section class="scene" aria-label={title} data-testid="scene" data-phase={phase}
                 data-success={playthrough.success().map(solver_name)}
-                data-captioned={playthrough.fits_caption().then_some("")}
-                data-stroke={playthrough.awaits_stroke(&self.run.player).then_some("")}>
+                data-captioned={playthrough.may_show_book_caption().then_some("")}
+                data-stroke={playthrough.awaits_partition(&self.run.player).then_some("")}>
                 { app.notice_bar(ctx) }
                 if header.has_workbench() {
                     { self.workbench() }
-                } else if let Some(experiment) = playthrough.trial() {
+                } else if let Some(experiment) = playthrough.experiment() {
                     <div class="scene-trial" data-front={panes::name(self.front_pane)}>
                         { self.tabs() }
                         { self.body() }
@@ -98,7 +98,7 @@ impl<'a> SceneView<'a> {
                 // The workbench draws lattices itself, so the body stays empty.
             } else if let Some(game) = self.playthrough.game() {
                 { order::frame(game, self.playthrough.is_last_game(), &self.clients, &self.on_step) }
-            } else if let Some(diagram) = self.playthrough.sheet() {
+            } else if let Some(diagram) = self.playthrough.puzzle_diagram() {
                 { self.puzzle(diagram) }
             } else if header.listing.is_some() {
                 { self.compact_stage() }
@@ -124,7 +124,7 @@ impl<'a> SceneView<'a> {
         html! {
             <div class="scene-box">
                 <header>
-                    <div class="scene-texts"><div>{ text_above(self.playthrough.head(), &self.clients) }</div></div>
+                    <div class="scene-texts"><div>{ text_above(self.playthrough.text_above(), &self.clients) }</div></div>
                     <div class="scene-verbs">
                         <button data-testid="scene-again" {onclick}>{ "Again" }</button>
                         { self.controls().pause_button() }
@@ -146,7 +146,7 @@ impl<'a> SceneView<'a> {
                 <header>
                     <div class="scene-texts">
                         <div aria-live="polite" data-testid="scene-head">
-                            { text_above(playthrough.head(), clients) }
+                            { text_above(playthrough.text_above(), clients) }
                         </div>
                         <ReservedSpace scene={scene.clone()} clients={clients.clone()} position={TextPosition::Above} />
                     </div>
@@ -163,7 +163,7 @@ impl<'a> SceneView<'a> {
                 { controls.settings_and_buttons() }
                 <div class="scene-texts">
                     <div class="scene-foot" aria-live="polite" tabindex="-1" data-testid="scene-foot">
-                        { text_below(playthrough.foot(), clients, Some(&on_answer)) }
+                        { text_below(playthrough.text_below(), clients, Some(&on_answer)) }
                     </div>
                     <ReservedSpace scene={scene.clone()} clients={clients.clone()} position={TextPosition::Below} />
                 </div>
@@ -172,7 +172,7 @@ impl<'a> SceneView<'a> {
     }
 
     fn waiting_hint(&self) -> &'static str {
-        if self.playthrough.phase() == PassageState::Asking {
+        if self.playthrough.state() == PassageState::Asking {
             "Time stands still until you answer."
         } else if self.playthrough.waits_for_action(&self.run.player) {
             "Time stands still until you act."
@@ -215,14 +215,14 @@ impl<'a> SceneView<'a> {
     /// Renders the listing with its switches, and the search for a run that fails without the disabled rules.
     fn listing_and_search(&self, experiment: &RuleExperiment) -> Html {
         let link = self.ctx.link();
-        let on_step = link.callback(|step| Msg::Step(GuideStep::Scene(SceneStep::Trial(step))));
+        let on_step = link.callback(|step| Msg::Step(GuideStep::Scene(SceneStep::Experiment(step))));
         let on_report = link.callback(|report| Msg::Step(GuideStep::Searched(report)));
 
         // Beside a diagram, mark the line where a disabled rule would have acted. Otherwise, mark the current line.
         let failure = experiment.failure().map(|(_, diagram)| diagram);
-        let marked_line = match failure.or(self.playthrough.sheet()) {
+        let marked_line = match failure.or(self.playthrough.puzzle_diagram()) {
             Some(diagram) => diagram.missing_rule(),
-            None => latest(self.run).and_then(|latest| place_of(latest.line)),
+            None => latest(self.run).and_then(|latest| source_location(latest.line)),
         };
 
         html! { <>
@@ -235,16 +235,16 @@ impl<'a> SceneView<'a> {
     /// Renders the links below the scene: to its earlier parts, to the book, to a problem report and to the playground.
     fn links(&self) -> Html {
         let Self { app, playthrough, on_step, .. } = self;
-        let head = playthrough.head();
+        let head = playthrough.text_above();
         let back_label = if head.is_other_ending { "◀ From the start" } else { "◀ Without the fix" };
         let has_left_games = playthrough.game().is_none() && !playthrough.scene().games.is_empty();
         let has_workbench = playthrough.scene().header.has_workbench();
-        let can_take_over = playthrough.sheet().is_none() && !has_workbench && app.authors_file().is_none();
+        let can_take_over = playthrough.puzzle_diagram().is_none() && !has_workbench && app.authors_file().is_none();
         let take_over = app.panels.render(PanelGroup::PlaygroundLink, || self.take_over_link());
 
         html! {
             <p class="scene-links">
-                if head.is_fixed {
+                if head.is_second_part {
                     <button class="quiet" data-testid="scene-back" onclick={on_step.reform(|_| SceneStep::Back)}>
                         { back_label }
                     </button>

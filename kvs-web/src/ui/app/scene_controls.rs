@@ -2,8 +2,8 @@
 //! author has declared in its header.
 
 use kvs_draw::command::Command;
-use kvs_draw::player::{Followed, Player};
-use kvs_lesson::playthrough::{PassageState, Playthrough, SceneStep, clock_reading};
+use kvs_draw::player::{FollowedRequest, Player};
+use kvs_lesson::playthrough::{PassageState, Playthrough, SceneStep, slider_clock_offset};
 use kvs_process::options::OptionKind;
 use kvs_sim::schedule::{Control, OptionControl, SceneButton, Slider, Statement};
 use yew::prelude::*;
@@ -32,7 +32,7 @@ impl SceneControls<'_> {
         let Self { playthrough, on_step, .. } = self;
         let has_next = playthrough.has_next();
         let is_passage_over =
-            matches!(playthrough.phase(), PassageState::Waiting | PassageState::End) || playthrough.success().is_some();
+            matches!(playthrough.state(), PassageState::Waiting | PassageState::End) || playthrough.success().is_some();
         let next_class = (has_next && is_passage_over).then_some("primary");
 
         html! {
@@ -59,7 +59,7 @@ impl SceneControls<'_> {
         } else {
             "Play"
         };
-        let disabled = matches!(self.playthrough.phase(), PassageState::Asking | PassageState::Waiting);
+        let disabled = matches!(self.playthrough.state(), PassageState::Asking | PassageState::Waiting);
         let onclick = self.ctx.link().callback(|_: MouseEvent| Msg::Command(Command::TogglePlay));
         html! { <button class="scene-pause" data-testid="scene-pause" {disabled} {onclick}>{ label }</button> }
     }
@@ -67,7 +67,7 @@ impl SceneControls<'_> {
     /// Renders a sentence about the current step of a request, between buttons for the previous and the next step.
     pub(super) fn path_steps(&self) -> Html {
         let followed = self.run.player.followed();
-        let sentence = followed.map_or_else(|| "The steps of a request appear here.".into(), Followed::caption);
+        let sentence = followed.map_or_else(|| "The steps of a request appear here.".into(), FollowedRequest::caption);
         let previous = followed.and_then(|followed| followed.position.checked_sub(1));
         let next = followed.filter(|followed| followed.step().is_some()).map(|followed| followed.position + 1);
         html! {
@@ -112,13 +112,13 @@ impl SceneControls<'_> {
         let mut settings = Vec::new();
         for (index, control) in self.playthrough.scene().header.controls.iter().enumerate() {
             let state = ControlState {
-                position: self.playthrough.position(index, player),
+                position: self.playthrough.control_position(index, player),
                 disabled: self.disabled,
-                on_move: self.on_step.reform(move |position| SceneStep::Move { control: index, position }),
+                on_move: self.on_step.reform(move |position| SceneStep::SetControl { control: index, position }),
             };
             settings.push(match control {
                 Control::Setting(setting) => state.option_control(setting, player),
-                Control::Dial(slider) => state.number_slider(slider, player),
+                Control::Slider(slider) => state.number_slider(slider, player),
             });
         }
         settings
@@ -153,7 +153,7 @@ impl ControlState {
         let mut numbers: Vec<String> = slider.positions.iter().map(|(number, _)| number.to_string()).collect();
         // The reader can also turn a clock on the stage, to any offset, so a clock's slider shows the actual value.
         if let Some(position) = self.position
-            && let Some(offset) = clock_reading(slider, player)
+            && let Some(offset) = slider_clock_offset(slider, player)
         {
             numbers[position] = offset.to_string();
         }

@@ -81,12 +81,12 @@ impl StageState {
         };
         let interaction = Interaction {
             selection,
-            lit: highlight.clone(),
-            node_stop: self.node_stop,
-            link_stop: self.link_stop,
+            highlight: highlight.clone(),
+            node_tab_stop: self.node_stop,
+            link_tab_stop: self.link_stop,
             inspects,
             stroke: self.stroke(),
-            spotlight: run.explanation.as_ref().and_then(|explanation| explanation.highlight.clone()),
+            anomaly: run.explanation.as_ref().and_then(|explanation| explanation.highlight.clone()),
         };
         self.canvas
             .paint(|width, height| Stage::new(&run.player, &run.stage_options(), width, height).draw(&interaction))

@@ -6,7 +6,7 @@
 use kvs_core::storage::smr::KVStoreSMR;
 use kvs_draw::Selection;
 use kvs_draw::command::Command;
-use kvs_draw::keyspace::standing_by;
+use kvs_draw::keyspace::spare_servers;
 use kvs_draw::player::Player;
 use kvs_process::process::NodeId;
 use yew::prelude::*;
@@ -174,8 +174,8 @@ impl App {
 /// Returns a server of the first spare shard, if that shard can join the cluster now.
 fn first_spare(player: &Player) -> Option<NodeId> {
     player.config().sharding.as_ref()?;
-    let servers = standing_by(player).into_values().next()?;
-    player.sim().change_of_members(&servers, true).ok()?;
+    let servers = spare_servers(player).into_values().next()?;
+    player.sim().membership_change(&servers, true).ok()?;
     servers.first().copied()
 }
 

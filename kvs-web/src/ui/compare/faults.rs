@@ -21,8 +21,10 @@ pub(super) fn fault_timeline(periods: &[FaultPeriod], end: Time) -> Html {
 
     let bars = periods.iter().enumerate().map(|(row, period)| bar(period, row, end));
     let height = periods.len() * ROW_HEIGHT_PX;
-    let descriptions: Vec<String> =
-        periods.iter().map(|period| format!("{} from {} to {}", period.words(), period.from, period.until)).collect();
+    let descriptions: Vec<String> = periods
+        .iter()
+        .map(|period| format!("{} from {} to {}", period.describe(), period.from, period.until))
+        .collect();
     html! {
         <div class="lane-strip faults">
             <span class="of">{ "Faults" }</span>
@@ -46,9 +48,9 @@ fn bar(period: &FaultPeriod, row: usize, end: Time) -> Html {
             <rect x={format!("{left:.2}%")} y={(top + BAR_MARGIN_PX).to_string()}
                 width={format!("{:.2}%", right - left)} height={BAR_HEIGHT_PX.to_string()} rx="3" />
             if left < LABEL_LEFT_FROM_PERCENT {
-                <text x={format!("{right:.2}%")} dx="6" y={baseline}>{ period.words() }</text>
+                <text x={format!("{right:.2}%")} dx="6" y={baseline}>{ period.describe() }</text>
             } else {
-                <text x={format!("{left:.2}%")} dx="-6" y={baseline} text-anchor="end">{ period.words() }</text>
+                <text x={format!("{left:.2}%")} dx="-6" y={baseline} text-anchor="end">{ period.describe() }</text>
             }
         </g>
     }

@@ -76,7 +76,7 @@ impl Component for ComparisonPage {
         let comparison = start_comparison(&link);
         // Plays faster than a single run: the scenario is long, and its overall course matters more than single
         // messages.
-        comparison.write(|comparison| comparison.set_speed(Speed::REAL.slower()));
+        comparison.write(|comparison| comparison.set_speed(Speed::REAL_TIME.slower()));
         Self { comparison, link, view_key: 0, notice, address_timer: None }
     }
 
@@ -131,7 +131,7 @@ impl Component for ComparisonPage {
                 <main>
                     <p class="about">
                         { "Every store gets the same requests and the same faults at the same time. " }
-                        { survey::meaning(self.link.scenario) }
+                        { survey::describe_scenario(self.link.scenario) }
                     </p>
                     <div class="scenarios">
                         <div class="verbs" role="group" aria-label="Fault scenario">

@@ -29,7 +29,7 @@ const TYPES: &str = include_str!("types.d.ts");
 pub fn named_files(schedule: Option<String>, store: Option<String>) -> Vec<String> {
     match (schedule, store) {
         (Some(schedule), _) => author::named_files(&schedule, library()),
-        (None, Some(store)) if author::is_rust(&store) => vec![store],
+        (None, Some(store)) if author::is_rust_file(&store) => vec![store],
         (None, _) => Vec::new(),
     }
 }

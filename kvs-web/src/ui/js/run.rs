@@ -89,7 +89,7 @@ impl Run {
 
     /// Executes statements of a schedule at the current time, such as `put k=x -> R1; run 200ms`.
     pub fn input(&self, statements: &str) -> Result<(), JsError> {
-        let command = self.inner.read(|player| statements::command(player, statements)).map_err(js_error)?;
+        let command = self.inner.read(|player| statements::parse_command(player, statements)).map_err(js_error)?;
         self.apply(command)
     }
 
@@ -159,7 +159,7 @@ impl Run {
     /// ends the highlight.
     pub fn light(&self, name: Option<String>) -> Result<(), JsError> {
         let name = name.unwrap_or_default();
-        let highlight = self.inner.read(|player| statements::lit(player, &name)).map_err(js_error)?;
+        let highlight = self.inner.read(|player| statements::parse_highlight(player, &name)).map_err(js_error)?;
         self.inner.send(Msg::Highlight(highlight));
         Ok(())
     }
@@ -282,7 +282,7 @@ impl Run {
         Ok(self.inner.player.guided(|run| {
             let scene = run.playthrough.as_ref()?.scene();
             let pictures = if moments == Moments::End { scene.pictures() } else { vec![scene.main_picture()] };
-            Some(Still { width, ..Still::new(&pictures) }.of_scene(scene, &scene.parts[0], moments))
+            Some(Still { width, ..Still::new(&pictures) }.draw_scene(scene, &scene.parts[0], moments))
         }))
     }
 
@@ -370,7 +370,7 @@ impl Run {
             // Scripts expect `seek` to be finished when it returns.
             run.player.finish_seek();
             if let Some(playthrough) = &mut run.playthrough {
-                playthrough.follow(changes, &run.player);
+                playthrough.sync_with_player(changes, &run.player);
             }
             Ok(changes)
         })
@@ -404,7 +404,7 @@ impl Inner {
     fn notify_listeners(&self, changes: Changes) {
         // When another run is loaded, its existing trace is not reported as new events.
         let reported = if changes.run { usize::MAX } else { self.reported.get() };
-        self.reported.set(self.read(Player::entries));
+        self.reported.set(self.read(Player::entry_count));
 
         // Copy the list, because a listener may subscribe or unsubscribe while it is being called.
         let listeners = self.listeners.borrow().clone();

@@ -78,7 +78,7 @@ pub(super) fn state(player: &Player) -> JsState {
 
     let messages = world.in_flight().into_iter().map(|(id, status, envelope)| {
         let (status, due) = match status {
-            MessageStatus::Travelling(due) => ("travelling", Some(to_ms(due))),
+            MessageStatus::Traveling(due) => ("travelling", Some(to_ms(due))),
             MessageStatus::Held => ("held", None),
             MessageStatus::Parked => ("parked", None),
         };
@@ -142,7 +142,7 @@ impl From<&Judgment> for JsJudgement {
 
 /// Judges each guarantee. Returns nothing if the run is so long that its beginning is no longer kept.
 pub(super) fn verdicts(player: &Player) -> Vec<JsJudgement> {
-    let Some(run) = player.run() else { return Vec::new() };
+    let Some(run) = player.checked_run() else { return Vec::new() };
     let judgments = Judge::new(player.config()).judge(&run, Budget::LIVE);
     judgments.iter().map(JsJudgement::from).collect()
 }
@@ -211,7 +211,7 @@ pub(super) struct JsChange {
 
 /// Builds the change passed to listeners. `reported` is the number of trace entries they already have.
 pub(super) fn change(player: &Player, changes: Changes, reported: usize) -> JsChange {
-    let Changes { time, playback, recording, run, broken } = changes;
+    let Changes { time, playback, recording, run, violation: broken } = changes;
     let happened = if time { entries(player, reported) } else { Vec::new() };
     JsChange {
         now: to_ms(player.now()),

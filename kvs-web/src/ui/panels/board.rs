@@ -169,7 +169,7 @@ impl BoardView {
         let axis = self.axis.as_ref()?;
         let bounds = self.canvas.node.cast::<Element>()?.first_element_child()?.get_bounding_client_rect();
         let position = if axis.runs_down { y - bounds.top() } else { x - bounds.left() };
-        let steps = self.board.steps_by(axis.nearest(position));
+        let steps = self.board.steps_ended_by(axis.nearest_time(position));
         let (shown, _) = self.board.progress();
         (steps != shown).then_some(Turn::Show(steps))
     }

@@ -30,7 +30,7 @@ pub fn EmbedPanel(props: &EmbedPanelProps) -> Html {
     let has_path = props.player.read(|player| player.followed().is_some());
     let player = props.player.clone();
     let save_path = move |_: MouseEvent| {
-        if let Some(svg) = player.guided(|run| Still::of_path(&run.player, &run.stage_options())) {
+        if let Some(svg) = player.guided(|run| Still::draw_request_path(&run.player, &run.stage_options())) {
             download("request.svg", &svg);
         }
     };

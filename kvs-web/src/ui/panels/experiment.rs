@@ -8,7 +8,7 @@ use std::rc::Rc;
 
 use kvs_lesson::playthrough::{ExperimentStep, RuleExperiment, SearchState};
 use kvs_lesson::words::sentence;
-use kvs_lesson::work::{JobReport, RUNS, SearchJob};
+use kvs_lesson::work::{JobReport, SCENE_SEARCH_RUNS, SearchJob};
 use yew::prelude::*;
 
 use super::emphasis::rich_text_with_clients;
@@ -24,20 +24,20 @@ pub fn search_panel(experiment: &RuleExperiment, clients: &[String], on_step: &C
                 onclick={on_step.reform(|_: MouseEvent| ExperimentStep::Search)}>{ "Search for a failure" }</button>
             <div>
                 <div role="status" data-testid="trial">{ status_text(experiment) }</div>
-                { experiment.outcome().map(grid_of_runs) }
+                { experiment.search_state().map(grid_of_runs) }
             </div>
         </div>
         if let Some((found, diagram)) = experiment.failure() {
             <div class="scene-box scene-board scene-failure" data-testid="failure">
-                { puzzle::failure_frame(diagram, verdict(&found.what, clients), clients, &on_turn) }
-                if let Some(varied) = &found.varied { <p class="hint">{ varied }</p> }
+                { puzzle::failure_frame(diagram, verdict(&found.headline, clients), clients, &on_turn) }
+                if let Some(varied) = &found.varied_options { <p class="hint">{ varied }</p> }
             </div>
         }
     </> }
 }
 
 fn status_text(experiment: &RuleExperiment) -> Html {
-    let result = match experiment.outcome() {
+    let result = match experiment.search_state() {
         None if experiment.failure().is_some() => "The search found this failure before your last change.".into(),
         None => "The search tries this code in random runs, with crashes and lost messages.".into(),
         Some(SearchState::Searching(runs)) => {
@@ -78,7 +78,7 @@ fn grid_of_runs(outcome: &SearchState) -> Html {
         Ordering::Equal if has_failed => html! { <i class="failed" /> },
         _ => html! { <i /> },
     };
-    html! { <div class="scene-runs" aria-hidden="true">{ for (0..RUNS / RUNS_IN_CELL).map(cell) }</div> }
+    html! { <div class="scene-runs" aria-hidden="true">{ for (0..SCENE_SEARCH_RUNS / RUNS_IN_CELL).map(cell) }</div> }
 }
 
 #[derive(Properties)]

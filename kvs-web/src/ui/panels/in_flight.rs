@@ -64,7 +64,7 @@ fn chip(
     let meaning = message.label().look().meaning;
     let route = format!("{} → {}", names.name(envelope.from), names.name(envelope.to));
     let status = match status {
-        MessageStatus::Travelling(_) => "",
+        MessageStatus::Traveling(_) => "",
         MessageStatus::Held => ", held",
         MessageStatus::Parked => ", waiting for the disk",
     };

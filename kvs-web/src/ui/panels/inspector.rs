@@ -7,7 +7,7 @@ use kvs_draw::Selection;
 use kvs_draw::command::Command;
 use kvs_draw::player::Player;
 use kvs_process::data::SortedSet;
-use kvs_process::model::{KVSResponse, Key, ShownValues};
+use kvs_process::model::{DisplayValues, KVSResponse, Key};
 use kvs_process::options::OptionValue;
 use kvs_process::process::{NodeId, Server};
 use kvs_process::store::Node;
@@ -109,7 +109,7 @@ impl ServerColumn<'_> {
     fn cell(&self, key: &Key) -> ValueCell {
         let Some(server) = self.server else { return ValueCell::Down };
         let owns_key = server.status().shards.is_none_or(|shards| shards.map.owns(self.id, key));
-        if owns_key || server.storage().holds(key) {
+        if owns_key || server.storage().contains_key(key) {
             ValueCell::Value(read(server, key))
         } else {
             ValueCell::OtherShard
@@ -169,7 +169,7 @@ impl ValueCell {
 
 fn read(server: &Server, key: &Key) -> String {
     match server.read(key) {
-        KVSResponse::GetResult { values, .. } => ShownValues(&values).to_string(),
+        KVSResponse::GetResult { values, .. } => DisplayValues(&values).to_string(),
         other => other.to_string(),
     }
 }
@@ -284,7 +284,7 @@ fn message_details(player: &Player, id: Sequence, send: &Callback<Command>) -> H
 
     let names = player.names();
     let state = match status {
-        MessageStatus::Travelling(due) => format!("arrives at {due}"),
+        MessageStatus::Traveling(due) => format!("arrives at {due}"),
         MessageStatus::Held => "held back".into(),
         MessageStatus::Parked => "waits until its sender's disk has the data".into(),
     };

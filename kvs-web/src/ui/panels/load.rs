@@ -39,7 +39,7 @@ pub struct LoadCurvesProps {
 /// Measures the load curves of stores in the background, and draws them.
 #[component]
 pub fn LoadCurves(props: &LoadCurvesProps) -> Html {
-    let measurement = use_mut_ref(LoadMeasurement::default);
+    let measurement = use_mut_ref(MeasurementProgress::default);
     let worker = use_mut_ref(|| None::<Worker>);
     let render = use_force_update();
     let onclick = {
@@ -53,7 +53,7 @@ pub fn LoadCurves(props: &LoadCurvesProps) -> Html {
     };
 
     let measurement = measurement.borrow();
-    let LoadMeasurement { stores, curves, error } = &*measurement;
+    let MeasurementProgress { stores, curves, error } = &*measurement;
     let is_current = *stores == props.stores;
     let is_done = curves.len() == stores.len() || error.is_some();
     if is_done {
@@ -78,7 +78,7 @@ pub fn LoadCurves(props: &LoadCurvesProps) -> Html {
 
 /// The progress of the latest measurement.
 #[derive(Default)]
-struct LoadMeasurement {
+struct MeasurementProgress {
     stores: Vec<ClusterConfig>,
     /// The curves that the worker has reported so far.
     curves: Vec<LoadCurve>,
@@ -88,10 +88,10 @@ struct LoadMeasurement {
 /// Resets `measurement`, and starts a worker that fills it in.
 fn start_measuring(
     stores: &[ClusterConfig],
-    measurement: &Rc<RefCell<LoadMeasurement>>,
+    measurement: &Rc<RefCell<MeasurementProgress>>,
     render: UseForceUpdateHandle,
 ) -> Option<Worker> {
-    *measurement.borrow_mut() = LoadMeasurement { stores: stores.to_vec(), ..LoadMeasurement::default() };
+    *measurement.borrow_mut() = MeasurementProgress { stores: stores.to_vec(), ..MeasurementProgress::default() };
     let on_report = {
         let measurement = measurement.clone();
         move |report| {

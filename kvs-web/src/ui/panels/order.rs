@@ -18,8 +18,8 @@ use crate::ui::canvas::DomCanvas;
 pub fn frame(game: &OrderGame, is_last: bool, clients: &[String], on_step: &Callback<SceneStep>) -> Html {
     let is_over = game.is_over();
     let on_move = on_step.reform(SceneStep::Order);
-    let deny = on_move.reform(|_| OrderMove::Deny);
-    let show = on_move.reform(|_| OrderMove::Show);
+    let deny = on_move.reform(|_| OrderMove::ClaimNoOrder);
+    let show = on_move.reform(|_| OrderMove::ShowSolution);
     let next = on_step.reform(|_| SceneStep::Next);
     let next_label = if is_last { "Look inside" } else { "Next" };
 
@@ -47,10 +47,10 @@ pub fn frame(game: &OrderGame, is_last: bool, clients: &[String], on_step: &Call
 /// If each client may see its own order, renders the buttons that switch between those orders.
 fn client_buttons(game: &OrderGame, on_move: &Callback<OrderMove>) -> Vec<Html> {
     let mut buttons = Vec::new();
-    for (index, ClientOrder { name, is_valid }) in game.readers().into_iter().enumerate() {
+    for (index, ClientOrder { name, is_valid }) in game.client_orders().into_iter().enumerate() {
         let sign = if is_valid { '✓' } else { '✕' };
-        let is_shown = index == game.shown();
-        let onclick = on_move.reform(move |_| OrderMove::Turn(index));
+        let is_shown = index == game.selected();
+        let onclick = on_move.reform(move |_| OrderMove::SelectClient(index));
         buttons.push(html! {
             <button data-testid="reader" aria-pressed={is_shown.to_string()} {onclick}>
                 { format!("{sign} {name}'s order") }
@@ -62,9 +62,9 @@ fn client_buttons(game: &OrderGame, on_move: &Callback<OrderMove>) -> Vec<Html> 
 
 /// Says whether the reads are right in the order that is currently shown.
 fn feedback(game: &OrderGame) -> Html {
-    let (class, text) = match game.complaint() {
+    let (class, text) = match game.describe_wrong_read() {
         Some(complaint) => ("trouble", complaint),
-        None if game.is_legal() => ("fine", "Every read is right.".into()),
+        None if game.is_valid() => ("fine", "Every read is right.".into()),
         None => ("", "This order is right. Now try the next one.".into()),
     };
     html! { <p {class}>{ text }</p> }
@@ -72,13 +72,13 @@ fn feedback(game: &OrderGame) -> Html {
 
 /// Says whether the reader has solved the game.
 fn verdict(game: &OrderGame, clients: &[String]) -> Html {
-    let verdict = match (game.outcome(), game.has_order()) {
+    let verdict = match (game.status(), game.has_order()) {
         (OrderStatus::Open, _) => "",
         (OrderStatus::Refuted, _) => "✕ The checker found an order. Keep looking.",
         (OrderStatus::Solved, true) => "✓ You did it. ",
         (OrderStatus::Solved, false) => "✓ The checker agrees: no order exists. ",
-        (OrderStatus::Shown, true) => "✓ ",
-        (OrderStatus::Shown, false) => "✓ No order exists. ",
+        (OrderStatus::SolutionShown, true) => "✓ ",
+        (OrderStatus::SolutionShown, false) => "✓ No order exists. ",
     };
     let (class, conclusion) = if game.is_over() { ("scene-done", game.task().done.as_str()) } else { ("trouble", "") };
     html! { <p {class}><b>{ verdict }</b>{ rich_text_with_clients(conclusion, clients) }</p> }

@@ -106,7 +106,7 @@ fn find_example(
             setter.set(ExampleSearch::Idle);
             on_step.emit(GuideStep::ShowExample(found));
         }
-        JobReport::Nothing(runs, _) => {
+        JobReport::NoViolation(runs, _) => {
             let message = format!("It held in {runs} random runs. That doesn't prove that it always holds.");
             setter.set(ExampleSearch::NotFound(goal, message));
         }

@@ -180,7 +180,7 @@ fn clock_speed_button(player: &Player, node: NodeId, send: &Callback<Command>) -
 fn membership_button(player: &Player, node: NodeId, send: &Callback<Command>) -> Html {
     let Some(view) = player.sim().newest_view() else { return html! {} };
     let is_member = view.shard_of(node).is_some();
-    let input = player.sim().change_of_members(&[node], !is_member).ok();
+    let input = player.sim().membership_change(&[node], !is_member).ok();
     let input = input.filter(|input| player.sim().check(input).is_ok());
     button(send, "membership", if is_member { "Leave" } else { "Join" }, input)
 }

@@ -12,7 +12,7 @@ use kvs_draw::colors::hue_of_client;
 use kvs_draw::figure::Offer;
 use kvs_lesson::playthrough::{RunDiagram, Success};
 use kvs_lesson::puzzle::{Attempt, Hint, Turn};
-use kvs_lesson::words::outcome;
+use kvs_lesson::words::describe_outcome;
 use kvs_process::store::Names;
 use kvs_sim::words::counted;
 use yew::prelude::*;
@@ -124,7 +124,7 @@ fn body(
 fn legend(diagram: &RunDiagram, clients: &[String]) -> Html {
     let captions = diagram.captions();
     let moves = captions.get(diagram.setup_len()..).unwrap_or_default();
-    let symbols = if diagram.has_diagram() { DIAGRAM_LEGEND } else { DISK_LEGEND };
+    let symbols = if diagram.is_space_time() { DIAGRAM_LEGEND } else { DISK_LEGEND };
     html! {
         <details class="board-moves">
             <summary>{ "Legend" }</summary>
@@ -178,12 +178,12 @@ fn puzzle_text(attempt: &Attempt, success: Option<Success>, clients: &[String]) 
         None if attempt.is_ending() => {
             html! { <p><b>{ "The damage is done. " }</b>{ "The rest plays by itself." }</p> }
         }
-        None if attempt.is_won() && attempt.is_switched() => {
+        None if attempt.is_won() && attempt.has_changed_config() => {
             html! { <p><b class="fine">{ "✓ " }</b>{ "These moves break the changed store, too." }</p> }
         }
         None if attempt.is_won() => done.clone(),
         None if attempt.is_repelled() => repelled_text(attempt),
-        None if attempt.is_switched() => {
+        None if attempt.has_changed_config() => {
             html! { <p><b>{ "You have changed the store. " }</b>{ "Keep playing, and see what it does now." }</p> }
         }
         None => task.clone(),
@@ -219,7 +219,7 @@ fn turn_button(label: &'static str, testid: &'static str, turn: Option<Turn>, on
 }
 
 fn puzzle_buttons(attempt: &Attempt, on_turn: &Callback<Turn>) -> Html {
-    let has_moved = attempt.caption().is_none() && attempt.shown().moves().len() > attempt.set_up();
+    let has_moved = attempt.caption().is_none() && attempt.shown().moves().len() > attempt.setup_len();
     // After the setup, Undo takes the place of Next, so that an extra click can't land on a button that gives a hint.
     let first = match attempt.caption() {
         Some(_) => turn_button("Next", "scene-next", Some(Turn::Next), on_turn),
@@ -227,7 +227,7 @@ fn puzzle_buttons(attempt: &Attempt, on_turn: &Callback<Turn>) -> Html {
     };
     let hint = match attempt.hint() {
         Some(Hint::GoBack(moves)) => turn_button("Go back", "scene-back", Some(Turn::Undo(*moves)), on_turn),
-        _ => turn_button("Hint", "scene-hint", attempt.is_open().then_some(Turn::Hint), on_turn),
+        _ => turn_button("Hint", "scene-hint", attempt.can_move().then_some(Turn::Hint), on_turn),
     };
     html! { <>
         { first }
@@ -270,7 +270,7 @@ fn move_buttons(attempt: &Attempt, offers: &[Offer], on_turn: &Callback<Turn>) -
     let mut clients = Vec::new();
     for client in config.client_ids() {
         let buttons = buttons_for(Some(client));
-        let outcome = runner.history().last_of(client).map(outcome);
+        let outcome = runner.history().last_of(client).map(describe_outcome);
         if outcome.is_some() || !buttons.is_empty() {
             clients.push(html! {
                 <span class="board-person">

@@ -6,7 +6,7 @@
 use std::cell::OnceCell;
 
 use kvs_draw::command::Command;
-use kvs_draw::player::Followed;
+use kvs_draw::player::FollowedRequest;
 use kvs_draw::stage::Stage;
 use kvs_process::store::Names;
 use kvs_sim::path::{PathStep, RequestPath, Urgency};
@@ -42,7 +42,7 @@ pub struct RequestPanelProps {
 pub fn RequestPanel(props: &RequestPanelProps) -> Html {
     let headline = props.player.guided_mut(GuidedPlayer::headline);
     props.player.guided(|run| {
-        let follows = run.player.follows();
+        let follows = run.player.follows_requests();
         let followed = run.player.followed();
         html! {
             <div class="overview request-panel" data-testid="request">
@@ -62,10 +62,10 @@ pub fn RequestPanel(props: &RequestPanelProps) -> Html {
     })
 }
 
-fn steps(run: &GuidedPlayer, followed: Followed<'_>, send: &Callback<Command>) -> Html {
+fn steps(run: &GuidedPlayer, followed: FollowedRequest<'_>, send: &Callback<Command>) -> Html {
     let names = run.player.names();
     let labels =
-        Stage::new(&run.player, &run.stage_options(), ARBITRARY_STAGE_SIZE, ARBITRARY_STAGE_SIZE).words_of_steps();
+        Stage::new(&run.player, &run.stage_options(), ARBITRARY_STAGE_SIZE, ARBITRARY_STAGE_SIZE).step_labels();
     let before_reply = followed.path.steps_before_reply().count();
 
     let rows = followed.path.steps.iter().zip(labels).enumerate().map(|(index, (step, label))| {
@@ -85,7 +85,7 @@ fn steps(run: &GuidedPlayer, followed: Followed<'_>, send: &Callback<Command>) -
                         { other_receivers(step, names) }
                         { ": " }<b>{ label }</b>
                         if step.loss.is_some() { { ", lost" } }
-                        if let Some(count) = step.answers { { format!(" ({} of {})", count.got, count.of) } }
+                        if let Some(count) = step.answers { { format!(" ({} of {})", count.got, count.total) } }
                     </span>
                 </button>
             </li>
@@ -108,7 +108,7 @@ fn other_receivers(step: &PathStep, names: &Names) -> String {
 
 /// Explains the current step. After the last step, gives the conclusion and the reason why the request had to wait.
 /// The conclusion is left out if it would repeat the `headline` above the stage.
-fn explanation(followed: Followed<'_>, headline: &str) -> Html {
+fn explanation(followed: FollowedRequest<'_>, headline: &str) -> Html {
     let RequestPath { conclusion, reason, .. } = followed.path;
     html! {
         <p class="explanation" data-testid="explanation">

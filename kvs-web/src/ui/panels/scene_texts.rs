@@ -5,7 +5,7 @@
 
 use std::rc::Rc;
 
-use kvs_lesson::playthrough::{Success, TextAbove, TextBelow, feet, heads};
+use kvs_lesson::playthrough::{Success, TextAbove, TextBelow, reserved_texts_above, reserved_texts_below};
 use kvs_lesson::scene::{Question, Scene};
 use kvs_sim::schedule::QuizAnswer;
 use yew::prelude::*;
@@ -17,7 +17,7 @@ use crate::ui::focus::focus_near;
 pub fn text_above(above: TextAbove<'_>, clients: &[String]) -> Html {
     let text = |text| rich_text_with_clients(text, clients);
     html! { <>
-        if above.is_fixed {
+        if above.is_second_part {
             <p class="scene-part">{ if above.is_other_ending { "Another ending" } else { "With the fix" } }</p>
         }
         if let Some(caption) = above.caption { <p class="scene-caption">{ text(caption) }</p> }
@@ -56,7 +56,7 @@ pub fn text_below(below: TextBelow<'_>, clients: &[String], on_answer: Option<&C
                 <div class="scene-answers">{ answers(question, below.chosen, clients, on_answer) }</div>
             }
         }
-        if let Some(rule) = below.rule {
+        if let Some(rule) = below.conclusion {
             <p class="scene-rule" data-testid={testid("scene-rule")}>{ rich_text_with_clients(rule, clients) }</p>
         }
     </> }
@@ -132,8 +132,10 @@ impl PartialEq for ReservedSpaceProps {
 #[component]
 pub fn ReservedSpace(ReservedSpaceProps { scene, clients, position }: &ReservedSpaceProps) -> Html {
     let texts: Vec<Html> = match position {
-        TextPosition::Above => heads(scene).into_iter().map(|text| text_above(text, clients)).collect(),
-        TextPosition::Below => feet(scene).into_iter().map(|text| text_below(text, clients, None)).collect(),
+        TextPosition::Above => reserved_texts_above(scene).into_iter().map(|text| text_above(text, clients)).collect(),
+        TextPosition::Below => {
+            reserved_texts_below(scene).into_iter().map(|text| text_below(text, clients, None)).collect()
+        }
     };
     texts.into_iter().map(|text| html! { <div class="reserved" aria-hidden="true">{ text }</div> }).collect()
 }

@@ -174,7 +174,7 @@ enum PreviewError {
 fn draw(text: &str) -> Result<String, PreviewError> {
     let schedule = Schedule::parse(text, library().catalog())?;
     let scene = Scene::new(&schedule, library())?;
-    Ok(Still::new(&scene.pictures()).of_scene(&scene, &scene.parts[0], Moments::End))
+    Ok(Still::new(&scene.pictures()).draw_scene(&scene, &scene.parts[0], Moments::End))
 }
 
 /// Opens a schedule as a scene. If a line fails, opens the run up to that line instead, so that the user can inspect
@@ -199,7 +199,7 @@ fn play(text: &str, send: &Callback<Command>) -> ScheduleStatus {
         }
     }
 
-    let outcome = play_within(RunLimits::PAGE, &schedule, &mut ());
+    let outcome = play_within(RunLimits::BROWSER, &schedule, &mut ());
     send.emit(Command::Open(Box::new(outcome.recording), outcome.end));
     match failure {
         None => ScheduleStatus::Passed(format!("All expectations hold. The run ends at {}.", outcome.end)),

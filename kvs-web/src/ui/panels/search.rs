@@ -66,22 +66,22 @@ pub fn SearchPanel(props: &SearchProps) -> Html {
     let controls = |label| start_controls(label, &on_start, &checks_invariants);
 
     let content = match &*search.status {
-        SearchStatus::Idle => html! { <>
+        SearchPanelState::Idle => html! { <>
             { controls("Search for a failure") }
             <p class="hint">{ INTRODUCTION }</p>
         </> },
-        SearchStatus::Running(report) => progress(report, search.clone()),
-        SearchStatus::Found(found) => html! { <>
+        SearchPanelState::Running(report) => progress(report, search.clone()),
+        SearchPanelState::Found(found) => html! { <>
             { found_run(found, props) }
             { controls("Search again") }
         </> },
-        SearchStatus::NotFound(tested) => html! { <>
+        SearchPanelState::NotFound(tested) => html! { <>
             <p role="status" data-testid="found-nothing">
                 { format!("No failure in {tested} A longer search can still find a failure.") }
             </p>
             { controls("Keep searching") }
         </> },
-        SearchStatus::Failed(reason) => html! { <>
+        SearchPanelState::Failed(reason) => html! { <>
             <p class="trouble" role="status">{ sentence(reason) }</p>
             { controls("Search again") }
         </> },
@@ -94,7 +94,7 @@ pub fn SearchPanel(props: &SearchProps) -> Html {
     }
 }
 
-enum SearchStatus {
+enum SearchPanelState {
     Idle,
     Running(JobReport),
     Found(FoundRun),
@@ -104,11 +104,11 @@ enum SearchStatus {
     Failed(String),
 }
 
-impl From<JobReport> for SearchStatus {
+impl From<JobReport> for SearchPanelState {
     fn from(report: JobReport) -> Self {
         match report {
             JobReport::Found(found) => Self::Found(found),
-            JobReport::Nothing(_, tested) => Self::NotFound(tested),
+            JobReport::NoViolation(_, tested) => Self::NotFound(tested),
             JobReport::Refused(reason) => Self::Failed(reason),
             progress => Self::Running(progress),
         }
@@ -124,7 +124,7 @@ struct ActiveSearch {
 /// Starts and stops searches. All clones share the same state.
 #[derive(Clone)]
 struct SearchHandle {
-    status: UseStateHandle<SearchStatus>,
+    status: UseStateHandle<SearchPanelState>,
     active: Rc<RefCell<Option<ActiveSearch>>>,
     previous_job: Rc<RefCell<Option<SearchJob>>>,
 }
@@ -137,9 +137,9 @@ impl SearchHandle {
             seed: 1,
             runs: RUNS_MAX,
             goal,
-            watches_inside: checks_invariants,
-            without: Vec::new(),
-            story: Vec::new(),
+            checks_invariants: checks_invariants,
+            excluded_faults: Vec::new(),
+            scene_requests: Vec::new(),
             code: None,
             lab: None,
         };
@@ -147,7 +147,7 @@ impl SearchHandle {
         if let Some(previous) = &*self.previous_job.borrow()
             && previous.run == job.run
             && previous.goal == job.goal
-            && previous.watches_inside == job.watches_inside
+            && previous.checks_invariants == job.checks_invariants
         {
             job.seed = previous.seed.wrapping_add(RUNS_MAX);
         }
@@ -156,9 +156,9 @@ impl SearchHandle {
         match WorkerPool::search(&job, move |report| status.set(report.into())) {
             Ok(pool) => {
                 *self.active.borrow_mut() = Some(ActiveSearch { config: config.clone(), pool });
-                self.status.set(SearchStatus::Running(JobReport::Searching(0)));
+                self.status.set(SearchPanelState::Running(JobReport::Searching(0)));
             }
-            Err(error) => self.status.set(SearchStatus::Failed(error.to_string())),
+            Err(error) => self.status.set(SearchPanelState::Failed(error.to_string())),
         }
         *self.previous_job.borrow_mut() = Some(job);
     }
@@ -172,8 +172,8 @@ impl SearchHandle {
 
     /// Like [`stop`](Self::stop), but also abandons a failing run that is still being shrunk.
     fn cancel(&self) {
-        if matches!(*self.status, SearchStatus::Running(JobReport::Shrinking { .. })) {
-            self.status.set(SearchStatus::Failed("a run failed, but you canceled before it could be shown".into()));
+        if matches!(*self.status, SearchPanelState::Running(JobReport::Shrinking { .. })) {
+            self.status.set(SearchPanelState::Failed("a run failed, but you canceled before it could be shown".into()));
         } else {
             self.stop();
         }
@@ -183,14 +183,14 @@ impl SearchHandle {
     /// configuration in which it was found.
     fn on_config_changed(&self, config: &ClusterConfig) {
         let is_current = self.active.borrow().as_ref().is_some_and(|active| active.config == *config);
-        if !is_current && !matches!(*self.status, SearchStatus::Found(_)) {
+        if !is_current && !matches!(*self.status, SearchPanelState::Found(_)) {
             *self.active.borrow_mut() = None;
-            self.status.set(SearchStatus::Idle);
+            self.status.set(SearchPanelState::Idle);
         }
     }
 
     fn is_running(&self) -> bool {
-        matches!(*self.status, SearchStatus::Running(_))
+        matches!(*self.status, SearchPanelState::Running(_))
     }
 
     fn elapsed_seconds(&self) -> f64 {
@@ -202,7 +202,7 @@ impl SearchHandle {
 #[hook]
 fn use_search(config: &ClusterConfig) -> SearchHandle {
     let search = SearchHandle {
-        status: use_state(|| SearchStatus::Idle),
+        status: use_state(|| SearchPanelState::Idle),
         active: use_mut_ref(|| None),
         previous_job: use_mut_ref(|| None),
     };
@@ -331,7 +331,7 @@ fn found_run(found: &FoundRun, props: &SearchProps) -> Html {
             <div class="verbs">
                 <p role="status">
                     <b class="trouble">{ sentence(&format!("{}: broken", found.name)) }</b>
-                    { format!(" Run {} fails. ", found.runs) }{ found.varied.clone() }
+                    { format!(" Run {} fails. ", found.runs) }{ found.varied_options.clone() }
                 </p>
                 <button class="primary" data-testid="watch" onclick={replay}>{ "Replay it" }</button>
             </div>
@@ -349,7 +349,7 @@ struct FailureDiagramProps {
 #[component]
 fn FailureDiagram(FailureDiagramProps { found }: &FailureDiagramProps) -> Html {
     let diagram = use_memo(found.clone(), |found| {
-        RunDiagram::of_failure(found, &SceneHeader::default(), library().catalog()).map(RefCell::new)
+        RunDiagram::from_failure(found, &SceneHeader::default(), library().catalog()).map(RefCell::new)
     });
     let render = use_force_update();
     let on_turn = {
@@ -362,7 +362,7 @@ fn FailureDiagram(FailureDiagramProps { found }: &FailureDiagramProps) -> Html {
         })
     };
 
-    let verdict = html! { <p><bdi>{ sentence(&found.what) }</bdi></p> };
+    let verdict = html! { <p><bdi>{ sentence(&found.headline) }</bdi></p> };
     match &*diagram {
         Ok(diagram) => html! {
             <div class="scene"><div class="scene-box scene-board">

@@ -1,7 +1,7 @@
 //! The buttons above the figure of the hash ring, which fill the store with keys and add shards to it.
 
 use kvs_draw::command::Command;
-use kvs_draw::keyspace::{Keyspace, standing_by};
+use kvs_draw::keyspace::{Keyspace, spare_servers};
 use kvs_draw::player::{Player, statements};
 use kvs_sim::Input;
 use yew::prelude::*;
@@ -14,7 +14,7 @@ const FILL_KEYS: u32 = 120;
 /// Renders the buttons, and tells screen readers which keys have moved. Empty if the store is not sharded.
 pub fn shards(player: &SharedPlayer, send: &Callback<Command>) -> Html {
     let Some(keyspace) = player.read(Keyspace::new) else { return html! {} };
-    let status = keyspace.moves().unwrap_or_else(|| match keyspace.dots.len() {
+    let status = keyspace.describe_moves().unwrap_or_else(|| match keyspace.keys.len() {
         0 => "No keys yet.".into(),
         1 => "1 key, with one owner.".into(),
         keys => format!("{keys} keys, each with one owner."),
@@ -38,14 +38,15 @@ pub fn shards(player: &SharedPlayer, send: &Callback<Command>) -> Html {
 /// At normal speed, the puts would take minutes, so the command skips ahead until they are done. If a fault keeps the
 /// run from settling, the command only starts them.
 fn fill_command(player: &Player) -> Command {
-    statements::command(player, &format!("fill {FILL_KEYS}; settle")).unwrap_or(Command::Input(Input::Fill(FILL_KEYS)))
+    statements::parse_command(player, &format!("fill {FILL_KEYS}; settle"))
+        .unwrap_or(Command::Input(Input::Fill(FILL_KEYS)))
 }
 
 /// Renders a button for each spare shard that can join the cluster now.
 fn join_buttons(player: &Player, send: &Callback<Command>) -> Vec<Html> {
     let mut buttons = Vec::new();
-    for (name, nodes) in &standing_by(player) {
-        let Ok(join) = player.sim().change_of_members(nodes, true) else { continue };
+    for (name, nodes) in &spare_servers(player) {
+        let Ok(join) = player.sim().membership_change(nodes, true) else { continue };
         let onclick = send.reform(move |_: MouseEvent| Command::Input(join.clone()));
         let label = player.names().replace_standard(&format!("{name} joins"));
         buttons.push(html! { <button data-testid={format!("join-{name}")} {onclick}>{ label }</button> });

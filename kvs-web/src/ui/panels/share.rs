@@ -114,7 +114,7 @@ fn draw_svg(run: &GuidedPlayer, has_stage: bool, figure: Option<Figure>) -> Stri
     if let Some(figure) = figure {
         pictures.push(StillKind::Figure(figure));
     }
-    Still::new(&pictures).of_player(&run.player, &run.stage_options())
+    Still::new(&pictures).draw_player(&run.player, &run.stage_options())
 }
 
 fn embed_section(tag: String, iframe: String, copy_iframe: Callback<MouseEvent>) -> Html {

@@ -10,7 +10,7 @@ use yew::prelude::*;
 use super::clipboard::use_clipboard;
 use super::menu::menu;
 use crate::model::zoo::PRESETS;
-use crate::model::zoo::parts::{PartChoice, Slot, StoreType};
+use crate::model::zoo::parts::{PartChoice, StoreType, TypeSlot};
 use crate::ui::library;
 
 #[derive(Properties)]
@@ -33,7 +33,7 @@ impl PartialEq for TypeBarProps {
 #[component]
 pub fn TypeBar(TypeBarProps { config, send, on_open }: &TypeBarProps) -> Html {
     let (copy_status, copy) = use_clipboard();
-    let contents = if let Some(store_type) = StoreType::of(config, library().catalog()) {
+    let contents = if let Some(store_type) = StoreType::from_config(config, library().catalog()) {
         let program = store_type.program();
         let onclick = copy.reform(move |_: MouseEvent| (program.clone(), "Copied."));
         html! { <>
@@ -125,7 +125,7 @@ fn signature(store_type: &StoreType<'_>, send: &Callback<Command>) -> Html {
     let is_sharded = store_type.parts.shards.is_some();
     let wrapper = if is_sharded { "Sharded" } else { "+ shards" };
     let (before_storage, after_storage) = if is_sharded { ("<", ">,") } else { ("", ",") };
-    let shards = if is_sharded { store_type.name(Slot::Shards) } else { String::new() };
+    let shards = if is_sharded { store_type.name(TypeSlot::Shards) } else { String::new() };
 
     let each = if is_sharded { " each" } else { "" };
     let replicas = match store_type.replicas() {
@@ -133,17 +133,17 @@ fn signature(store_type: &StoreType<'_>, send: &Callback<Command>) -> Html {
         count => format!("{count} replicas{each}"),
     };
     let storage = html! { <>
-        <div class="replicas" role="group" aria-label="Replicas">{ choices(Slot::Replicas) }</div>
-        { choices(Slot::Storage) }
+        <div class="replicas" role="group" aria-label="Replicas">{ choices(TypeSlot::Replicas) }</div>
+        { choices(TypeSlot::Storage) }
     </> };
 
     html! {
         <div class="signature" role="group" aria-label="The type of the store" data-testid="type">
             <div>{ "KVSServer<" }</div>
-            { part("values", "values", &store_type.name(Slot::Values), choices(Slot::Values), ",") }
-            { part("shards", &shards, wrapper, choices(Slot::Shards), before_storage) }
-            { part("storage", &replicas, &store_type.name(Slot::Storage), storage, after_storage) }
-            { part("router", "router", &store_type.name(Slot::Router), choices(Slot::Router), ">") }
+            { part("values", "values", &store_type.name(TypeSlot::Values), choices(TypeSlot::Values), ",") }
+            { part("shards", &shards, wrapper, choices(TypeSlot::Shards), before_storage) }
+            { part("storage", &replicas, &store_type.name(TypeSlot::Storage), storage, after_storage) }
+            { part("router", "router", &store_type.name(TypeSlot::Router), choices(TypeSlot::Router), ">") }
         </div>
     }
 }

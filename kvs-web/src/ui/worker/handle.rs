@@ -95,7 +95,7 @@ impl JobSender {
         let new_files = library().files_from(self.files_sent.get());
         self.files_sent.set(self.files_sent.get() + new_files.len());
         for file in new_files {
-            self.post(&WorkerJob::Lesson(Job::Learn(file.clone())))?;
+            self.post(&WorkerJob::Lesson(Job::LoadFile(file.clone())))?;
         }
         self.post(job)
     }

@@ -76,6 +76,6 @@ impl Payload for Message {}
 
 impl From<Message> for message::Message {
     fn from(message: Message) -> Self {
-        Self::of_library(message, |message| Label::lazy(message.into(), message).among(KINDS))
+        Self::from_library(message, |message| Label::lazy(message.into(), message).among(KINDS))
     }
 }

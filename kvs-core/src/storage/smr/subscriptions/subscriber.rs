@@ -9,7 +9,7 @@ use alloc::vec::Vec;
 
 use kvs_process::client::{ClientLibrary, ClientNode, ClientTimer, Connection};
 use kvs_process::message;
-use kvs_process::message::{Notice, Noticed, Watch};
+use kvs_process::message::{Notice, NoticeReport, Watch};
 use kvs_process::model::{ChangePosition, Key, Queued};
 use kvs_process::process::{Context, NodeId};
 use kvs_process::time::Span;
@@ -114,7 +114,7 @@ impl Subscriber {
         let is_new = subscription.record(notice);
         if is_new {
             let noticed =
-                Noticed { id: *id, server: from, prefix: subscription.prefix.clone(), notice: notice.clone() };
+                NoticeReport { id: *id, server: from, prefix: subscription.prefix.clone(), notice: notice.clone() };
             cx.send(NodeId::OUTSIDE, message::Message::Noticed(Arc::new(noticed)));
         }
         cx.send(from, subscription.subscribe_message().into());

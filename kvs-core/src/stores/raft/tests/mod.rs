@@ -24,7 +24,7 @@ impl Bench {
     fn new(change: impl FnOnce(&mut RaftOptions)) -> Self {
         let mut options = RaftOptions { pre_vote: false, ..RaftOptions::default() };
         change(&mut options);
-        let host = TestHost::following(&options);
+        let host = TestHost::with_options(&options);
         let mut bench = Self { raft: Raft::new(Arc::new(options), [ME, YOU, THIRD].into(), ME), host };
         bench.step(Event::Boot);
         bench

@@ -6,10 +6,10 @@
 
 use kvs_process::data::{SortedMap, SortedSet};
 use kvs_process::disk::{Disk, WriteNumber};
-use kvs_process::model::{HybridTimestamp, Key, ReplicaId, RequestId, Stored};
+use kvs_process::model::{HybridTimestamp, Key, ReplicaId, RequestId, StoredCrdt};
 use kvs_process::process::{NodeId, Server};
 use kvs_process::store::ClusterConfig;
-use kvs_process::store::invariant::{Checked, Step, check, violated, violated_at};
+use kvs_process::store::invariant::{InvariantResult, ObservedStep, check, violated, violated_at};
 use kvs_process::time::Time;
 
 use super::replica::{ReplicaState, gossip, has_moved_away, lattice_of};
@@ -87,7 +87,7 @@ impl CertificateChecks {
     }
 
     /// Updates the latest deletion of `key` if its new value is a death certificate.
-    pub(super) fn record_deletion(&mut self, key: &Key, new: &Stored) {
+    pub(super) fn record_deletion(&mut self, key: &Key, new: &StoredCrdt) {
         if let Some(retention) = &self.retention
             && let Some(lww) = new.get::<LastWriteWins>()
             && let Some(certificate) = certificate_of(new)
@@ -123,7 +123,7 @@ impl CertificateChecks {
 
     /// Checks that a server creates no more deletion timestamps than it has received delete requests. A certificate
     /// that got a new timestamp later would also delete the writes made in between.
-    pub(super) fn check_timestamp(&mut self, key: &Key, new: &Stored) -> Checked {
+    pub(super) fn check_timestamp(&mut self, key: &Key, new: &StoredCrdt) -> InvariantResult {
         let Some(lww) = new.get::<LastWriteWins>() else { return Ok(()) };
         if certificate_of(new).is_none() || !self.has_dedupe {
             return Ok(());
@@ -142,7 +142,7 @@ impl CertificateChecks {
     }
 
     /// Checks that a certificate that a replica has removed from its store had reached the minimum age.
-    pub(super) fn check_expired(&self, key: &Key, certificate: &DeathCertificate, now: Time) -> Checked {
+    pub(super) fn check_expired(&self, key: &Key, certificate: &DeathCertificate, now: Time) -> InvariantResult {
         let Some(retention) = &self.retention else { return Ok(()) };
         let age = now.since(certificate.activated);
         check(age >= retention.age, "certificate retention", || {
@@ -159,7 +159,7 @@ impl CertificateChecks {
         server: &Server,
         store: &LatticeKVSCore,
         now: Time,
-    ) -> Checked {
+    ) -> InvariantResult {
         let Some(retention) = &self.retention else { return Ok(()) };
         let Some(dormant) = gossip(server).map(EpidemicGossip::dormant) else { return Ok(()) };
         if before.store == *store && before.dormant == *dormant {
@@ -191,11 +191,11 @@ impl CertificateChecks {
     /// Tracks the certificates in a retention site's journal, and checks that it recovers them after a crash.
     pub(super) fn check_journal(
         &mut self,
-        step: &Step<'_>,
+        step: &ObservedStep<'_>,
         server: &Server,
         store: &LatticeKVSCore,
         now: Time,
-    ) -> Checked {
+    ) -> InvariantResult {
         if !self.has_journal {
             return Ok(());
         }
@@ -222,12 +222,12 @@ impl CertificateChecks {
 
     fn check_recovered(
         &self,
-        step: &Step<'_>,
+        step: &ObservedStep<'_>,
         server: &Server,
         store: &LatticeKVSCore,
         dormant: &Dormant,
         now: Time,
-    ) -> Checked {
+    ) -> InvariantResult {
         let durable = self.durable.get(&step.node).copied().unwrap_or_default();
         // If the write numbers have started over, the disk was replaced while the server was down.
         if step.cluster.disk(step.node).last_write() < durable {
@@ -248,13 +248,13 @@ impl CertificateChecks {
     }
 
     /// Checks that no deleted value has reappeared while a certificate should prevent it.
-    pub(super) fn check_no_resurrection(&self, store: &LatticeKVSCore, now: Time) -> Checked {
+    pub(super) fn check_no_resurrection(&self, store: &LatticeKVSCore, now: Time) -> InvariantResult {
         for (key, deletion) in &self.deleted {
             let is_forgotten = self.forgotten.get(key).is_some_and(|forgotten| *forgotten >= deletion.rank);
             if is_forgotten || now >= deletion.expires_at {
                 continue;
             }
-            let Some(lww) = store.get(key).and_then(Stored::get::<LastWriteWins>) else { continue };
+            let Some(lww) = store.get(key).and_then(StoredCrdt::get::<LastWriteWins>) else { continue };
             if lww.certificate().is_none() && lww.rank() < deletion.rank {
                 let (time, _) = deletion.rank;
                 let what = format!("{key} was deleted at {time}, but an older value has reappeared");

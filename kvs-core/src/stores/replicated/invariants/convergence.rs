@@ -6,11 +6,11 @@
 use alloc::string::ToString;
 use alloc::vec::Vec;
 
-use kvs_process::model::{KVSOperation, Key, Request, Stored, Value};
+use kvs_process::model::{KVSOperation, Key, Request, StoredCrdt, Value};
 use kvs_process::process::{NodeId, Server};
 use kvs_process::routing::view::Shard;
 use kvs_process::status::MergedValues as _;
-use kvs_process::store::invariant::{Checked, ClusterView, Facts, violated_at};
+use kvs_process::store::invariant::{ClusterView, InvariantResult, RunFacts, violated_at};
 
 use super::GossipInvariants;
 use super::replica::lattice_of;
@@ -23,7 +23,7 @@ use crate::stores::shared_invariants::sharding;
 
 impl GossipInvariants {
     /// Marks the writes as lost that have reached a server, but none of the `survivors` of a crash.
-    pub(super) fn record_lost_writes(&mut self, survivors: &[(NodeId, &Server)], facts: &Facts) {
+    pub(super) fn record_lost_writes(&mut self, survivors: &[(NodeId, &Server)], facts: &RunFacts) {
         for request in facts.requests.values().filter(|request| request.op.is_write()) {
             if self.reached.contains(&request.id) && !survivors.iter().any(|(_, server)| self.has_seen(request, server))
             {
@@ -32,14 +32,14 @@ impl GossipInvariants {
         }
     }
 
-    pub(super) fn check_convergence(&self, cluster: &dyn ClusterView, facts: &Facts) -> Checked {
+    pub(super) fn check_convergence(&self, cluster: &dyn ClusterView, facts: &RunFacts) -> InvariantResult {
         for replicas in replicas_by_shard(cluster) {
             self.check_shard(&replicas, cluster, facts)?;
         }
         Ok(())
     }
 
-    fn check_shard(&self, replicas: &[NodeId], cluster: &dyn ClusterView, facts: &Facts) -> Checked {
+    fn check_shard(&self, replicas: &[NodeId], cluster: &dyn ClusterView, facts: &RunFacts) -> InvariantResult {
         let stores: Vec<(NodeId, &LatticeKVSCore)> =
             replicas.iter().filter_map(|node| Some((*node, lattice_of(cluster.server(*node)?)?))).collect();
         let Some(&(first_node, first_store)) = stores.first() else { return Ok(()) };
@@ -60,7 +60,7 @@ impl GossipInvariants {
                 continue;
             }
 
-            if let Some(register) = first_store.get(key).and_then(Stored::get::<Siblings>)
+            if let Some(register) = first_store.get(key).and_then(StoredCrdt::get::<Siblings>)
                 && let Some((_, value)) = register.versions().find(|(dot, _)| request.context.covers(*dot))
             {
                 let what = format!("{} was acknowledged, but has not replaced {value}, which it had seen", request.op);

@@ -36,12 +36,13 @@ use kvs_process::data::{SortedMap, SortedSet};
 use kvs_process::message::Message;
 use kvs_process::message::sharding::Message as ShardingMessage;
 use kvs_process::model::{
-    Dot, KVSOperation, KVSResponse, Key, Request, RequestId, Response, Stored, check_laws, is_at_most,
+    Dot, KVSOperation, KVSResponse, Key, Request, RequestId, Response, StoredCrdt, check_laws, is_at_most,
 };
 use kvs_process::process::{NodeId, Server};
 use kvs_process::store::ClusterConfig;
 use kvs_process::store::invariant::{
-    Checked, ClusterView, Facts, Invariant, PreviousStates, Step, WorldEvent, check, violated, violated_at,
+    ClusterView, Invariant, InvariantResult, ObservedStep, PreviousStates, RunFacts, WorldEvent, check, violated,
+    violated_at,
 };
 use kvs_process::time::Time;
 
@@ -62,7 +63,7 @@ pub(super) struct GossipInvariants {
     versions: VersionChecks,
     certificates: CertificateChecks,
     /// The first few distinct states of each key, as samples for checking the lattice laws.
-    states: SortedMap<Key, Vec<Stored>>,
+    states: SortedMap<Key, Vec<StoredCrdt>>,
     /// The writes that have reached a server.
     reached: SortedSet<RequestId>,
     /// The writes that may be lost, because every server that had them has crashed since.
@@ -90,7 +91,7 @@ struct AnsweredRead {
 }
 
 impl Invariant for GossipInvariants {
-    fn on_event(&mut self, event: &WorldEvent<'_>, _facts: &Facts) -> Checked {
+    fn on_event(&mut self, event: &WorldEvent<'_>, _facts: &RunFacts) -> InvariantResult {
         match event {
             WorldEvent::Delivered {
                 to,
@@ -107,7 +108,7 @@ impl Invariant for GossipInvariants {
         Ok(())
     }
 
-    fn on_reply(&mut self, server: NodeId, request: &Request, response: &Arc<Response>) -> Checked {
+    fn on_reply(&mut self, server: NodeId, request: &Request, response: &Arc<Response>) -> InvariantResult {
         if request.op.is_write() {
             // A step can serve several waiting requests. This write may have replaced what an earlier read of the step
             // returned. If it has a version, it may also have released writes of other keys that were held back.
@@ -122,7 +123,7 @@ impl Invariant for GossipInvariants {
         Ok(())
     }
 
-    fn on_step(&mut self, step: &Step<'_>) -> Checked {
+    fn on_step(&mut self, step: &ObservedStep<'_>) -> InvariantResult {
         let Some(server) = step.server() else { return Ok(()) };
         let Some(store) = lattice_of(server) else { return Ok(()) };
         let before = self.previous.replace(step, ReplicaState::new(server, store));
@@ -141,7 +142,7 @@ impl Invariant for GossipInvariants {
         check_rumors(before.as_ref(), server)
     }
 
-    fn after_step(&mut self, cluster: &dyn ClusterView, facts: &Facts) -> Checked {
+    fn after_step(&mut self, cluster: &dyn ClusterView, facts: &RunFacts) -> InvariantResult {
         for node in core::mem::take(&mut self.crashed) {
             self.on_crash(node, cluster, facts);
         }
@@ -160,7 +161,7 @@ impl Invariant for GossipInvariants {
         Ok(())
     }
 
-    fn when_quiet(&self, cluster: &dyn ClusterView, facts: &Facts) -> Checked {
+    fn when_quiet(&self, cluster: &dyn ClusterView, facts: &RunFacts) -> InvariantResult {
         for (key, states) in &self.states {
             if let Err(law) = check_laws(states) {
                 return violated_at("lattice laws", NodeId(0), format!("{key}: {law}"));
@@ -169,7 +170,7 @@ impl Invariant for GossipInvariants {
         self.check_convergence(cluster, facts)
     }
 
-    fn is_quiet(&self, _cluster: &dyn ClusterView, _facts: &Facts) -> bool {
+    fn is_quiet(&self, _cluster: &dyn ClusterView, _facts: &RunFacts) -> bool {
         // The default would call `when_quiet`, which is slow. A run may end as soon as its replicas are equal.
         true
     }
@@ -196,7 +197,7 @@ impl GossipInvariants {
     }
 
     /// Works out which writes and deletions may have been lost with a crashed server.
-    fn on_crash(&mut self, node: NodeId, cluster: &dyn ClusterView, facts: &Facts) {
+    fn on_crash(&mut self, node: NodeId, cluster: &dyn ClusterView, facts: &RunFacts) {
         let survivors: Vec<(NodeId, &Server)> = cluster
             .node_ids()
             .filter(|other| *other != node && cluster.is_up(*other))
@@ -214,7 +215,7 @@ impl GossipInvariants {
         server: &Server,
         store: &LatticeKVSCore,
         now: Time,
-    ) -> Checked {
+    ) -> InvariantResult {
         for (key, stored) in store.iter() {
             let old = old_store.and_then(|store| store.get(key));
             if !old.is_some_and(|old| old.is_same(stored)) {
@@ -237,7 +238,7 @@ impl GossipInvariants {
         Ok(())
     }
 
-    fn check_key(&mut self, node: NodeId, key: &Key, old: Option<&Stored>, new: &Stored) -> Checked {
+    fn check_key(&mut self, node: NodeId, key: &Key, old: Option<&StoredCrdt>, new: &StoredCrdt) -> InvariantResult {
         let states = self.states.entry(key.clone()).or_default();
         if states.len() < STATES_MAX && !states.contains(new) {
             states.push(new.clone());
@@ -260,7 +261,7 @@ impl GossipInvariants {
 
 /// Checks that a replica answers a read with what it stores. Reads the store directly, since the server's own read
 /// path is what this checks.
-fn check_read(key: &Key, response: &Response, server: &Server) -> Checked {
+fn check_read(key: &Key, response: &Response, server: &Server) -> InvariantResult {
     // The reply for a user-defined value type is opaque, so there is nothing to compare.
     if matches!(response.result, KVSResponse::Custom(_)) {
         return Ok(());
@@ -276,8 +277,8 @@ fn check_read(key: &Key, response: &Response, server: &Server) -> Checked {
     }
 
     let stored = visibility.map_or(store, |visibility| visibility.visible()).get(key);
-    let values = stored.map(Stored::values).unwrap_or_default();
-    let context = stored.map(Stored::context).unwrap_or_default();
+    let values = stored.map(StoredCrdt::values).unwrap_or_default();
+    let context = stored.map(StoredCrdt::context).unwrap_or_default();
     let expected = KVSResponse::GetResult { values, context };
     check(expected == response.result, "reads return written values", || {
         format!("a read of {key} was answered {}, but the store has {expected}", response.result)
@@ -285,7 +286,7 @@ fn check_read(key: &Key, response: &Response, server: &Server) -> Checked {
 }
 
 /// Checks that newly applied updates came after all their dependencies.
-fn check_causal_delivery(before: Option<&ReplicaState>, server: &Server) -> Checked {
+fn check_causal_delivery(before: Option<&ReplicaState>, server: &Server) -> InvariantResult {
     let Some(updates) = gossip(server).and_then(EpidemicGossip::updates) else { return Ok(()) };
     let applied_before = before.and_then(|before| before.applied.as_ref());
     for (replica, last) in updates.applied().iter() {
@@ -302,7 +303,7 @@ fn check_causal_delivery(before: Option<&ReplicaState>, server: &Server) -> Chec
 }
 
 /// Checks that rumors stay removed until their key changes.
-fn check_rumors(before: Option<&ReplicaState>, server: &Server) -> Checked {
+fn check_rumors(before: Option<&ReplicaState>, server: &Server) -> InvariantResult {
     let Some(old) = before.and_then(|before| before.rumors.as_ref()) else { return Ok(()) };
     let Some(new) = gossip(server).map(EpidemicGossip::rumors) else { return Ok(()) };
     if old == new {

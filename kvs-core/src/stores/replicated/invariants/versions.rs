@@ -5,9 +5,11 @@ use alloc::sync::Arc;
 use core::fmt;
 
 use kvs_process::data::{SortedMap, SortedSet};
-use kvs_process::model::{CausalVersion, Dependencies, Dot, HybridTimestamp, Key, ReplicaId, Request, Stored, Value};
+use kvs_process::model::{
+    CausalVersion, Dependencies, Dot, HybridTimestamp, Key, ReplicaId, Request, StoredCrdt, Value,
+};
 use kvs_process::process::NodeId;
-use kvs_process::store::invariant::{Checked, check, violated};
+use kvs_process::store::invariant::{InvariantResult, check, violated};
 
 use crate::crdt::{Causal, LastWriteWins, Siblings};
 
@@ -23,7 +25,13 @@ pub(super) struct VersionChecks {
 
 impl VersionChecks {
     /// Checks that each version in `new` has the same value as on other replicas, and wasn't replaced here before.
-    pub(super) fn check_change(&mut self, node: NodeId, key: &Key, old: Option<&Stored>, new: &Stored) -> Checked {
+    pub(super) fn check_change(
+        &mut self,
+        node: NodeId,
+        key: &Key,
+        old: Option<&StoredCrdt>,
+        new: &StoredCrdt,
+    ) -> InvariantResult {
         let versions = versions_in(new);
         for (version, value) in &versions {
             let known = self.values.entry((key.clone(), version.clone())).or_insert_with(|| value.clone());
@@ -48,7 +56,7 @@ impl VersionChecks {
     }
 
     /// Records the dependencies of a [`Causal`] value, and checks that its version is newer than all of them.
-    pub(super) fn check_causal_order(&mut self, key: &Key, new: &Stored) -> Checked {
+    pub(super) fn check_causal_order(&mut self, key: &Key, new: &StoredCrdt) -> InvariantResult {
         let Some(causal) = new.get::<Causal>() else { return Ok(()) };
         self.causes.entry((key.clone(), causal.version)).or_insert_with(|| causal.dependencies.clone());
 
@@ -62,7 +70,7 @@ impl VersionChecks {
 
     /// Checks that the versions that a write has created depend on everything that its client had seen. This includes
     /// deletions, because a client that sees a deletion must also see its causes.
-    pub(super) fn check_dependencies(&self, request: &Request, created: &Dependencies) -> Checked {
+    pub(super) fn check_dependencies(&self, request: &Request, created: &Dependencies) -> InvariantResult {
         let Some(seen) = request.seen.versions.as_deref() else { return Ok(()) };
         for (key, version) in &created.0 {
             let Some(causes) = self.causes.get(&(key.clone(), *version)) else { continue };
@@ -120,7 +128,7 @@ impl fmt::Display for VersionId {
 }
 
 /// Returns the versions that a stored value contains.
-fn versions_in(stored: &Stored) -> SortedMap<VersionId, Value> {
+fn versions_in(stored: &StoredCrdt) -> SortedMap<VersionId, Value> {
     if let Some(register) = stored.get::<Siblings>() {
         return register.versions().map(|(dot, value)| (VersionId::Dot(dot), value.clone())).collect();
     }

@@ -12,7 +12,7 @@ use crate::figure::canvas::{Canvas, END, LINE, MARGIN, MIDDLE, START, fitted, te
 use crate::figure::diagram::events::{Events, TracedFlight};
 use crate::figure::diagram::words::up_to_first_detail;
 use crate::figure::diagram::{Diagram, HALF_STRIP};
-use crate::figure::{Offer, WaitingMessage, count};
+use crate::figure::{Offer, WaitingMessage, floor_to_usize};
 use crate::geometry::{Area, Point, point};
 use crate::text::wrapped;
 
@@ -53,7 +53,7 @@ pub struct Controls {
     /// The move that a hint points at.
     pub hinted: Option<MoveInput>,
     /// The inbox that the reader is paging through. All other inboxes show their first page.
-    pub turned: Option<TurnedPages>,
+    pub pages_turned: Option<TurnedPages>,
     /// Whether the reader can see the messages but not deliver them, as during a puzzle's setup.
     pub is_locked: bool,
 }
@@ -78,11 +78,11 @@ struct InboxPage<'a> {
 impl Controls {
     /// Shows the next page of a node's inbox.
     pub(crate) fn turn_page(&mut self, node: NodeId) {
-        self.turned = Some(TurnedPages { node, count: self.pages_turned_at(node) + 1 });
+        self.pages_turned = Some(TurnedPages { node, count: self.pages_turned_at(node) + 1 });
     }
 
     fn pages_turned_at(&self, node: NodeId) -> usize {
-        self.turned.filter(|pages| pages.node == node).map_or(0, |pages| pages.count)
+        self.pages_turned.filter(|pages| pages.node == node).map_or(0, |pages| pages.count)
     }
 
     fn is_hinted(&self, message: &WaitingMessage) -> bool {
@@ -125,7 +125,7 @@ impl Diagram<'_> {
         events: &Events<'_>,
     ) {
         let chip_pitch = self.target_height() + GAP;
-        let page_size = count((area.height() - TITLE_HEIGHT) / chip_pitch).max(1);
+        let page_size = floor_to_usize((area.height() - TITLE_HEIGHT) / chip_pitch).max(1);
         let page = controls.page(node, page_size);
         canvas.rounded("tray", area, INBOX_CORNER_RADIUS);
         self.draw_inbox_title(canvas, node, &page, area);
@@ -190,7 +190,7 @@ impl Diagram<'_> {
         let to = self.run.name(message.name.to);
         let term = term_suffix(message);
         let ignored = if message.is_ignored { ", which would ignore it" } else { "" };
-        let name = format!("Deliver “{}” from {from}{term} to {to}{ignored}", message.words);
+        let name = format!("Deliver “{}” from {from}{term} to {to}{ignored}", message.label);
         canvas.button(body, name.clone(), ("data-deliver", index));
         if has_exchange {
             let exchange = Area { left: body.right, ..area };
@@ -207,7 +207,7 @@ impl Diagram<'_> {
         let room = body.width() - MARGIN - 1.0;
 
         let brief = chip.flight.message.label().brief();
-        let choices = [message.words.as_str(), &brief, up_to_first_detail(&brief)];
+        let choices = [message.label.as_str(), &brief, up_to_first_detail(&brief)];
         let title = first_that_fits("bold", room, &choices, &message.name.kind);
         canvas.text(&format!("bold {}", chip.hue), point(x, y - CHIP_LINE_OFFSET), START, &title);
 

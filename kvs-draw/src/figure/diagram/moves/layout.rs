@@ -220,7 +220,7 @@ pub(super) fn legend(run: RunView<'_>, moves: &MoveOptions) -> Option<String> {
         return None;
     }
     let circle = run.options.circle?;
-    Some(format!("{} {}", run.name(circle.node), circle.words.as_ref()?))
+    Some(format!("{} {}", run.name(circle.node), circle.label.as_ref()?))
 }
 
 /// Whether any server's card has a button.

@@ -39,7 +39,7 @@ pub struct MoveOptions {
     /// The time of each move in the whole run.
     pub instants: Vec<Time>,
     /// How many of the first moves only set up the puzzle. The moves after them are numbered.
-    pub set_up: usize,
+    pub setup_moves: usize,
     /// Whether people have lines of their own.
     pub shows_people: bool,
     /// The moves that the reader can make. None if the reader can't play on from here.

@@ -68,7 +68,7 @@ impl Diagram<'_> {
             return true;
         }
 
-        let first_move = contents.moves.instants.get(contents.moves.set_up);
+        let first_move = contents.moves.instants.get(contents.moves.setup_moves);
         let is_in_finished_setup = first_move.is_some_and(|&first| time < first && first <= self.now.time);
         let is_narrow_screen = self.axis.runs_down && !options.is_file;
         !is_in_finished_setup && !is_narrow_screen

@@ -26,7 +26,7 @@ impl Diagram<'_> {
             self.draw_slider(canvas, moves_made, moves.instants.len());
         }
         self.number_moves(canvas, moves, moves_made);
-        if moves_made >= moves.set_up {
+        if moves_made >= moves.setup_moves {
             self.draw_setup_border(canvas, moves);
         }
 
@@ -66,7 +66,7 @@ impl Diagram<'_> {
             canvas.text(TEXT_LOOK, at, anchor, text);
         }
 
-        let after_setup = moves.instants.iter().take(moves_made).skip(moves.set_up);
+        let after_setup = moves.instants.iter().take(moves_made).skip(moves.setup_moves);
         for (number, &instant) in (1..).zip(after_setup) {
             let stamp = Stamp::start_of(instant);
             if stamp > self.axis.start() {
@@ -78,7 +78,7 @@ impl Diagram<'_> {
 
     /// Draws a dashed line halfway between the last move of the setup and the reader's first move.
     fn draw_setup_border(&self, canvas: &mut Canvas, moves: &MoveOptions) {
-        let (setup, later) = moves.instants.split_at(moves.set_up);
+        let (setup, later) = moves.instants.split_at(moves.setup_moves);
         let Some(setup_end) = setup.last().copied().map(Stamp::end_of) else { return };
         if setup_end <= self.axis.start() {
             return;

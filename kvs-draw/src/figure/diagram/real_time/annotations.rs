@@ -8,7 +8,7 @@ use crate::figure::diagram::axis::Knot;
 use crate::figure::diagram::events::MarkEvent;
 use crate::figure::diagram::{Diagram, LABEL_OFFSET};
 use crate::figure::labels::spot;
-use crate::figure::{FigureNote, duration};
+use crate::figure::{FigureNote, format_duration};
 use crate::geometry::{Point, point};
 
 /// The least distance between two labeled ticks on the axis.
@@ -27,12 +27,12 @@ impl Diagram<'_> {
         if let Some(cursor) = self.run.options.cursor {
             self.draw_cursor(canvas, cursor, tick_y - MARGIN);
             let x = self.axis.position(cursor.chosen.stamp());
-            canvas.text("", point(x, label_y), MIDDLE, &duration(cursor.chosen.at.as_us()));
+            canvas.text("", point(x, label_y), MIDDLE, &format_duration(cursor.chosen.at.as_us()));
         } else if !self.run.options.is_file || self.now.time < self.run.player.horizon() {
             let x = self.now_along;
             canvas.line("stroke now", &[point(x, MARGIN / 2.0), point(x, tick_y)]);
             canvas.dot("solid now", point(x, tick_y), NOW_DOT_RADIUS);
-            canvas.text("", point(x, label_y), MIDDLE, &duration(self.now.time.as_us()));
+            canvas.text("", point(x, label_y), MIDDLE, &format_duration(self.now.time.as_us()));
         }
         if self.run.options.is_file {
             canvas.text("muted aside", point(MARGIN, label_y), START, "not to scale");
@@ -47,7 +47,7 @@ impl Diagram<'_> {
                 continue;
             }
             // The axis isn't linear, so even distant knots can have the same time after rounding.
-            let time = duration(stamp.time.as_us());
+            let time = format_duration(stamp.time.as_us());
             if canvas.has_text(&time) {
                 continue;
             }

@@ -6,7 +6,7 @@
 
 use kvs_process::message::Color;
 use kvs_process::process::NodeId;
-use kvs_process::store::invariant::Loss;
+use kvs_process::store::invariant::LossReason;
 
 use crate::figure::canvas::{Canvas, END, LINE, MARGIN, START};
 use crate::figure::diagram::bands::has_term_or_field;
@@ -120,11 +120,11 @@ impl Diagram<'_> {
     }
 
     /// Returns where a lost message ends: at a receiver that couldn't take it, at a partition's wall, or on the way.
-    fn point_of_loss(&self, loss: Loss, sent: Stamp, from: Point, to: Point) -> Point {
+    fn point_of_loss(&self, loss: LossReason, sent: Stamp, from: Point, to: Point) -> Point {
         let is_in_between = |y: &f64| (y - from.y) * (y - to.y) < 0.0;
         let wall = match loss {
-            Loss::Down | Loss::Overload => return to,
-            Loss::Cut => self.faults_at(sent).flat_map(|fault| self.walls(fault)).find(is_in_between),
+            LossReason::Down | LossReason::Overload => return to,
+            LossReason::Cut => self.faults_at(sent).flat_map(|fault| self.walls(fault)).find(is_in_between),
             _ => None,
         };
         point(to.x.max(from.x + LOST_WIDTH_MIN), wall.unwrap_or(from.towards(to, LOST_FRACTION).y))

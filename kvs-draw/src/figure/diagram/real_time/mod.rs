@@ -17,7 +17,7 @@ use super::circle::CIRCLE_RADIUS;
 use super::events::Events;
 use super::signs::state_change_signs;
 use super::states::visible_changes;
-use super::{Axis, Diagram, Stop, cards, names_width, servers_among};
+use super::{Axis, CursorStop, Diagram, cards, names_width, servers_among};
 use crate::figure::RunView;
 use crate::figure::canvas::{Canvas, MARGIN};
 use crate::figure::faults::{FaultSpan, FaultTarget, recent_faults};
@@ -198,7 +198,7 @@ impl RealTimeLayout {
         stamps.extend(events.flights.iter().flat_map(|flight| [flight.sent, flight.ended.unwrap_or(flight.sent)]));
         stamps.extend(faults.iter().map(|fault| fault.from.max(events.since)));
         if let Some(cursor) = run.options.cursor {
-            stamps.extend(cursor.stops.iter().map(Stop::stamp));
+            stamps.extend(cursor.stops.iter().map(CursorStop::stamp));
         }
 
         // On a screen, the axis starts at time zero, so that the reader can go back there. An exported file starts with

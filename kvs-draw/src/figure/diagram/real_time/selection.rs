@@ -14,7 +14,7 @@ use kvs_process::time::Time;
 use kvs_sim::TraceEvent;
 
 use crate::figure::diagram::events::{Events, TracedFlight};
-use crate::figure::{RunView, count};
+use crate::figure::{RunView, floor_to_usize};
 use crate::player::RecordedState;
 
 /// The most trace entries that are read on either side of the current moment.
@@ -36,7 +36,7 @@ const MESSAGE_LIMIT_MIN: usize = 40;
 
 /// Selects as many events as fit into a width. `changes` are the states in which a server's values or role changed.
 pub(super) fn select_events<'a>(run: RunView<'a>, width: f64, changes: &[&RecordedState]) -> Events<'a> {
-    let request_limit = count(width / PIXELS_PER_REQUEST).max(REQUEST_LIMIT_MIN);
+    let request_limit = floor_to_usize(width / PIXELS_PER_REQUEST).max(REQUEST_LIMIT_MIN);
     let mut events = Events::collect(run, trace_window(run, request_limit));
 
     let flights = &mut events.flights;
@@ -47,17 +47,17 @@ pub(super) fn select_events<'a>(run: RunView<'a>, width: f64, changes: &[&Record
     flights.retain(|flight| !flight.is_hidden(run));
 
     // The next passes take quadratic time, so first apply a generous limit of one message per pixel.
-    keep_around(flights, run.world.now(), count(width));
+    keep_around(flights, run.world.now(), floor_to_usize(width));
     if run.config.servers > 1 {
         drop_middle_attempts(flights);
     }
-    if flights.len() > count(width / PIXELS_TO_KEEP_ALL_REPEATS) {
+    if flights.len() > floor_to_usize(width / PIXELS_TO_KEEP_ALL_REPEATS) {
         drop_repeats(run, flights, RepeatScope::Round);
     }
-    if flights.len() > count(width / PIXELS_TO_KEEP_ANY_REPEATS) {
+    if flights.len() > floor_to_usize(width / PIXELS_TO_KEEP_ANY_REPEATS) {
         drop_repeats(run, flights, RepeatScope::Diagram);
     }
-    keep_around(flights, run.world.now(), count(width / PIXELS_PER_MESSAGE_MIN).max(MESSAGE_LIMIT_MIN));
+    keep_around(flights, run.world.now(), floor_to_usize(width / PIXELS_PER_MESSAGE_MIN).max(MESSAGE_LIMIT_MIN));
     events
 }
 
@@ -76,7 +76,7 @@ fn trace_window(run: RunView<'_>, request_limit: usize) -> Range<usize> {
     let mut window = current.saturating_sub(ENTRIES_MAX)..trace.len().min(current + ENTRIES_MAX);
     let calls: Vec<usize> = window
         .clone()
-        .filter(|&index| matches!(trace[index].what, TraceEvent::Told { message: Message::Called(_), .. }))
+        .filter(|&index| matches!(trace[index].event, TraceEvent::ToOutside { message: Message::Called(_), .. }))
         .collect();
     let past_calls = calls.partition_point(|&call| call < current);
     let calls_end = (past_calls + request_limit / FUTURE_ONE_IN).max(request_limit).min(calls.len());
@@ -88,7 +88,7 @@ fn trace_window(run: RunView<'_>, request_limit: usize) -> Range<usize> {
     }
 
     // If the first requests come from hidden clients, they only set up the scene, so skip them.
-    let is_hidden = |call: usize| matches!(trace[call].what, TraceEvent::Told { node, .. } if run.hides(node));
+    let is_hidden = |call: usize| matches!(trace[call].event, TraceEvent::ToOutside { node, .. } if run.hides(node));
     if let Some(&first_visible) = calls[..past_calls].iter().find(|&&call| !is_hidden(call))
         && is_hidden(calls[0])
     {

@@ -23,7 +23,7 @@ impl Fix {
 impl Explanation {
     /// Says what to change, if a fix was found.
     pub fn advice(&self) -> Option<String> {
-        let Fix { change, claim_ended_by, .. } = self.remedy.as_ref()?;
+        let Fix { change, claim_ended_by, .. } = self.fix.as_ref()?;
         let mut text = match change {
             FixKind::Option(option, value) => {
                 let change = match option.kind {
@@ -48,7 +48,7 @@ impl Explanation {
 
     /// Says how the replay with the fix ends, if a fix was found.
     pub fn result(&self) -> Option<String> {
-        let Fix { change, experiment, .. } = self.remedy.as_ref()?;
+        let Fix { change, experiment, .. } = self.fix.as_ref()?;
         // A long run may have random traffic, whose individual requests differ once the store is changed.
         let requests = if self.is_small { "requests" } else { "traffic" };
         let except = match change {
@@ -60,7 +60,7 @@ impl Explanation {
         };
 
         let guarantee = guarantee_term(self.anomaly.guarantee);
-        let note = match &experiment.ending {
+        let note = match &experiment.result {
             ending if ending.lacks_answer() => " A missing answer is not a wrong one.".into(),
             ExperimentResult::Replies(replies) if replies.len() > 1 => format!(" These replies satisfy {guarantee}."),
             ExperimentResult::Replies(replies) if replies.iter().any(|reply| self.still_lacks_write(reply)) => {
@@ -81,7 +81,7 @@ impl Explanation {
 
     fn describe_result(&self, experiment: &Experiment) -> String {
         let guarantee = guarantee_term(self.anomaly.guarantee);
-        match &experiment.ending {
+        match &experiment.result {
             ExperimentResult::Recurs => "the anomaly still happens".into(),
             ExperimentResult::Replies(replies) => {
                 let replies: Vec<String> =
@@ -113,7 +113,7 @@ impl Explanation {
             && let Some(found) = response.values()
             && let Some(write) = write_of(&self.operations[*write], key)
         {
-            return *index == self.anomaly.subject && !write.is_in(found);
+            return *index == self.anomaly.subject && !write.is_reflected_in(found);
         }
         false
     }

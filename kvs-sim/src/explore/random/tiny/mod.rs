@@ -106,7 +106,7 @@ impl RandomRuns {
         (0..ROUNDS_BATCH_RUNS).find_map(|_| {
             let mut observer = ();
             let mut run = RandomRun::new(&settings, seeds.next_seed(), &mut observer);
-            let violation = run.faults().err()?;
+            let violation = run.play_fault_phase().err()?;
             Some(Counterexample::new(violation, &run.runner))
         })
     }
@@ -134,7 +134,7 @@ impl RunMetadata {
 }
 
 /// A copy of a run, from which later legs can continue.
-struct SavedState {
+struct BranchPoint {
     runner: Runner,
     checks: RunCheck,
     values_drawn: u32,
@@ -164,7 +164,7 @@ struct TinyBatch<'a> {
     /// Whether the archive is used. It isn't if servers lack `Clone`: copying them would mean replaying their steps,
     /// which costs as much as a new run.
     keeps_states: bool,
-    archive: Archive<SavedState>,
+    archive: Archive<BranchPoint>,
     run: RandomRun<'a>,
     metadata: RunMetadata,
     last_step: StepObserver,
@@ -431,7 +431,7 @@ impl<'a> TinyBatch<'a> {
         let has_changed = self.metadata.facts.update(node, &self.run.runner);
         if has_changed {
             self.metadata.cost.changes += 1;
-            self.archive.visit(self.metadata.facts.shape(), self.metadata.cost, || SavedState {
+            self.archive.visit(self.metadata.facts.shape(), self.metadata.cost, || BranchPoint {
                 runner: self.run.runner.clone(),
                 checks: self.run.checks.fork(self.run.config),
                 values_drawn: self.run.values_drawn,

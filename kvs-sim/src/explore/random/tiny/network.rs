@@ -10,16 +10,16 @@ use kvs_process::store::invariant::Sequence;
 use kvs_process::store::{ClusterConfig, Fault, Faults};
 
 use crate::check::Violation;
-use crate::explore::random::step_observer::SentMessage;
+use crate::explore::random::step_observer::MessageHeader;
 use crate::explore::random::{RandomRun, RunRng};
 use crate::{Fate, Input};
 
 /// The messages that are held back, oldest first.
 #[derive(Clone, Default)]
-pub(super) struct HeldMessages(Vec<SentMessage>);
+pub(super) struct HeldMessages(Vec<MessageHeader>);
 
 impl HeldMessages {
-    fn hold(&mut self, message: SentMessage, run: &mut RandomRun<'_>) -> Result<(), Violation> {
+    fn hold(&mut self, message: MessageHeader, run: &mut RandomRun<'_>) -> Result<(), Violation> {
         let id = message.id;
         self.0.push(message);
         run.act(Input::Message { id, fate: Fate::Hold })
@@ -30,7 +30,7 @@ impl HeldMessages {
         const RECENT: usize = 8;
 
         let first = if random.one_in(3) { 0 } else { self.0.len().saturating_sub(RECENT) };
-        let mut candidates: Vec<&SentMessage> = self.0[first..].iter().collect();
+        let mut candidates: Vec<&MessageHeader> = self.0[first..].iter().collect();
         if random.one_in(2) && candidates.iter().any(|message| message.to == active) {
             candidates.retain(|message| message.to == active);
         }
@@ -98,7 +98,7 @@ impl Delays {
     /// Holds some of the messages of one step, or copies of them.
     pub(super) fn apply(
         &self,
-        sent: Vec<SentMessage>,
+        sent: Vec<MessageHeader>,
         run: &mut RandomRun<'_>,
         held: &mut HeldMessages,
     ) -> Result<(), Violation> {
@@ -129,7 +129,7 @@ impl Delays {
     /// If a step ends with a broadcast (messages of one kind to several servers), draws which of its messages to hold.
     fn draw_late_part_of_broadcast(
         &self,
-        sent: &[SentMessage],
+        sent: &[MessageHeader],
         config: &ClusterConfig,
         random: &mut RunRng,
     ) -> Vec<Sequence> {

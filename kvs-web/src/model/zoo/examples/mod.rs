@@ -69,10 +69,10 @@ fn adapt_example(text: &str, guarantee: Guarantee, config: &ClusterConfig, libra
     Some(FoundRun {
         run: share::encode(&run, end),
         name: guarantee.title().into(),
-        what: outcome.clone(),
+        headline: outcome.clone(),
         outcome,
         runs: 0,
-        varied: None,
+        varied_options: None,
         steps,
         culprit: None,
         attack: None,

@@ -164,7 +164,8 @@ impl<'a> RequestForm<'a> {
     }
 
     fn transaction_buttons(&self) -> Html {
-        let is_open = self.player.world().node(self.sender.client).as_client().is_some_and(ClientNode::has_begun);
+        let is_open =
+            self.player.world().node(self.sender.client).as_client().is_some_and(ClientNode::is_in_transaction);
         let button = |testid, op, label, is_enabled: bool| {
             let onclick = self.sender.on_click_to(KVSOperation::Transaction(op), None);
             html! { <button data-testid={testid} disabled={!is_enabled} {onclick}>{ label }</button> }
@@ -191,7 +192,7 @@ impl<'a> RequestForm<'a> {
         let argument = self.value().filter(|value| !is_counter || value.as_str().parse::<i64>().is_ok());
         let updates = config.workload().object().map(|object| object.updates).unwrap_or_default();
         let read = KVSOperation::Keyless(Keyless::Read);
-        let servers: Vec<NodeId> = config.asked_ids().collect();
+        let servers: Vec<NodeId> = config.entry_points().collect();
 
         html! { <>
             <div class="fields">
@@ -267,7 +268,7 @@ impl<'a> RequestForm<'a> {
     }
 
     fn supports(&self, kind: OperationKind) -> bool {
-        self.player.config().takes(kind)
+        self.player.config().supports(kind)
     }
 }
 

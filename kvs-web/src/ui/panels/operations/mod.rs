@@ -71,7 +71,7 @@ pub fn Operations(props: &OperationsProps) -> Html {
                     </div>
                 }
                 { form.basic_requests() }
-                if is_full && config.takes(OperationKind::Command) {
+                if is_full && config.supports(OperationKind::Command) {
                     <RabiaRequests player={props.player.clone()} sender={sender.clone()}
                         entered_key={form.key()} entered_value={form.value()} />
                 }
@@ -152,7 +152,7 @@ fn default_target(player: &Player, client_index: u32) -> String {
         return "the key's owner".into();
     }
 
-    let servers: Vec<NodeId> = config.asked_ids().collect();
+    let servers: Vec<NodeId> = config.entry_points().collect();
     if let [only] = servers.as_slice() {
         return player.names().name(*only).into();
     }

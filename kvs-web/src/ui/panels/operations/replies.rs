@@ -20,7 +20,7 @@ pub(super) fn pending(player: &Player) -> Html {
 fn pending_row(player: &Player, id: NodeId) -> Option<Html> {
     let client = player.world().node(id).as_client()?;
     let (request, server) = client.pending()?;
-    let queue = match client.waiting() {
+    let queue = match client.waiting_count() {
         0 => String::new(),
         more => format!(", {more} more waiting"),
     };

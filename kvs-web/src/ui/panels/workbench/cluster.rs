@@ -1,6 +1,6 @@
 //! A [live cluster](kvs_lesson::workbench::live) that runs the reader's code.
 //!
-//! In [`LiveMode::Running`], time passes on an animated stage, and the reader injects faults. In [`LiveMode::Network`],
+//! In [`LiveMode::Stage`], time passes on an animated stage, and the reader injects faults. In [`LiveMode::Puzzle`],
 //! time stands still, and the reader delivers each message by hand in a diagram.
 //!
 //! The simulation runs on a worker. This component requests one frame at a time, and paints the reply. Clicks that
@@ -143,8 +143,8 @@ impl Component for LiveCluster {
     fn view(&self, ctx: &Context<Self>) -> Html {
         let LiveClusterProps { mode: Some(mode), clients, .. } = ctx.props() else { return Html::default() };
         let (picture, controls) = match mode {
-            LiveMode::Running => (self.stage(ctx), self.statement_form(ctx)),
-            LiveMode::Network => (self.diagram(ctx), self.client_controls(ctx)),
+            LiveMode::Stage => (self.stage(ctx), self.statement_form(ctx)),
+            LiveMode::Puzzle => (self.diagram(ctx), self.client_controls(ctx)),
         };
 
         html! { <>
@@ -225,7 +225,7 @@ impl LiveCluster {
             keep_focus(&self.canvas);
         }
 
-        if ctx.props().mode == Some(LiveMode::Network) {
+        if ctx.props().mode == Some(LiveMode::Puzzle) {
             ctx.props().on_event.emit(ClusterEvent::Values(status.values.clone()));
         }
         if let Some(verdict) = verdict {
@@ -247,13 +247,13 @@ impl LiveCluster {
         }
 
         let task = match mode {
-            LiveMode::Running => "**The servers run your code.** Can you break it?",
-            LiveMode::Network => "**You are the network.** Send a request, and deliver messages in any order.",
+            LiveMode::Stage => "**The servers run your code.** Can you break it?",
+            LiveMode::Puzzle => "**You are the network.** Send a request, and deliver messages in any order.",
         };
         let hint = match mode {
-            LiveMode::Running => "Click a link to cut it, or a server to crash it.",
-            LiveMode::Network if props.code.scene.is_some() => "You can also fire timers, and reboot servers.",
-            LiveMode::Network => "You can also fire a timer early, though your store may not be designed for that.",
+            LiveMode::Stage => "Click a link to cut it, or a server to crash it.",
+            LiveMode::Puzzle if props.code.scene.is_some() => "You can also fire timers, and reboot servers.",
+            LiveMode::Puzzle => "You can also fire a timer early, though your store may not be designed for that.",
         };
         let remark =
             if props.is_current { hint } else { "The servers are still running your last version without errors." };
@@ -332,7 +332,7 @@ impl LiveCluster {
 
     /// Renders each client with the outcome of its last request, and buttons for its next move.
     fn client_controls(&self, ctx: &Context<Self>) -> Html {
-        let rows = (0..).zip(&self.status.people).map(|(index, ClientControls { name, buttons, outcome })| {
+        let rows = (0..).zip(&self.status.clients).map(|(index, ClientControls { name, buttons, outcome })| {
             let buttons = buttons
                 .iter()
                 .map(|(label, action)| button(label, "board-offer", Some(on_click(ctx, Click::Move(action.clone())))));
@@ -351,12 +351,12 @@ impl LiveCluster {
     fn footer(&self, ctx: &Context<Self>, mode: LiveMode) -> Html {
         let has_failed = self.status.failure.is_some();
         let mode_button = match mode {
-            LiveMode::Running => {
+            LiveMode::Stage => {
                 let label = if self.status.is_playing { "Pause" } else { "Play" };
                 let onclick = (!has_failed).then(|| on_click(ctx, Click::TogglePlay));
                 button(label, "toggle-play", onclick)
             }
-            LiveMode::Network => button("Undo", "scene-undo", Some(on_click(ctx, Click::Undo))),
+            LiveMode::Puzzle => button("Undo", "scene-undo", Some(on_click(ctx, Click::Undo))),
         };
         let can_explain = has_failed && ctx.props().is_current;
 

@@ -65,7 +65,7 @@ impl WorkbenchPanel {
 
     /// Describes where the values next to the lines come from, or why the current step has none.
     fn describe_values(&self) -> Option<String> {
-        if !self.shows_values() || self.bench.culprit().is_some() {
+        if !self.shows_values() || self.bench.blamed_rule().is_some() {
             return None;
         }
 
@@ -76,7 +76,7 @@ impl WorkbenchPanel {
             }
             let step = &replay.steps[index];
             if step.server.is_none() {
-                return Some(format!("Your lines don't run {}.", step.place));
+                return Some(format!("Your lines don't run {}.", step.when));
             }
         }
         values_caption(&self.bench)

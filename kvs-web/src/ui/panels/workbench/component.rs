@@ -26,7 +26,7 @@ impl Component for WorkbenchView {
     type Properties = WorkbenchProps;
 
     fn create(ctx: &Context<Self>) -> Self {
-        let chapter_role = &ctx.props().scene.header.carry;
+        let chapter_role = &ctx.props().scene.header.chapter_role;
         if chapter_role.is_some() {
             ctx.link().send_future(async { Msg::ChapterLoaded(fetch::attacks().await) });
         }
@@ -115,7 +115,7 @@ impl PanelState {
     /// Opens the workbench that ends a chapter. `scenes` holds the schedules of the book's scenes.
     fn open_ending(scenes: &[String], ctx: &Context<WorkbenchView>) -> Self {
         let scene = &ctx.props().scene;
-        let Some(chapter) = Chapter::of(scene, scenes) else {
+        let Some(chapter) = Chapter::from_scene(scene, scenes) else {
             return Self::Failed { reason: "the rules of this chapter can't be loaded".into() };
         };
 

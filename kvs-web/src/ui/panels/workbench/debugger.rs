@@ -17,7 +17,7 @@ impl CodeTools {
     /// Renders `replay` at the step with the given index. `footer_end` is placed after the debugger's own buttons.
     pub fn debugger(&self, replay: &TracedRun, index: usize, clients: &[String], footer_end: Option<Html>) -> Html {
         let step = &replay.steps[index];
-        let description = format!("**{}:** {}", capitalized(&step.place), step.caption);
+        let description = format!("**{}:** {}", capitalized(&step.when), step.caption);
         html! { <>
             { self.diagram(replay, index) }
             { caption(&description, clients) }
@@ -49,7 +49,7 @@ impl CodeTools {
         html! {
             <div class="bench-picture" ref={self.picture_area.clone()} data-testid="run" role="slider" tabindex="0"
                 aria-label="Step of the run" aria-valuemin="0" aria-valuemax={last.to_string()}
-                aria-valuenow={index.to_string()} aria-valuetext={replay.steps[index].place.clone()}
+                aria-valuenow={index.to_string()} aria-valuetext={replay.steps[index].when.clone()}
                 {onkeydown} onmousedown={on_drag.clone()} onmousemove={on_drag}>
                 <div class="bench-sheets">{ svg }</div>
             </div>

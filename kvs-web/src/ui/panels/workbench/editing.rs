@@ -65,12 +65,12 @@ impl WorkbenchPanel {
     /// Returns a URL that opens this workbench with the current code and attack.
     pub(super) fn link_to_answer(&self) -> String {
         let answer_link = AnswerLink { answer: self.bench.answer(), attack: self.attack.clone() };
-        answer_link.link(&current_url(), &self.scene)
+        answer_link.to_url(&current_url(), &self.scene)
     }
 
     /// If the page's URL contains an answer for this scene, opens and tests that answer.
     pub(super) fn follow_link(&mut self) {
-        match AnswerLink::from_link(&current_url(), &self.scene) {
+        match AnswerLink::from_url(&current_url(), &self.scene) {
             Ok(Some(AnswerLink { answer, attack })) => {
                 self.replace_code(self.bench.exercise().with_answer(&answer), TextOrigin::Link);
                 self.attack = attack;
@@ -86,7 +86,7 @@ impl WorkbenchPanel {
 
     /// Opens the whole file in the Workshop, in a new browser tab.
     pub(super) fn open_workshop(&mut self) {
-        let file = WorkshopFile::of_bench(&self.bench);
+        let file = WorkshopFile::from_workbench(&self.bench);
         let url = format!("{}#workshop/{}", self.playground_url, file.address());
         let new_window = web_sys::window().and_then(|window| window.open_with_url(&url).ok()?);
         if new_window.is_none() {

@@ -4,7 +4,7 @@
 //! into one program, with the book's version of any rule that the reader has skipped. The reader can test the program
 //! against all of the chapter's attacks, play with it in a live cluster, and change any rule.
 
-use kvs_lesson::work::RUNS;
+use kvs_lesson::work::SCENE_SEARCH_RUNS;
 use kvs_lesson::workbench::TestPhase;
 use kvs_lesson::workbench::live::LiveMode;
 use kvs_sim::schedule::ChapterRole;
@@ -20,7 +20,7 @@ use super::{Msg, TestActivity, WorkbenchPanel, WorkbenchTab};
 impl WorkbenchPanel {
     /// Whether this is the workbench that ends its chapter.
     pub(super) fn is_ending(&self) -> bool {
-        self.scene.header.carry == Some(ChapterRole::All)
+        self.scene.header.chapter_role == Some(ChapterRole::All)
     }
 
     pub(super) fn ending_tabs(&self) -> [Html; 3] {
@@ -35,8 +35,8 @@ impl WorkbenchPanel {
                 "to-verdict",
                 "Attacks",
             ),
-            cluster_tab(LiveMode::Running, "to-cluster", "Cluster"),
-            cluster_tab(LiveMode::Network, "to-network", "Be the network"),
+            cluster_tab(LiveMode::Stage, "to-cluster", "Cluster"),
+            cluster_tab(LiveMode::Puzzle, "to-network", "Be the network"),
         ]
     }
 
@@ -91,7 +91,7 @@ impl WorkbenchPanel {
                 { self.search_progress() }
                 <ul>
                     for title in &self.attack_titles { <li class={attack_class}>{ title }</li> }
-                    <li class={search_class}>{ format!("{RUNS} random runs with faults") }</li>
+                    <li class={search_class}>{ format!("{SCENE_SEARCH_RUNS} random runs with faults") }</li>
                 </ul>
             </div>
             <footer>{ for self.export_buttons() }</footer>

@@ -46,7 +46,7 @@ impl WorkbenchPanel {
         if let Some(goal) = &scene.goal
             && self.is_lattice_puzzle_won()
         {
-            let credit = if session.is_readers() { "You did it." } else { "My solution." };
+            let credit = if session.reader_moved_last() { "You did it." } else { "My solution." };
             // The scene explains why the starting code fails, which may not apply to the reader's code.
             let explanation = if is_starting_code { goal.done.as_str() } else { "" };
             Banner::new(BannerKind::Won, &format!("**{credit}** {explanation}"), remark)
@@ -66,11 +66,11 @@ impl WorkbenchPanel {
 
         let mut banner = if let Some(counterexample) = &verdict.counterexample {
             Banner::new(BannerKind::Fails, &counterexample.headline, "")
-        } else if let Some(replay) = self.bench.test().and_then(TestState::replay) {
+        } else if let Some(replay) = self.bench.test().and_then(TestState::traced_run) {
             // The code has failed in a run of a whole store, but the reader has left the debugger for the figure.
             Banner::new(BannerKind::Fails, &replay.headline, "")
         } else {
-            success_banner(verdict, scene.searched)
+            success_banner(verdict, scene.search_depth)
         };
         if let Some(suggestion) = self.bench.suggestion() {
             banner.remark.clone_from(&suggestion.answer.why);
@@ -80,7 +80,7 @@ impl WorkbenchPanel {
 
     /// Returns the result of the last test, unless the code has changed since then.
     fn lattice_verdict(&self) -> Option<&LatticeVerdict> {
-        if self.bench.is_stale() { None } else { self.bench.test()?.judgment.as_ref() }
+        if self.bench.is_stale() { None } else { self.bench.test()?.lattice_verdict.as_ref() }
     }
 
     /// Renders the checks that the code must pass, each with its result.

@@ -47,7 +47,7 @@ impl CodeTools {
 
     fn replica_row(&self, replica: &ReplicaView, session: &LatticeSession, clients: &[String]) -> Html {
         let mut dots = Vec::new();
-        for (index, (&count, client)) in replica.heard.iter().zip(clients).enumerate() {
+        for (index, (&count, client)) in replica.update_counts.iter().zip(clients).enumerate() {
             if count > 0 {
                 dots.push(dots_for_client(index, client, count));
             }

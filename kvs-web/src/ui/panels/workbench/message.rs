@@ -82,12 +82,12 @@ impl WorkbenchPanel {
             Msg::Restore(answer) => self.restore(&answer),
             Msg::StartOver => self.start_over(),
             Msg::Help(help) => {
-                if let Some(task) = self.bench.solve(help) {
+                if let Some(task) = self.bench.solve_task(help) {
                     self.tools.tasks.push(task);
                 }
             }
 
-            Msg::Download => download_crate(&WorkshopFile::of_bench(&self.bench)),
+            Msg::Download => download_crate(&WorkshopFile::from_workbench(&self.bench)),
             Msg::OpenWorkshop => self.open_workshop(),
             Msg::ReportProblem(on_report) => on_report.emit(self.link_to_answer()),
             Msg::Navigated => self.follow_link(),
@@ -119,7 +119,7 @@ impl WorkbenchPanel {
         }
 
         self.tab = tab;
-        let has_replay = self.bench.test().is_some_and(|test| test.replay().is_some()) && !self.bench.is_stale();
+        let has_replay = self.bench.test().is_some_and(|test| test.traced_run().is_some()) && !self.bench.is_stale();
         self.bench.show_figure(tab == WorkbenchTab::Scene || !has_replay);
     }
 

@@ -40,7 +40,7 @@ use gloo_timers::callback::Timeout;
 use kvs_lesson::playthrough::Success;
 use kvs_lesson::scene::Scene;
 use kvs_lesson::workbench::live::LiveMode;
-use kvs_lesson::workbench::{TextOrigin, Workbench, name_of};
+use kvs_lesson::workbench::{TextOrigin, Workbench, scene_slug};
 use kvs_sim::moves::Move;
 use yew::html::Scope;
 use yew::prelude::*;
@@ -140,7 +140,7 @@ impl WorkbenchPanel {
         let link = ctx.link().clone();
         let scene = ctx.props().scene.clone();
 
-        let saved_work = SavedWork::new(library().written_name(scene.config()), &name_of(&scene));
+        let saved_work = SavedWork::new(library().written_name(scene.config()), &scene_slug(&scene));
         if let Some(answer) = saved_work.latest_first().first() {
             let draft = bench.exercise().with_answer(answer);
             if draft != bench.exercise().start {
@@ -162,7 +162,7 @@ impl WorkbenchPanel {
         let store = if bench.is_lattice() { None } else { Some(scene.config().name().into()) };
         Self {
             tools: CodeTools::new(store, link.callback(Msg::Tool)),
-            is_loading: scene.header.carry.is_some(),
+            is_loading: scene.header.chapter_role.is_some(),
             tab: if bench.origin() == TextOrigin::Start { WorkbenchTab::Scene } else { WorkbenchTab::Code },
             link,
             scene,

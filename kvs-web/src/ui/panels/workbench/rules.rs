@@ -30,7 +30,7 @@ impl WorkbenchPanel {
     /// Finds the rules of this workbench's chapter in the book's scenes. `scenes` is empty if the download has failed.
     pub(super) fn load_chapter(&mut self, scenes: &[String]) {
         self.is_loading = false;
-        self.load_rules(Chapter::of(&self.scene, scenes).unwrap_or_default());
+        self.load_rules(Chapter::from_scene(&self.scene, scenes).unwrap_or_default());
         if scenes.is_empty() {
             self.tools.notice = Some("The chapter can't be loaded, so this rule won't carry over.".into());
         }
@@ -52,7 +52,7 @@ impl WorkbenchPanel {
         }
 
         // Test again if the change may have fixed the culprit, or if it has interrupted a test.
-        if old.culprit().is_some() || old.test().is_some_and(|test| test.verdict.is_none()) {
+        if old.blamed_rule().is_some() || old.test().is_some_and(|test| test.verdict.is_none()) {
             self.start_test();
         }
     }
@@ -79,7 +79,7 @@ impl WorkbenchPanel {
 
     /// Puts the rule with this index into the editor.
     pub(super) fn open_rule(&mut self, index: usize) {
-        let is_culprit = self.bench.culprit() == Some(index);
+        let is_culprit = self.bench.blamed_rule() == Some(index);
         if is_culprit && !self.bench.is_stale() {
             // Keep the code that is about to leave the editor, because the failing run may depend on it.
             self.keep_rule(self.bench.answer_to_keep());
@@ -121,14 +121,15 @@ impl WorkbenchPanel {
     /// Keeps the tested code as the reader's rule if it has passed. Restores the previous answer if the long search
     /// later finds a failure in that code.
     pub(super) fn update_kept_rule(&mut self) {
-        let has_passed = matches!(self.latest_verdict(), Some(TestVerdict::ActsAlike(_) | TestVerdict::Differs(_)));
+        let has_passed =
+            matches!(self.latest_verdict(), Some(TestVerdict::MatchesReference(_) | TestVerdict::Differs(_)));
         let is_wrong = self.bench.suggestion().is_some_and(|suggestion| !suggestion.answer.is_right);
         let should_keep = has_passed && !is_wrong && !self.is_unproven();
 
         if should_keep && self.previous_answer.is_none() && self.bench.chapter().open_rule().is_some() {
             self.previous_answer = Some(self.keep_rule(self.bench.answer_to_keep()));
         } else if !has_passed
-            && self.bench.culprit().is_none()
+            && self.bench.blamed_rule().is_none()
             && let Some(PreviousAnswer(answer)) = self.previous_answer.take()
         {
             self.keep_rule(answer);
@@ -166,7 +167,7 @@ impl WorkbenchPanel {
         }
 
         let text = self.describe_rule_status(verdict)?;
-        let open_culprit = self.bench.culprit().map(|index| self.rule_button("Open", index));
+        let open_culprit = self.bench.blamed_rule().map(|index| self.rule_button("Open", index));
         Some(html! { <p class="bench-fate" data-testid="fate">{ text }{ open_culprit }</p> })
     }
 
@@ -174,7 +175,7 @@ impl WorkbenchPanel {
         let chapter = self.bench.chapter();
         let Rule { number, topic, answer, .. } = chapter.open_rule()?;
 
-        if let Some(index) = self.bench.culprit() {
+        if let Some(index) = self.bench.blamed_rule() {
             return Some(format!("The mistake is in {}.", chapter.label(index)));
         }
         if self.bench.is_stale() {

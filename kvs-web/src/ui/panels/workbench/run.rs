@@ -4,7 +4,7 @@
 //! the book's, the debugger shows that run below the banner. Otherwise, a checklist shows what has been tested.
 
 use kvs_interpreter::Difference;
-use kvs_lesson::work::RUNS;
+use kvs_lesson::work::SCENE_SEARCH_RUNS;
 use kvs_lesson::workbench::{TestPhase, TestState, TestVerdict, TracedRun};
 use yew::prelude::*;
 
@@ -46,7 +46,7 @@ impl WorkbenchPanel {
     /// Returns the run that the debugger shows, and the index of its current step.
     pub(super) fn visible_run(&self) -> Option<(&TracedRun, usize)> {
         let test = self.bench.test()?;
-        let replay = test.replay()?;
+        let replay = test.traced_run()?;
 
         // At the end of a chapter, only failures matter, and differences from the book's code are not shown.
         let is_relevant = !self.is_ending() || replay.run.has_failed;
@@ -72,13 +72,13 @@ impl WorkbenchPanel {
                 BannerKind::Idle,
                 "Write your rule, and test it. If a run fails, you will see it here, step by step.".into(),
             ),
-            Some(TestVerdict::Error(_)) if self.bench.culprit().is_some() => {
+            Some(TestVerdict::Error(_)) if self.bench.blamed_rule().is_some() => {
                 (BannerKind::Error, "The code has an error.".into())
             }
             Some(TestVerdict::Error(_)) => (BannerKind::Error, "The code has an error on the marked line.".into()),
             Some(TestVerdict::Fails(replay)) => (BannerKind::Fails, replay.headline.clone()),
             Some(TestVerdict::Differs(replay)) => (BannerKind::Differs, self.difference_headline(replay)),
-            Some(TestVerdict::ActsAlike(steps)) => (
+            Some(TestVerdict::MatchesReference(steps)) => (
                 BannerKind::Alike,
                 format!("**Your code acts like the book's rule** in all {steps} steps that were compared."),
             ),
@@ -112,7 +112,7 @@ impl WorkbenchPanel {
         } else {
             "The book's rule acts differently here.".into()
         };
-        Some(format!("**{}, {server} {own}.** {hint}", capitalized(&step.place)))
+        Some(format!("**{}, {server} {own}.** {hint}", capitalized(&step.when)))
     }
 
     /// Returns the small print below the headline.
@@ -128,7 +128,7 @@ impl WorkbenchPanel {
         // Explain why a suggestion is right or wrong, but only if the test agrees and no other rule is to blame.
         let answer = &self.bench.suggestion()?.answer;
         let test_agrees = answer.is_right != has_failed;
-        (test_agrees && self.bench.culprit().is_none()).then_some(&answer.why)
+        (test_agrees && self.bench.blamed_rule().is_none()).then_some(&answer.why)
     }
 
     /// Renders the phases of a test, and checks off those that have passed.
@@ -152,7 +152,7 @@ impl WorkbenchPanel {
                 { self.search_progress() }
                 if can_search {
                     <button data-testid="search-code" onclick={self.on_click(|| Msg::Search)}>
-                        { format!("Search {RUNS} random runs") }
+                        { format!("Search {SCENE_SEARCH_RUNS} random runs") }
                     </button>
                 }
             </div>
@@ -161,7 +161,7 @@ impl WorkbenchPanel {
 
     pub(super) fn search_progress(&self) -> Option<Html> {
         let TestActivity::Searching { passed_runs, .. } = self.activity else { return None };
-        Some(progress_bar(passed_runs, RUNS))
+        Some(progress_bar(passed_runs, SCENE_SEARCH_RUNS))
     }
 
     /// If the reader has skipped the puzzle, renders an offer to show how the starting code fails.

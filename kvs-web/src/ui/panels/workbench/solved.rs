@@ -52,7 +52,7 @@ impl WorkbenchPanel {
         }
 
         match self.latest_verdict() {
-            Some(TestVerdict::ActsAlike(_)) => true,
+            Some(TestVerdict::MatchesReference(_)) => true,
             Some(TestVerdict::Judged(judgment)) => judgment.counterexample.is_none(),
             // This verdict is not enough by itself, because wrong code also gets it until the search finds a failure.
             Some(TestVerdict::Differs(_)) => match self.bench.suggestion() {

@@ -121,7 +121,7 @@ impl WorkbenchPanel {
 
     pub(super) fn start_search(&mut self) {
         let Some(test) = self.bench.test() else { return };
-        let job = SearchJob::of_scene(&self.scene, &self.bench.exercise().config, Some(test.code.clone()));
+        let job = SearchJob::for_scene(&self.scene, &self.bench.exercise().config, Some(test.code.clone()));
         let shrinker = if let TestActivity::Testing(worker) = mem::replace(&mut self.activity, TestActivity::Idle) {
             Some(worker)
         } else {
@@ -143,7 +143,7 @@ impl WorkbenchPanel {
                     *passed_runs = runs;
                 }
             }
-            JobReport::Nothing(runs, coverage) => self.activity = TestActivity::Searched { runs, coverage },
+            JobReport::NoViolation(runs, coverage) => self.activity = TestActivity::Searched { runs, coverage },
             JobReport::Refused(reason) => self.abort_test(&reason),
             _ => {}
         }
@@ -164,7 +164,7 @@ impl WorkbenchPanel {
             TaskReply::Preview(_) => self.stop_shrinker(),
             // The shrinker has finished, and the search continues.
             TaskReply::Tested(TestVerdict::Differs(_)) if is_searching => self.stop_shrinker(),
-            TaskReply::Tested(TestVerdict::ActsAlike(_)) if self.is_ending() => self.start_search(),
+            TaskReply::Tested(TestVerdict::MatchesReference(_)) if self.is_ending() => self.start_search(),
             // The verdict is final, so it can be shown at once.
             _ => {
                 self.activity = TestActivity::Idle;
@@ -197,7 +197,7 @@ impl WorkbenchPanel {
         let has_failed = match verdict {
             TestVerdict::Fails(_) => true,
             TestVerdict::Judged(judgment) => judgment.counterexample.is_some(),
-            TestVerdict::Error(_) | TestVerdict::Differs(_) | TestVerdict::ActsAlike(_) => false,
+            TestVerdict::Error(_) | TestVerdict::Differs(_) | TestVerdict::MatchesReference(_) => false,
         };
 
         let is_watching = self.awaits_verdict && self.tab == WorkbenchTab::Code && self.drawer.is_none();

@@ -93,10 +93,10 @@ impl CodeTools {
             ToolMsg::Editor(EditorEvent::TooLong) => {
                 self.notice = Some("That text is too long for this editor.".into())
             }
-            ToolMsg::ShowStep(step) => bench.show(step),
+            ToolMsg::ShowStep(step) => bench.show_step(step),
             ToolMsg::MakeMove(lattice_move) => {
                 if let Some(session) = bench.session_mut() {
-                    session.make(lattice_move);
+                    session.make_move(lattice_move);
                 }
             }
             ToolMsg::ResetLattice => {
@@ -142,7 +142,7 @@ impl CodeTools {
             // Drawing a lattice's figure also checks the code, so make the next render request a new figure.
             self.last_draw_task = None;
         }
-        if !bench.is_lattice() || bench.is_whole_file() {
+        if !bench.is_lattice() || bench.is_standalone_file() {
             self.tasks.push(WorkerTask::Check { store: self.store.clone(), text: bench.draft().text() });
         }
     }
@@ -173,7 +173,7 @@ impl CodeTools {
         // A lattice's figure comes with the errors and values that the editor shows, so it is needed even while hidden.
         let needs_picture = if bench.session().is_some() { self.typing_timer.is_none() } else { is_visible };
         if needs_picture
-            && let Some(task) = bench.draw(self.picture_size)
+            && let Some(task) = bench.draw_task(self.picture_size)
             && self.last_draw_task.as_ref() != Some(&task)
         {
             self.last_draw_task = Some(task.clone());
@@ -258,6 +258,6 @@ pub fn values_caption(bench: &Bench) -> Option<String> {
     }
 
     let test = bench.test()?;
-    let step = &test.replay()?.steps[test.step];
-    Some(format!("Showing the values at {} {}.", step.server.as_ref()?, step.place))
+    let step = &test.traced_run()?.steps[test.step];
+    Some(format!("Showing the values at {} {}.", step.server.as_ref()?, step.when))
 }

@@ -75,7 +75,7 @@ impl Workshop {
     pub(super) fn run_file_command(&mut self, command: FileCommand) {
         let mut file = self.open.file.clone();
         match command {
-            FileCommand::Rename(name) => self.save(file.named(&name)),
+            FileCommand::Rename(name) => self.save(file.with_name(&name)),
             FileCommand::SetLab(lab) => {
                 file.lab = kvs_lesson::lab::find(&lab).map(|lab| lab.name.into());
                 // Reopen the file to discard the results of the previous tests.
@@ -83,7 +83,7 @@ impl Workshop {
                 self.save(file);
                 self.tab = self.default_tab();
             }
-            FileCommand::Duplicate => self.add_file(file.named(&format!("copy_of_{}", self.open.file.name()))),
+            FileCommand::Duplicate => self.add_file(file.with_name(&format!("copy_of_{}", self.open.file.name()))),
             FileCommand::Delete => {
                 with_saved_files(|saved| saved.delete(&mut self.open));
                 self.open_file(self.open.clone());
@@ -103,7 +103,7 @@ impl Workshop {
     }
 
     fn add_file(&mut self, file: WorkshopFile) {
-        self.open_file(OpenFile { file: file.clone(), origin: FileOrigin::Outside });
+        self.open_file(OpenFile { file: file.clone(), origin: FileOrigin::Imported });
         self.save(file);
     }
 
@@ -115,7 +115,7 @@ impl Workshop {
         self.tools.notice = with_saved_files(|saved| saved.save(&mut self.open, file, now_ms)).map(String::from);
 
         // If the file has been given a new ID, put that ID into the URL, so that a reload opens the same file.
-        if let FileOrigin::Shelf(id) = self.open.origin
+        if let FileOrigin::Saved(id) = self.open.origin
             && self.open.origin != old_origin
         {
             replace_url(&saved_file_url(id));
@@ -129,13 +129,13 @@ impl Workshop {
     /// Says where the file comes from, and links to a saved file with the same name or lab, if there is one.
     pub(super) fn origin_note(&self) -> Html {
         let text = match self.open.origin {
-            FileOrigin::Shelf(_) => return "Your file. Ctrl+Space shows completions.".into(),
+            FileOrigin::Saved(_) => return "Your file. Ctrl+Space shows completions.".into(),
             FileOrigin::Deleted => {
                 let undo = self.file_button("Undo", "restore-file", FileCommand::Restore);
                 return html! { <>{ "This file was deleted. " }{ undo }</> };
             }
             FileOrigin::Template => "Change anything, and this becomes a file of your own. ",
-            FileOrigin::Outside => "The Workshop saves this file once you change it. ",
+            FileOrigin::Imported => "The Workshop saves this file once you change it. ",
         };
 
         let is_related = |SavedFile { file, .. }: &SavedFile| {
@@ -183,7 +183,7 @@ impl Workshop {
             self.file_button("Download as a crate", "download-crate", FileCommand::DownloadCrate),
             self.file_button("Duplicate", "duplicate-file", FileCommand::Duplicate),
         ];
-        if matches!(self.open.origin, FileOrigin::Shelf(_)) {
+        if matches!(self.open.origin, FileOrigin::Saved(_)) {
             buttons.push(self.file_button("Delete", "delete-file", FileCommand::Delete));
         }
 

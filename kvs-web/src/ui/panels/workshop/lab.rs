@@ -60,7 +60,7 @@ impl Workshop {
         } else {
             "open"
         };
-        html! { <li {class}>{ rich_text(test.demands) }<small>{ coverage }</small></li> }
+        html! { <li {class}>{ rich_text(test.requirement) }<small>{ coverage }</small></li> }
     }
 
     /// If the test with this index has passed, returns a description of its random runs, which is empty for a scripted
@@ -72,7 +72,7 @@ impl Workshop {
     /// Renders what the failed test requires, with a link to the section of the book that explains it.
     pub(super) fn failed_requirement(&self) -> Option<Html> {
         let (_, test) = self.tests.current_test()?.find()?;
-        let text = format!("**Part {} requires:** {} ", self.tests.current_part()?, test.demands);
+        let text = format!("**Part {} requires:** {} ", self.tests.current_part()?, test.requirement);
         let link = book_link(test.section, "Read the section");
         Some(html! { <p class="lab-demand" data-testid="demand">{ rich_text(&text) }{ link }</p> })
     }

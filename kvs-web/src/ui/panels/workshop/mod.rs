@@ -14,7 +14,7 @@ mod verdict;
 use kvs_interpreter::LineValues;
 use kvs_lesson::work::JobReport;
 use kvs_lesson::workbench::live::LiveMode;
-use kvs_lesson::workbench::{Bench, Draft, Submission, TaskReply, cast};
+use kvs_lesson::workbench::{Bench, Draft, Submission, TaskReply, naming_config};
 use kvs_lesson::workshop::{LabProgress, OpenFile};
 use kvs_process::store::Names;
 use yew::prelude::*;
@@ -96,11 +96,11 @@ impl Component for Workshop {
     fn create(ctx: &Context<Self>) -> Self {
         let link = ctx.link().clone();
         let open = with_saved_files(|saved| saved.latest());
-        let config = cast();
+        let config = naming_config();
         let clients = config.client_ids().map(|client| Names::new(&config).name(client).into()).collect();
 
         let mut workshop = Self {
-            bench: Bench::of_file(&open.file.text),
+            bench: Bench::from_file(&open.file.text),
             tools: CodeTools::new(None, link.callback(Msg::Tool)),
             tests: FileTests::default(),
             link,
@@ -192,7 +192,7 @@ impl Workshop {
 
     /// Puts a file into the editor, and discards the cluster and the test results.
     fn open_file(&mut self, open: OpenFile) {
-        self.bench = Bench::of_file(&open.file.text);
+        self.bench = Bench::from_file(&open.file.text);
         self.open = open;
 
         self.valid_code = None;
@@ -211,7 +211,7 @@ impl Workshop {
         match self.open.file.lab() {
             Some(_) => WorkshopTab::Parts,
             None if self.bench.is_lattice() => WorkshopTab::Lattice,
-            None => WorkshopTab::Cluster(LiveMode::Running),
+            None => WorkshopTab::Cluster(LiveMode::Stage),
         }
     }
 
@@ -269,8 +269,8 @@ impl Workshop {
         if self.bench.is_lattice() {
             tabs.push(button(WorkshopTab::Lattice, "to-lattice", "Lattice"));
         }
-        tabs.push(button(WorkshopTab::Cluster(LiveMode::Running), "to-cluster", "Cluster"));
-        tabs.push(button(WorkshopTab::Cluster(LiveMode::Network), "to-network", "Be the network"));
+        tabs.push(button(WorkshopTab::Cluster(LiveMode::Stage), "to-cluster", "Cluster"));
+        tabs.push(button(WorkshopTab::Cluster(LiveMode::Puzzle), "to-network", "Be the network"));
         if self.open.file.lab().is_some() {
             tabs.push(button(WorkshopTab::Parts, "to-parts", "Parts"));
         }
@@ -281,7 +281,7 @@ impl Workshop {
     fn code_pane(&self) -> Html {
         let (caption, values) = match (self.tab, &self.cluster_values) {
             (WorkshopTab::Verdict | WorkshopTab::Lattice, _) => (values_caption(&self.bench), self.bench.values()),
-            (WorkshopTab::Cluster(LiveMode::Network), Some((server, values))) if self.is_cluster_current() => {
+            (WorkshopTab::Cluster(LiveMode::Puzzle), Some((server, values))) if self.is_cluster_current() => {
                 (Some(format!("Showing the values from {server}'s last step.")), values.clone())
             }
             _ => (None, Vec::new()),

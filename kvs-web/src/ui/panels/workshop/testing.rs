@@ -65,7 +65,7 @@ impl FileTests {
 
     /// Returns the lab test that is running or has failed.
     pub(super) fn current_test(&self) -> Option<LabTest> {
-        self.lab_progress.as_ref()?.present()
+        self.lab_progress.as_ref()?.current_test()
     }
 
     /// Returns the number of the lab's part that contains the current test, counting from 1.
@@ -115,18 +115,18 @@ impl Workshop {
         }
 
         match report {
-            JobReport::Workbench(TaskReply::Begun(driver, runs)) => self.start_search(*driver, runs),
+            JobReport::Workbench(TaskReply::SearchStarted(driver, runs)) => self.start_search(*driver, runs),
             JobReport::Workbench(TaskReply::Passed(TestPhase::Scenes, _)) => self.pass_current_test(String::new()),
             JobReport::Workbench(reply) => self.handle_test_reply(reply),
             JobReport::Searching(runs) if let Some(search) = &mut self.tests.search => search.passed_runs = runs,
-            JobReport::Nothing(_, coverage) => self.pass_current_test(coverage),
+            JobReport::NoViolation(_, coverage) => self.pass_current_test(coverage),
             JobReport::Refused(reason) => self.tests.finish(TestConclusion::Aborted { reason }),
             _ => {}
         }
     }
 
     fn start_search(&mut self, driver: Driver, total_runs: u32) {
-        let dispatcher = Dispatcher::of_file(self.bench.submission(), self.tests.current_test(), driver);
+        let dispatcher = Dispatcher::for_file(self.bench.submission(), self.tests.current_test(), driver);
         match WorkerPool::start(dispatcher, self.on_report()) {
             Ok(pool) => {
                 let deadline = self.search_deadline();
@@ -146,7 +146,7 @@ impl Workshop {
         };
 
         progress.pass(coverage);
-        if progress.present().is_some() {
+        if progress.current_test().is_some() {
             self.start_current_test();
         } else {
             self.tests.finish(TestConclusion::Passed { coverage: "Each part lists what it tested.".into() });

@@ -26,7 +26,7 @@ impl Workshop {
     /// Returns the run that has failed, and the index of the step that the debugger shows.
     pub(super) fn failing_run(&self) -> Option<(&TracedRun, usize)> {
         let test = self.bench.test()?;
-        Some((test.replay()?, test.step))
+        Some((test.traced_run()?, test.step))
     }
 
     pub(super) fn verdict_banner(&self) -> Html {
