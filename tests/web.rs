@@ -40,7 +40,7 @@ fn each_store_makes_the_same_run_as_natively() {
 }
 
 fn stage(player: &Player) -> markup::Element {
-    Stage::new(player, &StageOptions::for_play(player), 800.0, 500.0).draw(&Interaction::default())
+    Stage::new(player, &StageOptions::for_free_play(player), 800.0, 500.0).draw(&Interaction::default())
 }
 
 #[wasm_bindgen_test]

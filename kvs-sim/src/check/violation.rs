@@ -71,7 +71,7 @@ impl Violation {
         Self::new(Property::Invariant(name), what)
     }
 
-    /// Like [`Self::of_invariant`], with a description that a user's code has written.
+    /// Like [`Self::invariant`], with a description that a user's code has written.
     pub fn user_written(name: &'static str, what: String) -> Self {
         Self { is_user_written: true, ..Self::invariant(name, what) }
     }

@@ -199,7 +199,7 @@ pub(super) struct Reducer {
 }
 
 impl Reducer {
-    /// Creates a reducer that accepts any violation [like](Violation::is_like) `target`.
+    /// Creates a reducer that accepts any violation [like](Violation::is_same_failure) `target`.
     pub(super) fn new(target: &Violation) -> Self {
         Self { target: target.clone(), spent: 0 }
     }

@@ -1,6 +1,6 @@
 //! Generates histories of a simulated register that are linearizable, or almost.
 
-use kvs_process::random::{Choose, Purpose, Stream};
+use kvs_process::random::{Choose, StreamPurpose, Stream};
 
 /// An operation of a client.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -43,7 +43,7 @@ impl Recipe {
     /// Generates the history. At random times, each client calls an operation, which takes effect and then returns.
     /// With `is_legal` off, concurrent operations may still make the history linearizable, so checkers must find out.
     pub fn history(&self) -> Vec<Event> {
-        let mut choices = Stream::new(self.seed, Purpose::Workload);
+        let mut choices = Stream::new(self.seed, StreamPurpose::Workload);
         let mut clients = vec![Doing::Nothing; self.clients as usize];
         // All values that the register has had. The first is the initial value 0.
         let mut kept = vec![0_u32];

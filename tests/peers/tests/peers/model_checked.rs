@@ -11,7 +11,7 @@ use std::time::Instant;
 use kvs_core::stores::paxos::{Adopts, PaxosConfig, Rule};
 use kvs_core::stores::rabia::{self, AgreeOn, Coin, RabiaOptions, WithoutMajority};
 use kvs_process::options::RuleSet;
-use kvs_process::replication::Counted;
+use kvs_process::replication::VoteCounting;
 
 use crate::models::paxos::{Agreeing, Chosen, Decided, FaultBudget};
 use crate::models::rabia::Slot;
@@ -127,7 +127,7 @@ fn compare_with_reduced(name: &str, model: &Agreeing) {
 #[test]
 fn duplicate_votes_count_once() {
     let left = FaultBudget { elections: [0, 0], duplicates: 1, crashes: 0 };
-    let unsafe_rules = PaxosConfig { counted: Counted::Messages, ..PaxosConfig::default() };
+    let unsafe_rules = PaxosConfig { counted: VoteCounting::Messages, ..PaxosConfig::default() };
     holds("a duplicate", &Agreeing::while_l1_leads(PaxosConfig::default(), left), 30);
     let taken_over = Agreeing::while_l1_leads(PaxosConfig::default(), FaultBudget { elections: [0, 1], ..left });
     holds("a duplicate, and L2 takes over", &taken_over.without_votes(), 9_000);

@@ -8,7 +8,7 @@ use kvs_process::disk::{Disk, Honesty};
 use kvs_process::message::{Message, Timer};
 use kvs_process::model::{Request, Response};
 use kvs_process::process::{ClockReadings, Effect, Event, Host, NodeId};
-use kvs_process::random::{Purpose, Stream};
+use kvs_process::random::{StreamPurpose, Stream};
 use kvs_process::store::Node;
 
 use super::{SERVERS, SNAPSHOT_EVERY, Store};
@@ -43,7 +43,7 @@ impl Cluster {
                 .collect(),
             envelopes: VecDeque::new(),
             effects: Vec::new(),
-            choices: Stream::new(1, Purpose::Workload),
+            choices: Stream::new(1, StreamPurpose::Workload),
         };
         for node in config.server_ids() {
             cluster.step(node, Event::Boot);

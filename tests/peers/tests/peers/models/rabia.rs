@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use kvs_core::stores::rabia::agreement::{Awaited, Parameters, Said, SlotAgreement, Turn};
+use kvs_core::stores::rabia::agreement::{Awaited, Parameters, SlotMessage, SlotAgreement, AgreementStep};
 use kvs_core::stores::rabia::{Coin, RabiaOptions, Rule, WithoutMajority};
 use kvs_process::model::{ClientId, KVSOperation, Key, Request, RequestId, Value};
 use kvs_process::process::NodeId;
@@ -29,7 +29,7 @@ pub(crate) fn command(client: u32) -> LogCommand {
 struct Replica {
     agreement: SlotAgreement,
     /// The messages that the replica has sent since its last restart, or has on disk.
-    said: Vec<Said>,
+    said: Vec<SlotMessage>,
     decided: Option<bool>,
 }
 
@@ -38,7 +38,7 @@ struct Replica {
 struct Envelope {
     from: u32,
     to: u32,
-    said: Said,
+    said: SlotMessage,
     /// The request that comes with a state of 1.
     request: Option<LogCommand>,
 }
@@ -81,11 +81,11 @@ fn order(stage: Awaited) -> u32 {
     }
 }
 
-fn order_of(said: &Said) -> u32 {
+fn order_of(said: &SlotMessage) -> u32 {
     match said {
-        Said::Proposal(_) => 0,
-        Said::State { phase, .. } => 2 * phase - 1,
-        Said::Vote { phase, .. } => 2 * phase,
+        SlotMessage::Proposal(_) => 0,
+        SlotMessage::State { phase, .. } => 2 * phase - 1,
+        SlotMessage::Vote { phase, .. } => 2 * phase,
     }
 }
 
@@ -117,7 +117,7 @@ impl Slot {
             fingerprint: 0,
         };
         for (replica, client) in (0..).zip(proposed) {
-            slot.say(replica, &Said::Proposal(command(client)));
+            slot.say(replica, &SlotMessage::Proposal(command(client)));
         }
         slot.seal()
     }
@@ -148,11 +148,11 @@ impl Slot {
         self
     }
 
-    fn say(&mut self, replica: u32, said: &Said) {
-        if let Said::Proposal(command) = said {
+    fn say(&mut self, replica: u32, said: &SlotMessage) {
+        if let SlotMessage::Proposal(command) = said {
             self.proposed.insert((replica, fingerprint_of(command)));
         }
-        if let Said::Vote { phase, vote: Some(vote) } = said {
+        if let SlotMessage::Vote { phase, vote: Some(vote) } = said {
             let votes = self.votes.entry(*phase).or_default();
             if !votes.contains(vote) {
                 votes.push(*vote);
@@ -171,10 +171,10 @@ impl Slot {
         }
     }
 
-    fn envelope(&self, from: u32, to: u32, said: &Said) -> Envelope {
+    fn envelope(&self, from: u32, to: u32, said: &SlotMessage) -> Envelope {
         let rules = Parameters { options: &self.options, replicas: REPLICAS, slot: self.number };
         let request = match said {
-            Said::State { value: true, .. } => self.replicas[from as usize].agreement.most_proposed(rules).cloned(),
+            SlotMessage::State { value: true, .. } => self.replicas[from as usize].agreement.most_proposed(rules).cloned(),
             _ => None,
         };
         Envelope { from, to, said: said.clone(), request }
@@ -187,8 +187,8 @@ impl Slot {
         loop {
             let agreement = &mut self.replicas[replica as usize].agreement;
             match agreement.turn(rules, &mut || toss) {
-                Some(Turn::Say { said, .. }) => self.say(replica, &said),
-                Some(Turn::Decide(value)) => {
+                Some(AgreementStep::Broadcast { said, .. }) => self.say(replica, &said),
+                Some(AgreementStep::Decide(value)) => {
                     self.replicas[replica as usize].decided = Some(value);
                     self.decides(replica, value, rules);
                 }
@@ -230,12 +230,12 @@ impl Slot {
         self.envelopes.retain(|envelope| envelope.to != replica);
         if options.rules.is_on(Rule::PersistVotes) {
             let held = before.agreement.most_proposed(rules).cloned();
-            let agreement = SlotAgreement::restored(NodeId(replica), &before.said, held, rules);
+            let agreement = SlotAgreement::restore(NodeId(replica), &before.said, held, rules);
             self.replicas[replica as usize] = Replica { agreement, ..before };
         } else {
             let agreement = SlotAgreement::default();
             self.replicas[replica as usize] = Replica { agreement, said: Vec::new(), decided: None };
-            self.say(replica, &Said::Proposal(command(proposes)));
+            self.say(replica, &SlotMessage::Proposal(command(proposes)));
         }
         let least = order(self.replicas[replica as usize].agreement.stage());
         for other in (0..REPLICAS).filter(|other| *other != replica) {
