@@ -51,9 +51,9 @@ struct SetCart(BTreeSet<String>);
 impl Merge for SetCart {
     /// Keeps the items of both carts. Returns true if one of them is new here.
     fn merge(&mut self, other: &Self) -> bool {
-        let is_news = !other.0.is_subset(&self.0);
+        let has_changed = !other.0.is_subset(&self.0);
         self.0.extend(other.0.iter().cloned());
-        is_news
+        has_changed
     }
 }
 // ANCHOR_END: set

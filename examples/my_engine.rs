@@ -75,15 +75,21 @@ impl Redb {
 impl Storage for Redb {
     fn get(&self, files: &dyn Files, key: &Key) -> Result<Option<Versioned>, StorageError> {
         let only = std::ops::Bound::Included(key.clone());
-        Ok(self.scan(files, &KeyRange { from: only.clone(), to: only })?.pop().map(|(_, entry)| entry))
+        let mut found = self.scan(files, &KeyRange { from: only.clone(), to: only })?;
+        Ok(found.pop().map(|(_, entry)| entry))
     }
 
     fn scan(&self, _files: &dyn Files, range: &KeyRange) -> Result<Vec<(Key, Versioned)>, StorageError> {
-        Ok(if range.is_empty() { Vec::new() } else { self.read(range).map_err(fault)? })
+        if range.is_empty() {
+            return Ok(Vec::new());
+        }
+        Ok(self.read(range).map_err(fault)?)
     }
 
     fn batch(&mut self, files: &mut dyn Files, batch: &Batch) -> Result<Vec<Version>, StorageError> {
-        let Plan { effect, versions } = Plan::new(batch, self.generation, true, |key| self.get(files, key))?;
+        let counts_deletions = true;
+        let Plan { effect, versions } =
+            Plan::new(batch, self.generation, counts_deletions, |key| self.get(files, key))?;
         self.write(effect).map_err(fault)?;
         Ok(versions)
     }

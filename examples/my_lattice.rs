@@ -44,9 +44,15 @@ impl<const HAS_BUG: bool> Crdt for Cart<HAS_BUG> {
 
     fn update(&mut self, edit: &Edit, replica: Replica) {
         match edit {
-            Edit::Add(item) => _ = self.added.insert((replica.id, self.added.len()), item.clone()),
-            // Removes only the additions that this replica has seen.
-            Edit::Remove(item) => self.removed.extend(self.added.iter().filter(|it| it.1 == item).map(|it| it.0)),
+            Edit::Add(item) => {
+                let tag = (replica.id, self.added.len());
+                self.added.insert(tag, item.clone());
+            }
+            Edit::Remove(item) => {
+                // Remove only the additions that this replica has seen, so that a concurrent addition wins.
+                let seen = self.added.iter().filter(|(_, added)| *added == item);
+                self.removed.extend(seen.map(|(tag, _)| tag));
+            }
         }
     }
 

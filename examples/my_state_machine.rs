@@ -44,7 +44,8 @@ impl<const READS_CLOCK: bool> StateMachine for Bank<READS_CLOCK> {
     }
 
     fn random_command(random: &mut Random<'_>) -> Command {
-        let [from, to] = [(); 2].map(|()| random.pick(&[0, 1, 2]));
+        let from = random.pick(&[0, 1, 2]);
+        let to = random.pick(&[0, 1, 2]);
         let amount = random.pick(&[10, 60]);
         random.pick(&[Command::Balance(from), Command::Transfer { from, to, amount }])
     }

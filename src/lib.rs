@@ -68,12 +68,12 @@
 //!
 //! | you write | implement | compose | check |
 //! |---|---|---|---|
-//! | a value that merges | [`Merge`], [`Crdt`] | `KVSServer::<Mine, _, _>::new(Gossip::default(), Sticky)` | `Convergence` |
+//! | a CRDT | [`Merge`], [`Crdt`] | `KVSServer::<Mine, _, _>::new(Gossip::default(), Sticky)` | `Convergence` |
 //! | a state machine | [`StateMachine`] | `KVSServer::<Mine, _, _>::new(Raft, Leader)` | `Linearizability` |
 //! | a whole protocol | [`Process`] | `Servers::<Mine>::new(3)` | most |
 //! | an async server | `AsyncProcess` (feature `tokio`) | `Servers::<Tokio<Mine>>::minimal(3)` | most |
 //! | a router | [`Router`](routing::Router) | `KVSServer::<Siblings, _, _>::new(Gossip::default(), Mine)` | any |
-//! | a storage engine | [`engine`] | `KVSServer::<Versioned, _, _>::new(OnDisk::<Mine>::new(), Sticky)` | `Durability` |
+//! | storage | [`engine`] | `KVSServer::<Versioned, _, _>::new(OnDisk::<Mine>::new(), Sticky)` | `Durability` |
 //!
 //! Your types must be [`Data`], which only takes a few derives. A panic in your code fails the run like a broken
 //! guarantee, so `assert!` is a way to state what must hold.

@@ -158,7 +158,13 @@ struct RequestId { pub client: ClientId, pub sequence: u32 }
 struct Request { pub id: RequestId, pub op: KVSOperation, pub called: Time, pub context: VectorClock }
 
 #[derive(Clone, PartialEq, Eq, Display)]
-enum KVSOperation { Put(Key, Value), Get(Key), Delete(Key), Cas(Key, Value, Value) = 12, Transaction(TransactionOp) = 15 }
+enum KVSOperation {
+    Put(Key, Value),
+    Get(Key),
+    Delete(Key),
+    Cas(Key, Value, Value) = 12,
+    Transaction(TransactionOp) = 15,
+}
 
 #[derive(Clone, PartialEq, Eq)] enum TransactionOp { Begin, Commit, Abort }
 

@@ -315,9 +315,8 @@ impl HistoryBuilder {
         let mut sim = Sim::new(&config, 1, &mut ());
         while sim.world().now() < Time::from_us(self.now) && sim.step(&mut ()) {}
         let run = CheckedRun::new(&config, sim.world(), &self.history, self.events, &[]);
-        let judgements = Judge::new(&config).judge(&run, Budget::PATIENT);
-        let of =
-            |guarantee| judgements.iter().find(|judgement| judgement.guarantee == guarantee).expect("it is judged");
+        let judgments = Judge::new(&config).judge(&run, Budget::PATIENT);
+        let of = |guarantee| judgments.iter().find(|judgment| judgment.guarantee == guarantee).expect("it is judged");
         let linearizable = of(Guarantee::Linearizability).verdict.clone();
         if linearizable == Verdict::Holds {
             for implied in Guarantee::Linearizability.implied() {

@@ -138,8 +138,8 @@ fn durability_ends_when_the_last_server_with_the_state_crashes() {
         let (recording, world) = (&outcome.recording, world_of(&outcome));
         let (history, inputs) = (&outcome.history, recording.inputs());
         let run = CheckedRun::new(&recording.config, &world, history, history.events().len(), inputs);
-        let judgements = Judge::new(&recording.config).judge(&run, Budget::PATIENT);
-        judgements.into_iter().find(|judgement| judgement.guarantee == Guarantee::Durability).expect("it is judged")
+        let judgments = Judge::new(&recording.config).judge(&run, Budget::PATIENT);
+        judgments.into_iter().find(|judgment| judgment.guarantee == Guarantee::Durability).expect("it is judged")
     };
     for form in ["primary-backup", "chain"] {
         let alone = format!(

@@ -178,7 +178,7 @@ fn without_faults_all_requests_succeed_and_no_read_is_stale() {
         let refused = if name == "versioned" { figures.failed } else { 0 };
         assert_eq!((figures.answered + refused, figures.unknown, figures.open()), (figures.requested, 0, 0), "{name}");
         assert_eq!((figures.stale, figures.staleness), (0, Span::ZERO), "{name}");
-        let verdict = |guarantee| figures.judgments.iter().find(|judgement| judgement.guarantee == guarantee);
+        let verdict = |guarantee| figures.judgments.iter().find(|judgment| judgment.guarantee == guarantee);
         let linearizable = verdict(Guarantee::Linearizability).expect("it is judged");
         assert_eq!(linearizable.verdict, Verdict::Holds, "{name}");
         let available = figures.series(Measure::Availability).iter().flatten();

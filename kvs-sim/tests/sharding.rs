@@ -325,7 +325,7 @@ fn reused_judge_ignores_an_undone_view() {
     let puts: String = (1..=9).map(|key| format!("C1: put k{key}=1 expect ok\n")).collect();
     let leaves = run("zoo sharded\nleave S1\nsettle");
     let joins = run(&format!("zoo sharded\njoin S4\nsettle\n{puts}C1: getall -> S2\nsettle"));
-    let judgements = |judge: &mut Judge, outcome: &ScheduleOutcome| {
+    let judgments = |judge: &mut Judge, outcome: &ScheduleOutcome| {
         let recording = &outcome.recording;
         let mut replay = Replay::new(recording, &mut ());
         replay.advance_to(outcome.end, recording, &mut ());
@@ -335,6 +335,6 @@ fn reused_judge_ignores_an_undone_view() {
     };
     let fresh = || Judge::new(&joins.recording.config);
     let mut follows = fresh();
-    judgements(&mut follows, &leaves);
-    assert_eq!(judgements(&mut follows, &joins), judgements(&mut fresh(), &joins));
+    judgments(&mut follows, &leaves);
+    assert_eq!(judgments(&mut follows, &joins), judgments(&mut fresh(), &joins));
 }

@@ -90,8 +90,8 @@ fn shown_run_has_the_reported_verdict() {
     let recording = &trial.recording;
     let world = replay.sim().world();
     let run = CheckedRun::new(&recording.config, world, &history, history.events().len(), recording.inputs());
-    let judgements = Judge::new(&recording.config).judge(&run, Budget::LIVE);
-    let linearizable = judgements.iter().find(|judgement| judgement.guarantee == Guarantee::Linearizability);
+    let judgments = Judge::new(&recording.config).judge(&run, Budget::LIVE);
+    let linearizable = judgments.iter().find(|judgment| judgment.guarantee == Guarantee::Linearizability);
     assert_eq!(linearizable.expect("it is judged").verdict.is_broken(), trial.level < ConsistencyLevel::Linearizable);
     assert_eq!(trial, of("replicated", FaultScenario::Cut), "equal seeds give equal trials");
 }

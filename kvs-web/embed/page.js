@@ -35,7 +35,8 @@ try {
 } catch (error) {
   const isBlocked = typeof WebAssembly === "undefined" || error instanceof WebAssembly.CompileError;
   loading.textContent = isBlocked
-    ? "The cluster can't run, because WebAssembly is blocked here. Allow it for this page, or open the page in another browser."
+    ? "The cluster can't run, because WebAssembly is blocked here. " +
+      "Allow it for this page, or open the page in another browser."
     : "The cluster couldn't be loaded. Check your connection, and reload the page.";
   throw error;
 }

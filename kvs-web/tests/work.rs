@@ -94,8 +94,8 @@ fn the_replay_of_a_found_run_pauses_where_it_breaks_the_guarantee() {
             let _changes = player.advance(16.0);
         }
         let run = player.checked_run().expect("it is short");
-        let judgements = kvs_sim::check::Judge::new(player.config()).judge(&run, Budget::LIVE);
-        assert!(judgements.iter().any(Judgment::is_breach), "{seed}: {found:?}");
+        let judgments = kvs_sim::check::Judge::new(player.config()).judge(&run, Budget::LIVE);
+        assert!(judgments.iter().any(Judgment::is_breach), "{seed}: {found:?}");
     }
     assert!(replayed >= 3);
 }

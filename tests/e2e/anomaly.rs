@@ -41,7 +41,7 @@ fn smoke_an_allowed_stale_read_is_explained_on_request_and_can_be_replayed() {
     let ended = "A client that switches servers voided some of its guarantees.";
     assert_eq!(page.text("[data-testid=breaches]"), ended);
 
-    let is_complete = "return document.querySelector('[data-testid=compare-twin]') !== null";
+    let is_complete = "return document.querySelector('[data-testid=compare-fix]') !== null";
     page.until("the fix is known", is_complete);
     page.until("the missing message is drawn", "return document.querySelectorAll('.spotlit .leg').length === 3");
     assert!(page.text("[data-testid=prevention]").contains("prevent"));

@@ -14,8 +14,9 @@ fn chapter(page: &Page) {
 }
 
 pub(crate) fn alive(page: &Page, id: &str) {
-    let script =
-        format!("return document.getElementById('{id}').shadowRoot?.querySelector('[data-node], .sheet svg') != null");
+    let script = format!(
+        "return document.getElementById('{id}').shadowRoot?.querySelector('[data-node], .figure-box svg') != null"
+    );
     page.until(&format!("`{id}` is alive"), &script);
 }
 

@@ -1,4 +1,4 @@
-//! The front page has the dare, and links to every chapter and every store.
+//! The front page has a puzzle, and links to every chapter and every store.
 
 use serde_json::json;
 

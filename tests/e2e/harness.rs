@@ -260,7 +260,7 @@ impl Page {
         // Changing only the fragment wouldn't reload the page.
         self.go("about:blank");
         self.go(&format!("{}#{fragment}", site()));
-        self.until("the cluster is shown", "return document.querySelector('[data-node], .sheet svg') !== null");
+        self.until("the cluster is shown", "return document.querySelector('[data-node], .figure-box svg') !== null");
     }
 
     /// Opens the drawers that show a run's requests, state and events, and its figure, if the page has them.

@@ -43,10 +43,10 @@ fn the_focus_stays_in_the_panel_whose_button_vanishes_or_is_disabled() {
     enter(&page, "[data-testid=get-Tokyo]");
     page.resume_time();
     enter(&page, "[data-testid=why]");
-    enter(&page, "[data-testid=compare-twin]");
+    enter(&page, "[data-testid=compare-fix]");
     has_focus(&page, "dialog h2");
     page.press(key::ESCAPE);
-    has_focus(&page, "[data-testid=compare-twin]");
+    has_focus(&page, "[data-testid=compare-fix]");
     enter(&page, "[data-testid=rewind]");
     has_focus(&page, "[data-testid=play]");
 

@@ -14,7 +14,7 @@ window.reader = (() => {
   /** The outer box of a scene. */
   const FRAME = ".scene > :is(.scene-box, .scene-trial, .workbench)";
   /** The parts of a frame that may scroll. */
-  const SCROLLING = ".sheet, .scene-listing, .source, kvs-editor, .bench-replicas, .bench-checks, .bench-drawer";
+  const SCROLLING = ".figure-box, .scene-listing, .source, kvs-editor, .bench-replicas, .bench-checks, .bench-drawer";
 
   // ---- the clock
 
@@ -389,7 +389,7 @@ window.reader = (() => {
       for (const { scrollHeight, clientHeight, textContent } of this.all(".scene-path, .scene-path p"))
         if (scrollHeight > clientHeight + 1) flaws.push(`“${textContent}” is cut off`);
       for (const { textContent } of this.all("kvs-listing .lacking")) flaws.push(textContent);
-      for (const picture of this.all(".canvas > svg, .sheet > svg, .board > svg, [data-testid=lattice] > svg")) {
+      for (const picture of this.all(".canvas > svg, .figure-box > svg, .board > svg, [data-testid=lattice] > svg")) {
         const whole = picture.getBoundingClientRect();
         const texts = [...picture.querySelectorAll("text")].filter((text) => text.textContent.trim()).map(inkOf);
         for (const [index, text] of texts.entries()) {

@@ -55,7 +55,7 @@ fn the_space_time_diagram_goes_to_a_moment() {
 
     // A drag to the left goes back in time.
     seek(&page, 1_000_000);
-    let drag = "const diagram = document.querySelector('.own .sheet');
+    let drag = "const diagram = document.querySelector('.own .figure-box');
         const { left, width } = diagram.getBoundingClientRect();
         for (const [type, part] of [['pointerdown', 0.9], ['pointermove', 0.4]])
             diagram.dispatchEvent(new PointerEvent(type, { bubbles: true, clientX: left + part * width }))";

@@ -56,7 +56,7 @@ fn a_client_in_the_picture_sends_a_request_and_the_run_plays() {
             return isInSight";
         assert_eq!(page.script(put), true, "the button and the picture are in sight together");
         page.says(".verdict", "Bob: put x=red → ok");
-        let values = "return ['[data-node=Tokyo]', '.own .sheet']
+        let values = "return ['[data-node=Tokyo]', '.own .figure-box']
             .every((part) => document.querySelector(part).textContent.includes('red'))";
         page.until("both pictures show the value", values);
     }

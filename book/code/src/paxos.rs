@@ -275,7 +275,8 @@ impl SmallPaxos {
             reports.extend(report);
         }
         if voters.len() >= majority(cx) {
-            let (ballot, entry) = (*ballot, value_to_propose(reports, self.waiting[0].clone(), cx));
+            let ballot = *ballot;
+            let entry = value_to_propose(reports, self.waiting[0].clone(), cx);
             self.start_phase(ballot, Phase::Proposing { entry }, cx);
         }
     }

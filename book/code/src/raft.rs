@@ -289,7 +289,8 @@ impl SmallRaft {
     // ANCHOR: merge
     /// Puts the leader's entries after the first `start` of this log. Returns where they end.
     fn merge(&mut self, start: usize, entries: &[Entry], cx: &mut Cx<'_>) -> usize {
-        let (log, end) = (&mut self.saved.log, start + entries.len());
+        let log = &mut self.saved.log;
+        let end = start + entries.len();
 
         let agreed = start + zip(&log[start..], entries).take_while(|(mine, theirs)| mine.term == theirs.term).count();
         let is_conflict = agreed < end && agreed < log.len();

@@ -150,10 +150,10 @@ fn check_verdict(reader: &SimulatedReader, what: &str, should_pass: bool) -> Che
     match (trial.search_state(), trial.failure()) {
         (Some(SearchState::NoViolation { .. }), None) if should_pass => Ok(()),
         (outcome, Some((failure, _))) if should_pass => Err(format!("{what} fails, {outcome:?}: {}", failure.headline)),
-        (outcome, Some((failure, sheet))) => {
+        (outcome, Some((failure, diagram))) => {
             println!("{what}: {outcome:?} breaks {}: {}", failure.name, failure.headline);
-            sheet.captions().iter().for_each(|caption| println!("    {caption}"));
-            if sheet.attempt().is_some_and(|attempt| !attempt.is_won()) {
+            diagram.captions().iter().for_each(|caption| println!("    {caption}"));
+            if diagram.attempt().is_some_and(|attempt| !attempt.is_won()) {
                 return Err(format!("the moves of the failure of {what} break nothing"));
             }
             Ok(())

@@ -25,7 +25,7 @@ const GRIP_RADIUS: f64 = 22.0;
 
 /// Returns the fraction of the axis that lies to the left of `x`, in a figure of this width.
 pub fn fraction_at(x: f64, width: f64) -> f64 {
-    (x - NAMES_WIDTH) / axis_length(width)
+    (x - NAMES_WIDTH) / axis_length(width.max(WIDTH_MIN))
 }
 
 /// Draws a game as a static picture.

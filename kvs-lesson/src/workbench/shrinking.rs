@@ -108,8 +108,8 @@ impl Tester {
 
         // Rename again, because the requests that prevented it in the rough run may be gone now.
         let reduced = rename_data(reduced, requests);
-        // `with_scene_requests` extends a run until a client sees the failure. But a run that only differs from the book's answer
-        // must end at that difference.
+        // `with_scene_requests` extends a run until a client sees the failure. But a run that only differs from the
+        // book's answer must end at that difference.
         let (play, counterexample) =
             if is_from_interpreter(original) { reduced } else { with_scene_requests(reduced, requests) };
         let run = FailingRun::from_moves(play, counterexample);

@@ -146,7 +146,18 @@ pub struct Inventory {
     /// The version of each key that reads return.
     pub visible: Dependencies,
     /// Newer versions that the server hides from reads until their dependencies arrive.
-    pub held: Vec<(Key, CausalVersion, Arc<Dependencies>)>,
+    pub held: Vec<HeldVersion>,
+}
+
+/// A version that a server has stored, but doesn't return to clients yet.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct HeldVersion {
+    /// The key that was written.
+    pub key: Key,
+    /// The version that the write created.
+    pub version: CausalVersion,
+    /// The versions that the server's site must have before this one becomes visible.
+    pub dependencies: Arc<Dependencies>,
 }
 
 /// The stored state of one key, packed to be sent to another server.

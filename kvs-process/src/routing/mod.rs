@@ -220,8 +220,8 @@ impl ClientRouter {
         self.retries == RetryPolicy::SameServer && self.options != RoutingOptions::Leader
     }
 
-    /// Returns the server for a retry after `unresponsive` has not replied: the next server if [`RetryPolicy`] allows it,
-    /// and otherwise the same server.
+    /// Returns the server for a retry after `unresponsive` has not replied: the next server if [`RetryPolicy`] allows
+    /// it, and otherwise the same server.
     ///
     /// `is_named` says that the user chose the server explicitly. Only [`RetryPolicy::Anywhere`] overrides that choice.
     pub fn retry_target(&self, unresponsive: NodeId, is_named: bool, is_write: bool) -> NodeId {

@@ -1,11 +1,12 @@
 //! Compares stores under the same faults: which guarantees held, and which clients were served. All results come from
 //! runs that can be replayed.
 //!
-//! [`run_scenario`] combines the faults of a scenario with random traffic. When the faults end, clients stop writing, and keep
-//! reading for two more seconds. Then the store gets time to settle, and the history is checked.
+//! [`run_scenario`] combines the faults of a scenario with random traffic. When the faults end, clients stop writing,
+//! and keep reading for two more seconds. Then the store gets time to settle, and the history is checked.
 //!
 //! Such a run can't be used to compare costs, because random traffic differs between stores. With transactions, for
-//! example, most operations need no message. So [`measure_cost`] makes a separate run, with the same requests for every store.
+//! example, most operations need no message. So [`measure_cost`] makes a separate run, with the same requests for every
+//! store.
 
 use alloc::vec::Vec;
 

@@ -345,8 +345,8 @@ fn jepsen_export_contains_every_call_and_return() {
 /// Returns the linearizability verdicts of the run itself and of its export.
 fn verdicts(config: &ClusterConfig, world: &World, history: &History, inputs: &[(Moment, Input)]) -> [&'static str; 2] {
     let run = check::CheckedRun::new(config, world, history, history.events().len(), inputs);
-    let judgements = check::Judge::new(config).judge(&run, Budget::LIVE);
-    let found = judgements.into_iter().find(|judgement| judgement.guarantee == Guarantee::Linearizability);
+    let judgments = check::Judge::new(config).judge(&run, Budget::LIVE);
+    let found = judgments.into_iter().find(|judgment| judgment.guarantee == Guarantee::Linearizability);
     let own = found.expect("every store is checked for it").verdict;
 
     let text = written(|out| export::jepsen(out, config, history));

@@ -70,7 +70,8 @@ impl Source {
 
     fn add_function(&mut self, attributes: &[Attribute], signature: &Signature, body: &Block) {
         let start = attributes.first().map_or(signature.fn_token.span, |attribute| attribute.pound_token.span);
-        let (first, last) = (start.start().line, body.brace_token.span.close().end().line);
+        let first = start.start().line;
+        let last = body.brace_token.span.close().end().line;
         let text = self.text.lines().take(last).skip(first - 1).collect::<Vec<_>>().join("\n");
         let mut function = Function { name: signature.ident.to_string(), first, text, ..Function::default() };
         function.visit_signature(signature);

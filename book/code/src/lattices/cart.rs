@@ -68,7 +68,8 @@ impl Cart {
 
     /// Checks that it has some of each item that was added, and no more than was added.
     pub fn has_each_item(&self, added: &[Cart], _: &[Cart]) -> Result<(), String> {
-        let all = Self { milk: added.iter().map(|it| it.milk).sum(), eggs: added.iter().map(|it| it.eggs).sum() };
+        let all =
+            Self { milk: added.iter().map(|cart| cart.milk).sum(), eggs: added.iter().map(|cart| cart.eggs).sum() };
         let fits = |has: u32, added: u32| added.min(1) <= has && has <= added;
         if fits(self.milk, all.milk) && fits(self.eggs, all.eggs) {
             return Ok(());

@@ -76,7 +76,8 @@ impl Stored {
 
     /// Checks that a get returns exactly the puts that no other has replaced.
     pub fn has_all_latest(&self, _: &[String], latest: &[String]) -> Result<(), String> {
-        let (found, expected) = (self.label(), listed(latest.to_vec(), " and "));
+        let found = self.label();
+        let expected = listed(latest.to_vec(), " and ");
         if found == expected { Ok(()) } else { Err(format!("reads {found}, but should read {expected}")) }
     }
 }

@@ -53,7 +53,8 @@ impl Process for Noraft {
         }
         let mut config = noraft::ClusterConfig::new();
         config.voters.extend(cx.servers().iter().map(|server| id(*server)));
-        let (log, boots) = (noraft::Log::new(config, entries), u64::from(cx.incarnation()));
+        let log = noraft::Log::new(config, entries);
+        let boots = u64::from(cx.incarnation());
         let node = noraft::Node::restart(id(cx.me()), boots.into(), saved.term.into(), saved.vote.map(Into::into), log);
         let mut server = Self { node, saved, applied: 0, data: KeyValue::default() };
         server.act(cx);

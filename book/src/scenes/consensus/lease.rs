@@ -101,7 +101,7 @@ impl Process for Server {
 
     fn on_message(&mut self, _from: NodeId, message: Message, cx: &mut Cx<'_>) {
         match message {
-            // New leases must not keep a write waiting for ever.
+            // New leases must not keep a write waiting forever.
             Message::Ask { incarnation, asked } if self.waiting.is_empty() => {
                 self.promise(cx);
                 let grant = Message::Grant { incarnation, asked, granted: cx.wall_clock(), data: self.data.clone() };

@@ -19,8 +19,8 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use kvs_process::data::SortedMap;
-use kvs_process::message::sharding::{Inventory, Message, RESEND_INTERVAL, Timer};
-use kvs_process::model::{CausalVersion, Dependencies, Key, Merge, Seen, StoredCrdt};
+use kvs_process::message::sharding::{HeldVersion, Inventory, Message, RESEND_INTERVAL, Timer};
+use kvs_process::model::{Dependencies, Key, Merge, Seen, StoredCrdt};
 use kvs_process::process::{Context, Mark, NodeId, StoreContext};
 use kvs_process::status::StorageRef;
 use kvs_process::store::component::server::ServerRule;
@@ -86,7 +86,11 @@ impl Visibility {
         }
         for (key, stored) in &self.held {
             if let Some(value) = stored.get::<Causal>() {
-                inventory.held.push((key.clone(), value.version, value.dependencies.clone()));
+                inventory.held.push(HeldVersion {
+                    key: key.clone(),
+                    version: value.version,
+                    dependencies: value.dependencies.clone(),
+                });
             }
         }
         inventory
@@ -118,8 +122,7 @@ impl Visibility {
 
         let complete = complete_versions(site);
         for (key, stored) in &self.held {
-            let is_complete =
-                complete.iter().any(|(other, version, _)| other == key && Some(*version) == stored.version());
+            let is_complete = complete.iter().any(|held| held.key == *key && Some(held.version) == stored.version());
             let must_wait = cx.rule(ServerRule::CheckDependencies, !is_complete);
             if !must_wait {
                 self.visible.merge(key, stored);
@@ -135,14 +138,14 @@ impl Visibility {
 ///
 /// It starts from all held versions and removes the incomplete ones until nothing changes, so versions that depend on
 /// each other stay in the result.
-fn complete_versions(Inventory { visible, mut held }: Inventory) -> Vec<(Key, CausalVersion, Arc<Dependencies>)> {
+fn complete_versions(Inventory { visible, mut held }: Inventory) -> Vec<HeldVersion> {
     loop {
         let mut available = visible.clone();
-        for (key, version, _) in &held {
+        for HeldVersion { key, version, .. } in &held {
             available.merge(&Dependencies::on(key, *version));
         }
         let count = held.len();
-        held.retain(|(_, _, needed)| needed.0.iter().all(|(key, version)| available.0.get(key) >= Some(version)));
+        held.retain(|held| held.dependencies.0.iter().all(|(key, version)| available.0.get(key) >= Some(version)));
         if held.len() == count {
             return held;
         }

@@ -342,9 +342,9 @@ fn check_order(before: ObservedReplica, now: &PrimaryBackup) -> InvariantResult 
         format!("its state went back from operation {view}.{last_op} to {view}.{opn}")
     })?;
 
-    for ((earlier, ..), (later, ..)) in now.recent.iter().zip(now.recent.iter().skip(1)) {
-        check(earlier + 1 == *later, "operations in order", || {
-            format!("it has applied operation {later} after operation {earlier}")
+    for (earlier, later) in now.recent.iter().zip(now.recent.iter().skip(1)) {
+        check(earlier.opn + 1 == later.opn, "operations in order", || {
+            format!("it has applied operation {} after operation {}", later.opn, earlier.opn)
         })?;
     }
     Ok(())
@@ -388,8 +388,8 @@ fn find_replica<'a>(cluster: &'a dyn ClusterView, servers: &Range<u32>, node: No
 /// server's current view.
 fn completed_in(cluster: &dyn ClusterView, node: NodeId, id: RequestId) -> u32 {
     let Some(replica) = cluster.server(node).and_then(agreement::<PrimaryBackup>) else { return 0 };
-    let applied = replica.recent.iter().rev().find(|(_, _, request)| request.id == id);
-    applied.map_or(replica.view.number, |(_, view, _)| *view)
+    let applied = replica.recent.iter().rev().find(|applied| applied.request.id == id);
+    applied.map_or(replica.view.number, |applied| applied.view)
 }
 
 /// Returns the active primary with the newest view.

@@ -157,10 +157,17 @@ pub struct PrimaryBackup {
     leased_at: Option<Instant>,
     /// At a backup: the last operation it had when it asked for missing ones, so that it asks for them only once.
     asked_after: Option<u64>,
-    /// The most recently applied operations, for display and for the invariants: operation number, view number,
-    /// request.
-    recent: Vec<(u64, u32, Arc<Request>)>,
+    /// The most recently applied operations, for display and for the invariants.
+    recent: Vec<AppliedOperation>,
     journal: Journal<Durable, Record>,
+}
+
+/// An operation with its number, and the number of the view in which this server applied it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+struct AppliedOperation {
+    opn: u64,
+    view: u32,
+    request: Arc<Request>,
 }
 
 impl Protocol for PrimaryBackup {
@@ -325,7 +332,7 @@ impl PrimaryBackup {
         if self.recent.len() >= StatusSnapshot::LOG_MAX {
             self.recent.remove(0);
         }
-        self.recent.push((opn, self.view.number, request.clone()));
+        self.recent.push(AppliedOperation { opn, view: self.view.number, request: request.clone() });
         if self.options.journal {
             self.journal.append(cx.disk(), &Record { opn, request: request.clone() });
             if self.journal.is_checkpoint_due(self.options.limits.records(CHECKPOINT_AFTER_RECORDS), cx.disk()) {

@@ -78,8 +78,8 @@ impl PrimaryBackup {
         let completed = self
             .recent
             .iter()
-            .filter(|(opn, ..)| self.options.form == Form::PrimaryBackup || !self.pending.contains_key(opn))
-            .map(|(opn, view, request)| log_entry(*opn, *view, request, EntryState::Applied));
+            .filter(|applied| self.options.form == Form::PrimaryBackup || !self.pending.contains_key(&applied.opn))
+            .map(|applied| log_entry(applied.opn, applied.view, &applied.request, EntryState::Applied));
 
         let state = match self.options.form {
             Form::PrimaryBackup => EntryState::Proposed,

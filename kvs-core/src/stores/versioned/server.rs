@@ -35,10 +35,18 @@ pub struct VersionedServer {
     #[serde(skip)]
     options: VersionedOptions,
     store: KeyValueServer,
-    /// The newest request received from each sender: session, sequence number, attempt.
-    heard: SortedMap<Sender, (u32, u32, u32)>,
+    /// The newest request received from each sender.
+    heard: SortedMap<Sender, AttemptId>,
     /// The puts whose versions have been checked and whose values are not stored yet, oldest first.
     checked: VecDeque<(NodeId, Arc<Request>)>,
+}
+
+/// Identifies one attempt at a request. The derived order is the order in which a sender makes its attempts.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+struct AttemptId {
+    session: u32,
+    sequence: u32,
+    attempt: u32,
 }
 
 impl Process for VersionedServer {
@@ -97,7 +105,7 @@ impl VersionedServer {
     /// Handles a request from a clerk.
     fn serve(&mut self, from: NodeId, request: &Arc<Request>, attempt: u32, cx: &mut Context<'_, Self>) {
         let sender = request.id.client.sender();
-        let received = (request.id.client.session, request.id.sequence, attempt);
+        let received = AttemptId { session: request.id.client.session, sequence: request.id.sequence, attempt };
         let is_stale = self.heard.get(&sender).is_some_and(|newest| received <= *newest);
         if cx.rule(Rule::DropCopies, is_stale) {
             cx.mark(COPY_DROPPED, u64::from(request.id.sequence));

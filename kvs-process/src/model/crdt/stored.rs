@@ -1,8 +1,8 @@
 //! Type-erased CRDT values.
 //!
-//! Servers and messages hold every [`Crdt`] as a [`StoredCrdt`], so that they don't have to be generic. The value behind it
-//! is an [`AnyCrdt`], which is either a compiled type or code that runs in the interpreter. Updates of user-defined
-//! types are also checked here: a merge must not undo them, and their result must survive serialization.
+//! Servers and messages hold every [`Crdt`] as a [`StoredCrdt`], so that they don't have to be generic. The value
+//! behind it is an [`AnyCrdt`], which is either a compiled type or code that runs in the interpreter. Updates of
+//! user-defined types are also checked here: a merge must not undo them, and their result must survive serialization.
 
 use alloc::string::{String, ToString};
 use alloc::sync::Arc;

@@ -1,8 +1,8 @@
 //! Compares the outcome of a client's operation with what a schedule expects.
 //!
 //! The schedule language distinguishes fewer outcomes than a server has responses. For example, a successful put and a
-//! successful delete are both `ok`. So the actual outcome is first converted to an [`ExpectedOutcome`], which also lets an
-//! error message print both sides in the same syntax.
+//! successful delete are both `ok`. So the actual outcome is first converted to an [`ExpectedOutcome`], which also lets
+//! an error message print both sides in the same syntax.
 
 use alloc::string::ToString;
 use alloc::vec::Vec;

@@ -31,7 +31,7 @@ fn first_page() -> String {
 </nav><kvs-search></kvs-search></header>
 <main>
 <kvs-progress></kvs-progress>
-<div class="page dare">
+<div class="page front-puzzle">
 <h2>{HEADLINE}</h2>
 <section class="scene"><div class="scene-box">
 <header><div class="scene-texts"><div><p>{caption}</p></div></div></header>

@@ -221,7 +221,7 @@ fn buttons(
         <div class="verbs">
             <button class="primary" data-testid="go-on" onclick={play}>{ "Continue" }</button>
             <button data-testid="rewind" onclick={rewind}>{ "Rewind to just before" }</button>
-            <button data-testid={has_fix.then_some("compare-twin")} disabled={!has_fix} onclick={compare}>
+            <button data-testid={has_fix.then_some("compare-fix")} disabled={!has_fix} onclick={compare}>
                 { "Compare with the fix" }
             </button>
             { stop_switch(stops, &props.on_step) }

@@ -148,7 +148,7 @@ impl FigureCanvas {
         });
 
         html! {
-            <div class="sheet" ref={self.canvas.node.clone()} tabindex="0" role="group" aria-label={figure.title()}
+            <div class="figure-box" ref={self.canvas.node.clone()} tabindex="0" role="group" aria-label={figure.title()}
                 data-figure={figure.name()} {onpointerdown} {onpointermove} {onclick} onpointerup={on_release.clone()}
                 onpointercancel={on_release.clone()} onpointerleave={on_release}></div>
         }

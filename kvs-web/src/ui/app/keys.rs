@@ -25,7 +25,7 @@ impl App {
         }
 
         // The dialog that compares two runs has its own shortcuts.
-        if self.find("dialog.twin").is_some() {
+        if self.find("dialog.fix-dialog").is_some() {
             return false;
         }
         // The browser needs Escape to close an open menu.

@@ -59,6 +59,6 @@ fn listen_for_shortcuts(ctx: &Context<App>, target: &EventTarget) -> EventListen
 
 /// Whether the front page's puzzle is in the viewport. It is at the top of the page, so only its bottom edge matters.
 fn is_puzzle_in_sight() -> Option<bool> {
-    let puzzle = document()?.query_selector(".dare .scene-box").ok()??;
+    let puzzle = document()?.query_selector(".front-puzzle .scene-box").ok()??;
     Some(puzzle.get_bounding_client_rect().bottom() > 0.0)
 }

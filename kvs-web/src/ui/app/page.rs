@@ -43,7 +43,7 @@ impl App {
     /// Renders the puzzle on the front page.
     pub(super) fn front(&self, ctx: &Context<Self>) -> Html {
         html! {
-            <div class="page dare" data-testid="dare">
+            <div class="page front-puzzle" data-testid="front-puzzle">
                 <h2>{ HEADLINE }</h2>
                 { self.scene(ctx) }
             </div>

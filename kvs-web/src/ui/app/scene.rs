@@ -124,7 +124,9 @@ impl<'a> SceneView<'a> {
         html! {
             <div class="scene-box">
                 <header>
-                    <div class="scene-texts"><div>{ text_above(self.playthrough.text_above(), &self.clients) }</div></div>
+                    <div class="scene-texts">
+                        <div>{ text_above(self.playthrough.text_above(), &self.clients) }</div>
+                    </div>
                     <div class="scene-verbs">
                         <button data-testid="scene-again" {onclick}>{ "Again" }</button>
                         { self.controls().pause_button() }

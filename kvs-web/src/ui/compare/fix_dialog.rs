@@ -55,16 +55,16 @@ pub fn FixDialog(props: &FixDialogProps) -> Html {
     let on_change = Callback::from(move |()| revision.set(revision.wrapping_add(1)));
 
     let Some(comparison) = (*comparison).clone() else { return Html::default() };
-    let actual_time = seek_button(explanation.anomaly.at, "twin-actual", &comparison, &on_change);
-    let fixed_time = seek_button(fixed.at, "twin-fixed", &comparison, &on_change);
+    let actual_time = seek_button(explanation.anomaly.at, "fix-dialog-actual", &comparison, &on_change);
+    let fixed_time = seek_button(fixed.at, "fix-dialog-fixed", &comparison, &on_change);
     let back = props.on_close.reform(|_: MouseEvent| ());
     html! {
-        <dialog ref={dialog} class="twin" aria-label={TITLE} data-testid="twin"
+        <dialog ref={dialog} class="fix-dialog" aria-label={TITLE} data-testid="fix-dialog"
             onclose={props.on_close.reform(|_: Event| ())}>
             <header>
                 <h2 ref={heading} tabindex="-1">{ TITLE }</h2>
                 <div class="verbs">
-                    <button class="primary" data-testid="twin-close" onclick={back}>{ "Back to the run" }</button>
+                    <button class="primary" data-testid="fix-dialog-close" onclick={back}>{ "Back to the run" }</button>
                 </div>
             </header>
             <div class="divergence">

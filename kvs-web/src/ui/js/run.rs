@@ -203,7 +203,7 @@ impl Run {
     }
 
     /// The guarantees, whether the store claims them, and whether the run has violated them so far.
-    #[wasm_bindgen(unchecked_return_type = "Judgement[]")]
+    #[wasm_bindgen(unchecked_return_type = "Judgment[]")]
     pub fn verdicts(&self) -> Result<JsValue, JsError> {
         to_js(&self.inner.read(view::verdicts))
     }

@@ -71,7 +71,7 @@ export interface Message {
   due: number | null;
 }
 
-export interface Judgement {
+export interface Judgment {
   /** The name of the guarantee, such as "linearizable". */
   guarantee: string;
   isClaimed: boolean;

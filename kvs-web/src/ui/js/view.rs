@@ -111,7 +111,7 @@ pub(super) fn state(player: &Player) -> JsState {
 
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
-pub(super) struct JsJudgement {
+pub(super) struct JsJudgment {
     guarantee: String,
     is_claimed: bool,
     ended_by: Vec<String>,
@@ -121,7 +121,7 @@ pub(super) struct JsJudgement {
     operations: Vec<usize>,
 }
 
-impl From<&Judgment> for JsJudgement {
+impl From<&Judgment> for JsJudgment {
     fn from(judgment: &Judgment) -> Self {
         let (verdict, why, operations) = match &judgment.verdict {
             Verdict::Holds => ("holds", None, Vec::new()),
@@ -141,10 +141,10 @@ impl From<&Judgment> for JsJudgement {
 }
 
 /// Judges each guarantee. Returns nothing if the run is so long that its beginning is no longer kept.
-pub(super) fn verdicts(player: &Player) -> Vec<JsJudgement> {
+pub(super) fn verdicts(player: &Player) -> Vec<JsJudgment> {
     let Some(run) = player.checked_run() else { return Vec::new() };
     let judgments = Judge::new(player.config()).judge(&run, Budget::LIVE);
-    judgments.iter().map(JsJudgement::from).collect()
+    judgments.iter().map(JsJudgment::from).collect()
 }
 
 #[derive(Serialize)]

@@ -51,7 +51,7 @@ impl CodeTools {
                 aria-label="Step of the run" aria-valuemin="0" aria-valuemax={last.to_string()}
                 aria-valuenow={index.to_string()} aria-valuetext={replay.steps[index].when.clone()}
                 {onkeydown} onmousedown={on_drag.clone()} onmousemove={on_drag}>
-                <div class="bench-sheets">{ svg }</div>
+                <div class="bench-diagram">{ svg }</div>
             </div>
         }
     }
