@@ -69,6 +69,13 @@ fn a_new_name_changes_nothing_else() {
 }
 
 #[test]
+fn a_link_may_repeat_replay_any_number_of_times() {
+    let link = format!("replicated?seed=3{}", "&replay".repeat(100_000));
+    let start = Start::parse([("run", &*link)], crate::library()).expect("a link");
+    assert!(start.autoplay);
+}
+
+#[test]
 fn a_link_opens_the_exact_step() {
     let mut player = Player::new(share::decode("replicated?seed=3", crate::library().catalog()).expect("a store").0);
     let moves = kvs_draw::player::statements::parse_command(&player, "cut R1 | R2; put x=1; run 2s").expect("moves");

@@ -69,8 +69,9 @@ impl Start {
 
     /// Parses a link made by the Share button. If it ends in [`REPLAY`], the run plays from the beginning in real time.
     pub(crate) fn from_link(link: &str, catalog: &Catalog) -> Result<Self, ShareError> {
-        if let Some(link) = link.strip_suffix(REPLAY) {
-            let start = Self::from_link(link, catalog)?;
+        if link.ends_with(REPLAY) {
+            // Remove all repetitions at once. Otherwise, a link with thousands of them would overflow the stack.
+            let start = Self::from_link(link.trim_end_matches(REPLAY), catalog)?;
             return Ok(Self { at: Time::ZERO, steps_back: 0, speed: Speed::REAL_TIME, autoplay: true, ..start });
         }
 
