@@ -77,7 +77,10 @@ impl Crdt for SetCart {
 // ANCHOR_END: set_updates
 
 fn has_all(items: &BTreeSet<String>, added: &[String]) -> Result<(), String> {
-    added.iter().find(|item| !items.contains(*item)).map_or(Ok(()), |item| Err(format!("the cart has lost the {item}")))
+    added
+        .iter()
+        .find(|item| !items.contains(*item))
+        .map_or(Ok(()), |item| Err(format!("the cart has lost the {item}")))
 }
 
 // ANCHOR: hunt

@@ -6,11 +6,18 @@ use kvs_zoo::prelude::*;
 fn main() -> Result<(), Error> {
     let store = KVSServer::<KeyValue, _, _>::new(MultiPaxos, Sticky).replicas(3);
     let mut cluster = Cluster::new(&store, Seed(1))?;
-    let names: Vec<&str> = cluster.servers().into_iter().map(|server| cluster.name(server)).collect();
+    let names: Vec<&str> = cluster
+        .servers()
+        .into_iter()
+        .map(|server| cluster.name(server))
+        .collect();
     println!("The servers are {}.", names.join(", "));
 
     cluster.client("Alice").put("alpha", "1")?;
-    println!("Alice puts alpha = 1. Bob reads {:?} at once.", cluster.client("Bob").get("alpha")?);
+    println!(
+        "Alice puts alpha = 1. Bob reads {:?} at once.",
+        cluster.client("Bob").get("alpha")?
+    );
 
     cluster.crash(cluster.node("L1")?)?;
     cluster.crash(cluster.node("A1")?)?;
@@ -23,9 +30,15 @@ fn main() -> Result<(), Error> {
     }
 
     cluster.restart(cluster.node("A2")?)?;
-    println!("A2 restarts from its journal. Alice reads {:?}.", cluster.client("Alice").get("alpha")?);
+    println!(
+        "A2 restarts from its journal. Alice reads {:?}.",
+        cluster.client("Alice").get("alpha")?
+    );
 
     cluster.check(Guarantee::Linearizability)?;
-    println!("This run is linearizable. Random ones: {}", hunt(&store).runs(20).check(Guarantee::Linearizability)?);
+    println!(
+        "This run is linearizable. Random ones: {}",
+        hunt(&store).runs(20).check(Guarantee::Linearizability)?
+    );
     Ok(())
 }

@@ -13,11 +13,17 @@ fn main() -> Result<(), Error> {
         cluster.client("Alice").put("alpha", "1")?;
         cluster.client("Bob").put("alpha", "2")?;
         println!("  Alice puts alpha = 1, then Bob puts alpha = 2.");
-        println!("  Alice reads {:?}: the last write wins.", cluster.client("Alice").get("alpha")?);
+        println!(
+            "  Alice reads {:?}: the last write wins.",
+            cluster.client("Alice").get("alpha")?
+        );
 
         cluster.crash(NodeId(0))?;
         cluster.restart(NodeId(0))?;
-        println!("  After a crash of S1, she reads {:?}.", cluster.client("Alice").get("alpha")?);
+        println!(
+            "  After a crash of S1, she reads {:?}.",
+            cluster.client("Alice").get("alpha")?
+        );
     }
     Ok(())
 }

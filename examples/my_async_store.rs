@@ -42,7 +42,9 @@ impl AsyncProcess for Server {
     type Options = RuleSet<Rule>; // Without rules: `()`.
 
     async fn boot(cx: &AsyncContext<Self>) -> Self {
-        Self { data: Mutex::new(load(cx)) }
+        Self {
+            data: Mutex::new(load(cx)),
+        }
     }
 
     async fn on_request(&self, Request { id, op, .. }: Request, cx: &AsyncContext<Self>) {
@@ -72,11 +74,17 @@ fn main() -> Result<(), Error> {
     let store = Servers::<Tokio<Server>>::minimal(2).surviving(Survives::TransientFaults);
 
     // Leave out duplicates, which the primary would execute twice. Over TCP and without retries, there are none.
-    let summary = hunt(&store).runs(20).without(Fault::Duplicate).check(Guarantee::Linearizability)?;
+    let summary = hunt(&store)
+        .runs(20)
+        .without(Fault::Duplicate)
+        .check(Guarantee::Linearizability)?;
     println!("{summary}\n");
 
     let hasty = store.option("sync-first", "off");
-    let error = hunt(&hasty).without(Fault::Duplicate).check(Guarantee::Linearizability).expect_err("a write is lost");
+    let error = hunt(&hasty)
+        .without(Fault::Duplicate)
+        .check(Guarantee::Linearizability)
+        .expect_err("a write is lost");
     println!("{error}");
     Ok(())
 }

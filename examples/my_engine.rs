@@ -39,7 +39,10 @@ impl Redb {
         let stored = transaction.open_table(GENERATION)?.get(())?.map(|row| row.value());
         transaction.commit()?;
         let stored = stored.map(|(incarnation, deletions)| Generation { incarnation, deletions });
-        Ok(Self { database, generation: stored.unwrap_or(incarnation.generation()) })
+        Ok(Self {
+            database,
+            generation: stored.unwrap_or(incarnation.generation()),
+        })
     }
 
     fn read(&self, range: &KeyRange) -> Fallible<Vec<(Key, Versioned)>> {
@@ -48,8 +51,17 @@ impl Redb {
         for row in self.database.begin_read()?.open_table(ENTRIES)?.range::<&str>(bounds)? {
             let (key, entry) = row?;
             let (value, incarnation, deletions, number) = entry.value();
-            let version = Version { generation: Generation { incarnation, deletions }, number };
-            entries.push((Key::new(key.value())?, Versioned { value: Value::new(value)?, version }));
+            let version = Version {
+                generation: Generation { incarnation, deletions },
+                number,
+            };
+            entries.push((
+                Key::new(key.value())?,
+                Versioned {
+                    value: Value::new(value)?,
+                    version,
+                },
+            ));
         }
         Ok(entries)
     }
@@ -59,13 +71,20 @@ impl Redb {
         for (key, entry) in entries {
             let mut table = transaction.open_table(ENTRIES)?;
             match entry {
-                Some(Versioned { value, version: Version { generation: made, number } }) => {
-                    table.insert(key.as_str(), (value.as_str(), made.incarnation, made.deletions, number))?
-                }
+                Some(Versioned {
+                    value,
+                    version:
+                        Version {
+                            generation: made,
+                            number,
+                        },
+                }) => table.insert(key.as_str(), (value.as_str(), made.incarnation, made.deletions, number))?,
                 None => table.remove(key.as_str())?,
             };
         }
-        transaction.open_table(GENERATION)?.insert((), (generation.incarnation, generation.deletions))?;
+        transaction
+            .open_table(GENERATION)?
+            .insert((), (generation.incarnation, generation.deletions))?;
         transaction.commit()?;
         self.generation = generation;
         Ok(())
@@ -75,7 +94,13 @@ impl Redb {
 impl Storage for Redb {
     fn get(&self, files: &dyn Files, key: &Key) -> Result<Option<Versioned>, StorageError> {
         let only = std::ops::Bound::Included(key.clone());
-        let mut found = self.scan(files, &KeyRange { from: only.clone(), to: only })?;
+        let mut found = self.scan(
+            files,
+            &KeyRange {
+                from: only.clone(),
+                to: only,
+            },
+        )?;
         Ok(found.pop().map(|(_, entry)| entry))
     }
 
@@ -96,7 +121,10 @@ impl Storage for Redb {
 }
 
 pub(crate) fn fault(why: impl std::fmt::Display) -> StorageFault {
-    StorageFault::Io { file: "redb".into(), why: why.to_string() }
+    StorageFault::Io {
+        file: "redb".into(),
+        why: why.to_string(),
+    }
 }
 
 fn main() -> Fallible<()> {

@@ -23,7 +23,11 @@ enum Edit {
 
 impl Cart {
     fn items(&self) -> BTreeSet<&String> {
-        self.added.iter().filter(|(tag, _)| !self.removed.contains(tag)).map(|(_, item)| item).collect()
+        self.added
+            .iter()
+            .filter(|(tag, _)| !self.removed.contains(tag))
+            .map(|(_, item)| item)
+            .collect()
     }
 }
 
@@ -58,7 +62,11 @@ impl<const HAS_BUG: bool> Crdt for Cart<HAS_BUG> {
 
     fn random_update(random: &mut Random<'_>) -> Edit {
         let item = random.pick(&["eggs", "milk"]).into();
-        if random.below(2) == 0 { Edit::Add(item) } else { Edit::Remove(item) }
+        if random.below(2) == 0 {
+            Edit::Add(item)
+        } else {
+            Edit::Remove(item)
+        }
     }
 }
 
@@ -66,16 +74,31 @@ fn main() -> Result<(), Error> {
     let store = KVSServer::<Cart, _, _>::new(Gossip::default(), Sticky);
     let mut cluster = Cluster::new(&store, Seed(1))?;
 
-    cluster.client("Alice").at(NodeId(0)).update("cart", Edit::Add("milk".into()))?;
+    cluster
+        .client("Alice")
+        .at(NodeId(0))
+        .update("cart", Edit::Add("milk".into()))?;
     cluster.settle()?;
     cluster.cut([NodeId(0)], [NodeId(1), NodeId(2)])?;
-    cluster.client("Alice").at(NodeId(0)).update("cart", Edit::Remove("milk".into()))?;
-    cluster.client("Bob").at(NodeId(1)).update("cart", Edit::Add("milk".into()))?;
+    cluster
+        .client("Alice")
+        .at(NodeId(0))
+        .update("cart", Edit::Remove("milk".into()))?;
+    cluster
+        .client("Bob")
+        .at(NodeId(1))
+        .update("cart", Edit::Add("milk".into()))?;
     cluster.heal()?;
     cluster.settle()?;
     let cart = cluster.client("Alice").value("cart")?.unwrap_or_default();
-    println!("Alice removes milk while Bob adds it again. The addition wins: {:?}.", cart.items());
-    println!("The right merge: {}", hunt(&store).runs(20).check(Guarantee::Convergence)?);
+    println!(
+        "Alice removes milk while Bob adds it again. The addition wins: {:?}.",
+        cart.items()
+    );
+    println!(
+        "The right merge: {}",
+        hunt(&store).runs(20).check(Guarantee::Convergence)?
+    );
 
     let wrong = KVSServer::<Cart<true>, _, _>::new(Gossip::default(), Sticky);
     if let Err(error) = hunt(&wrong).check(Guarantee::Convergence) {

@@ -18,7 +18,12 @@ struct Server<const IS_FIXED: bool> {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 enum Message {
     Forward(Request),
-    Replicate { id: RequestId, key: Key, version: u64, value: Value },
+    Replicate {
+        id: RequestId,
+        key: Key,
+        version: u64,
+        value: Value,
+    },
 }
 
 impl<const IS_FIXED: bool> Server<IS_FIXED> {
@@ -33,7 +38,9 @@ impl<const IS_FIXED: bool> Process for Server<IS_FIXED> {
     type Options = ();
 
     fn boot(cx: &mut Context<'_, Self>) -> Self {
-        Self { data: cx.load().unwrap_or_default() }
+        Self {
+            data: cx.load().unwrap_or_default(),
+        }
     }
 
     fn on_request(&mut self, request: Request, cx: &mut Context<'_, Self>) {
@@ -43,7 +50,15 @@ impl<const IS_FIXED: bool> Process for Server<IS_FIXED> {
                 let version = self.version(&key) + 1;
                 self.data.insert(key.clone(), (version, value.clone()));
                 cx.save(&self.data);
-                cx.durably().send(BACKUP, Message::Replicate { id, key, version, value });
+                cx.durably().send(
+                    BACKUP,
+                    Message::Replicate {
+                        id,
+                        key,
+                        version,
+                        value,
+                    },
+                );
             }
             (BACKUP, KVSOperation::Get(key)) => {
                 let value = self.data.get(&key).map(|(_, value)| value.clone());
@@ -58,7 +73,12 @@ impl<const IS_FIXED: bool> Process for Server<IS_FIXED> {
     fn on_message(&mut self, _from: NodeId, message: Message, cx: &mut Context<'_, Self>) {
         match message {
             Message::Forward(request) => self.on_request(request, cx),
-            Message::Replicate { id, key, version, value } => {
+            Message::Replicate {
+                id,
+                key,
+                version,
+                value,
+            } => {
                 // The bug: without this comparison, a late message replaces a newer value.
                 if !IS_FIXED || version > self.version(&key) {
                     self.data.insert(key, (version, value));

@@ -14,7 +14,10 @@ struct Bank<const READS_CLOCK: bool = false> {
 
 impl<const READS_CLOCK: bool> Default for Bank<READS_CLOCK> {
     fn default() -> Self {
-        Self { balances: [100; 3], last_transfer: None }
+        Self {
+            balances: [100; 3],
+            last_transfer: None,
+        }
     }
 }
 
@@ -56,7 +59,11 @@ impl<const READS_CLOCK: bool> StateMachine for Bank<READS_CLOCK> {
 
     fn invariant(&self) -> Result<(), String> {
         let total: u32 = self.balances.iter().sum();
-        if total == 300 { Ok(()) } else { Err(format!("the bank has {total}, not 300")) }
+        if total == 300 {
+            Ok(())
+        } else {
+            Err(format!("the bank has {total}, not 300"))
+        }
     }
 }
 // ANCHOR_END: machine
@@ -69,7 +76,10 @@ fn main() -> Result<(), Error> {
     let wrong = KVSServer::<Bank<true>, _, _>::new(Raft, Leader);
     if let Err(Error::Failed(failure)) = hunt(&wrong).check(Guarantee::Linearizability) {
         let headline = failure.reason().lines().next().unwrap_or_default();
-        println!("The bank with a clock fails with {} request. {headline}", failure.inputs());
+        println!(
+            "The bank with a clock fails with {} request. {headline}",
+            failure.inputs()
+        );
     }
     Ok(())
 }
@@ -78,10 +88,21 @@ fn main() -> Result<(), Error> {
 fn run_on(name: &str, protocol: impl Backend<Bank>) -> Result<(), Error> {
     let store = KVSServer::new(protocol, Sticky);
     let mut cluster = Cluster::new(&store, Seed(1))?;
-    let first = cluster.client("Alice").call(Command::Transfer { from: 0, to: 1, amount: 60 })?;
-    let second = cluster.client("Bob").call(Command::Transfer { from: 0, to: 2, amount: 60 })?;
+    let first = cluster.client("Alice").call(Command::Transfer {
+        from: 0,
+        to: 1,
+        amount: 60,
+    })?;
+    let second = cluster.client("Bob").call(Command::Transfer {
+        from: 0,
+        to: 2,
+        amount: 60,
+    })?;
     println!("{name}: two transfers of 60 from an account with 100 return {first:?} and {second:?}.");
-    println!("  With faults: {}", hunt(&store).runs(20).check(Guarantee::Linearizability)?);
+    println!(
+        "  With faults: {}",
+        hunt(&store).runs(20).check(Guarantee::Linearizability)?
+    );
     Ok(())
 }
 // ANCHOR_END: run

@@ -31,12 +31,19 @@ impl Process for Member {
         if cx.me() == NodeId(0) {
             cx.send(cx.me(), Token { hops: 1 });
         }
-        Self { is_starving: true, ..Self::default() }
+        Self {
+            is_starving: true,
+            ..Self::default()
+        }
     }
 
     fn on_message(&mut self, _from: NodeId, Token { hops }: Token, cx: &mut Context<'_, Self>) {
         if hops > self.hops {
-            *self = Self { hops, has_token: true, is_starving: false };
+            *self = Self {
+                hops,
+                has_token: true,
+                is_starving: false,
+            };
             cx.set_timer(Timer::PassOn, Duration::from_millis(100));
             // This restarts the timer if it is running.
             cx.set_timer(Timer::Starve, Duration::from_secs(1));
@@ -58,17 +65,35 @@ impl Process for Member {
 /// Safety: true after each step.
 fn one_token_at_most(members: &[&Member]) -> Result<(), String> {
     let holders = members.iter().filter(|member| member.has_token).count();
-    if holders <= 1 { Ok(()) } else { Err(format!("{holders} members have the token")) }
+    if holders <= 1 {
+        Ok(())
+    } else {
+        Err(format!("{holders} members have the token"))
+    }
 }
 
 /// Liveness: true some time after the faults.
 fn none_starves(members: &[&Member]) -> Result<(), String> {
-    if members.iter().any(|member| member.is_starving) { Err("a member waits for the token".into()) } else { Ok(()) }
+    if members.iter().any(|member| member.is_starving) {
+        Err("a member waits for the token".into())
+    } else {
+        Ok(())
+    }
 }
 
 fn main() -> Result<(), Error> {
-    let ring = Servers::new(3).without_clients().invariant("one token", one_token_at_most).eventually(none_starves);
-    println!("With duplicates: {}", hunt(&ring).runs(50).without_faults().with(Fault::Duplicate).check_all()?);
+    let ring = Servers::new(3)
+        .without_clients()
+        .invariant("one token", one_token_at_most)
+        .eventually(none_starves);
+    println!(
+        "With duplicates: {}",
+        hunt(&ring)
+            .runs(50)
+            .without_faults()
+            .with(Fault::Duplicate)
+            .check_all()?
+    );
     if let Err(error) = hunt(&ring).without(Fault::Crash).check_all() {
         println!("With a bad network: {error}");
     }

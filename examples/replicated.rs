@@ -16,14 +16,23 @@ fn main() -> Result<(), Error> {
 
     cluster.heal()?;
     cluster.settle()?;
-    show("After gossip, all replicas keep both writes of alpha, because neither knew of the other:", &cluster)?;
+    show(
+        "After gossip, all replicas keep both writes of alpha, because neither knew of the other:",
+        &cluster,
+    )?;
 
     let siblings = cluster.client("Carol").get("alpha")?;
     cluster.client("Carol").put("alpha", &siblings.join("+"))?;
     cluster.settle()?;
-    show("Carol reads both. Her write comes after them, and replaces them:", &cluster)?;
+    show(
+        "Carol reads both. Her write comes after them, and replaces them:",
+        &cluster,
+    )?;
 
-    let summary = hunt(&store).runs(50).without(Fault::Crash).check(Guarantee::CausalConsistency)?;
+    let summary = hunt(&store)
+        .runs(50)
+        .without(Fault::Crash)
+        .check(Guarantee::CausalConsistency)?;
     println!("Causal consistency: {summary}");
     Ok(())
 }

@@ -7,7 +7,9 @@ fn main() -> Result<(), Error> {
     let store = KVSServer::<KeyValue, _, _>::new(Sharded::new(3, Local), Sticky);
     let mut cluster = Cluster::new(&store, Seed(1))?;
 
-    let animals = ["ant", "bear", "cat", "dog", "elk", "fox", "gnu", "hen", "ibis", "jay", "kiwi", "lynx"];
+    let animals = [
+        "ant", "bear", "cat", "dog", "elk", "fox", "gnu", "hen", "ibis", "jay", "kiwi", "lynx",
+    ];
     for (number, animal) in animals.into_iter().enumerate() {
         cluster.client("Alice").put(animal, &number.to_string())?;
     }
@@ -18,7 +20,10 @@ fn main() -> Result<(), Error> {
     show("S4 joins. Keys move only to it:", &cluster)?;
 
     cluster.crash(NodeId(0))?;
-    let lost: Vec<_> = animals.into_iter().filter(|animal| cluster.client("Alice").get(animal).is_err()).collect();
+    let lost: Vec<_> = animals
+        .into_iter()
+        .filter(|animal| cluster.client("Alice").get(animal).is_err())
+        .collect();
     println!("S1 crashes. Only its keys are unavailable: {}.", lost.join(", "));
     Ok(())
 }

@@ -29,9 +29,15 @@ fn main() -> Result<(), Error> {
         cluster.crash(cluster.node(name)?)?;
     }
     let picture = (0..3).find_map(|_| cluster.client("Carol").get("picture").ok());
-    println!("One replica of each shard crashes. Carol still reads {:?}.", picture.flatten());
+    println!(
+        "One replica of each shard crashes. Carol still reads {:?}.",
+        picture.flatten()
+    );
 
-    let summary = hunt(&store).runs(50).without(Fault::Crash).check(Guarantee::CausalConsistency)?;
+    let summary = hunt(&store)
+        .runs(50)
+        .without(Fault::Crash)
+        .check(Guarantee::CausalConsistency)?;
     println!("Causal consistency: {summary}");
     Ok(())
 }

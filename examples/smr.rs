@@ -13,17 +13,32 @@ fn main() -> Result<(), Error> {
     cluster.settle()?;
 
     let put = |key: &str, value: &str| BatchOperation::Put(Key::abridged(key), Value::abridged(value));
-    let batch = [put("user:1", "alice"), put("motd", "hello"), BatchOperation::Get(Key::new("user:1")?)];
+    let batch = [
+        put("user:1", "alice"),
+        put("motd", "hello"),
+        BatchOperation::Get(Key::new("user:1")?),
+    ];
     let results = cluster.client("Alice").batch(batch)?;
     println!("A batch returns {}, {} and {}.", results[0], results[1], results[2]);
 
-    if let Err(error) = cluster.client("Alice").batch([put("user:1", "mallory"), put("", "no key")]) {
-        println!("Another one is {error}. user:1 is still {:?}.", cluster.client("Alice").get("user:1")?);
+    if let Err(error) = cluster
+        .client("Alice")
+        .batch([put("user:1", "mallory"), put("", "no key")])
+    {
+        println!(
+            "Another one is {error}. user:1 is still {:?}.",
+            cluster.client("Alice").get("user:1")?
+        );
     }
 
-    cluster.client("Alice").put_for("user:2", "guest", Duration::from_secs(2))?;
+    cluster
+        .client("Alice")
+        .put_for("user:2", "guest", Duration::from_secs(2))?;
     cluster.run_for(Duration::from_secs(3))?;
-    println!("A guest was stored for 2 s. After 3 s, it is {:?}.", cluster.client("Alice").get("user:2")?);
+    println!(
+        "A guest was stored for 2 s. After 3 s, it is {:?}.",
+        cluster.client("Alice").get("user:2")?
+    );
 
     cluster.settle()?;
     println!("Bob has subscribed to user:, and was told:");

@@ -69,9 +69,19 @@ impl Gossip {
 
 impl<V: Crdt> Backend<V> for Gossip {
     fn erase(&self) -> ErasedStore {
-        let delivery = if self.is_causal { Delivery::Causal } else { Delivery::Eventual };
-        let protocol = AnyProtocol::new(GossipConfig { delivery, ..GossipConfig::default() });
-        crdt::add_to::<V>(ErasedStore::new(ClusterConfig { protocol, ..BackendKind::GOSSIP.config() }))
+        let delivery = if self.is_causal {
+            Delivery::Causal
+        } else {
+            Delivery::Eventual
+        };
+        let protocol = AnyProtocol::new(GossipConfig {
+            delivery,
+            ..GossipConfig::default()
+        });
+        crdt::add_to::<V>(ErasedStore::new(ClusterConfig {
+            protocol,
+            ..BackendKind::GOSSIP.config()
+        }))
     }
 }
 
@@ -174,7 +184,10 @@ impl<V, S: Backend<V>> Backend<V> for Sharded<S> {
         let mut store = self.backend.erase();
         if store.config.sharding.is_some() {
             let conflict = "shards don't nest, because a store has one shard map: use one `Sharded` with more shards";
-            return ErasedStore { conflict: Some(conflict), ..store };
+            return ErasedStore {
+                conflict: Some(conflict),
+                ..store
+            };
         }
         store.config = store.config.in_shards(self.shards);
         store

@@ -42,7 +42,12 @@ pub struct ErasedStore {
 
 impl ErasedStore {
     pub(crate) fn new(config: ClusterConfig) -> Self {
-        Self { name: String::new(), config, options: Vec::new(), conflict: None }
+        Self {
+            name: String::new(),
+            config,
+            options: Vec::new(),
+            conflict: None,
+        }
     }
 
     /// Returns the configuration for a simulation with this many clients, in which a panic fails the run. If it matches
@@ -70,7 +75,9 @@ impl ErasedStore {
     pub(crate) fn into_store(self, info: StoreInfo) -> Result<Store, Error> {
         if !is_valid_store_name(info.name) {
             let name = info.name;
-            return Err(Error::Invalid(format!("`{name}` can't name a store: use small letters, digits and hyphens")));
+            return Err(Error::Invalid(format!(
+                "`{name}` can't name a store: use small letters, digits and hyphens"
+            )));
         }
 
         let mut defaults = self.with_options(self.config.clients)?;
@@ -84,15 +91,28 @@ impl ErasedStore {
             return Err(Error::Invalid(conflict.into()));
         }
 
-        let info = StoreInfo { letter: self.config.info().letter, ..StoreInfo::named(UNNAMED) };
-        let store = Store::new(info, ClusterConfig { clients, ..self.config.clone() });
-        store.with_options(&self.options).map_err(|error| Error::Invalid(error.to_string()))
+        let info = StoreInfo {
+            letter: self.config.info().letter,
+            ..StoreInfo::named(UNNAMED)
+        };
+        let store = Store::new(
+            info,
+            ClusterConfig {
+                clients,
+                ..self.config.clone()
+            },
+        );
+        store
+            .with_options(&self.options)
+            .map_err(|error| Error::Invalid(error.to_string()))
     }
 }
 
 fn is_valid_store_name(name: &str) -> bool {
     name.starts_with(|c: char| c.is_ascii_lowercase())
-        && name.chars().all(|c| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-')
+        && name
+            .chars()
+            .all(|c| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-')
 }
 
 /// Returns the name of a type in a form that suits file names: `backend::Sharded<backend::Raft>` gives `Sharded-Raft`.

@@ -110,7 +110,13 @@ struct RouterAdapter<R>(Arc<R>);
 impl<R: Router> CustomRouter for RouterAdapter<R> {
     fn route(&self, id: RequestId, op: &Op, servers: &[NodeId]) -> NodeId {
         let key = op.keys().first().map_or("", Key::as_str);
-        let route = Route { client: id.client.node, number: id.sequence, key, is_write: op.is_write(), servers };
+        let route = Route {
+            client: id.client.node,
+            number: id.sequence,
+            key,
+            is_write: op.is_write(),
+            servers,
+        };
         let server = self.0.route(&route);
         if !servers.contains(&server) {
             fail(format!("the router chose {server:?}, which is not one of {servers:?}"));

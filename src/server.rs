@@ -48,7 +48,12 @@ pub struct KVSServer<V, S, R> {
 impl<V, S: Backend<V>, R: Routing> KVSServer<V, S, R> {
     /// Creates a store from its parts. Name the values, as in `KVSServer::<KeyValue, _, _>::new(Raft, Leader)`.
     pub fn new(backend: S, router: R) -> Self {
-        Self { backend, router: Arc::new(router), options: Vec::new(), values: PhantomData }
+        Self {
+            backend,
+            router: Arc::new(router),
+            options: Vec::new(),
+            values: PhantomData,
+        }
     }
 
     /// Returns a name made of the value type and the backend, such as `KeyValue-Raft`.
@@ -78,7 +83,8 @@ impl<V, S: Backend<V>, R: Routing> KVSServer<V, S, R> {
 
     /// Sets the shortest and the longest time that a message takes. The default is 20 to 60 ms.
     pub fn latency(self, min: Duration, max: Duration) -> Self {
-        self.option("latency-min", Span::from(min)).option("latency-max", Span::from(max))
+        self.option("latency-min", Span::from(min))
+            .option("latency-max", Span::from(max))
     }
 
     /// Sets any other option by its name, such as `option("election-timeout", "150ms")` or
@@ -124,7 +130,11 @@ impl<V, S: Backend<V>, R: Routing> Testable for KVSServer<V, S, R> {
     fn erase(&self) -> ErasedStore {
         let mut store = self.backend.erase();
         self.router.clone().add_to(&mut store);
-        ErasedStore { name: Self::name(), options: self.options.clone(), ..store }
+        ErasedStore {
+            name: Self::name(),
+            options: self.options.clone(),
+            ..store
+        }
     }
 }
 
@@ -139,12 +149,20 @@ impl<V, S: Backend<V>, R: Routing> TryFrom<KVSServer<V, S, R>> for ClusterConfig
 
 impl<V, S: Clone, R> Clone for KVSServer<V, S, R> {
     fn clone(&self) -> Self {
-        Self { backend: self.backend.clone(), router: self.router.clone(), options: self.options.clone(), ..*self }
+        Self {
+            backend: self.backend.clone(),
+            router: self.router.clone(),
+            options: self.options.clone(),
+            ..*self
+        }
     }
 }
 
 impl<V, S: Backend<V>, R: Routing> fmt::Debug for KVSServer<V, S, R> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_tuple("KVSServer").field(&Self::name()).field(&self.options).finish()
+        f.debug_tuple("KVSServer")
+            .field(&Self::name())
+            .field(&self.options)
+            .finish()
     }
 }

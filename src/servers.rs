@@ -109,7 +109,13 @@ impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> Servers<P, M> {
     /// is enough for random runs, their reports and the playground: a server is then copied by repeating its steps.
     pub fn minimal(replicas: u32) -> Self {
         let protocol = ProcessProtocol::default();
-        Self { protocol, replicas, shards: None, routing: Arc::new(Sticky), options: Vec::new() }
+        Self {
+            protocol,
+            replicas,
+            shards: None,
+            routing: Arc::new(Sticky),
+            options: Vec::new(),
+        }
     }
 
     /// Lets the simulator clone a [minimal](Self::minimal) process. The exhaustive search needs that, and the
@@ -140,12 +146,16 @@ impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> Servers<P, M> {
     /// [`servers`](crate::Context::servers), and gets only the requests for its keys. Reports call the servers `A1`,
     /// `A2`, …, `B1`, ….
     pub fn shards(self, shards: u32) -> Self {
-        Self { shards: Some(shards), ..self }
+        Self {
+            shards: Some(shards),
+            ..self
+        }
     }
 
     /// Sets the shortest and the longest time that a message takes. The default is 20 to 60 ms.
     pub fn latency(self, min: Duration, max: Duration) -> Self {
-        self.option("latency-min", Span::from(min)).option("latency-max", Span::from(max))
+        self.option("latency-min", Span::from(min))
+            .option("latency-max", Span::from(max))
     }
 
     /// Sets any other option by its name: one of [your own](Process::Options), as in `option("quorum", 2)`, or one of
@@ -176,7 +186,10 @@ impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> Servers<P, M> {
 impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> Servers<P, M> {
     /// Sets how clients choose a server. The default is [`Sticky`].
     pub fn routing(self, routing: impl Routing) -> Self {
-        Self { routing: Arc::new(routing), ..self }
+        Self {
+            routing: Arc::new(routing),
+            ..self
+        }
     }
 
     /// Lets a client send a request again this many times if no reply comes. Servers then get every copy, so they must
@@ -243,7 +256,10 @@ impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> Servers<P, M> {
         name: &'static str,
         check: impl Fn(&[&P]) -> Result<(), String> + Send + Sync + 'static,
     ) -> Self {
-        self.protocol.invariants.push(NamedInvariant { name, condition: Arc::new(check) });
+        self.protocol.invariants.push(NamedInvariant {
+            name,
+            condition: Arc::new(check),
+        });
         self
     }
 
@@ -314,7 +330,11 @@ impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> Testable for Serve
 
         let mut options = self.options.clone();
         ClusterConfig::add_replicas_option(&mut options, self.replicas);
-        ErasedStore { name: short_name::<P>(), options, ..store }
+        ErasedStore {
+            name: short_name::<P>(),
+            options,
+            ..store
+        }
     }
 }
 
@@ -329,12 +349,21 @@ impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> TryFrom<Servers<P,
 
 impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> Clone for Servers<P, M> {
     fn clone(&self) -> Self {
-        Self { protocol: self.protocol.clone(), routing: self.routing.clone(), options: self.options.clone(), ..*self }
+        Self {
+            protocol: self.protocol.clone(),
+            routing: self.routing.clone(),
+            options: self.options.clone(),
+            ..*self
+        }
     }
 }
 
 impl<P: Process<M>, M: StateMachine> fmt::Debug for Servers<P, M> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_tuple("Servers").field(&short_name::<P>()).field(&self.replicas).field(&self.options).finish()
+        f.debug_tuple("Servers")
+            .field(&short_name::<P>())
+            .field(&self.replicas)
+            .field(&self.options)
+            .finish()
     }
 }

@@ -26,7 +26,9 @@ impl<const BUG: u8> AsyncProcess for Primary<BUG> {
     const TICK: Duration = Duration::from_millis(100);
 
     async fn boot(cx: &AsyncContext<Self>) -> Self {
-        Self { data: cx.disk().load::<KeyValue>().unwrap().unwrap_or_default().into() }
+        Self {
+            data: cx.disk().load::<KeyValue>().unwrap().unwrap_or_default().into(),
+        }
     }
 
     async fn on_request(&self, Request { id, op, .. }: Request, cx: &AsyncContext<Self>) {
@@ -69,7 +71,10 @@ fn assert_fails<T: std::fmt::Debug>(result: Result<T, Error>, reason: &str) {
 fn only_a_store_that_awaits_its_disk_survives_crashes() {
     let check = |hunt: Hunt| hunt.without(Fault::Duplicate).check(Guarantee::Linearizability);
     let summary = check(hunt(&store::<Primary<RIGHT>>()).runs(50)).unwrap();
-    assert!(summary.answered * 3 > summary.requests && summary.served_without == Some(0), "{summary}");
+    assert!(
+        summary.answered * 3 > summary.requests && summary.served_without == Some(0),
+        "{summary}"
+    );
     assert_fails(check(hunt(&store::<Primary<NO_SYNC>>())), "not linearizable");
 }
 
@@ -77,7 +82,10 @@ fn only_a_store_that_awaits_its_disk_survives_crashes() {
 fn other_tasks_run_during_a_sync() {
     let slow_disk = store::<Primary<UNLOCKS_EARLY>>().option("sync-latency", "200ms");
     assert_fails(
-        hunt(&slow_disk).without_progress().without(Fault::Duplicate).check(Guarantee::Linearizability),
+        hunt(&slow_disk)
+            .without_progress()
+            .without(Fault::Duplicate)
+            .check(Guarantee::Linearizability),
         "not linearizable",
     );
 }
@@ -122,7 +130,9 @@ impl<const TEST: u8> AsyncProcess for Probe<TEST> {
     async fn boot(cx: &AsyncContext<Self>) -> Self {
         // A sync returns even if nothing was written.
         cx.sync().await;
-        Self { calls: AtomicU32::new(0) }
+        Self {
+            calls: AtomicU32::new(0),
+        }
     }
 
     async fn on_request(&self, Request { id, op, .. }: Request, cx: &AsyncContext<Self>) {
@@ -207,13 +217,21 @@ impl<const TEST: u8> Drop for Probe<TEST> {
 
 #[test]
 fn tokio_has_the_clock_of_its_server() {
-    let summary = hunt(&store::<Probe<KEEPS_TIME>>()).without_faults().runs(3).check_assertions().unwrap();
+    let summary = hunt(&store::<Probe<KEEPS_TIME>>())
+        .without_faults()
+        .runs(3)
+        .check_assertions()
+        .unwrap();
     assert!(summary.answered * 2 > summary.requests, "{summary}");
 }
 
 #[test]
 fn timers_within_one_tick_fire_in_order() {
-    let summary = hunt(&store::<Probe<ORDERS_TIMERS>>()).without_faults().runs(2).check_assertions().unwrap();
+    let summary = hunt(&store::<Probe<ORDERS_TIMERS>>())
+        .without_faults()
+        .runs(2)
+        .check_assertions()
+        .unwrap();
     assert!(summary.answered * 2 > summary.requests, "{summary}");
 }
 
@@ -223,7 +241,12 @@ fn no_timer_fires_during_a_pause() {
     cluster.client("Alice").at(NodeId(0)).put("x", "1").unwrap_err();
     cluster.pause(NodeId(0)).unwrap();
     cluster.run_for(Duration::from_secs(10)).unwrap();
-    assert_fails(cluster.resume(NodeId(0)).and_then(|()| cluster.run_for(Duration::from_secs(1))), "overslept");
+    assert_fails(
+        cluster
+            .resume(NodeId(0))
+            .and_then(|()| cluster.run_for(Duration::from_secs(1))),
+        "overslept",
+    );
 }
 
 #[test]
@@ -236,7 +259,10 @@ fn tasks_that_never_wait_fail_the_run() {
 
 #[test]
 fn a_call_gets_its_own_reply_despite_copies_and_crashes() {
-    let summary = hunt(&store::<Probe<MATCHES_REPLIES>>()).runs(20).check_assertions().unwrap();
+    let summary = hunt(&store::<Probe<MATCHES_REPLIES>>())
+        .runs(20)
+        .check_assertions()
+        .unwrap();
     assert!(summary.answered > 0, "{summary}");
 }
 
@@ -253,14 +279,21 @@ fn a_thread_fails_the_run() {
 #[test]
 fn a_hunt_inside_a_runtime_says_what_to_do() {
     let runtime = tokio::runtime::Builder::new_current_thread().build().unwrap();
-    assert_fails(runtime.block_on(async { hunt(&store::<Probe<SENDS>>()).check_assertions() }), "use `#[test]`");
+    assert_fails(
+        runtime.block_on(async { hunt(&store::<Probe<SENDS>>()).check_assertions() }),
+        "use `#[test]`",
+    );
 }
 
 #[test]
 fn an_invariant_sees_what_an_action_has_sent() {
     fn is_never_called(servers: &[&Tokio<Probe<SENDS>>]) -> Result<(), String> {
         let mut booted = servers.iter().filter_map(|server| server.get());
-        if booted.any(|server| server.calls.load(Ordering::Relaxed) > 0) { Err("called".into()) } else { Ok(()) }
+        if booted.any(|server| server.calls.load(Ordering::Relaxed) > 0) {
+            Err("called".into())
+        } else {
+            Ok(())
+        }
     }
     let store = Servers::minimal(3).invariant("never called", is_never_called);
     let report = hunt(&store).check_invariants().unwrap_err().to_string();

@@ -22,13 +22,19 @@ use web_sys::{Document, Element, MouseEvent};
 wasm_bindgen_test_configure!(run_in_browser);
 
 fn document() -> Document {
-    web_sys::window().and_then(|window| window.document()).expect("a document")
+    web_sys::window()
+        .and_then(|window| window.document())
+        .expect("a document")
 }
 
 /// Creates a new element for each test, so that tests don't affect each other.
 fn place() -> Element {
     let place = document().create_element("div").expect("an element");
-    document().body().expect("a body").append_child(&place).expect("it is added");
+    document()
+        .body()
+        .expect("a body")
+        .append_child(&place)
+        .expect("it is added");
     place
 }
 
@@ -51,13 +57,26 @@ fn the_painter_changes_only_what_differs() {
     painter.paint(stage(&player)).expect("it is painted");
     let find = |selector: &str| place.query_selector(selector).expect("a selector");
     let node = find("[data-node=R1]").expect("a node");
-    assert_eq!(find("[data-link=R1-R2]").and_then(|link| link.get_attribute("aria-pressed")).as_deref(), Some("false"));
+    assert_eq!(
+        find("[data-link=R1-R2]")
+            .and_then(|link| link.get_attribute("aria-pressed"))
+            .as_deref(),
+        Some("false")
+    );
 
     let cut = Input::Cut(Links::pair(NodeId(0), NodeId(1)));
     let _changes = player.apply(Command::Input(cut)).expect("a cut");
     painter.paint(stage(&player)).expect("it is painted");
-    assert_eq!(find("[data-link=R1-R2]").and_then(|link| link.get_attribute("aria-pressed")).as_deref(), Some("true"));
-    assert!(node.is_connected(), "a node that has not changed is still the same element");
+    assert_eq!(
+        find("[data-link=R1-R2]")
+            .and_then(|link| link.get_attribute("aria-pressed"))
+            .as_deref(),
+        Some("true")
+    );
+    assert!(
+        node.is_connected(),
+        "a node that has not changed is still the same element"
+    );
 
     let _changes = player.apply(Command::Input(Input::Crash(NodeId(0)))).expect("a crash");
     painter.paint(stage(&player)).expect("it is painted");
@@ -86,11 +105,17 @@ async fn until(place: &Element, selector: &str, is_there: bool) {
         }
         yew::platform::time::sleep(Duration::from_millis(10)).await;
     }
-    panic!("after 10 s, `{selector}` is {}", if is_there { "missing" } else { "still there" });
+    panic!(
+        "after 10 s, `{selector}` is {}",
+        if is_there { "missing" } else { "still there" }
+    );
 }
 
 fn click(place: &Element, selector: &str) {
-    let target = place.query_selector(selector).expect("a selector").expect("an element to click");
+    let target = place
+        .query_selector(selector)
+        .expect("a selector")
+        .expect("an element to click");
     let event = MouseEvent::new("click").expect("an event");
     event.init_event_with_bubbles("click", true);
     target.dispatch_event(&event).expect("it is dispatched");
@@ -101,7 +126,12 @@ async fn a_click_cuts_a_link_and_another_one_heals_it() {
     let place = place();
     let app = yew::Renderer::<kvs_web::ui::app::App>::with_root(place.clone()).render();
     until(&place, "[data-link=Berlin-Tokyo][aria-pressed=false]", true).await;
-    assert!(place.query_selector("[data-testid=play]").expect("a selector").is_some());
+    assert!(
+        place
+            .query_selector("[data-testid=play]")
+            .expect("a selector")
+            .is_some()
+    );
 
     click(&place, "[data-link=Berlin-Tokyo]");
     until(&place, "[data-link=Berlin-Tokyo].cut", true).await;

@@ -16,10 +16,16 @@ fn main() -> Result<(), Box<dyn Error>> {
     let mut flow = FlowBuilder::new();
     let servers = flow.cluster::<store::Server>();
     let output = store::store(servers.embedded_input("requests"), servers.embedded_input("ticks"));
-    output.replies.assume_ordering(nondet!(/** replies may overtake each other */)).embedded_output("replies");
+    output
+        .replies
+        .assume_ordering(nondet!(/** replies may overtake each other */))
+        .embedded_output("replies");
     output.contents.embedded_output("contents");
 
     let code = flow.with_cluster(&servers, "server").generate_embedded("store");
-    fs::write(Path::new(&env::var("OUT_DIR")?).join("server.rs"), prettyplease::unparse(&code))?;
+    fs::write(
+        Path::new(&env::var("OUT_DIR")?).join("server.rs"),
+        prettyplease::unparse(&code),
+    )?;
     Ok(())
 }

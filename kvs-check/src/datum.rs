@@ -37,7 +37,11 @@ impl Datum {
     /// Returns both items if this is a list of exactly two.
     pub fn as_pair(&self) -> Option<[&Self; 2]> {
         let Self::List(items) = self else { return None };
-        if let [first, second] = &items[..] { Some([first, second]) } else { None }
+        if let [first, second] = &items[..] {
+            Some([first, second])
+        } else {
+            None
+        }
     }
 }
 

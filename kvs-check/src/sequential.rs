@@ -14,7 +14,10 @@ use crate::model::Model;
 use crate::{Budget, Undecided, Verdict};
 
 /// The budget for one attempt to shrink a proof.
-const ATTEMPT_BUDGET: Budget = Budget { steps: 2_000, configurations: 2_000 };
+const ATTEMPT_BUDGET: Budget = Budget {
+    steps: 2_000,
+    configurations: 2_000,
+};
 /// The maximum length of a history whose proof is shrunk. For longer ones, the proof consists of all operations.
 const SHRINKABLE_OPERATIONS_MAX: usize = 400;
 /// A step scans all processes, and the history of an overloaded store has thousands. To keep the budget in proportion
@@ -93,7 +96,12 @@ impl<M: Model> SequentialConsistency<M> {
             self.states.push(self.model.initial());
         }
 
-        self.processes[process as usize].push(SessionOperation { number, part, op, has_returned: false });
+        self.processes[process as usize].push(SessionOperation {
+            number,
+            part,
+            op,
+            has_returned: false,
+        });
         self.process_of.push(process);
         self.mark_grown();
         number
@@ -101,7 +109,9 @@ impl<M: Model> SequentialConsistency<M> {
 
     /// Adds the return of an operation with its outcome.
     pub fn returned(&mut self, number: OperationNumber, op: M::Op) {
-        let Some(process) = self.process_of.get(number as usize) else { return };
+        let Some(process) = self.process_of.get(number as usize) else {
+            return;
+        };
         let process = &mut self.processes[*process as usize];
         if let Some(operation) = process.iter_mut().rev().find(|operation| operation.number == number) {
             operation.op = op;
@@ -167,7 +177,11 @@ impl<M: Model> SequentialConsistency<M> {
 
     /// Whether all operations that have returned are taken.
     fn is_done(&self) -> bool {
-        let mut left = self.processes.iter().zip(&self.taken).flat_map(|(process, taken)| process.iter().skip(*taken));
+        let mut left = self
+            .processes
+            .iter()
+            .zip(&self.taken)
+            .flat_map(|(process, taken)| process.iter().skip(*taken));
         !left.any(|operation| operation.has_returned)
     }
 
@@ -181,7 +195,11 @@ impl<M: Model> SequentialConsistency<M> {
                     break;
                 }
                 self.taken[process] += 1;
-                self.path.push(SequenceStep { process, state: state.clone(), alternative: None });
+                self.path.push(SequenceStep {
+                    process,
+                    state: state.clone(),
+                    alternative: None,
+                });
             }
         }
     }
@@ -191,17 +209,25 @@ impl<M: Model> SequentialConsistency<M> {
         while self.next_process < self.processes.len() {
             let process = self.next_process;
             self.next_process += 1;
-            let Some(operation) = self.processes[process].get(self.taken[process]) else { continue };
+            let Some(operation) = self.processes[process].get(self.taken[process]) else {
+                continue;
+            };
             if self.model.is_read(&operation.op) {
                 continue;
             }
 
             let part = operation.part as usize;
-            let Some(state) = self.model.step(&self.states[part], &operation.op) else { continue };
+            let Some(state) = self.model.step(&self.states[part], &operation.op) else {
+                continue;
+            };
             let before = core::mem::replace(&mut self.states[part], state);
             self.taken[process] += 1;
             if self.visited.insert(fingerprint(&(&self.taken, &self.states))) {
-                self.path.push(SequenceStep { process, state: before, alternative: Some(self.next_process) });
+                self.path.push(SequenceStep {
+                    process,
+                    state: before,
+                    alternative: Some(self.next_process),
+                });
                 self.next_process = 0;
                 return true;
             }
@@ -213,7 +239,12 @@ impl<M: Model> SequentialConsistency<M> {
 
     /// Backtracks to the last step that has an alternative. Returns false if there is none.
     fn backtrack(&mut self) -> bool {
-        while let Some(SequenceStep { process, state, alternative }) = self.path.pop() {
+        while let Some(SequenceStep {
+            process,
+            state,
+            alternative,
+        }) = self.path.pop()
+        {
             self.taken[process] -= 1;
             let part = self.processes[process][self.taken[process]].part;
             self.states[part as usize] = state;

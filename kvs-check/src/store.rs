@@ -67,7 +67,9 @@ impl StoreHistory {
             let after = calls.partition_point(|call| call.start <= number);
             u32::try_from(after.saturating_sub(1)).unwrap_or(u32::MAX)
         };
-        self.search.judge_with_progress(budget, watch).map(|proof| proof.renumbered(call_of))
+        self.search
+            .judge_with_progress(budget, watch)
+            .map(|proof| proof.renumbered(call_of))
     }
 
     /// Puts the keys of an atomic operation into one group. Call this before adding the operation.
@@ -133,16 +135,29 @@ impl StoreHistory {
         self.calls.push(start..self.next_number());
 
         for write in unbatch(&op) {
-            if let StoreOp::One(Access { key, change: Modification::PutExpiring(value), .. }) = *write {
+            if let StoreOp::One(Access {
+                key,
+                change: Modification::PutExpiring(value),
+                ..
+            }) = *write
+            {
                 // Model the expiry as a delete that never returns, so that it may happen at any later time, or never.
-                let expiry = Access { key, found: Observed::Expiring(value), change: Modification::Delete };
+                let expiry = Access {
+                    key,
+                    found: Observed::Expiring(value),
+                    change: Modification::Delete,
+                };
                 self.add_to_search(Some(key), StoreOp::One(expiry));
             }
         }
     }
 
     fn add_to_search(&mut self, key: Option<Id>, op: StoreOp) {
-        let group = if self.is_single_group { 0 } else { key.map_or(0, |key| self.group_of(key)) };
+        let group = if self.is_single_group {
+            0
+        } else {
+            key.map_or(0, |key| self.group_of(key))
+        };
         self.search.call(group, op);
     }
 
@@ -156,7 +171,8 @@ impl StoreHistory {
         // A refused operation has fewer parts than its call had. The missing parts return as no-ops.
         let mut parts = self.semantics.parts(&op).iter().cloned();
         for number in self.calls[call].clone() {
-            self.search.returned(number, parts.next().unwrap_or_else(StoreOp::nothing));
+            self.search
+                .returned(number, parts.next().unwrap_or_else(StoreOp::nothing));
         }
     }
 
@@ -180,18 +196,27 @@ impl StoreHistory {
         if !self.semantics.evicts {
             return op;
         }
-        let StoreOp::Batch(ops) = op else { return with_expiry(op) };
+        let StoreOp::Batch(ops) = op else {
+            return with_expiry(op);
+        };
 
         let mut has_written = false;
         let weakened = ops.iter().cloned().map(|op| {
             let op = match op {
-                StoreOp::One(access) if has_written && access.found == Observed::Nothing => {
-                    StoreOp::One(Access { found: Observed::Anything, ..access })
-                }
+                StoreOp::One(access) if has_written && access.found == Observed::Nothing => StoreOp::One(Access {
+                    found: Observed::Anything,
+                    ..access
+                }),
                 StoreOp::Size(_) | StoreOp::List(_) if has_written => StoreOp::List(None),
                 op => with_expiry(op),
             };
-            has_written |= matches!(op, StoreOp::One(Access { change: Modification::PutExpiring(_), .. }));
+            has_written |= matches!(
+                op,
+                StoreOp::One(Access {
+                    change: Modification::PutExpiring(_),
+                    ..
+                })
+            );
             op
         });
         StoreOp::Batch(weakened.collect())
@@ -212,9 +237,15 @@ impl Semantics {
 /// Turns a plain put into a put whose value may expire.
 fn with_expiry(op: StoreOp) -> StoreOp {
     match op {
-        StoreOp::One(Access { key, found, change: Modification::Put(value) }) => {
-            StoreOp::One(Access { key, found, change: Modification::PutExpiring(value) })
-        }
+        StoreOp::One(Access {
+            key,
+            found,
+            change: Modification::Put(value),
+        }) => StoreOp::One(Access {
+            key,
+            found,
+            change: Modification::PutExpiring(value),
+        }),
         op => op,
     }
 }
@@ -228,7 +259,11 @@ fn unbatch(op: &StoreOp) -> &[StoreOp] {
 }
 
 fn key_of(op: &StoreOp) -> Option<Id> {
-    if let StoreOp::One(access) = op { Some(access.key) } else { None }
+    if let StoreOp::One(access) = op {
+        Some(access.key)
+    } else {
+        None
+    }
 }
 
 fn uses_all_keys(op: &StoreOp) -> bool {

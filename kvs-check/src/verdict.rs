@@ -93,7 +93,11 @@ impl CheckProgress {
 
 impl fmt::Display for CheckProgress {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} of {} operations are in an order after {} steps", self.ordered, self.total, self.steps)
+        write!(
+            f,
+            "{} of {} operations are in an order after {} steps",
+            self.ordered, self.total, self.steps
+        )
     }
 }
 
@@ -108,11 +112,20 @@ pub struct Budget {
 
 impl Budget {
     /// A budget small enough for a check to finish in a fraction of an animation frame.
-    pub const QUICK: Self = Self { steps: 12_500, configurations: 100_000 };
+    pub const QUICK: Self = Self {
+        steps: 12_500,
+        configurations: 100_000,
+    };
     /// A budget that is enough for any run that a user makes by hand, and causes no noticeable delay.
-    pub const LIVE: Self = Self { steps: 200_000, configurations: 100_000 };
+    pub const LIVE: Self = Self {
+        steps: 200_000,
+        configurations: 100_000,
+    };
     /// A budget for large histories. A check may take several seconds on one core, and about 600 MB.
-    pub const PATIENT: Self = Self { steps: 200_000_000, configurations: 16_000_000 };
+    pub const PATIENT: Self = Self {
+        steps: 200_000_000,
+        configurations: 16_000_000,
+    };
 
     /// Takes one step off the budget. Returns false if none was left.
     pub(crate) fn take(&mut self) -> bool {

@@ -34,7 +34,9 @@ fn history(sessions: &[Vec<(u32, CausalOp)>]) -> Option<CausalHistory> {
                 |(key, op): &(u32, CausalOp)| *key == read.0 && values.iter().any(|v| *op == CausalOp::Write(Some(*v)));
             left.iter().any(|session| session.iter().any(writes))
         };
-        let next = left.iter().position(|session| session.first().is_some_and(|operation| !comes(operation)))?;
+        let next = left
+            .iter()
+            .position(|session| session.first().is_some_and(|operation| !comes(operation)))?;
         let (key, op) = &left[next][0];
         let session = u32::try_from(next).expect("few sessions");
         match op {
@@ -48,7 +50,10 @@ fn history(sessions: &[Vec<(u32, CausalOp)>]) -> Option<CausalHistory> {
 }
 
 fn pattern(sessions: &[Vec<(u32, CausalOp)>], notion: CausalNotion) -> Option<BadPatternKind> {
-    match history(sessions).expect("no operation is its own cause").judge(notion, Budget::PATIENT) {
+    match history(sessions)
+        .expect("no operation is its own cause")
+        .judge(notion, Budget::PATIENT)
+    {
         Verdict::Holds => None,
         Verdict::Broken(BadPattern { pattern, .. }) => Some(pattern),
         Verdict::Undecided(why) => panic!("{why}"),
@@ -62,25 +67,43 @@ fn examples_separate_the_three_notions() {
     let a = [vec![w(X, 1), r(X, 2)], vec![w(X, 2), r(X, 1)]];
     assert_eq!(pattern(&a, Memory), None);
     assert_eq!(pattern(&a, Convergence), Some(BadPatternKind::CyclicCf));
-    let b = [vec![w(Z, 1), w(X, 1), w(Y, 1)], vec![w(X, 2), r(Z, 0), r(Y, 1), r(X, 2)]];
+    let b = [
+        vec![w(Z, 1), w(X, 1), w(Y, 1)],
+        vec![w(X, 2), r(Z, 0), r(Y, 1), r(X, 2)],
+    ];
     assert_eq!(pattern(&b, Convergence), None);
     assert_eq!(pattern(&b, Memory), Some(BadPatternKind::WriteHbInitRead));
     let c = [vec![w(X, 1), r(X, 2)], vec![w(X, 2), r(X, 1), r(X, 2)]];
     assert_eq!(pattern(&c, Consistency), None);
     assert_eq!(pattern(&c, Convergence), Some(BadPatternKind::CyclicCf));
     assert_eq!(pattern(&c, Memory), Some(BadPatternKind::CyclicHb));
-    let d = [vec![w(X, 1), r(Y, 0), w(Y, 1), r(X, 1)], vec![w(X, 2), r(Y, 0), w(Y, 2), r(X, 2)]];
-    assert_eq!([Consistency, Convergence, Memory].map(|notion| pattern(&d, notion)), [None; 3]);
+    let d = [
+        vec![w(X, 1), r(Y, 0), w(Y, 1), r(X, 1)],
+        vec![w(X, 2), r(Y, 0), w(Y, 2), r(X, 2)],
+    ];
+    assert_eq!(
+        [Consistency, Convergence, Memory].map(|notion| pattern(&d, notion)),
+        [None; 3]
+    );
     let e = [vec![w(X, 1), w(Y, 1)], vec![r(Y, 1), w(X, 2)], vec![r(X, 2), r(X, 1)]];
-    assert_eq!([Consistency, Convergence, Memory].map(|n| pattern(&e, n)), [Some(BadPatternKind::WriteCoRead); 3]);
+    assert_eq!(
+        [Consistency, Convergence, Memory].map(|n| pattern(&e, n)),
+        [Some(BadPatternKind::WriteCoRead); 3]
+    );
 }
 
 #[test]
 fn other_bad_patterns_are_identified() {
     let thin_air = [vec![r(X, 7)]];
-    assert_eq!(pattern(&thin_air, CausalNotion::Consistency), Some(BadPatternKind::ThinAirRead));
+    assert_eq!(
+        pattern(&thin_air, CausalNotion::Consistency),
+        Some(BadPatternKind::ThinAirRead)
+    );
     let missing = [vec![w(X, 1), w(Y, 1)], vec![r(Y, 1), r(X, 0)]];
-    assert_eq!(pattern(&missing, CausalNotion::Consistency), Some(BadPatternKind::WriteCoInitRead));
+    assert_eq!(
+        pattern(&missing, CausalNotion::Consistency),
+        Some(BadPatternKind::WriteCoInitRead)
+    );
 }
 
 #[test]
@@ -89,9 +112,15 @@ fn concurrent_delete_explains_a_missing_value() {
     let explained = [vec![delete()], vec![w(X, 1), w(Y, 1)], vec![r(Y, 1), r(X, 0)]];
     assert_eq!(pattern(&explained, CausalNotion::Consistency), None);
     let too_early = [vec![delete(), w(X, 1), w(Y, 1)], vec![r(Y, 1), r(X, 0)]];
-    assert_eq!(pattern(&too_early, CausalNotion::Consistency), Some(BadPatternKind::WriteCoRead));
+    assert_eq!(
+        pattern(&too_early, CausalNotion::Consistency),
+        Some(BadPatternKind::WriteCoRead)
+    );
     let undone = [vec![w(X, 1), delete(), w(Y, 1)], vec![r(Y, 1), r(X, 1)]];
-    assert_eq!(pattern(&undone, CausalNotion::Consistency), Some(BadPatternKind::WriteCoRead));
+    assert_eq!(
+        pattern(&undone, CausalNotion::Consistency),
+        Some(BadPatternKind::WriteCoRead)
+    );
 }
 
 /// A read that misses a known value saw the only delete of the key, which orders the delete after the value.
@@ -110,22 +139,49 @@ fn a_read_of_nothing_orders_the_only_delete() {
         }
     };
     let clients_disagree = [(0, vec![]), (1, vec![1])];
-    assert_eq!(judged(&clients_disagree, CausalNotion::Convergence), Some(BadPatternKind::CyclicCf));
+    assert_eq!(
+        judged(&clients_disagree, CausalNotion::Convergence),
+        Some(BadPatternKind::CyclicCf)
+    );
     assert_eq!(judged(&clients_disagree, CausalNotion::Memory), None);
     let value_returns = [(0, vec![]), (0, vec![1])];
     assert_eq!(judged(&value_returns, CausalNotion::Consistency), None);
-    assert_eq!(judged(&value_returns, CausalNotion::Memory), Some(BadPatternKind::CyclicHb));
+    assert_eq!(
+        judged(&value_returns, CausalNotion::Memory),
+        Some(BadPatternKind::CyclicHb)
+    );
 }
 
 #[test]
 fn values_of_one_read_must_be_concurrent() {
     let both = |values: &[u32]| (X, CausalOp::Read(values.to_vec()));
-    let concurrent = [vec![w(X, 1)], vec![w(X, 2)], vec![r(X, 1), w(X, 3)], vec![r(X, 3), both(&[2, 3])]];
+    let concurrent = [
+        vec![w(X, 1)],
+        vec![w(X, 2)],
+        vec![r(X, 1), w(X, 3)],
+        vec![r(X, 3), both(&[2, 3])],
+    ];
     assert_eq!(pattern(&concurrent, CausalNotion::Consistency), None);
-    let replaced = [vec![w(X, 1)], vec![w(X, 2)], vec![both(&[1, 2]), w(X, 3)], vec![r(X, 3), both(&[2, 3])]];
-    assert_eq!(pattern(&replaced, CausalNotion::Consistency), Some(BadPatternKind::WriteCoRead));
-    let stale = [vec![w(X, 1)], vec![w(X, 2)], vec![both(&[1, 2]), w(X, 3)], vec![r(X, 3), both(&[1, 2])]];
-    assert_eq!(pattern(&stale, CausalNotion::Consistency), Some(BadPatternKind::WriteCoRead));
+    let replaced = [
+        vec![w(X, 1)],
+        vec![w(X, 2)],
+        vec![both(&[1, 2]), w(X, 3)],
+        vec![r(X, 3), both(&[2, 3])],
+    ];
+    assert_eq!(
+        pattern(&replaced, CausalNotion::Consistency),
+        Some(BadPatternKind::WriteCoRead)
+    );
+    let stale = [
+        vec![w(X, 1)],
+        vec![w(X, 2)],
+        vec![both(&[1, 2]), w(X, 3)],
+        vec![r(X, 3), both(&[1, 2])],
+    ];
+    assert_eq!(
+        pattern(&stale, CausalNotion::Consistency),
+        Some(BadPatternKind::WriteCoRead)
+    );
 }
 
 /// A read can return a replaced value beside its replacement. Which guarantee that breaks depends on who knew the old
@@ -135,13 +191,25 @@ fn reading_a_replaced_value_breaks_session_guarantees() {
     use SessionGuarantee::{MonotonicReads, MonotonicWrites, ReadYourWrites, WritesFollowReads};
     let both = || (X, CausalOp::Read(vec![1, 2]));
     assert_eq!(broken_guarantees(&[vec![w(X, 1), w(X, 2), both()]]), [ReadYourWrites]);
-    assert_eq!(broken_guarantees(&[vec![w(X, 1), w(X, 2)], vec![both(), both()]]), [MonotonicWrites]);
-    assert_eq!(broken_guarantees(&[vec![w(X, 1)], vec![r(X, 1), w(X, 2)], vec![both()]]), [WritesFollowReads]);
-    assert_eq!(broken_guarantees(&[vec![w(X, 1), w(X, 2)], vec![r(X, 2), both()]]), [MonotonicReads, MonotonicWrites]);
+    assert_eq!(
+        broken_guarantees(&[vec![w(X, 1), w(X, 2)], vec![both(), both()]]),
+        [MonotonicWrites]
+    );
+    assert_eq!(
+        broken_guarantees(&[vec![w(X, 1)], vec![r(X, 1), w(X, 2)], vec![both()]]),
+        [WritesFollowReads]
+    );
+    assert_eq!(
+        broken_guarantees(&[vec![w(X, 1), w(X, 2)], vec![r(X, 2), both()]]),
+        [MonotonicReads, MonotonicWrites]
+    );
     // The writer of 2 knew value 1 only through Y, so 2 need not have replaced it.
     let by_another_key = [vec![w(X, 1), w(Y, 1)], vec![r(Y, 1), w(X, 2), both()]];
     assert_eq!(broken_guarantees(&by_another_key), []);
-    assert_eq!(pattern(&by_another_key, CausalNotion::Consistency), Some(BadPatternKind::WriteCoRead));
+    assert_eq!(
+        pattern(&by_another_key, CausalNotion::Consistency),
+        Some(BadPatternKind::WriteCoRead)
+    );
 }
 
 /// A delete removes only the values that its session knew. Concurrent values stay, and known values must not reappear.
@@ -170,33 +238,55 @@ fn delete_removes_only_values_that_its_session_knew() {
     assert_eq!(told(&read), [Some(vec![0, 2, 3]), None]);
     let unknown = [(0, X, put(1)), (1, X, delete()), (1, X, found(1))];
     assert_eq!(told(&unknown), [None, None]);
-    let by_another_key = [(0, X, put(1)), (0, Y, put(2)), (1, Y, found(2)), (1, X, delete()), (1, X, found(1))];
+    let by_another_key = [
+        (0, X, put(1)),
+        (0, Y, put(2)),
+        (1, Y, found(2)),
+        (1, X, delete()),
+        (1, X, found(1)),
+    ];
     assert_eq!(told(&by_another_key), [None, None]);
     // The value was gone and reappeared.
-    let back =
-        [(0, X, put(1)), (0, X, delete()), (1, X, found(1)), (1, X, CausalOp::Read(Vec::new())), (1, X, found(1))];
+    let back = [
+        (0, X, put(1)),
+        (0, X, delete()),
+        (1, X, found(1)),
+        (1, X, CausalOp::Read(Vec::new())),
+        (1, X, found(1)),
+    ];
     assert_eq!(told(&back), [None, Some(vec![0, 1, 3, 4])]);
 }
 
 #[test]
 fn values_written_twice_are_undecided() {
     let history = history(&[vec![w(X, 1), w(X, 2), w(X, 1)], vec![r(X, 2), r(X, 1)]]).expect("it has an order");
-    assert!(matches!(history.judge(CausalNotion::Consistency, Budget::PATIENT), Verdict::Undecided(_)));
+    assert!(matches!(
+        history.judge(CausalNotion::Consistency, Budget::PATIENT),
+        Verdict::Undecided(_)
+    ));
 }
 
 fn broken_guarantees(sessions: &[Vec<(u32, CausalOp)>]) -> Vec<SessionGuarantee> {
     use SessionGuarantee::{MonotonicReads, MonotonicWrites, ReadYourWrites, WritesFollowReads};
     let history = history(sessions).expect("it has an order");
     let all = [ReadYourWrites, MonotonicReads, MonotonicWrites, WritesFollowReads];
-    all.into_iter().filter(|guarantee| history.judge_sessions(*guarantee).is_broken()).collect()
+    all.into_iter()
+        .filter(|guarantee| history.judge_sessions(*guarantee).is_broken())
+        .collect()
 }
 
 #[test]
 fn each_session_guarantee_can_break_alone() {
     use SessionGuarantee::{MonotonicReads, MonotonicWrites, ReadYourWrites, WritesFollowReads};
     assert_eq!(broken_guarantees(&[vec![w(X, 1), r(X, 0)]]), [ReadYourWrites]);
-    assert_eq!(broken_guarantees(&[vec![w(X, 1)], vec![r(X, 1), r(X, 0)]]), [MonotonicReads]);
-    assert_eq!(broken_guarantees(&[vec![w(X, 1), w(Y, 1)], vec![r(Y, 1), r(X, 0)]]), [MonotonicWrites]);
+    assert_eq!(
+        broken_guarantees(&[vec![w(X, 1)], vec![r(X, 1), r(X, 0)]]),
+        [MonotonicReads]
+    );
+    assert_eq!(
+        broken_guarantees(&[vec![w(X, 1), w(Y, 1)], vec![r(Y, 1), r(X, 0)]]),
+        [MonotonicWrites]
+    );
     let follows = [vec![w(X, 1)], vec![r(X, 1), w(Y, 1)], vec![r(Y, 1), r(X, 0)]];
     assert_eq!(broken_guarantees(&follows), [WritesFollowReads]);
     let fine = [vec![w(X, 1), w(X, 2), r(X, 2)], vec![r(X, 1), r(X, 2)]];
@@ -227,15 +317,20 @@ impl Small {
         let mut direct: Vec<Vec<usize>> = Vec::new();
         for (session, list) in sessions.iter().enumerate() {
             for (place, (key, op)) in list.iter().enumerate() {
-                direct.push(if place > 0 { vec![operations.len() - 1] } else { Vec::new() });
+                direct.push(if place > 0 {
+                    vec![operations.len() - 1]
+                } else {
+                    Vec::new()
+                });
                 operations.push((session, *key, op.clone()));
             }
         }
         for (at, (_, key, op)) in operations.iter().enumerate() {
             if let CausalOp::Read(values) = op {
                 for value in values {
-                    let writer =
-                        operations.iter().position(|(_, k, d)| k == key && *d == CausalOp::Write(Some(*value)));
+                    let writer = operations
+                        .iter()
+                        .position(|(_, k, d)| k == key && *d == CausalOp::Write(Some(*value)));
                     direct[at].push(writer?);
                 }
             }
@@ -249,7 +344,10 @@ impl Small {
                 past[at].dedup();
             }
         }
-        past.iter().enumerate().all(|(at, causes)| !causes.contains(&at)).then_some(Self { operations, past })
+        past.iter()
+            .enumerate()
+            .all(|(at, causes)| !causes.contains(&at))
+            .then_some(Self { operations, past })
     }
 
     /// Checks whether these operations have an order, compatible with causality, in which each read in `must` returns
@@ -288,7 +386,11 @@ impl Small {
         (0..self.operations.len()).all(|at| {
             let session = self.operations[at].0;
             let past = self.causal_past(at);
-            let must: Vec<usize> = past.iter().copied().filter(|other| self.operations[*other].0 == session).collect();
+            let must: Vec<usize> = past
+                .iter()
+                .copied()
+                .filter(|other| self.operations[*other].0 == session)
+                .collect();
             self.has_valid_order(&past, &[0; KEYS], &must)
         })
     }
@@ -300,12 +402,19 @@ impl Small {
         let earlier = |at: usize| (0..at).filter(move |other| session(*other) == session(at));
         let is_write = |at: &usize| matches!(self.operations[*at].2, CausalOp::Write(_));
         let source = |at: usize| {
-            let (_, key, CausalOp::Read(values)) = &self.operations[at] else { return None };
+            let (_, key, CausalOp::Read(values)) = &self.operations[at] else {
+                return None;
+            };
             let wrote = CausalOp::Write(Some(*values.first()?));
-            self.operations.iter().position(|write| write.1 == *key && write.2 == wrote)
+            self.operations
+                .iter()
+                .position(|write| write.1 == *key && write.2 == wrote)
         };
         (0..self.operations.len()).filter(|at| !is_write(at)).all(|read| {
-            let seen = earlier(read).chain([read]).filter_map(source).filter(|write| session(*write) != session(read));
+            let seen = earlier(read)
+                .chain([read])
+                .filter_map(source)
+                .filter(|write| session(*write) != session(read));
             let mut all: Vec<usize> = match guarantee {
                 SessionGuarantee::ReadYourWrites => earlier(read).filter(is_write).collect(),
                 SessionGuarantee::MonotonicReads => earlier(read).filter_map(source).collect(),
@@ -330,8 +439,13 @@ impl Small {
         let writes = || (0..self.operations.len()).filter(|at| matches!(self.operations[*at].2, CausalOp::Write(_)));
         if order.len() == writes().count() {
             return (0..self.operations.len()).all(|at| {
-                let (_, key, CausalOp::Read(values)) = &self.operations[at] else { return true };
-                let seen = order.iter().rev().find(|w| self.past[at].contains(w) && self.operations[**w].1 == *key);
+                let (_, key, CausalOp::Read(values)) = &self.operations[at] else {
+                    return true;
+                };
+                let seen = order
+                    .iter()
+                    .rev()
+                    .find(|w| self.past[at].contains(w) && self.operations[**w].1 == *key);
                 let seen = seen.map(|write| self.operations[*write].2.clone());
                 seen == values.first().map(|value| CausalOp::Write(Some(*value)))
             });
@@ -383,7 +497,13 @@ fn has_matching(
     holds: &dyn Fn(&Small) -> bool,
 ) -> bool {
     let Some((session, key, op)) = history.get(matched.len()) else {
-        let of = |session| matched.iter().filter(|it| it.0 == session).map(|(_, key, op)| (*key, op.clone())).collect();
+        let of = |session| {
+            matched
+                .iter()
+                .filter(|it| it.0 == session)
+                .map(|(_, key, op)| (*key, op.clone()))
+                .collect()
+        };
         return holds(&Small::new(&[0, 1, 2].map(of)).expect("reads follow their writes"));
     };
     let ways: Vec<CausalOp> = match op {
@@ -468,7 +588,11 @@ fn histories_with_deletes_and_repeated_values_agree_with_brute_force() {
     for seed in seeds() {
         let random = &mut Random::new(seed);
         let (history, operations, repeats) = random_history(random, 3);
-        let notion = [CausalNotion::Consistency, CausalNotion::Convergence, CausalNotion::Memory][random.index(3)];
+        let notion = [
+            CausalNotion::Consistency,
+            CausalNotion::Convergence,
+            CausalNotion::Memory,
+        ][random.index(3)];
         let verdict = history.judge(notion, Budget::LIVE);
         if let Verdict::Undecided(why) = verdict {
             assert!(repeats, "seed {seed}: {why}");
@@ -479,7 +603,11 @@ fn histories_with_deletes_and_repeated_values_agree_with_brute_force() {
             CausalNotion::Convergence => small.is_convergent(&mut Vec::new()),
             CausalNotion::Memory => small.is_memory(),
         });
-        assert_eq!(verdict == Verdict::Holds, holds, "seed {seed}, {notion:?}: {operations:?}");
+        assert_eq!(
+            verdict == Verdict::Holds,
+            holds,
+            "seed {seed}, {notion:?}: {operations:?}"
+        );
         counts[usize::from(!holds)] += 1;
         counts[2] += u32::from(!holds && !history.find_patterns(notion, Budget::LIVE).is_broken());
     }
@@ -504,7 +632,11 @@ fn chain(keys: u32) -> [Vec<(u32, CausalOp)>; 2] {
 fn chains_of_orders_agree_with_brute_force() {
     for keys in 2..=5 {
         assert_eq!(pattern(&chain(keys), CausalNotion::Consistency), None);
-        assert_eq!(pattern(&chain(keys), CausalNotion::Memory), Some(BadPatternKind::CyclicHb), "{keys} keys");
+        assert_eq!(
+            pattern(&chain(keys), CausalNotion::Memory),
+            Some(BadPatternKind::CyclicHb),
+            "{keys} keys"
+        );
     }
     // How often a variant was broken, and how often it held.
     let mut counts = [0; 2];
@@ -523,7 +655,11 @@ fn chains_of_orders_agree_with_brute_force() {
         }
         let Some(small) = Small::new(&sessions) else { continue };
         let holds = small.is_memory();
-        assert_eq!(pattern(&sessions, CausalNotion::Memory).is_none(), holds, "seed {seed}: {sessions:?}");
+        assert_eq!(
+            pattern(&sessions, CausalNotion::Memory).is_none(),
+            holds,
+            "seed {seed}: {sessions:?}"
+        );
         counts[usize::from(holds)] += 1;
     }
     assert!(counts.iter().all(|count| *count > 20), "{counts:?}");

@@ -26,7 +26,10 @@ fn judged(text: &str) -> &'static str {
 }
 
 fn from(initial: &str) -> CheckOptions {
-    CheckOptions { initial: Some(CheckOptions::parse_initial(initial).expect("a value")), ..CheckOptions::default() }
+    CheckOptions {
+        initial: Some(CheckOptions::parse_initial(initial).expect("a value")),
+        ..CheckOptions::default()
+    }
 }
 
 #[test]
@@ -42,7 +45,11 @@ fn registers_can_have_an_initial_value() {
     let text = "{:process 0 :type :invoke :f :cas :value [0 2]} {:process 0 :type :ok :f :cas :value [0 2]}
                 {:process 0 :type :invoke :f :read} {:process 0 :type :ok :f :read :value nil}";
     assert_eq!(judged(text), "not linearizable");
-    assert_eq!(verdict(text, &from("0")), Ok("linearizable"), "a read of nil then counts as unknown");
+    assert_eq!(
+        verdict(text, &from("0")),
+        Ok("linearizable"),
+        "a read of nil then counts as unknown"
+    );
     assert_eq!(verdict(text, &from("1")), Ok("not linearizable"));
     let log = "INFO jepsen.util - 0 :invoke :read nil\nINFO jepsen.util - 0 :ok :read nil\n";
     assert_eq!(verdict(log, &from("0")), Ok("linearizable"), "in a log, too");
@@ -50,7 +57,10 @@ fn registers_can_have_an_initial_value() {
 
 #[test]
 fn errors_of_versioned_puts_are_checked() {
-    let versioned = CheckOptions { model: Some(ModelName::Versioned), ..CheckOptions::default() };
+    let versioned = CheckOptions {
+        model: Some(ModelName::Versioned),
+        ..CheckOptions::default()
+    };
     let put = |kind: &str, version: u32, error: &str| {
         format!(
             "{{:process 0 :type :invoke :f :put :key 1 :value [:a {version}]}}
@@ -66,8 +76,14 @@ fn errors_of_versioned_puts_are_checked() {
         (put("fail", 1, ":error :no-key") + &get("nil"), "linearizable"),
         (put("fail", 0, ":error :version") + &get("nil"), "not linearizable"),
         (put("info", 0, "") + &get("nil") + &get("[:a 1]"), "linearizable"),
-        (put("info", 0, ":error :maybe-closed") + &get("nil") + &get("[:a 1]"), "not linearizable"),
-        (put("info", 0, ":error [:maybe-closed nil]") + &get("[:a 1]"), "linearizable"),
+        (
+            put("info", 0, ":error :maybe-closed") + &get("nil") + &get("[:a 1]"),
+            "not linearizable",
+        ),
+        (
+            put("info", 0, ":error [:maybe-closed nil]") + &get("[:a 1]"),
+            "linearizable",
+        ),
     ] {
         assert_eq!(verdict(&text, &versioned), Ok(expected), "{text}");
     }
@@ -86,7 +102,13 @@ fn in_sequence(model: ModelName, operations: &[&str]) -> Result<&'static str, Er
         text += &format!("{{:process 0 :f :{f} :key {key} :type :invoke :value {argument}}}\n");
         text += &format!("{{:process 0 :f :{f} :key {key} {end}}}\n");
     }
-    verdict(&text, &CheckOptions { model: Some(model), ..CheckOptions::default() })
+    verdict(
+        &text,
+        &CheckOptions {
+            model: Some(model),
+            ..CheckOptions::default()
+        },
+    )
 }
 
 #[test]
@@ -102,16 +124,76 @@ fn each_model_judges_its_answers() {
         (Map, &["mget nil [:a] → {}"], YES),
         (Map, &["put :a 1 → ok", "mget nil [:a] → {}"], NO),
         // Without later generations, a key begins at version 1.
-        (Versioned, &["put :x [:a 0] → ok", "get :x nil → [:a 1]", "put :x [:b 1] → fail :version"], NO),
-        (Versioned, &["put :x [:a 0] → ok", "put :x [:b 1] → fail :version", "get :x nil → [:a 1]"], NO),
-        (Versioned, &["put :x [:a 0] → ok", "get :x nil → [:a 1/1.0]", "put :x [:b 1] → fail :version"], YES),
+        (
+            Versioned,
+            &[
+                "put :x [:a 0] → ok",
+                "get :x nil → [:a 1]",
+                "put :x [:b 1] → fail :version",
+            ],
+            NO,
+        ),
+        (
+            Versioned,
+            &[
+                "put :x [:a 0] → ok",
+                "put :x [:b 1] → fail :version",
+                "get :x nil → [:a 1]",
+            ],
+            NO,
+        ),
+        (
+            Versioned,
+            &[
+                "put :x [:a 0] → ok",
+                "get :x nil → [:a 1/1.0]",
+                "put :x [:b 1] → fail :version",
+            ],
+            YES,
+        ),
         // In a batch, writing nil deletes the key, whether or not it exists.
-        (Store, &["batch nil [[:put :a nil] [:get :a nil]] → [[:put :a nil] [:get :a nil]]"], YES),
-        (Store, &["put :a 1 → ok", "batch nil [[:put :a nil] [:get :a nil]] → [[:put :a nil] [:get :a nil]]"], YES),
-        (Store, &["put :a 1 → ok", "batch nil [[:put :a nil]] → [[:put :a nil]]", "get :a nil → 1"], NO),
+        (
+            Store,
+            &["batch nil [[:put :a nil] [:get :a nil]] → [[:put :a nil] [:get :a nil]]"],
+            YES,
+        ),
+        (
+            Store,
+            &[
+                "put :a 1 → ok",
+                "batch nil [[:put :a nil] [:get :a nil]] → [[:put :a nil] [:get :a nil]]",
+            ],
+            YES,
+        ),
+        (
+            Store,
+            &[
+                "put :a 1 → ok",
+                "batch nil [[:put :a nil]] → [[:put :a nil]]",
+                "get :a nil → 1",
+            ],
+            NO,
+        ),
         // A sum may need more than 64 bits.
-        (Counter, &["add nil 9223372036854775807 → ok", "add nil 1 → ok", "add nil -1 → ok", "add nil -1 → ok"], YES),
-        (Counter, &["add nil 9223372036854775807 → ok", "add nil 1 → ok", "read nil nil → -9223372036854775808"], NO),
+        (
+            Counter,
+            &[
+                "add nil 9223372036854775807 → ok",
+                "add nil 1 → ok",
+                "add nil -1 → ok",
+                "add nil -1 → ok",
+            ],
+            YES,
+        ),
+        (
+            Counter,
+            &[
+                "add nil 9223372036854775807 → ok",
+                "add nil 1 → ok",
+                "read nil nil → -9223372036854775808",
+            ],
+            NO,
+        ),
         // The number 1 is not the text "1".
         (Kv, &["put :a 1 → ok", "get :a nil → \"1\""], NO),
         (Kv, &["put :a 1 → ok", "get :a nil → 1"], YES),
@@ -122,7 +204,11 @@ fn each_model_judges_its_answers() {
         (Cache, &["put-for :a 1 → ok", "put :a 1 → ok", "get :a nil → nil"], YES),
     ];
     for (model, operations, expected) in cases {
-        assert_eq!(in_sequence(*model, operations), Ok(*expected), "{model}: {operations:?}");
+        assert_eq!(
+            in_sequence(*model, operations),
+            Ok(*expected),
+            "{model}: {operations:?}"
+        );
     }
 }
 
@@ -131,11 +217,26 @@ fn operations_that_no_model_understands_are_errors() {
     use ModelName::{Kv, Map, Store, Versioned};
     let cases: &[(ModelName, &[&str], u64, &str)] = &[
         (Versioned, &["put :x [:a -1] → ok"], 1, "must be [value version]"),
-        (Kv, &["put :a 1 → ok", "delete :a nil → false"], 4, "`delete` must return ok"),
-        (Map, &["put :a 1 → ok", "delete :a nil → false"], 4, "`delete` must return ok"),
+        (
+            Kv,
+            &["put :a 1 → ok", "delete :a nil → false"],
+            4,
+            "`delete` must return ok",
+        ),
+        (
+            Map,
+            &["put :a 1 → ok", "delete :a nil → false"],
+            4,
+            "`delete` must return ok",
+        ),
         (Store, &["delete :a nil → 7"], 2, "`delete` must return ok"),
         (Kv, &["append :a 1 → ok"], 1, "must be a text"),
-        (Kv, &["put :a 1 → ok", "get nil nil → 1"], 3, "`get` needs a `key`, since the operation in line 1 has one"),
+        (
+            Kv,
+            &["put :a 1 → ok", "get nil nil → 1"],
+            3,
+            "`get` needs a `key`, since the operation in line 1 has one",
+        ),
     ];
     for (model, operations, line, cause) in cases {
         let error = in_sequence(*model, operations).expect_err(cause);
@@ -163,7 +264,12 @@ fn proof_is_minimal_and_names_its_lines() {
         .iter()
         .map(|number| {
             let operation = &history.operations()[*number as usize];
-            format!("{}-{} {}", operation.called, operation.returned.unwrap(), history.describe(operation))
+            format!(
+                "{}-{} {}",
+                operation.called,
+                operation.returned.unwrap(),
+                history.describe(operation)
+            )
         })
         .collect();
     assert_eq!(told, ["397-398 write 198", "399-400 write 199", "401-402 read → 198"]);
@@ -175,7 +281,10 @@ fn proof_includes_an_operation_that_failed_later() {
     let history = read_all(
         "0 :invoke :put [3 0]\n1 :invoke :put [1 1]\n2 :invoke :get nil\n2 :ok :get [1 2]\n1 :fail :put [1 1] :no-key",
     );
-    let options = CheckOptions { model: Some(ModelName::Versioned), ..CheckOptions::default() };
+    let options = CheckOptions {
+        model: Some(ModelName::Versioned),
+        ..CheckOptions::default()
+    };
     let Ok((_, Verdict::Broken(proof))) = history.judge(&options, Budget::PATIENT) else {
         panic!("no operation wrote 1");
     };
@@ -219,12 +328,32 @@ fn errors_name_the_line_and_the_cause() {
         (format!("[{open}{{:process 1 :ty"), 2, "in the middle of an operation"),
         (format!("[{open}] {open}"), 2, "unexpected `{` after the end"),
         (format!("{open}}}"), 2, "unmatched `}`"),
-        (format!("{open}{{:process 1 :type :invoke :f :write :value 1 :value 2}}"), 2, "`value` is given twice"),
+        (
+            format!("{open}{{:process 1 :type :invoke :f :write :value 1 :value 2}}"),
+            2,
+            "`value` is given twice",
+        ),
         (format!("{open}{{:process 1 :type}}"), 2, "`type` has no value"),
-        (format!("{open}\n\n{open}"), 4, "process 0 has not returned yet from its call in line 1"),
-        ("{:process 3 :type :ok :f :read :value 1}".into(), 1, "process 3 returns without a call"),
-        ("{:process \"c3\" :type :ok :f :read :value 1}".into(), 1, "process c3 returns without a call"),
-        (format!("{open}{{:process 0 :type :ok :f :read}}"), 2, "returns from read, but called write in line 1"),
+        (
+            format!("{open}\n\n{open}"),
+            4,
+            "process 0 has not returned yet from its call in line 1",
+        ),
+        (
+            "{:process 3 :type :ok :f :read :value 1}".into(),
+            1,
+            "process 3 returns without a call",
+        ),
+        (
+            "{:process \"c3\" :type :ok :f :read :value 1}".into(),
+            1,
+            "process c3 returns without a call",
+        ),
+        (
+            format!("{open}{{:process 0 :type :ok :f :read}}"),
+            2,
+            "returns from read, but called write in line 1",
+        ),
         (
             "{:process 0 :type :invoke :f :get :key 1}\n{:process 0 :type :ok :f :get :key 2}".into(),
             2,
@@ -232,18 +361,38 @@ fn errors_name_the_line_and_the_cause() {
         ),
         (format!("{open}3"), 2, "expected a map"),
         ("{:type :invoke :f :read}".into(), 1, "`process` is missing"),
-        ("{:process nil :type :invoke :f :read}".into(), 1, "`process` is missing"),
+        (
+            "{:process nil :type :invoke :f :read}".into(),
+            1,
+            "`process` is missing",
+        ),
         ("{:process 0 :f :read}".into(), 1, "`type` is missing"),
         ("{:process 0 :type :invoke}".into(), 1, "`f` is missing"),
-        ("{:process [0] :type :invoke :f :read}".into(), 1, "`process` must be a whole number or a name, not [0]"),
-        ("{:process 0 :type :invokes :f :read}".into(), 1, "unknown type `invokes`"),
+        (
+            "{:process [0] :type :invoke :f :read}".into(),
+            1,
+            "`process` must be a whole number or a name, not [0]",
+        ),
+        (
+            "{:process 0 :type :invokes :f :read}".into(),
+            1,
+            "unknown type `invokes`",
+        ),
         (
             "{:process 0 :type :invoke :f :reed}".into(),
             1,
             "not supported: `reed` is none of the operations read, write",
         ),
-        ("{:process 0 :type :invoke :f :write :value \"\\q\"}".into(), 1, "unknown escape `\\q`"),
-        (open.to_owned() + &call(1, "cas", "3"), 2, "the value of `cas` must be [from to], not 3"),
+        (
+            "{:process 0 :type :invoke :f :write :value \"\\q\"}".into(),
+            1,
+            "unknown escape `\\q`",
+        ),
+        (
+            open.to_owned() + &call(1, "cas", "3"),
+            2,
+            "the value of `cas` must be [from to], not 3",
+        ),
         (
             format!("{open}{{:process 1 :type :invoke :f :append :value 3}}"),
             2,
@@ -256,18 +405,46 @@ fn errors_name_the_line_and_the_cause() {
             "`write` must return ok or its argument, not 2",
         ),
         // Values with and without keys are mixed.
-        (call(0, "read", "[1 nil]") + &call(1, "write", "3"), 2, "line 1 has a [key value], but this one does not"),
-        (call(0, "write", "[1 2]") + &call(1, "read", "[1 2]"), 2, "can be a pair or [key value]"),
+        (
+            call(0, "read", "[1 nil]") + &call(1, "write", "3"),
+            2,
+            "line 1 has a [key value], but this one does not",
+        ),
+        (
+            call(0, "write", "[1 2]") + &call(1, "read", "[1 2]"),
+            2,
+            "can be a pair or [key value]",
+        ),
         (
             call(0, "read", "[1 nil]") + "{:process 0 :type :ok :f :read :value [2 3]}",
             2,
             "expected [1 value], not [2 3]",
         ),
-        ("INFO jepsen.util - 0 :invoke :write\n".into(), 1, "the line ends before the value"),
-        ("\nINFO jepsen.util - 0 :done :write 3\n".into(), 2, "unknown type `done`"),
-        ("INFO jepsen.util: 0 :invoke :write [3\n".into(), 1, "a value is missing"),
-        ("0 :invoke :write 3\n0 ok :write 3\n".into(), 2, "expected an operation such as"),
-        ("0 invoke :write 3\n0 :ok :write 3\n".into(), 1, "expected an operation such as"),
+        (
+            "INFO jepsen.util - 0 :invoke :write\n".into(),
+            1,
+            "the line ends before the value",
+        ),
+        (
+            "\nINFO jepsen.util - 0 :done :write 3\n".into(),
+            2,
+            "unknown type `done`",
+        ),
+        (
+            "INFO jepsen.util: 0 :invoke :write [3\n".into(),
+            1,
+            "a value is missing",
+        ),
+        (
+            "0 :invoke :write 3\n0 ok :write 3\n".into(),
+            2,
+            "expected an operation such as",
+        ),
+        (
+            "0 invoke :write 3\n0 :ok :write 3\n".into(),
+            1,
+            "expected an operation such as",
+        ),
         (
             "{\"process\":0,\"type\":\"invoke\",\"f\":\"read\"}\n{\"process\":0,".into(),
             2,
@@ -278,27 +455,51 @@ fn errors_name_the_line_and_the_cause() {
             1,
             "`process` must be a whole number or a name, not 0.5",
         ),
-        ("{\"process\":0,\"type\":\"invoke\",\"f\":\"write\",\"value\":one}".into(), 1, "`one` is not valid JSON"),
+        (
+            "{\"process\":0,\"type\":\"invoke\",\"f\":\"write\",\"value\":one}".into(),
+            1,
+            "`one` is not valid JSON",
+        ),
         // JSON has no comments, so a semicolon must not hide the rest of the history.
-        ("{\"process\":0,\"type\":\"invoke\",\"f\":\"read\"}\n;\n{}".into(), 2, ";"),
+        (
+            "{\"process\":0,\"type\":\"invoke\",\"f\":\"read\"}\n;\n{}".into(),
+            2,
+            ";",
+        ),
         (format!("; kvs-zoo model: queue\n{open}"), 1, "unknown model `queue`"),
-        ("{:process 0 :type :invoke :f :batch :value [[:append 1 2]]}".into(), 1, "a batch has no operation `append`"),
+        (
+            "{:process 0 :type :invoke :f :batch :value [[:append 1 2]]}".into(),
+            1,
+            "a batch has no operation `append`",
+        ),
     ] {
         let error = verdict(&text, &CheckOptions::default()).expect_err(&text);
         assert_eq!(error.line, line, "{error}\n{text}");
         assert!(error.cause.contains(cause), "{error}\n{text:?}");
     }
-    let Err(error) = read(b"{:process 0 :type :invoke :f :read}\n\xff") else { panic!("this is no text") };
+    let Err(error) = read(b"{:process 0 :type :invoke :f :read}\n\xff") else {
+        panic!("this is no text")
+    };
     assert_eq!((error.line, error.cause.as_str()), (2, "this is not valid UTF-8"));
     // The reader reports the first of two mistakes.
-    let Err(error) = read(b"{:process 0}\n\xff") else { panic!("this is no text") };
+    let Err(error) = read(b"{:process 0}\n\xff") else {
+        panic!("this is no text")
+    };
     assert_eq!((error.line, error.cause.as_str()), (1, "`type` is missing"));
     let Err(error) = read(format!("{{:process 0 :value \"{}\"}}", "x".repeat(3 << 20)).as_bytes()) else {
         panic!("this is too long");
     };
     assert!(error.cause.contains("longer than"), "{error}");
-    let wrong = CheckOptions { model: Some(ModelName::Kv), ..from("3") };
-    assert!(verdict(open, &wrong).expect_err("texts begin empty").cause.contains("remove the option `initial`"));
+    let wrong = CheckOptions {
+        model: Some(ModelName::Kv),
+        ..from("3")
+    };
+    assert!(
+        verdict(open, &wrong)
+            .expect_err("texts begin empty")
+            .cause
+            .contains("remove the option `initial`")
+    );
     // Deep nesting is refused without a stack overflow.
     for (open, close) in [("[", "]"), ("{1 ", "}"), ("#{", "}")] {
         for depth in [9, 10_000_usize] {
@@ -307,12 +508,23 @@ fn errors_name_the_line_and_the_cause() {
             let error = verdict(&operation, &CheckOptions::default()).expect_err("too deep");
             assert!(error.cause.contains("nested deeper"), "{error}");
             assert!(verdict(&nested, &CheckOptions::default()).is_err(), "{open}");
-            let elsewhere =
-                format!("{{:process 0 :type :invoke :f :write :value {}1 :debug {nested}}}", "#a ".repeat(depth));
-            assert_eq!(verdict(&elsewhere, &CheckOptions::default()), Ok("linearizable"), "{depth}");
+            let elsewhere = format!(
+                "{{:process 0 :type :invoke :f :write :value {}1 :debug {nested}}}",
+                "#a ".repeat(depth)
+            );
+            assert_eq!(
+                verdict(&elsewhere, &CheckOptions::default()),
+                Ok("linearizable"),
+                "{depth}"
+            );
         }
     }
-    let json = |depth| format!("{{\"process\":0,\"type\":\"invoke\",\"f\":\"write\",\"value\":{}1", "[".repeat(depth));
+    let json = |depth| {
+        format!(
+            "{{\"process\":0,\"type\":\"invoke\",\"f\":\"write\",\"value\":{}1",
+            "[".repeat(depth)
+        )
+    };
     assert!(verdict(&json(10_000), &CheckOptions::default()).is_err());
 }
 
@@ -322,9 +534,20 @@ fn ambiguous_keys_need_an_option() {
     let text = "{:process 0 :type :invoke :f :write :value [1 10]} {:process 0 :type :ok :f :write :value [1 10]}
                 {:process 0 :type :invoke :f :write :value [2 20]} {:process 0 :type :ok :f :write :value [2 20]}
                 {:process 0 :type :invoke :f :read :value [1 10]} {:process 0 :type :ok :f :read :value [1 10]}";
-    let with = |keys| verdict(text, &CheckOptions { keys: Some(keys), ..CheckOptions::default() });
+    let with = |keys| {
+        verdict(
+            text,
+            &CheckOptions {
+                keys: Some(keys),
+                ..CheckOptions::default()
+            },
+        )
+    };
     assert!(verdict(text, &CheckOptions::default()).is_err());
-    assert_eq!((with(KeySource::InValues), with(KeySource::Apart)), (Ok("linearizable"), Ok("not linearizable")));
+    assert_eq!(
+        (with(KeySource::InValues), with(KeySource::Apart)),
+        (Ok("linearizable"), Ok("not linearizable"))
+    );
 }
 
 #[test]
@@ -339,12 +562,21 @@ fn a_million_operations_are_streamed() {
         );
         reader.read(line.as_bytes()).unwrap_or_else(|error| panic!("{error}"));
     }
-    reader.read(b"{:process 0, :type :invoke, :f :read}\n{:process 0, :type :ok, :f :read, :value 5}\n").unwrap();
+    reader
+        .read(b"{:process 0, :type :invoke, :f :read}\n{:process 0, :type :ok, :f :read, :value 5}\n")
+        .unwrap();
     let history = reader.finish().expect("a history");
-    let (_, verdict) = history.judge(&CheckOptions::default(), Budget::PATIENT).expect("judged");
-    let Verdict::Broken(proof) = verdict else { panic!("the read is stale") };
+    let (_, verdict) = history
+        .judge(&CheckOptions::default(), Budget::PATIENT)
+        .expect("judged");
+    let Verdict::Broken(proof) = verdict else {
+        panic!("the read is stale")
+    };
     assert_eq!(proof.cannot_be_placed, 1_000_000);
-    let few = Budget { steps: 1_000, ..Budget::PATIENT };
+    let few = Budget {
+        steps: 1_000,
+        ..Budget::PATIENT
+    };
     let (_, verdict) = history.judge(&CheckOptions::default(), few).expect("judged");
     assert!(matches!(verdict, Verdict::Undecided(_)), "{verdict:?}");
 }

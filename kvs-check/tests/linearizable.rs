@@ -183,7 +183,13 @@ fn judge<M: Model>(
 }
 
 fn named(verdict: Verdict<kvs_check::linearizable::NotLinearizable>, by_number: &[usize]) -> Verdict<Vec<usize>> {
-    verdict.map(|proof| proof.operations.iter().map(|number| by_number[*number as usize]).collect())
+    verdict.map(|proof| {
+        proof
+            .operations
+            .iter()
+            .map(|number| by_number[*number as usize])
+            .collect()
+    })
 }
 
 fn compare<M: Model>(model: &M, history: &[Interval<M::Op>])
@@ -195,7 +201,9 @@ where
     let (growing, fed) = judge(model, history, true, Budget::PATIENT);
     assert_eq!(at_once.is_broken(), !expected, "{history:#?}");
     assert_eq!(growing.is_broken(), !expected, "growing: {history:#?}");
-    let (Verdict::Broken(proof), Verdict::Broken(_)) = (&at_once, &growing) else { return };
+    let (Verdict::Broken(proof), Verdict::Broken(_)) = (&at_once, &growing) else {
+        return;
+    };
 
     // The checker must report the violation at the first event that causes it.
     let known = |length: usize| -> Vec<(usize, Interval<M::Op>)> {
@@ -208,7 +216,12 @@ where
         };
         begun.map(|(_, at, _)| (*at, as_known(*at))).collect()
     };
-    let prefix = |length| known(length).into_iter().map(|(_, interval)| interval).collect::<Vec<_>>();
+    let prefix = |length| {
+        known(length)
+            .into_iter()
+            .map(|(_, interval)| interval)
+            .collect::<Vec<_>>()
+    };
     assert!(!has_order(&prefix(fed)), "{history:#?}");
     assert!(has_order(&prefix(fed - 1)), "{history:#?}");
 
@@ -216,7 +229,11 @@ where
     let relaxed = |proof: &[usize]| -> Vec<Interval<M::Op>> {
         let relax = |(at, interval): (usize, Interval<M::Op>)| match proof.contains(&at) {
             true => interval,
-            false => Interval { call: 0, how: End::Never, ..interval },
+            false => Interval {
+                call: 0,
+                how: End::Never,
+                ..interval
+            },
         };
         known(fed).into_iter().map(relax).collect()
     };
@@ -243,7 +260,11 @@ fn history<Op: Clone + std::fmt::Debug>(op: impl Strategy<Value = Op>) -> impl S
 }
 
 fn version() -> impl Strategy<Value = Version> {
-    prop_oneof![Just(Version::new(1)), Just(Version::new(2)), Just(Version::new(1).after(1, 0))]
+    prop_oneof![
+        Just(Version::new(1)),
+        Just(Version::new(2)),
+        Just(Version::new(1).after(1, 0))
+    ]
 }
 
 /// Generates accesses to the first `keys` keys.
@@ -269,8 +290,16 @@ fn access(keys: u64) -> impl Strategy<Value = StoreOp> {
     ];
     let one = (0..keys, found, change, 0..4).prop_map(|(key, found, change, kind)| match kind {
         0 => Access { key, found, change },
-        1 => Access { key, found: Observed::Anything, change },
-        _ => Access { key, found, change: Modification::None },
+        1 => Access {
+            key,
+            found: Observed::Anything,
+            change,
+        },
+        _ => Access {
+            key,
+            found,
+            change: Modification::None,
+        },
     });
     one.prop_map(StoreOp::One)
 }
@@ -373,7 +402,9 @@ fn a_stale_read_is_proved_by_three_operations() {
     let old = whole(StoreOp::write(0, Some(1)));
     let new = whole(StoreOp::write(0, Some(2)));
     let stale = whole(StoreOp::read(0, Some(1)));
-    let Verdict::Broken(proof) = check.judge(Budget::LIVE) else { panic!("it is stale") };
+    let Verdict::Broken(proof) = check.judge(Budget::LIVE) else {
+        panic!("it is stale")
+    };
     assert_eq!(proof.operations, [old, new, stale]);
     assert_eq!(proof.cannot_be_placed, stale);
 }
@@ -390,7 +421,9 @@ fn proof_reports_that_it_may_not_be_minimal() {
         whole(CounterOp::Add((1 << place) + 1, None));
     }
     whole(CounterOp::Read(1 << 50));
-    let Verdict::Broken(proof) = check.judge(Budget::PATIENT) else { panic!("no sum is that") };
+    let Verdict::Broken(proof) = check.judge(Budget::PATIENT) else {
+        panic!("no sum is that")
+    };
     assert!(!proof.is_minimal && proof.operations.len() > 1, "{proof:?}");
 }
 
@@ -398,7 +431,9 @@ fn proof_reports_that_it_may_not_be_minimal() {
 fn search_that_exceeds_its_budget_is_undecided() {
     // All operations overlap, and no order is valid.
     let mut check = Linearizability::new(Counter);
-    let numbers: Vec<u32> = (0..40).map(|place| check.call(0, CounterOp::Add(1 << place, None))).collect();
+    let numbers: Vec<u32> = (0..40)
+        .map(|place| check.call(0, CounterOp::Add(1 << place, None)))
+        .collect();
     let odd = check.call(0, CounterOp::Read(-1));
     for (place, number) in numbers.into_iter().enumerate() {
         check.returned(number, CounterOp::Add(1 << place, None));

@@ -1,6 +1,11 @@
 //! Compares each checker with brute force, and reads the histories of other tools.
 
-#![allow(clippy::expect_used, clippy::panic, clippy::unwrap_used, reason = "a failed test panics")]
+#![allow(
+    clippy::expect_used,
+    clippy::panic,
+    clippy::unwrap_used,
+    reason = "a failed test panics"
+)]
 #![cfg(not(target_arch = "wasm32"))]
 
 mod causal;

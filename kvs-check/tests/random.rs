@@ -35,5 +35,10 @@ pub(crate) fn seeds() -> std::ops::Range<u64> {
 /// Returns the settings of a property test that tries the same cases in each run, and more with more effort.
 pub(crate) fn fixed_cases(usual: u32) -> Config {
     let cases = crate::effort::effort(usual, 10 * usual);
-    Config { cases, rng_seed: RngSeed::Fixed(0), failure_persistence: None, ..Config::default() }
+    Config {
+        cases,
+        rng_seed: RngSeed::Fixed(0),
+        failure_persistence: None,
+        ..Config::default()
+    }
 }

@@ -5,15 +5,21 @@ use kvs_check::foreign::{CheckOptions, Reader};
 
 /// Returns the report or the error. It must not depend on the pieces in which the text arrives.
 fn report(text: &str, level: Option<&str>) -> String {
-    let options = CheckOptions { level: level.map(|level| level.parse().expect("a level")), ..CheckOptions::default() };
+    let options = CheckOptions {
+        level: level.map(|level| level.parse().expect("a level")),
+        ..CheckOptions::default()
+    };
     report_with(text, &options)
 }
 
 fn report_with(text: &str, options: &CheckOptions) -> String {
     let [whole, pieces] = [text.len(), 3].map(|length| {
         let mut reader = Reader::default();
-        let history =
-            text.as_bytes().chunks(length).try_for_each(|piece| reader.read(piece)).and_then(|()| reader.finish());
+        let history = text
+            .as_bytes()
+            .chunks(length)
+            .try_for_each(|piece| reader.read(piece))
+            .and_then(|()| reader.finish());
         let report = history.and_then(|history| history.report(options, Budget::LIVE, &mut |_| {}));
         report.map_or_else(|error| error.to_string(), |report| report.to_string())
     });
@@ -88,8 +94,14 @@ fn a_read_that_changes_is_the_whole_proof() {
 {:process 1, :type :ok, :f :txn, :value [[:w 1 3]]}
 {:process 2, :type :ok, :f :txn, :value [[:r 1 2] [:r 1 3]]}";
     let proof = report(text, None);
-    assert!(proof.contains("process 2 (line 3) read key 1 twice, and got different values."), "{proof}");
-    assert!(proof.contains("txn [r 1 2] [r 1 3]") && !proof.contains("contradicts"), "{proof}");
+    assert!(
+        proof.contains("process 2 (line 3) read key 1 twice, and got different values."),
+        "{proof}"
+    );
+    assert!(
+        proof.contains("txn [r 1 2] [r 1 3]") && !proof.contains("contradicts"),
+        "{proof}"
+    );
 }
 
 #[test]
@@ -109,10 +121,17 @@ fn every_form_that_elle_reads_is_read() {
          1 :invoke :txn [[:r 1 nil]]\n1 :ok :txn [[:r 1 [1]]]\n",
     ] {
         let report = report(text, Some("read-committed"));
-        assert!(report.starts_with("read committed is broken\n  aborted read (G1a)"), "{text}\n{report}");
+        assert!(
+            report.starts_with("read committed is broken\n  aborted read (G1a)"),
+            "{text}\n{report}"
+        );
     }
     let without_calls = "{:type :ok :value [[:append 1 1]]} {:type :ok :value [[:r 1 []]]}";
-    assert_eq!(report(without_calls, None), "strict serializability holds", "the read may have begun first");
+    assert_eq!(
+        report(without_calls, None),
+        "strict serializability holds",
+        "the read may have begun first"
+    );
 }
 
 #[test]
@@ -123,13 +142,31 @@ fn what_cannot_be_judged_is_refused() {
         )
     };
     for (text, error) in [
-        (pair("add", "0", "0") + &pair("read", "nil", "[0 1]"), "line 4: this workload is not supported"),
-        (pair("add", "[0 1]", "[0 1]") + &pair("read", "[0 nil]", "[0 #{1}]"), "workload `set`"),
+        (
+            pair("add", "0", "0") + &pair("read", "nil", "[0 1]"),
+            "line 4: this workload is not supported",
+        ),
+        (
+            pair("add", "[0 1]", "[0 1]") + &pair("read", "[0 nil]", "[0 #{1}]"),
+            "workload `set`",
+        ),
         (pair("read", "nil", "{0 10, 1 10}"), "workload `bank`"),
-        (pair("transfer", "{:from 0}", "{:from 0}"), "line 1: this workload is not supported: `transfer`"),
-        (pair("txn", "[[:append 1 1] [:w 2 1]]", "[[:append 1 1] [:w 2 1]]"), "has no request such as [w 2 1]"),
-        (pair("txn", "[[:append 1 1] [:r 1 nil]]", "[[:append 1 1] [:r 1 1]]"), "has no request such as [r 1 1]"),
-        (pair("txn", "[[:r 1 nil] [:cas 1 1]]", "nil"), "line 1: a transaction has r, w and append, but no `cas`"),
+        (
+            pair("transfer", "{:from 0}", "{:from 0}"),
+            "line 1: this workload is not supported: `transfer`",
+        ),
+        (
+            pair("txn", "[[:append 1 1] [:w 2 1]]", "[[:append 1 1] [:w 2 1]]"),
+            "has no request such as [w 2 1]",
+        ),
+        (
+            pair("txn", "[[:append 1 1] [:r 1 nil]]", "[[:append 1 1] [:r 1 1]]"),
+            "has no request such as [r 1 1]",
+        ),
+        (
+            pair("txn", "[[:r 1 nil] [:cas 1 1]]", "nil"),
+            "line 1: a transaction has r, w and append, but no `cas`",
+        ),
         (pair("txn", "[[:w 1 1]]", "nil"), "line 2: a transaction must be a list"),
     ] {
         let report = report(&text, None);
@@ -153,9 +190,18 @@ fn a_history_without_a_success_is_undecided() {
     }
     for (text, initial) in [
         ("0 :invoke :getall nil\n0 :ok :getall {}\n", None),
-        ("0 :invoke :read nil\n0 :ok :read nil\n", CheckOptions::parse_initial("0").ok()),
+        (
+            "0 :invoke :read nil\n0 :ok :read nil\n",
+            CheckOptions::parse_initial("0").ok(),
+        ),
     ] {
-        let report = report_with(text, &CheckOptions { initial, ..CheckOptions::default() });
+        let report = report_with(
+            text,
+            &CheckOptions {
+                initial,
+                ..CheckOptions::default()
+            },
+        );
         assert!(report.starts_with(&undecided("Only reads succeeded")), "{report}");
     }
     assert_eq!(report("0 :invoke :read nil\n0 :ok :read nil\n", None), "linearizable");
@@ -165,7 +211,10 @@ fn a_history_without_a_success_is_undecided() {
 fn a_verdict_says_what_was_not_tested() {
     let dropped = "0 :invoke :txn [[:append 1 1]]\n0 :ok :txn [[:r 1 nil]]\n";
     assert!(report(dropped, None).contains("The call and the return in lines 1 to 2 have different writes."));
-    let options = CheckOptions { initial: CheckOptions::parse_initial("0").ok(), ..CheckOptions::default() };
+    let options = CheckOptions {
+        initial: CheckOptions::parse_initial("0").ok(),
+        ..CheckOptions::default()
+    };
     let read = |call: &str, answer: &str| {
         format!(
             "{{:process 0 :type :invoke :f :read :value {call}}}\n{{:process 0 :type :ok :f :read :value {answer}}}\n"
@@ -174,7 +223,10 @@ fn a_verdict_says_what_was_not_tested() {
     for (call, found) in [("nil", "0"), ("[7 nil]", "[7 0]")] {
         assert_eq!(report_with(&read(call, found), &options), "linearizable");
         let report = report_with(&(read(call, found) + &read(call, call) + &read(call, call)), &options);
-        assert!(report.contains("Reads of nil were not checked (2, the first in lines 3 to 4)"), "{report}");
+        assert!(
+            report.contains("Reads of nil were not checked (2, the first in lines 3 to 4)"),
+            "{report}"
+        );
     }
 }
 
@@ -185,7 +237,10 @@ fn a_garbled_list_is_no_intermediate_read() {
         let report = report(&text, None);
         ["garbled list", "G1b"].map(|kind| report.contains(kind))
     };
-    assert_eq!(["[2 1]", "[1]", "[1 2]"].map(kinds), [[true, false], [false, true], [false, false]]);
+    assert_eq!(
+        ["[2 1]", "[1]", "[1 2]"].map(kinds),
+        [[true, false], [false, true], [false, false]]
+    );
 }
 
 #[test]
@@ -207,14 +262,26 @@ fn a_proof_tells_keys_from_values() {
     lines 2 to 4, process 1: txn [r 5 70] [w 5 6]
   levels";
     let report = report(text, None);
-    assert!(report.starts_with(&format!("strict serializability is broken{invented}{lost}")), "{report}");
+    assert!(
+        report.starts_with(&format!("strict serializability is broken{invented}{lost}")),
+        "{report}"
+    );
     for initial in ["70", "{5 70, 6 1}"] {
-        let options = CheckOptions { initial: CheckOptions::parse_initial(initial).ok(), ..CheckOptions::default() };
+        let options = CheckOptions {
+            initial: CheckOptions::parse_initial(initial).ok(),
+            ..CheckOptions::default()
+        };
         let report = report_with(text, &options);
-        assert!(report.starts_with(&format!("strict serializability is broken{lost}")), "{report}");
+        assert!(
+            report.starts_with(&format!("strict serializability is broken{lost}")),
+            "{report}"
+        );
     }
     let list = "{:type :ok :value [[:append 5 2]]} {:type :ok :value [[:r 5 [1 2 5]]]}";
-    let options = CheckOptions { initial: CheckOptions::parse_initial("[1]").ok(), ..CheckOptions::default() };
+    let options = CheckOptions {
+        initial: CheckOptions::parse_initial("[1]").ok(),
+        ..CheckOptions::default()
+    };
     assert!(report_with(list, &options).contains("read the value 5 from key 5, but"));
 }
 
@@ -222,19 +289,35 @@ fn a_proof_tells_keys_from_values() {
 fn a_proof_names_the_initial_value_that_a_read_lacks() {
     for (initial, write, read, named) in [("[1 2]", ":append", "[3]", "[1 2]"), ("{7 70}", ":w", "nil", "70")] {
         let text = format!("{{:type :ok :value [[{write} 7 3]]}} {{:type :ok :value [[:r 7 {read}]]}}");
-        let options = CheckOptions { initial: CheckOptions::parse_initial(initial).ok(), ..CheckOptions::default() };
+        let options = CheckOptions {
+            initial: CheckOptions::parse_initial(initial).ok(),
+            ..CheckOptions::default()
+        };
         let report = report_with(&text, &options);
-        assert!(report.contains(&format!("read key 7 as if it had not begun with {named}.")), "{report}");
+        assert!(
+            report.contains(&format!("read key 7 as if it had not begun with {named}.")),
+            "{report}"
+        );
     }
 }
 
 #[test]
 fn a_list_without_an_order_misses_no_value_that_it_contains() {
     for last in ["[3 2]", "[3 9 2]", "[3 2 2]"] {
-        let requests = ["[:append 1 2]", "[:append 1 3]", "[:r 1 [2 3]]", &format!("[:r 1 {last}]")];
-        let text = requests.map(|request| format!("0 :invoke :txn [{request}]\n0 :ok :txn [{request}]\n")).concat();
+        let requests = [
+            "[:append 1 2]",
+            "[:append 1 3]",
+            "[:r 1 [2 3]]",
+            &format!("[:r 1 {last}]"),
+        ];
+        let text = requests
+            .map(|request| format!("0 :invoke :txn [{request}]\n0 :ok :txn [{request}]\n"))
+            .concat();
         let report = report(&text, None);
-        assert!(report.contains("read-uncommitted: broken") && !report.contains("changed it"), "{report}");
+        assert!(
+            report.contains("read-uncommitted: broken") && !report.contains("changed it"),
+            "{report}"
+        );
     }
 }
 
@@ -252,15 +335,28 @@ fn in_sequence(operations: &[&str]) -> String {
 fn errors_advise_only_what_helps() {
     let cases: &[(&[&str], &str)] = &[
         (
-            &["write [:door :shut]", "cas [:door :shut :open]", "read [:door nil] → [:door :open]"],
+            &[
+                "write [:door :shut]",
+                "cas [:door :shut :open]",
+                "read [:door nil] → [:door :open]",
+            ],
             "line 3: the value of `cas` must be [key [from to]], not [door shut open]",
         ),
         (&["cas [1 2 3]"], "must be [key [from to]], not [1 2 3]"),
         (&["read [1 nil]", "cas 3"], "must be [key [from to]], not 3"),
-        (&["read [1 nil]", "cas [1 2]"], "give it a key, or set the option `keys` to apart"),
-        (&["add [1 2]", "read [1 nil] → [1 2]", "add 3"], "the value of `add` must be [key value], not 3"),
+        (
+            &["read [1 nil]", "cas [1 2]"],
+            "give it a key, or set the option `keys` to apart",
+        ),
+        (
+            &["add [1 2]", "read [1 nil] → [1 2]", "add 3"],
+            "the value of `add` must be [key value], not 3",
+        ),
         (&["add [1 2]", "read [1 2]"], "set the option `keys` to in-values"),
-        (&["write [1 2]", "read [1 2]"], "set the option `keys` to in-values or apart"),
+        (
+            &["write [1 2]", "read [1 2]"],
+            "set the option `keys` to in-values or apart",
+        ),
         (&["add 1", "read nil → #{1}"], "set the option `model` to set"),
         (&["add [1 2]", "read [1 nil] → [1 #{2}]"], "counters and transactions"),
         (&["read nil → {0 10}"], "counters and transactions"),
@@ -269,14 +365,22 @@ fn errors_advise_only_what_helps() {
         let text = in_sequence(operations);
         let error = report(&text, None);
         assert!(error.ends_with(end), "{error}");
-        let Some((_, advice)) = error.split_once("set the option ") else { continue };
+        let Some((_, advice)) = error.split_once("set the option ") else {
+            continue;
+        };
         for value in advice.split_once(" to ").expect("a value").1.split(" or ") {
-            let options =
-                CheckOptions { keys: value.parse().ok(), model: value.parse().ok(), ..CheckOptions::default() };
+            let options = CheckOptions {
+                keys: value.parse().ok(),
+                model: value.parse().ok(),
+                ..CheckOptions::default()
+            };
             assert!(!report_with(&text, &options).starts_with("line "), "{error}");
         }
     }
-    let options = CheckOptions { initial: CheckOptions::parse_initial("0").ok(), ..CheckOptions::default() };
+    let options = CheckOptions {
+        initial: CheckOptions::parse_initial("0").ok(),
+        ..CheckOptions::default()
+    };
     assert!(report_with(&in_sequence(&["txn [[:append 1 1]]"]), &options).contains("to a list such as [1 2]"));
 }
 
@@ -286,9 +390,15 @@ fn read_of_an_unwritten_value_suggests_it_as_the_initial_one_only_if_that_helps(
         |value| format!("{{:process 0 :type :invoke :f :read}} {{:process 0 :type :ok :f :read :value {value}}}\n");
     let write = "{:process 1 :type :invoke :f :write :value 8} {:process 1 :type :ok :f :write :value 8}\n";
     let told = report(&(read(0) + write), None);
-    assert!(told.contains("No write explains") && told.contains("`--initial 0`"), "{told}");
+    assert!(
+        told.contains("No write explains") && told.contains("`--initial 0`"),
+        "{told}"
+    );
     for history in [read(0) + &read(1), read(0) + write + &read(0)] {
         let told = report(&history, None);
-        assert!(told.starts_with("not linearizable") && !told.contains("--initial"), "{told}");
+        assert!(
+            told.starts_with("not linearizable") && !told.contains("--initial"),
+            "{told}"
+        );
     }
 }

@@ -57,13 +57,30 @@ fn history(random: &mut Random) -> Vec<Operation> {
     let length = 2 + random.below(7);
     let operation = |number: u32| {
         let (key, new) = (random.below(keys), random.below(4));
-        let old = if random.one_in(3) { random.below(4) } else { store[key as usize] };
-        let request = if random.one_in(2) { Request::Read(old) } else { Request::Write(new) };
+        let old = if random.one_in(3) {
+            random.below(4)
+        } else {
+            store[key as usize]
+        };
+        let request = if random.one_in(2) {
+            Request::Read(old)
+        } else {
+            Request::Write(new)
+        };
         if !matches!(request, Request::Read(_)) && !random.one_in(4) {
             store[key as usize] = new;
         }
-        let end = [End::Fail, End::Info, End::Never].get(random.index(12)).copied().unwrap_or(End::Ok);
-        Operation { process: random.below(3), key, request, called: number, end }
+        let end = [End::Fail, End::Info, End::Never]
+            .get(random.index(12))
+            .copied()
+            .unwrap_or(End::Ok);
+        Operation {
+            process: random.below(3),
+            key,
+            request,
+            called: number,
+            end,
+        }
     };
     (0..length).map(operation).collect()
 }
@@ -74,7 +91,11 @@ fn compare(verdicts: impl Fn(Vec<Operation>) -> (Verdict<()>, bool)) {
     for seed in seeds() {
         let all = history(&mut Random::new(seed));
         let (verdict, holds) = verdicts(all.clone());
-        assert_eq!(verdict, if holds { Verdict::Holds } else { Verdict::Broken(()) }, "seed {seed}: {all:?}");
+        assert_eq!(
+            verdict,
+            if holds { Verdict::Holds } else { Verdict::Broken(()) },
+            "seed {seed}: {all:?}"
+        );
         counts[usize::from(holds)] += 1;
     }
     assert!(counts.iter().all(|count| *count > seeds().end / 10), "{counts:?}");
@@ -91,15 +112,24 @@ fn sequential_consistency_agrees_with_brute_force() {
         for operation in &mut all {
             let session = &mut sessions[operation.process as usize];
             operation.process = *session;
-            let (key, value) = (operation.key.into(), |value: u32| (value > 0).then_some(u64::from(value)));
+            let (key, value) = (operation.key.into(), |value: u32| {
+                (value > 0).then_some(u64::from(value))
+            });
             let op = match operation.request {
                 Request::Read(found) => StoreOp::read(key, value(found)),
                 Request::Write(new) => StoreOp::write(key, value(new)),
             };
             let number = check.call(*session, operation.key, op.clone());
-            if operation.end == End::Ok { check.returned(number, op) } else { *session += 3 }
+            if operation.end == End::Ok {
+                check.returned(number, op)
+            } else {
+                *session += 3
+            }
         }
         let precedes = |one: &Operation, other: &Operation| one.process == other.process && one.called < other.called;
-        (check.judge(Budget::LIVE).map(drop), has_order(&all, u32::MAX, [0; 2], precedes))
+        (
+            check.judge(Budget::LIVE).map(drop),
+            has_order(&all, u32::MAX, [0; 2], precedes),
+        )
     });
 }

@@ -31,7 +31,9 @@ impl Process for Relay {
     type Options = ();
 
     fn boot(cx: &mut Context<'_, Self>) -> Self {
-        Self { data: cx.load().unwrap_or_default() }
+        Self {
+            data: cx.load().unwrap_or_default(),
+        }
     }
 
     fn on_request(&mut self, request: Request, cx: &mut Context<'_, Self>) {

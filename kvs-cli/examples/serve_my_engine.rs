@@ -36,9 +36,15 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     let store = KVSServer::<Versioned, _, _>::new(OnDisk::<Redb>::new(), Sticky);
     let node = NodeId(0);
     let address = env::args().nth(1).unwrap_or_else(|| "127.0.0.1:7000".into());
-    let cluster = Deployment { config: store.try_into()?, addresses: [(node, address)].into() };
+    let cluster = Deployment {
+        config: store.try_into()?,
+        addresses: [(node, address)].into(),
+    };
 
     let running = ProcessSettings::new(cluster, [node].into(), folder()).start()?;
-    println!("S1 accepts connections. Try `kvs --server {} put x 1`.", running.address());
+    println!(
+        "S1 accepts connections. Try `kvs --server {} put x 1`.",
+        running.address()
+    );
     Err(running.wait().into())
 }

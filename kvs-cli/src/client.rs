@@ -38,7 +38,10 @@ impl BlockingClient {
     /// Runs an operation, and returns its outcome when it is known or the client has given up.
     pub fn call(&self, op: KVSOperation) -> Outcome {
         let message = Message::Invoke(Arc::new(Call { op, to: None }));
-        match self.calls.send(InboxMessage { from: NodeId::OUTSIDE, message }) {
+        match self.calls.send(InboxMessage {
+            from: NodeId::OUTSIDE,
+            message,
+        }) {
             Ok(()) => self.outcomes.recv().unwrap_or(Outcome::Maybe),
             Err(_) => Outcome::Maybe,
         }
@@ -47,7 +50,10 @@ impl BlockingClient {
     /// Makes the client generate random requests. It receives the message `start` now, and `stop` when the returned
     /// guard is dropped.
     pub fn start_traffic(self, start: Message, stop: Message) -> TrafficGuard {
-        let guard = TrafficGuard { inbox: self.calls, stop: Some(stop) };
+        let guard = TrafficGuard {
+            inbox: self.calls,
+            stop: Some(stop),
+        };
         guard.send(start);
         guard
     }
@@ -61,11 +67,18 @@ impl BlockingClient {
         history_hook: HistoryHook,
     ) -> Self {
         let (outcome_sender, outcomes) = sync_channel(1);
-        let client_transport = Arc::new(ClientTransport { transport, history_hook, outcome_sender });
+        let client_transport = Arc::new(ClientTransport {
+            transport,
+            history_hook,
+            outcome_sender,
+        });
         let Inbox { sender, receiver } = inbox;
         // The result can be ignored: a host fails only on storage faults, and a client has no files.
         thread::spawn(move || NodeHost::new(id, node, client_transport).run(&receiver));
-        Self { calls: sender, outcomes }
+        Self {
+            calls: sender,
+            outcomes,
+        }
     }
 }
 
@@ -78,7 +91,10 @@ pub struct TrafficGuard {
 impl TrafficGuard {
     fn send(&self, message: Message) {
         // Fails only if the client has stopped.
-        let _ = self.inbox.send(InboxMessage { from: NodeId::OUTSIDE, message });
+        let _ = self.inbox.send(InboxMessage {
+            from: NodeId::OUTSIDE,
+            message,
+        });
     }
 }
 
@@ -119,7 +135,9 @@ pub fn connect(
     catalog: &Catalog,
 ) -> Result<Vec<BlockingClient>> {
     let (cluster, _) = discover(addresses, secret.as_ref(), catalog)?;
-    let nodes: Vec<_> = (0..clients).map(|_| new_client(&cluster.config, random_u32())).collect();
+    let nodes: Vec<_> = (0..clients)
+        .map(|_| new_client(&cluster.config, random_u32()))
+        .collect();
     let ids = nodes.iter().map(|(id, _)| *id);
     let (network, inboxes) = TcpNetwork::join(cluster, ids, secret, FaultInjection::Refused);
 
@@ -144,7 +162,13 @@ pub fn discover(addresses: &[String], secret: Option<&Secret>, catalog: &Catalog
                         "{address} runs a store that this program doesn't include: use the same program as the server"
                     )));
                 };
-                return Ok((Deployment { config, addresses: peer.addresses }, peer.nodes));
+                return Ok((
+                    Deployment {
+                        config,
+                        addresses: peer.addresses,
+                    },
+                    peer.nodes,
+                ));
             }
             Some(Err(why)) => failures.push(format!("{address}: {why}")),
             None => {}
@@ -183,7 +207,9 @@ fn query_all(addresses: &[String], secret: Option<&Secret>) -> Vec<Option<io::Re
             Some(_) => HEAD_START.saturating_sub(began.elapsed()),
             None => Duration::MAX,
         };
-        let Ok((index, reply)) = receiver.recv_timeout(timeout) else { break };
+        let Ok((index, reply)) = receiver.recv_timeout(timeout) else {
+            break;
+        };
         replies[index] = Some(reply);
     }
     replies
@@ -192,7 +218,10 @@ fn query_all(addresses: &[String], secret: Option<&Secret>) -> Vec<Option<io::Re
 /// Creates a client that first asks the server with this index. Its node ID and session number are random, so clients
 /// in different processes can be told apart without any coordination.
 pub(crate) fn new_client(config: &ClusterConfig, server: u32) -> (NodeId, Node) {
-    (random_client_id(), Node::Client(config.new_client(server).in_session(random_session())))
+    (
+        random_client_id(),
+        Node::Client(config.new_client(server).in_session(random_session())),
+    )
 }
 
 /// Returns a random ID that is neither a server's nor [`NodeId::OUTSIDE`].

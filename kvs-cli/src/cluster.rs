@@ -143,7 +143,12 @@ impl LocalCluster {
     /// Returns the names of a process's nodes, separated by commas.
     pub fn names(&self, member: usize) -> String {
         let names = Names::new(&self.config);
-        self.members[member].nodes.iter().map(|node| names.name(*node)).collect::<Vec<_>>().join(",")
+        self.members[member]
+            .nodes
+            .iter()
+            .map(|node| names.name(*node))
+            .collect::<Vec<_>>()
+            .join(",")
     }
 
     /// Returns the arguments that a process always needs, whether the cluster or a user starts it.
@@ -176,8 +181,9 @@ impl LocalCluster {
 
     /// Starts a process that is not up, without waiting for it to accept connections.
     pub fn start_process(&mut self, member: usize) -> Result<()> {
-        let process =
-            self.spawn_child(member).map_err(|why| error(format!("can't start {}: {why}", self.program.display())))?;
+        let process = self
+            .spawn_child(member)
+            .map_err(|why| error(format!("can't start {}: {why}", self.program.display())))?;
         self.members[member].process = Some(process);
         Ok(())
     }
@@ -208,7 +214,11 @@ impl LocalCluster {
         while let Err(why) = network::query_peer(address, self.secret.as_ref()) {
             let has_ended = process.as_mut().is_none_or(has_exited);
             if has_ended || began.elapsed() > START_TIMEOUT {
-                let why = if has_ended { self.take_log_tail(member) } else { why.to_string() };
+                let why = if has_ended {
+                    self.take_log_tail(member)
+                } else {
+                    why.to_string()
+                };
                 self.kill(member);
                 return Err(error(format!("{} did not start:\n{why}", self.names(member))));
             }
@@ -237,16 +247,24 @@ impl LocalCluster {
     }
 
     fn signal(&self, member: usize, signal: Signal) -> Result<()> {
-        let process = self.members[member].process.as_ref().ok_or_else(|| error("this process is not running"))?;
+        let process = self.members[member]
+            .process
+            .as_ref()
+            .ok_or_else(|| error("this process is not running"))?;
         kill_process(Pid::from_child(process), signal).map_err(|why| error(why.to_string()))
     }
 
     /// Cuts the links from some processes to others. Messages in the opposite direction still arrive.
     pub fn cut(&self, from: &[usize], to: &[usize]) -> Result<()> {
-        let senders: Vec<NodeId> = from.iter().flat_map(|member| self.members[*member].nodes.clone()).collect();
+        let senders: Vec<NodeId> = from
+            .iter()
+            .flat_map(|member| self.members[*member].nodes.clone())
+            .collect();
         for member in to {
             let receivers = &self.members[*member].nodes;
-            let cuts = receivers.iter().flat_map(|to| senders.iter().map(|from| LinkFault::Cut(*from, *to)));
+            let cuts = receivers
+                .iter()
+                .flat_map(|to| senders.iter().map(|from| LinkFault::Cut(*from, *to)));
             self.inject_faults(*member, &cuts.collect::<Vec<_>>())?;
         }
         Ok(())
@@ -272,7 +290,11 @@ impl LocalCluster {
     /// Describes a process that has exited on its own, if any, including the end of its log.
     pub fn failure(&mut self) -> Option<String> {
         let member = self.find_exited()?;
-        Some(format!("process {} has exited:\n{}", member + 1, self.take_log_tail(member)))
+        Some(format!(
+            "process {} has exited:\n{}",
+            member + 1,
+            self.take_log_tail(member)
+        ))
     }
 
     /// Returns the complete lines that the processes have logged since the last call, except connection errors.
@@ -312,7 +334,9 @@ impl LocalCluster {
     }
 
     fn find_exited(&mut self) -> Option<usize> {
-        self.members.iter_mut().position(|member| member.process.as_mut().is_some_and(has_exited))
+        self.members
+            .iter_mut()
+            .position(|member| member.process.as_mut().is_some_and(has_exited))
     }
 }
 
@@ -332,17 +356,28 @@ fn assign_ports(groups: Vec<Vec<NodeId>>, first_port: u16) -> Result<Vec<Cluster
     for (nodes, offset) in groups.into_iter().zip(0..) {
         let listener = reserve_port(first_port, offset)?;
         let address = listener.local_addr().map_err(|why| error(why.to_string()))?.to_string();
-        members.push(ClusterMember { nodes, address, process: None, log_start: 0 });
+        members.push(ClusterMember {
+            nodes,
+            address,
+            process: None,
+            log_start: 0,
+        });
         listeners.push(listener);
     }
     Ok(members)
 }
 
 fn reserve_port(first_port: u16, offset: u16) -> Result<TcpListener> {
-    let port = if first_port == 0 { Some(0) } else { first_port.checked_add(offset) };
+    let port = if first_port == 0 {
+        Some(0)
+    } else {
+        first_port.checked_add(offset)
+    };
     let port = port.ok_or_else(|| error(format!("--port {first_port} leaves too few ports: choose a lower one")))?;
     TcpListener::bind(SocketAddr::from(([127, 0, 0, 1], port))).map_err(|why| {
-        error(format!("can't use port {port}: {why}. Stop the process that is using it, or choose another --port"))
+        error(format!(
+            "can't use port {port}: {why}. Stop the process that is using it, or choose another --port"
+        ))
     })
 }
 
@@ -357,6 +392,12 @@ fn without_connection_errors(log: &str) -> impl Iterator<Item = &str> {
 /// Quotes a word for a POSIX shell, if necessary.
 fn shell_quote(word: &OsStr) -> String {
     let word = word.to_string_lossy();
-    let is_plain = word.chars().all(|c| c.is_ascii_alphanumeric() || "-_./:,=%@+".contains(c));
-    if is_plain { word.into_owned() } else { format!("'{}'", word.replace('\'', "'\\''")) }
+    let is_plain = word
+        .chars()
+        .all(|c| c.is_ascii_alphanumeric() || "-_./:,=%@+".contains(c));
+    if is_plain {
+        word.into_owned()
+    } else {
+        format!("'{}'", word.replace('\'', "'\\''"))
+    }
 }

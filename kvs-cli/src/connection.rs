@@ -45,7 +45,11 @@ impl TcpConnection {
         }
 
         let deadline = Instant::now() + PEER_TIMEOUT;
-        Ok(Self(Arc::new(SharedSocket { stream, deadline, is_established: AtomicBool::new(false) })))
+        Ok(Self(Arc::new(SharedSocket {
+            stream,
+            deadline,
+            is_established: AtomicBool::new(false),
+        })))
     }
 
     /// Ends the handshake: from now on, the other side may be silent for as long as it likes.
@@ -92,7 +96,10 @@ impl Read for TcpConnection {
 }
 
 fn handshake_timeout() -> io::Error {
-    io::Error::new(io::ErrorKind::TimedOut, format!("no handshake within {} seconds", PEER_TIMEOUT.as_secs()))
+    io::Error::new(
+        io::ErrorKind::TimedOut,
+        format!("no handshake within {} seconds", PEER_TIMEOUT.as_secs()),
+    )
 }
 
 impl Write for TcpConnection {
@@ -135,10 +142,17 @@ impl ConnectionLimiter {
                 return Ok(());
             }
 
-            let handshakes: Vec<_> =
-                self.open.iter().filter_map(Weak::upgrade).filter(|socket| !socket.is_established()).collect();
+            let handshakes: Vec<_> = self
+                .open
+                .iter()
+                .filter_map(Weak::upgrade)
+                .filter(|socket| !socket.is_established())
+                .collect();
             if handshakes.is_empty() {
-                return Err(io::Error::other(format!("refused, because there are {} connections", self.max)));
+                return Err(io::Error::other(format!(
+                    "refused, because there are {} connections",
+                    self.max
+                )));
             }
             for socket in &handshakes[..handshakes.len().div_ceil(2)] {
                 socket.shut_down();

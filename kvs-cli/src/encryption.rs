@@ -36,12 +36,17 @@ impl FromStr for Secret {
     fn from_str(text: &str) -> Result<Self> {
         let digits = text.trim().as_bytes();
         if digits.len() != 2 * SECRET_BYTES || !digits.iter().all(u8::is_ascii_hexdigit) {
-            return Err(error("a secret has 64 hexadecimal digits: create one with `openssl rand -hex 32 > secret`"));
+            return Err(error(
+                "a secret has 64 hexadecimal digits: create one with `openssl rand -hex 32 > secret`",
+            ));
         }
 
         let mut secret = [0; SECRET_BYTES];
         for (byte, pair) in secret.iter_mut().zip(digits.chunks(2)) {
-            *byte = str::from_utf8(pair).ok().and_then(|pair| u8::from_str_radix(pair, 16).ok()).unwrap_or_default();
+            *byte = str::from_utf8(pair)
+                .ok()
+                .and_then(|pair| u8::from_str_radix(pair, 16).ok())
+                .unwrap_or_default();
         }
         Ok(Self(secret))
     }
@@ -68,7 +73,9 @@ fn warn_if_exposed(path: &Path) {
     const GROUP_AND_OTHERS: u32 = 0o077;
     if std::fs::metadata(path).is_ok_and(|file| file.mode() & GROUP_AND_OTHERS != 0) {
         let path = path.display();
-        log(format_args!("--secret {path}: other users of this machine can read it; `chmod 600 {path}` prevents that"));
+        log(format_args!(
+            "--secret {path}: other users of this machine can read it; `chmod 600 {path}` prevents that"
+        ));
     }
 }
 
@@ -80,7 +87,10 @@ pub fn check_addresses<'a>(
     secret: Option<&Secret>,
 ) -> Result<()> {
     for address in addresses {
-        if address.rsplit_once(':').is_none_or(|(_, port)| port.parse::<u16>().is_err()) {
+        if address
+            .rsplit_once(':')
+            .is_none_or(|(_, port)| port.parse::<u16>().is_err())
+        {
             return Err(error(format!("{option}: expected HOST:PORT, not {address:?}")));
         }
 
@@ -123,7 +133,10 @@ pub(crate) fn secure(
     role: HandshakeRole,
 ) -> io::Result<(Incoming, Outgoing)> {
     let Some(Secret(secret)) = secret else {
-        return Ok((BufReader::new(Box::new(connection.clone())), BufWriter::new(Box::new(connection.clone()))));
+        return Ok((
+            BufReader::new(Box::new(connection.clone())),
+            BufWriter::new(Box::new(connection.clone())),
+        ));
     };
 
     let mut connection = connection.clone();
@@ -131,9 +144,23 @@ pub(crate) fn secure(
     let keys = Arc::new(exchange_keys(&mut connection, secret, role, &mut buffer)?);
 
     let source = BufReader::new(connection.clone());
-    let decrypter = Decrypter { source, keys: keys.clone(), nonce: 0, plaintext: Vec::new(), consumed: 0 };
-    let encrypter = Encrypter { target: connection, keys, nonce: 0, record: buffer };
-    Ok((BufReader::new(Box::new(decrypter)), BufWriter::with_capacity(PLAINTEXT_MAX, Box::new(encrypter))))
+    let decrypter = Decrypter {
+        source,
+        keys: keys.clone(),
+        nonce: 0,
+        plaintext: Vec::new(),
+        consumed: 0,
+    };
+    let encrypter = Encrypter {
+        target: connection,
+        keys,
+        nonce: 0,
+        record: buffer,
+    };
+    Ok((
+        BufReader::new(Box::new(decrypter)),
+        BufWriter::with_capacity(PLAINTEXT_MAX, Box::new(encrypter)),
+    ))
 }
 
 /// Performs the Noise handshake, and returns the keys for this connection. `buffer` is scratch space for one record.
@@ -143,7 +170,9 @@ fn exchange_keys(
     role: HandshakeRole,
     buffer: &mut [u8],
 ) -> io::Result<StatelessTransportState> {
-    let builder = Builder::new(PATTERN.parse().map_err(io::Error::other)?).psk(0, secret).map_err(io::Error::other)?;
+    let builder = Builder::new(PATTERN.parse().map_err(io::Error::other)?)
+        .psk(0, secret)
+        .map_err(io::Error::other)?;
     let mut handshake = match role {
         HandshakeRole::Initiator => builder.build_initiator(),
         HandshakeRole::Responder => builder.build_responder(),
@@ -194,7 +223,10 @@ impl Read for Decrypter {
         if self.consumed == self.plaintext.len() {
             let record = read_record(&mut self.source)?;
             self.plaintext.resize(record.len(), 0);
-            let length = self.keys.read_message(self.nonce, &record, &mut self.plaintext).map_err(io::Error::other)?;
+            let length = self
+                .keys
+                .read_message(self.nonce, &record, &mut self.plaintext)
+                .map_err(io::Error::other)?;
             self.plaintext.truncate(length);
             self.nonce += 1;
             self.consumed = 0;
@@ -218,7 +250,10 @@ struct Encrypter {
 impl Write for Encrypter {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         let consumed = &bytes[..bytes.len().min(PLAINTEXT_MAX)];
-        let length = self.keys.write_message(self.nonce, consumed, &mut self.record).map_err(io::Error::other)?;
+        let length = self
+            .keys
+            .write_message(self.nonce, consumed, &mut self.record)
+            .map_err(io::Error::other)?;
         self.nonce += 1;
         write_record(&mut self.target, &self.record[..length])?;
         Ok(consumed.len())

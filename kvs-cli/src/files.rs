@@ -42,13 +42,19 @@ pub(crate) fn open(path: &Path, name: &str, config: &ClusterConfig) -> Result<No
     let mut directory = Directory::open(path)?;
     claim_directory(&mut directory, &format!("{}, node {name}", describe_format(config)))?;
     if !marker.exists() {
-        create_durably(&marker)
-            .map_err(|why| StorageFault::Io { file: marker.display().to_string(), why: why.to_string() })?;
+        create_durably(&marker).map_err(|why| StorageFault::Io {
+            file: marker.display().to_string(),
+            why: why.to_string(),
+        })?;
     }
 
     let mut disk = Disk::new(Honesty::Honest);
     let mut warnings = Vec::new();
-    let files: Vec<String> = directory.list()?.into_iter().filter(|file| file != OWNER_FILE).collect();
+    let files: Vec<String> = directory
+        .list()?
+        .into_iter()
+        .filter(|file| file != OWNER_FILE)
+        .collect();
     if directory.has_lost_ledger() {
         warnings.push("the file `synced` is missing or damaged, so data loss in other files can't be detected".into());
     }
@@ -60,17 +66,26 @@ pub(crate) fn open(path: &Path, name: &str, config: &ClusterConfig) -> Result<No
     for file in files {
         let content = directory.read(&file)?.unwrap_or_default();
         let has_unsynced_tail = content.len() as u64 > directory.synced_length(&file);
-        let torn = if has_unsynced_tail { unreadable_bytes(&file, &content, config) } else { 0 };
+        let torn = if has_unsynced_tail {
+            unreadable_bytes(&file, &content, config)
+        } else {
+            0
+        };
         if torn > 0 {
-            warnings
-                .push(format!("drops the last {torn} bytes of {file}: they look like a write that a crash cut short"));
+            warnings.push(format!(
+                "drops the last {torn} bytes of {file}: they look like a write that a crash cut short"
+            ));
         }
         disk.append(&file, &content);
         directory.sync(&file)?;
     }
     directory.sync_directory()?;
     disk.reach_medium(disk.last_write());
-    Ok(NodeFiles { directory, disk, warnings })
+    Ok(NodeFiles {
+        directory,
+        disk,
+        warnings,
+    })
 }
 
 /// Whether a node has ever used the directory at `path`.
@@ -87,7 +102,10 @@ fn check_marker(path: &Path) -> Result<PathBuf, StorageFault> {
              Restore them; or, to start it empty, remove its folder and {}",
             marker.display()
         );
-        return Err(StorageFault::Io { file: OWNER_FILE.into(), why });
+        return Err(StorageFault::Io {
+            file: OWNER_FILE.into(),
+            why,
+        });
     }
     Ok(marker)
 }
@@ -140,7 +158,10 @@ fn claim_directory(directory: &mut Directory, store: &str) -> Result<(), Storage
                 "the files here are from `{owner}`, which `{store}` can't read: start the former, or choose another \
                  folder"
             );
-            Err(StorageFault::Io { file: OWNER_FILE.into(), why })
+            Err(StorageFault::Io {
+                file: OWNER_FILE.into(),
+                why,
+            })
         }
         _ => {
             // Write the file atomically. If a crash cut it short, it would seem to name a different store.
@@ -163,8 +184,10 @@ pub(crate) fn write_out(disk: &mut Disk, directory: &mut Directory) -> Result<()
             DiskWrite::Append { file, .. } | DiskWrite::Truncate { file } => {
                 if unsynced.file != Some(file) {
                     unsynced.sync(directory)?;
-                    unsynced =
-                        UnsyncedChanges { file: Some(file), has_changed_names: directory.length(file)?.is_none() };
+                    unsynced = UnsyncedChanges {
+                        file: Some(file),
+                        has_changed_names: directory.length(file)?.is_none(),
+                    };
                 }
                 match write {
                     DiskWrite::Append { bytes, .. } => directory.append(file, bytes)?,
@@ -174,12 +197,18 @@ pub(crate) fn write_out(disk: &mut Disk, directory: &mut Directory) -> Result<()
             DiskWrite::Remove { file } => {
                 unsynced.sync(directory)?;
                 directory.remove(file)?;
-                unsynced = UnsyncedChanges { file: None, has_changed_names: true };
+                unsynced = UnsyncedChanges {
+                    file: None,
+                    has_changed_names: true,
+                };
             }
             DiskWrite::Rename { from, to } => {
                 unsynced.sync(directory)?;
                 directory.rename(from, to)?;
-                unsynced = UnsyncedChanges { file: None, has_changed_names: true };
+                unsynced = UnsyncedChanges {
+                    file: None,
+                    has_changed_names: true,
+                };
             }
         }
         if is_synced {
@@ -221,8 +250,15 @@ mod tests {
     fn a_directory_gets_what_was_written_out_and_nothing_else() -> Result<(), Box<dyn std::error::Error>> {
         let data = tempfile::tempdir()?;
         let folder = data.path().join("S1");
-        let config = kvs_core::catalog::built_in().find("raft").ok_or("it is in the catalog")?.config();
-        let NodeFiles { mut directory, mut disk, .. } = open(&folder, "S1", &config)?;
+        let config = kvs_core::catalog::built_in()
+            .find("raft")
+            .ok_or("it is in the catalog")?
+            .config();
+        let NodeFiles {
+            mut directory,
+            mut disk,
+            ..
+        } = open(&folder, "S1", &config)?;
 
         disk.append("log", b"one");
         disk.append("temp", b"old");
@@ -249,17 +285,26 @@ mod tests {
     fn a_folder_of_another_node_or_store_is_refused() -> Result<(), Box<dyn std::error::Error>> {
         let data = tempfile::tempdir()?;
         let folder = data.path().join("S1");
-        let mut config = kvs_core::catalog::built_in().find("local").ok_or("it is in the catalog")?.config();
+        let mut config = kvs_core::catalog::built_in()
+            .find("local")
+            .ok_or("it is in the catalog")?
+            .config();
         config.set("journal", "on")?;
         drop(open(&folder, "S1", &config)?);
         config.set("retries", "3")?;
         drop(open(&folder, "S1", &config)?);
 
-        let why = open(&folder, "S2", &config).err().ok_or("it would have the votes of S1")?.to_string();
+        let why = open(&folder, "S2", &config)
+            .err()
+            .ok_or("it would have the votes of S1")?
+            .to_string();
         assert!(why.contains("node S1`, which"), "{why}");
 
         config.set("journal", "off")?;
-        let why = open(&folder, "S1", &config).err().ok_or("it would ignore the journal")?.to_string();
+        let why = open(&folder, "S1", &config)
+            .err()
+            .ok_or("it would ignore the journal")?
+            .to_string();
         assert!(why.contains("start the former, or choose another folder"), "{why}");
         Ok(())
     }

@@ -105,7 +105,11 @@ impl NodeHost {
         transport: Arc<dyn Transport>,
     ) -> Result<Self, StorageFault> {
         let name = Names::new(config).name(me).to_owned();
-        let NodeFiles { directory, disk, warnings } = files::open(path, &name, config)?;
+        let NodeFiles {
+            directory,
+            disk,
+            warnings,
+        } = files::open(path, &name, config)?;
         Ok(Self {
             incarnation: directory.incarnation(),
             disk: disk.into(),
@@ -125,7 +129,13 @@ impl NodeHost {
             node,
             incarnation: 0,
             booted_at: Instant::now(),
-            choices: Stream::new(random_u64(), StreamPurpose::Node { node: me.0, incarnation: 0 }),
+            choices: Stream::new(
+                random_u64(),
+                StreamPurpose::Node {
+                    node: me.0,
+                    incarnation: 0,
+                },
+            ),
             disk: Disk::new(Honesty::Honest).into(),
             directory: None,
             timers: Vec::new(),
@@ -238,7 +248,9 @@ impl NodeHost {
         let mut effects = mem::take(&mut self.effects);
         for effect in effects.drain(..) {
             match effect {
-                Effect::Send { to, message, leaves, .. } => self.send_or_park(to, message, leaves),
+                Effect::Send {
+                    to, message, leaves, ..
+                } => self.send_or_park(to, message, leaves),
                 Effect::SetTimer { timer, after } => self.set_timer(timer, Duration::from_micros(after.as_us())),
                 Effect::Sync(timer) if self.disk.admits(self.disk.last_write()) => {
                     self.set_timer(timer, Duration::ZERO);
@@ -283,7 +295,10 @@ impl NodeHost {
         if self.is_alone {
             let details: String = self.warnings.iter().map(|warning| format!("\n  {warning}")).collect();
             let why = format!("a file is damaged, and no other node has a copy of its data: restore it{details}");
-            self.fault = Some(StorageFault::Io { file: "journal-*".into(), why });
+            self.fault = Some(StorageFault::Io {
+                file: "journal-*".into(),
+                why,
+            });
         }
         self.warnings.push(mark.0.to_owned());
     }
@@ -321,6 +336,10 @@ impl NodeHost {
 
 /// Whether a server is the only one with its role in its instance of the protocol.
 fn is_alone(me: NodeId, config: &ClusterConfig) -> bool {
-    let mut group = config.groups().filter(|group| group.contains(&me.0)).flatten().map(NodeId);
+    let mut group = config
+        .groups()
+        .filter(|group| group.contains(&me.0))
+        .flatten()
+        .map(NodeId);
     group.all(|node| node == me || config.role(node) != config.role(me))
 }

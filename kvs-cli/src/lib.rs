@@ -65,7 +65,9 @@ pub fn error(sentence: impl Into<String>) -> Error {
 /// Prints to standard output and flushes it. Unlike `print!`, returns an error instead of panicking.
 fn print(text: impl Display) -> Result<()> {
     let mut output = io::stdout();
-    write!(output, "{text}").and_then(|()| output.flush()).map_err(Error::Output)
+    write!(output, "{text}")
+        .and_then(|()| output.flush())
+        .map_err(Error::Output)
 }
 
 /// Prints a line to standard error. Write errors are ignored, so that a node keeps running if its log pipe is closed.
@@ -91,7 +93,9 @@ fn exit_on_panic() {
 /// blocking each other.
 fn random_u64() -> u64 {
     getrandom::u64().unwrap_or_else(|why| {
-        log(format_args!("can't get random numbers from the operating system: {why}"));
+        log(format_args!(
+            "can't get random numbers from the operating system: {why}"
+        ));
         std::process::exit(1);
     })
 }

@@ -38,7 +38,11 @@ const KEY_LIFETIME: Duration = Duration::from_secs(2);
 /// The upper bound for a client's random pause between two operations.
 const PAUSE_MAX_MS: u32 = 20;
 /// The bank workload: each client moves money between accounts, and sometimes reads all of them.
-const BANK: Traffic = Traffic { every: Span::from_ms(20), keys: 8, reads_percent: 25 };
+const BANK: Traffic = Traffic {
+    every: Span::from_ms(20),
+    keys: 8,
+    reads_percent: 25,
+};
 /// How long requests are sent before the measurement begins. This gives the clients time to find the leader.
 const WARM_UP: Duration = Duration::from_secs(1);
 
@@ -94,7 +98,11 @@ impl Load {
             sequence += 1;
             let key = self.key(self.generation(), random.choose(ACTIVE_KEYS));
             let value = Value::abridged(&format!("{number}.{sequence}"));
-            let op = if random.choose(2) == 0 { KVSOperation::Get(key) } else { KVSOperation::Put(key, value) };
+            let op = if random.choose(2) == 0 {
+                KVSOperation::Get(key)
+            } else {
+                KVSOperation::Put(key, value)
+            };
 
             if matches!(client.call(op), Outcome::Ok(_)) {
                 self.replies.fetch_add(1, Ordering::Relaxed);
@@ -178,11 +186,20 @@ impl Load {
     ///
     /// The clients share the work. A single client would fall short of the rate, because system timers fire late.
     pub fn measure(&self, clients: Vec<BlockingClient>, rate: u32, wait: impl FnOnce()) -> LoadMeasurement {
-        let traffic = OpenTraffic { rate, keys: 100, reads_percent: 50, popular_percent: 0 };
+        let traffic = OpenTraffic {
+            rate,
+            keys: 100,
+            reads_percent: 50,
+            popular_percent: 0,
+        };
         let count = u32::try_from(clients.len()).unwrap_or(u32::MAX);
         let mut guards = Vec::new();
         for client in clients {
-            let start = open_traffic::Message::Start { traffic, clients: count, seed: random_u64() };
+            let start = open_traffic::Message::Start {
+                traffic,
+                clients: count,
+                seed: random_u64(),
+            };
             guards.push(client.start_traffic(start.into(), open_traffic::Message::Stop.into()));
         }
         thread::sleep(WARM_UP);

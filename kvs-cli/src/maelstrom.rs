@@ -70,7 +70,10 @@ struct ErrorReply {
 
 impl ErrorReply {
     fn new(code: ErrorCode, text: impl Into<String>) -> Self {
-        Self { code, text: text.into() }
+        Self {
+            code,
+            text: text.into(),
+        }
     }
 
     fn into_body(self) -> Value {
@@ -96,7 +99,9 @@ pub(crate) fn run(config: &ClusterConfig, workload: MaelstromWorkload, data: Opt
     let input = text::decode(stdin()).map_err(|why| input_error(&why))?;
     let mut lines = BufReader::new(input).lines();
 
-    let first_line = lines.next().ok_or_else(|| error("the input ended before the message `init`"))?;
+    let first_line = lines
+        .next()
+        .ok_or_else(|| error("the input ended before the message `init`"))?;
     let init = parse_message(first_line)?;
     let router = Arc::new(MaelstromRouter::new(config, &init)?);
     start_servers(config, data, &router)?;
@@ -110,7 +115,9 @@ pub(crate) fn run(config: &ClusterConfig, workload: MaelstromWorkload, data: Opt
             continue;
         }
         let name = message["src"].as_str().unwrap_or_default().to_owned();
-        let client = clients.entry(name).or_insert_with(|| start_client(config, workload, &router));
+        let client = clients
+            .entry(name)
+            .or_insert_with(|| start_client(config, workload, &router));
         // Sending can't fail, because the client's thread runs as long as this process.
         let _ = client.send(message);
     }
@@ -185,9 +192,11 @@ fn serve(workload: MaelstromWorkload, client: &BlockingClient, message: &Value) 
             Ok(json!({ "type": "read_ok", "value": value }))
         }
         (MaelstromWorkload::LinKv, "write") => write(put(&body["key"], &body["value"])?),
-        (MaelstromWorkload::LinKv, "cas") => {
-            write(KVSOperation::Cas(to_key(&body["key"])?, to_value(&body["from"])?, to_value(&body["to"])?))
-        }
+        (MaelstromWorkload::LinKv, "cas") => write(KVSOperation::Cas(
+            to_key(&body["key"])?,
+            to_value(&body["from"])?,
+            to_value(&body["to"])?,
+        )),
 
         // Each message or element is stored as a key, so adding it twice changes nothing.
         (MaelstromWorkload::Broadcast, "broadcast") => write(put(&body["message"], &Value::Null)?),
@@ -207,7 +216,10 @@ fn serve(workload: MaelstromWorkload, client: &BlockingClient, message: &Value) 
             Ok(json!({ "type": "read_ok", "value": sum }))
         }
 
-        _ => Err(ErrorReply::new(ErrorCode::NotSupported, format!("this workload has no request {request:?}"))),
+        _ => Err(ErrorReply::new(
+            ErrorCode::NotSupported,
+            format!("this workload has no request {request:?}"),
+        )),
     }
 }
 
@@ -219,18 +231,27 @@ fn read_register(client: &BlockingClient, key: &Value) -> Result<Value, ErrorRep
     match response.values() {
         Some([value]) => Ok(to_json(value.as_str())),
         Some([]) => Err(ErrorReply::new(ErrorCode::NoSuchKey, "there is no such key")),
-        _ => Err(ErrorReply::new(ErrorCode::NotSupported, "the key has several values, and this workload expects one")),
+        _ => Err(ErrorReply::new(
+            ErrorCode::NotSupported,
+            "the key has several values, and this workload expects one",
+        )),
     }
 }
 
 fn read_keys(client: &BlockingClient) -> Result<Vec<Value>, ErrorReply> {
-    Ok(read_all(client)?.iter().map(|entry| to_json(entry.key.as_str())).collect())
+    Ok(read_all(client)?
+        .iter()
+        .map(|entry| to_json(entry.key.as_str()))
+        .collect())
 }
 
 fn read_all(client: &BlockingClient) -> Result<Arc<[KeyEntry]>, ErrorReply> {
     match call(client, KVSOperation::GetAll)? {
         KVSResponse::All { items, .. } => Ok(items),
-        other => Err(ErrorReply::new(ErrorCode::NotSupported, format!("unexpected reply from the store: {other}"))),
+        other => Err(ErrorReply::new(
+            ErrorCode::NotSupported,
+            format!("unexpected reply from the store: {other}"),
+        )),
     }
 }
 
@@ -238,9 +259,10 @@ fn call(client: &BlockingClient, op: KVSOperation) -> Result<KVSResponse, ErrorR
     match client.call(op) {
         Outcome::Ok(response) => Ok(response),
         Outcome::Unavailable => Err(ErrorReply::new(ErrorCode::Unavailable, "no server replied")),
-        Outcome::Maybe | Outcome::MaybeClosed => {
-            Err(ErrorReply::new(ErrorCode::Timeout, "no server replied; the request may still take effect"))
-        }
+        Outcome::Maybe | Outcome::MaybeClosed => Err(ErrorReply::new(
+            ErrorCode::Timeout,
+            "no server replied; the request may still take effect",
+        )),
     }
 }
 
@@ -277,8 +299,13 @@ impl MaelstromRouter {
     /// Creates a router for the processes that Maelstrom's `init` message lists.
     fn new(config: &ClusterConfig, init: &Value) -> Result<Self> {
         let body = &init["body"];
-        let processes: Vec<String> =
-            body["node_ids"].as_array().into_iter().flatten().filter_map(Value::as_str).map(str::to_owned).collect();
+        let processes: Vec<String> = body["node_ids"]
+            .as_array()
+            .into_iter()
+            .flatten()
+            .filter_map(Value::as_str)
+            .map(str::to_owned)
+            .collect();
         let me = processes
             .iter()
             .position(|process| body["node_id"] == **process)
@@ -286,11 +313,20 @@ impl MaelstromRouter {
 
         let mut nodes = assign_servers(config, processes.len());
         nodes.resize(processes.len(), Vec::new());
-        Ok(Self { processes, nodes, server_count: config.servers, me, local_inboxes: RwLock::default() })
+        Ok(Self {
+            processes,
+            nodes,
+            server_count: config.servers,
+            me,
+            local_inboxes: RwLock::default(),
+        })
     }
 
     fn add(&self, node: NodeId, inbox: SyncSender<InboxMessage>) {
-        self.local_inboxes.write().unwrap_or_else(PoisonError::into_inner).insert(node, inbox);
+        self.local_inboxes
+            .write()
+            .unwrap_or_else(PoisonError::into_inner)
+            .insert(node, inbox);
     }
 
     /// Lowers a client's ID so that, modulo the number of processes, it is the index of this process. Any server can
@@ -317,7 +353,12 @@ impl MaelstromRouter {
     }
 
     fn deliver(&self, from: NodeId, to: NodeId, message: Message) {
-        if let Some(inbox) = self.local_inboxes.read().unwrap_or_else(PoisonError::into_inner).get(&to) {
+        if let Some(inbox) = self
+            .local_inboxes
+            .read()
+            .unwrap_or_else(PoisonError::into_inner)
+            .get(&to)
+        {
             // The message is dropped if the node can't keep up.
             let _ = inbox.try_send(InboxMessage { from, message });
         }
@@ -342,7 +383,10 @@ impl Transport for MaelstromRouter {
             Some(process) => {
                 let kind = message.kind();
                 let envelope = encode(&(from, to, message));
-                self.print(&json!(self.processes[process]), &json!({ "type": kind, "kvs": envelope }));
+                self.print(
+                    &json!(self.processes[process]),
+                    &json!({ "type": kind, "kvs": envelope }),
+                );
             }
             None => {}
         }

@@ -34,7 +34,15 @@ pub struct ProcessSettings {
 impl ProcessSettings {
     /// Returns the settings for these nodes, without encryption.
     pub fn new(cluster: Deployment, nodes: BTreeSet<NodeId>, data: PathBuf) -> Self {
-        Self { cluster, nodes, data, listen: None, secret: None, allows_faults: false, prints_events: false }
+        Self {
+            cluster,
+            nodes,
+            data,
+            listen: None,
+            secret: None,
+            allows_faults: false,
+            prints_events: false,
+        }
     }
 
     /// Starts the nodes, and accepts connections.
@@ -46,16 +54,34 @@ impl ProcessSettings {
         check_encoding(&self.cluster.config)?;
         let address = self.listen_address()?;
 
-        let Self { cluster, nodes, data, secret, allows_faults, prints_events, .. } = self;
+        let Self {
+            cluster,
+            nodes,
+            data,
+            secret,
+            allows_faults,
+            prints_events,
+            ..
+        } = self;
         let config = cluster.config.clone();
         let names = Names::new(&config);
-        let fault_injection = if allows_faults { FaultInjection::Allowed } else { FaultInjection::Refused };
+        let fault_injection = if allows_faults {
+            FaultInjection::Allowed
+        } else {
+            FaultInjection::Refused
+        };
         let (network, inboxes) = TcpNetwork::join(cluster, nodes.iter().copied(), secret, fault_injection);
 
         let (exit_sender, exits) = channel();
         for (node, inbox) in nodes.into_iter().zip(inboxes) {
             let folder = data.join(names.name(node));
-            let host = NodeHost::with_files(node, fresh_nodes[node.index()].clone(), &folder, &config, network.clone());
+            let host = NodeHost::with_files(
+                node,
+                fresh_nodes[node.index()].clone(),
+                &folder,
+                &config,
+                network.clone(),
+            );
             let storage_error = move |why| error(format!("{}: {why}", folder.display()));
             let mut host = host.map_err(&storage_error)?.printing_events(prints_events);
             // Boot on this thread, so that damaged files are reported before the process accepts connections.
@@ -69,7 +95,9 @@ impl ProcessSettings {
             });
         }
 
-        network.listen(&address).map_err(|why| error(format!("can't accept connections at {address}: {why}")))?;
+        network
+            .listen(&address)
+            .map_err(|why| error(format!("can't accept connections at {address}: {why}")))?;
         Ok(RunningServer { address, exits })
     }
 
@@ -79,13 +107,17 @@ impl ProcessSettings {
         let names = Names::new(config);
         if let Some(missing) = config.server_ids().find(|node| !addresses.contains_key(node)) {
             let name = names.name(missing);
-            return Err(error(format!("--peers has no address for {name}: add {name}=HOST:PORT")));
+            return Err(error(format!(
+                "--peers has no address for {name}: add {name}=HOST:PORT"
+            )));
         }
         check_addresses("--peers", addresses.values(), self.secret.as_ref())?;
 
         let own_address = self.nodes.first().and_then(|node| addresses.get(node));
         let Some(own_address) = own_address.filter(|address| nodes_at(addresses, address) == self.nodes) else {
-            return Err(error("the nodes of --id, and no others, must have the same address in --peers"));
+            return Err(error(
+                "the nodes of --id, and no others, must have the same address in --peers",
+            ));
         };
 
         let listen = self.listen.as_ref().unwrap_or(own_address);
@@ -95,13 +127,19 @@ impl ProcessSettings {
 }
 
 fn nodes_at(addresses: &Addresses, wanted: &str) -> BTreeSet<NodeId> {
-    addresses.iter().filter(|(_, address)| *address == wanted).map(|(node, _)| *node).collect()
+    addresses
+        .iter()
+        .filter(|(_, address)| *address == wanted)
+        .map(|(node, _)| *node)
+        .collect()
 }
 
 /// Checks that the messages of a store can travel over a real network.
 pub(crate) fn check_encoding(config: &ClusterConfig) -> Result<()> {
     if !config.testability().can_encode {
-        return Err(error("real processes must encode their messages: use `Servers::new` or `Servers::with_serde`"));
+        return Err(error(
+            "real processes must encode their messages: use `Servers::new` or `Servers::with_serde`",
+        ));
     }
     Ok(())
 }

@@ -44,9 +44,21 @@ impl ClientSession {
         let reachable = network.reachable(CONNECT_TIMEOUT);
         // The process that just described the cluster is up, even if the new connection to it is slow.
         let is_up = |node| reachable.contains(&node) || contacted.contains(&node);
-        let first = config.entry_points().find(|node| contacted.contains(node)).unwrap_or(NodeId(0));
-        let client = config.new_client(0).in_session(random_session()).restricted_to(first, is_up);
-        Ok(Self { config, id, client, network, inbox })
+        let first = config
+            .entry_points()
+            .find(|node| contacted.contains(node))
+            .unwrap_or(NodeId(0));
+        let client = config
+            .new_client(0)
+            .in_session(random_session())
+            .restricted_to(first, is_up);
+        Ok(Self {
+            config,
+            id,
+            client,
+            network,
+            inbox,
+        })
     }
 
     pub(crate) fn config(&self) -> &ClusterConfig {
@@ -64,7 +76,10 @@ impl ClientSession {
         if let Some(key) = op.written()
             && !servers.is_empty()
         {
-            let reads = servers.iter().map(|&server| Call { op: KVSOperation::Get(key.clone()), to: Some(server) });
+            let reads = servers.iter().map(|&server| Call {
+                op: KVSOperation::Get(key.clone()),
+                to: Some(server),
+            });
             let outcomes = self.run(reads.collect())?;
             // Give up if no read was answered: a write that doesn't know what it replaces could succeed without effect.
             if !outcomes.iter().any(|outcome| matches!(outcome, Outcome::Ok(_))) {
@@ -72,7 +87,12 @@ impl ClientSession {
             }
         }
 
-        self.run(vec![Call { op, to: servers.first().copied() }])?.pop().ok_or_else(stopped_error)
+        self.run(vec![Call {
+            op,
+            to: servers.first().copied(),
+        }])?
+        .pop()
+        .ok_or_else(stopped_error)
     }
 
     /// Runs operations in order, such as the steps of a transaction, without adding any reads. Runs nothing unless the
@@ -89,11 +109,21 @@ impl ClientSession {
         on_notice: impl Fn(String) -> Result<()> + Send + Sync + 'static,
     ) -> Result<()> {
         let server = self.client.router().server(0).ok_or_else(stopped_error)?;
-        let watch = Arc::new(Watch { server, prefix, is_on: true });
-        self.check("subscribe", |client| Input::Watch { client, watch: watch.clone() })?;
+        let watch = Arc::new(Watch {
+            server,
+            prefix,
+            is_on: true,
+        });
+        self.check("subscribe", |client| Input::Watch {
+            client,
+            watch: watch.clone(),
+        })?;
         self.inbox
             .sender
-            .send(InboxMessage { from: NodeId::OUTSIDE, message: Message::Watch(watch) })
+            .send(InboxMessage {
+                from: NodeId::OUTSIDE,
+                message: Message::Watch(watch),
+            })
             .map_err(|_| stopped_error())?;
 
         let transport = SessionTransport::new(self.network, Box::new(on_notice));
@@ -108,7 +138,9 @@ impl ClientSession {
 
     /// Returns the servers from which a write must read its key first. The write goes to the first of them.
     fn servers_to_read_before(&self, op: &KVSOperation) -> Vec<NodeId> {
-        let (KVSOperation::Put(key, _) | KVSOperation::Delete(key)) = op else { return Vec::new() };
+        let (KVSOperation::Put(key, _) | KVSOperation::Delete(key)) = op else {
+            return Vec::new();
+        };
         let has_siblings = self.config.values.merging().is_some();
         if !has_siblings && !self.config.supports(OperationKind::ConditionalPut) {
             return Vec::new();
@@ -127,7 +159,10 @@ impl ClientSession {
     }
 
     fn check_call(&self, op: &KVSOperation) -> Result<()> {
-        let call = Arc::new(Call { op: op.clone(), to: None });
+        let call = Arc::new(Call {
+            op: op.clone(),
+            to: None,
+        });
         self.check(&op.to_string(), |client| Input::Call { client, call })
     }
 
@@ -135,25 +170,41 @@ impl ClientSession {
     /// acknowledge an unsupported request without doing anything.
     fn check(&self, request: &str, input: impl FnOnce(NodeId) -> Input) -> Result<()> {
         let client = self.config.client_ids().next().ok_or_else(stopped_error)?;
-        Sim::new(&self.config, 0, &mut ()).check(&input(client)).map_err(|refusal| {
-            let why = match refusal {
-                Refusal::NoKeys => "it keeps a counter or a set: use add and read".into(),
-                Refusal::NeedsKeyless => "that needs the store gossip with values=counter or values=set".into(),
-                Refusal::NoTransactions => "that needs the store transactions".into(),
-                Refusal::UnsupportedOperation | Refusal::NoCas | Refusal::NoNotifications => {
-                    "it doesn't support that; see kvs --help".into()
-                }
-                other => other.to_string(),
-            };
-            error(format!("{request}: the cluster runs {}, and {why}", self.config.info().common_name()))
-        })
+        Sim::new(&self.config, 0, &mut ())
+            .check(&input(client))
+            .map_err(|refusal| {
+                let why = match refusal {
+                    Refusal::NoKeys => "it keeps a counter or a set: use add and read".into(),
+                    Refusal::NeedsKeyless => "that needs the store gossip with values=counter or values=set".into(),
+                    Refusal::NoTransactions => "that needs the store transactions".into(),
+                    Refusal::UnsupportedOperation | Refusal::NoCas | Refusal::NoNotifications => {
+                        "it doesn't support that; see kvs --help".into()
+                    }
+                    other => other.to_string(),
+                };
+                error(format!(
+                    "{request}: the cluster runs {}, and {why}",
+                    self.config.info().common_name()
+                ))
+            })
     }
 
     /// Reads all keys from every shard, and merges the results.
     fn read_all(&mut self) -> Result<Outcome> {
         let shards = self.client.router().map().view().shards.len();
-        let server = |shard| if shards > 1 { self.client.router().server(shard) } else { None };
-        let calls = (0..shards).map(|shard| Call { op: KVSOperation::GetAll, to: server(shard) }).collect();
+        let server = |shard| {
+            if shards > 1 {
+                self.client.router().server(shard)
+            } else {
+                None
+            }
+        };
+        let calls = (0..shards)
+            .map(|shard| Call {
+                op: KVSOperation::GetAll,
+                to: server(shard),
+            })
+            .collect();
 
         let mut all = Vec::new();
         for outcome in self.run(calls)? {
@@ -172,7 +223,10 @@ impl ClientSession {
     fn run(&mut self, calls: Vec<Call>) -> Result<Vec<Outcome>> {
         let count = calls.len();
         for call in calls {
-            let envelope = InboxMessage { from: NodeId::OUTSIDE, message: Message::Invoke(Arc::new(call)) };
+            let envelope = InboxMessage {
+                from: NodeId::OUTSIDE,
+                message: Message::Invoke(Arc::new(call)),
+            };
             self.inbox
                 .sender
                 .try_send(envelope)
@@ -215,7 +269,11 @@ type NoticeHandler = Box<dyn Fn(String) -> Result<()> + Send + Sync>;
 
 impl SessionTransport {
     fn new(network: Arc<TcpNetwork>, on_notice: NoticeHandler) -> Arc<Self> {
-        Arc::new(Self { network, results: Mutex::default(), on_notice })
+        Arc::new(Self {
+            network,
+            results: Mutex::default(),
+            on_notice,
+        })
     }
 
     fn results(&self) -> MutexGuard<'_, SessionResults> {

@@ -18,7 +18,10 @@ pub(crate) fn find_store(name: &str, catalog: &Catalog) -> Result<Store> {
 
 /// Returns the names and aliases of all stores.
 pub(crate) fn store_names(catalog: &Catalog) -> impl Iterator<Item = &'static str> {
-    catalog.stores().iter().flat_map(|store| store.other_names.iter().copied().chain([store.name]))
+    catalog
+        .stores()
+        .iter()
+        .flat_map(|store| store.other_names.iter().copied().chain([store.name]))
 }
 
 /// Returns a "did you mean" hint with the known name that is closest to `typed`. Only names whose edit distance is at
@@ -38,26 +41,40 @@ pub(crate) fn set_options(mut config: ClusterConfig, words: &[String]) -> Result
     let hint = format!("`kvs stores {}` lists the options", config.info().common_name());
     let mut given = DistinctOptions::default();
     for word in words {
-        let malformed = || error(format!("expected an option of the store as NAME=VALUE, not `{word}`; {hint}"));
+        let malformed = || {
+            error(format!(
+                "expected an option of the store as NAME=VALUE, not `{word}`; {hint}"
+            ))
+        };
         let (option, value) = word.split_once('=').ok_or_else(malformed)?;
-        given.record(option, value).and_then(|()| config.set(option, value)).map_err(|why| match why {
-            OptionError::Unknown { .. } => {
-                let did_you_mean = suggestion(option, config.options().map(|(option, _)| option.name));
-                error(format!("{why}; {}", did_you_mean.as_ref().unwrap_or(&hint)))
-            }
-            _ => error(why.to_string()),
-        })?;
+        given
+            .record(option, value)
+            .and_then(|()| config.set(option, value))
+            .map_err(|why| match why {
+                OptionError::Unknown { .. } => {
+                    let did_you_mean = suggestion(option, config.options().map(|(option, _)| option.name));
+                    error(format!("{why}; {}", did_you_mean.as_ref().unwrap_or(&hint)))
+                }
+                _ => error(why.to_string()),
+            })?;
     }
 
-    given.check_effects(&config).and_then(|()| config.validate()).map_err(|why| error(why.to_string()))?;
+    given
+        .check_effects(&config)
+        .and_then(|()| config.validate())
+        .map_err(|why| error(why.to_string()))?;
     Ok(config)
 }
 
 /// Parses a store and its options, such as `raft replicas=5`, with the defaults for real processes.
 pub fn parse_store(words: &[String], catalog: &Catalog) -> Result<ClusterConfig> {
-    let (name, options) = words.split_first().ok_or_else(|| error("the store is missing; see `kvs stores`"))?;
+    let (name, options) = words
+        .split_first()
+        .ok_or_else(|| error("the store is missing; see `kvs stores`"))?;
     if is_rust_file(name) {
-        return Err(error(format!("{name} runs only in the simulator: real processes need a compiled store")));
+        return Err(error(format!(
+            "{name} runs only in the simulator: real processes need a compiled store"
+        )));
     }
     let mut config = find_store(name, catalog)?.config();
 
@@ -75,5 +92,10 @@ pub fn parse_store(words: &[String], catalog: &Catalog) -> Result<ClusterConfig>
 /// Distributes the servers of each role evenly over at most this many processes. Returns the servers of each process.
 pub fn assign_servers(config: &ClusterConfig, processes: usize) -> Vec<Vec<NodeId>> {
     let sites = Sites::new(config, processes);
-    sites.servers().iter().filter(|nodes| !nodes.is_empty()).cloned().collect()
+    sites
+        .servers()
+        .iter()
+        .filter(|nodes| !nodes.is_empty())
+        .cloned()
+        .collect()
 }

@@ -25,11 +25,19 @@ pub(crate) fn warnings(config: &ClusterConfig, processes: &[Vec<NodeId>]) -> Vec
     let names = Names::new(config);
     let mut warnings = Vec::new();
     for nodes in processes {
-        let Some(ProcessOutage { is_total, loses_data }) = CrashExperiment::new(config).kill(nodes) else { continue };
+        let Some(ProcessOutage { is_total, loses_data }) = CrashExperiment::new(config).kill(nodes) else {
+            continue;
+        };
         let nodes = nodes.iter().map(|node| names.name(*node)).collect::<Vec<_>>().join(",");
-        let effect = if is_total { "the store stops" } else { "some keys are unavailable" };
+        let effect = if is_total {
+            "the store stops"
+        } else {
+            "some keys are unavailable"
+        };
         let data_loss = if loses_data { ", and its data is lost" } else { "" };
-        warnings.push(format!("if the process of {nodes} dies, {effect} until it runs again{data_loss}"));
+        warnings.push(format!(
+            "if the process of {nodes} dies, {effect} until it runs again{data_loss}"
+        ));
     }
     warnings
 }
@@ -81,9 +89,15 @@ struct CrashExperiment {
 impl CrashExperiment {
     fn new(config: &ClusterConfig) -> Self {
         // Ignore the user's link options, because they have no effect on real processes.
-        let config = ClusterConfig { links: LinkOptions::default(), ..config.clone() };
+        let config = ClusterConfig {
+            links: LinkOptions::default(),
+            ..config.clone()
+        };
         let live_servers = config.entry_points().collect();
-        Self { runner: Runner::new(Recording::new(config, 1), &mut ()), live_servers }
+        Self {
+            runner: Runner::new(Recording::new(config, 1), &mut ()),
+            live_servers,
+        }
     }
 
     /// Crashes these nodes, and reports the resulting outage. Returns `None` if every shard still accepts writes.
@@ -102,8 +116,13 @@ impl CrashExperiment {
 
         self.live_servers = all;
         self.act(nodes, Input::Restart);
-        let loses_data = stopped.iter().any(|shard| self.read(&probes[*shard].read) != before[*shard]);
-        Some(ProcessOutage { is_total: stopped.len() == probes.len(), loses_data })
+        let loses_data = stopped
+            .iter()
+            .any(|shard| self.read(&probes[*shard].read) != before[*shard]);
+        Some(ProcessOutage {
+            is_total: stopped.len() == probes.len(),
+            loses_data,
+        })
     }
 
     /// Writes to each shard of a new store.
@@ -117,7 +136,9 @@ impl CrashExperiment {
 
     /// Returns the indices of the shards that don't answer a write.
     fn stopped_shards(&mut self, probes: &[ShardProbe]) -> Vec<usize> {
-        (0..probes.len()).filter(|shard| self.call(&probes[*shard].write).is_none()).collect()
+        (0..probes.len())
+            .filter(|shard| self.call(&probes[*shard].write).is_none())
+            .collect()
     }
 
     /// Crashes or restarts each of the nodes, and lets the cluster settle.
@@ -132,7 +153,8 @@ impl CrashExperiment {
     /// Runs the simulation long enough for the store to notice a failure and recover from it.
     fn settle(&mut self) {
         let reaction = self.runner.config().reacts_within().unwrap_or_default();
-        self.runner.advance_to(self.runner.now() + RECOVERY_MIN + reaction + reaction, &mut ());
+        self.runner
+            .advance_to(self.runner.now() + RECOVERY_MIN + reaction + reaction, &mut ());
     }
 
     fn read(&mut self, read: &KVSOperation) -> Option<Vec<Value>> {
@@ -154,8 +176,19 @@ impl CrashExperiment {
     fn call_server(&mut self, server: NodeId, op: &KVSOperation) -> Option<Outcome> {
         let client = self.runner.config().client_ids().next()?;
         let index = self.runner.history().operations().len();
-        let call = Call { op: op.clone(), to: Some(server) };
-        self.runner.act(Input::Call { client, call: call.into() }, &mut ()).ok()?;
+        let call = Call {
+            op: op.clone(),
+            to: Some(server),
+        };
+        self.runner
+            .act(
+                Input::Call {
+                    client,
+                    call: call.into(),
+                },
+                &mut (),
+            )
+            .ok()?;
 
         for _ in 0..STEPS_MAX {
             self.runner.step(&mut ());
@@ -187,11 +220,16 @@ fn probes(config: &ClusterConfig) -> Vec<ShardProbe> {
     }
 
     let client = config.new_client(0);
-    let mut keys: Vec<Key> = (0..KEYS_MAX).map(|number| Key::abridged(&format!("k{number}"))).collect();
+    let mut keys: Vec<Key> = (0..KEYS_MAX)
+        .map(|number| Key::abridged(&format!("k{number}")))
+        .collect();
     keys.sort_by_key(|key| client.router().shard(key));
     keys.dedup_by_key(|key| client.router().shard(key));
     keys.into_iter()
-        .map(|key| ShardProbe { write: KVSOperation::Put(key.clone(), value.clone()), read: KVSOperation::Get(key) })
+        .map(|key| ShardProbe {
+            write: KVSOperation::Put(key.clone(), value.clone()),
+            read: KVSOperation::Get(key),
+        })
         .collect()
 }
 
@@ -227,7 +265,11 @@ mod tests {
             let config = parse(store)?;
             let names = Names::new(&config);
             let nodes: Vec<NodeId> = absent.iter().map(|name| names.node(name).expect(name)).collect();
-            assert_eq!(availability_without(&config, &nodes), expected, "{store} without {absent:?}");
+            assert_eq!(
+                availability_without(&config, &nodes),
+                expected,
+                "{store} without {absent:?}"
+            );
         }
 
         for name in kvs_core::catalog::built_in().stores().iter().map(|store| store.name) {
@@ -239,7 +281,15 @@ mod tests {
 
     #[test]
     fn exactly_the_processes_that_must_not_die_are_named() -> Result<()> {
-        for store in ["raft", "paxos", "rabia", "abd", "gossip", "primary-backup", "sharded-raft replicas=3"] {
+        for store in [
+            "raft",
+            "paxos",
+            "rabia",
+            "abd",
+            "gossip",
+            "primary-backup",
+            "sharded-raft replicas=3",
+        ] {
             assert_eq!(warnings_for(store, 3)?, [""; 0], "{store}");
         }
         assert_eq!(
@@ -248,7 +298,12 @@ mod tests {
         );
 
         for (store, processes, count, piece) in [
-            ("local journal=off", 3, 1, "the store stops until it runs again, and its data is lost"),
+            (
+                "local journal=off",
+                3,
+                1,
+                "the store stops until it runs again, and its data is lost",
+            ),
             ("gossip replicas=1 values=counter", 3, 1, "its data is lost"),
             ("raft", 2, 1, "S1,S3 dies, the store stops"),
             ("raft replicas=2", 3, 2, "the store stops"),
@@ -257,7 +312,10 @@ mod tests {
         ] {
             let found = warnings_for(store, processes)?;
             assert_eq!(found.len(), count, "{store}: {found:?}");
-            assert!(found.iter().all(|warning| warning.contains(piece)), "{store}: {found:?}");
+            assert!(
+                found.iter().all(|warning| warning.contains(piece)),
+                "{store}: {found:?}"
+            );
         }
         Ok(())
     }

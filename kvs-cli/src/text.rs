@@ -27,7 +27,9 @@ pub(crate) fn decode(mut source: impl Read + 'static) -> Result<Box<dyn Read>> {
     };
 
     source.read_to_end(&mut bytes)?;
-    let (pairs, []) = bytes.as_chunks::<2>() else { return Err(encoding_error()) };
+    let (pairs, []) = bytes.as_chunks::<2>() else {
+        return Err(encoding_error());
+    };
     let mut text = String::new();
     for character in char::decode_utf16(pairs.iter().copied().map(to_code_unit)) {
         text.push(character.map_err(|_| encoding_error())?);
@@ -43,5 +45,8 @@ fn strip_bom(mut utf8: Vec<u8>) -> Cursor<Vec<u8>> {
 }
 
 fn encoding_error() -> Error {
-    Error::new(ErrorKind::InvalidData, "this is not text in UTF-8 or UTF-16: save it as UTF-8")
+    Error::new(
+        ErrorKind::InvalidData,
+        "this is not text in UTF-8 or UTF-16: save it as UTF-8",
+    )
 }

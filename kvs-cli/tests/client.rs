@@ -37,7 +37,9 @@ impl Zoo {
 
     fn command(&self, words: &[&str]) -> Command {
         let mut command = Command::new(crate::KVS);
-        command.args(["--server", &self.cluster.addresses().join(",")]).args(words);
+        command
+            .args(["--server", &self.cluster.addresses().join(",")])
+            .args(words);
         command
     }
 
@@ -64,10 +66,17 @@ impl Zoo {
         for member in 0..self.cluster.size() {
             self.cluster.kill(member);
             let names = self.cluster.names(member);
-            assert_eq!(self.kvs("get x")?, (0, member.to_string()), "after the death of {names}");
+            assert_eq!(
+                self.kvs("get x")?,
+                (0, member.to_string()),
+                "after the death of {names}"
+            );
             // A server that has stopped with the request can leave the outcome unknown, but only once.
             let write = format!("put x {}", member + 1);
-            assert!(self.kvs(&write)?.0 == 0 || self.kvs(&write)?.0 == 0, "{write} after the death of {names}");
+            assert!(
+                self.kvs(&write)?.0 == 0 || self.kvs(&write)?.0 == 0,
+                "{write} after the death of {names}"
+            );
             self.cluster.start_process(member)?;
             self.cluster.wait_for(member)?;
             // Some stores keep all in memory: the process gets its data back from the others first.
@@ -86,8 +95,15 @@ fn raft_survives_the_death_of_any_process() -> Result<()> {
 #[test]
 #[ignore = "slow: the second tier runs it"]
 fn other_stores_survive_the_death_of_any_process() -> Result<()> {
-    let stores =
-        ["paxos", "rabia", "abd", "primary-backup", "primary-backup form=chain", "sharded-raft replicas=3", "gossip"];
+    let stores = [
+        "paxos",
+        "rabia",
+        "abd",
+        "primary-backup",
+        "primary-backup form=chain",
+        "sharded-raft replicas=3",
+        "gossip",
+    ];
     for store in stores {
         println!("{store}");
         Zoo::start(store)?.survives_any_death()?;
@@ -97,7 +113,12 @@ fn other_stores_survive_the_death_of_any_process() -> Result<()> {
 
 #[test]
 fn a_write_replaces_what_earlier_calls_have_written() -> Result<()> {
-    for store in ["gossip", "gossip values=lww", "gossip delivery=causal", "sharded-causal"] {
+    for store in [
+        "gossip",
+        "gossip values=lww",
+        "gossip delivery=causal",
+        "sharded-causal",
+    ] {
         println!("{store}");
         Zoo::start(store)?.expect(&[
             ("get k", 3, "none"),
@@ -116,12 +137,19 @@ fn a_write_replaces_what_earlier_calls_have_written() -> Result<()> {
 fn concurrent_puts_are_stored_and_can_be_deleted() -> Result<()> {
     for store in ["gossip replicas=1", "raft replicas=1"] {
         let zoo = Zoo::start(store)?;
-        let put = |key: u32| zoo.command(&["put", &format!("k{key}={key}")]).stdout(Stdio::null()).spawn();
+        let put = |key: u32| {
+            zoo.command(&["put", &format!("k{key}={key}")])
+                .stdout(Stdio::null())
+                .spawn()
+        };
         for mut put in (0..10).map(put).collect::<std::io::Result<Vec<_>>>()? {
             assert!(put.wait()?.success(), "{store}");
         }
         for key in 0..10 {
-            zoo.expect(&[(&format!("get k{key}"), 0, &key.to_string()), (&format!("delete k{key}"), 0, "ok")])?;
+            zoo.expect(&[
+                (&format!("get k{key}"), 0, &key.to_string()),
+                (&format!("delete k{key}"), 0, "ok"),
+            ])?;
         }
         zoo.expect(&[("all", 0, "nothing")])?;
     }
@@ -132,8 +160,10 @@ fn concurrent_puts_are_stored_and_can_be_deleted() -> Result<()> {
 fn a_delete_removes_a_value_that_its_replica_has_not_got_yet() -> Result<()> {
     let zoo = Zoo::start("gossip replicas=2")?;
     let at = |member: usize, words: &[&str]| {
-        let output =
-            Command::new(crate::KVS).args(words).env("KVS_SERVER", &zoo.cluster.addresses()[member]).output()?;
+        let output = Command::new(crate::KVS)
+            .args(words)
+            .env("KVS_SERVER", &zoo.cluster.addresses()[member])
+            .output()?;
         Ok::<_, Box<dyn Error>>(String::from_utf8(output.stdout)?)
     };
     zoo.cluster.cut(&[0], &[1])?;
@@ -153,8 +183,21 @@ fn operations_that_a_store_would_ignore_are_refused() -> Result<()> {
     counter.expect(&[("add 5", 0, "ok"), ("add -2", 0, "ok"), ("read", 0, "3")])?;
     let plain = Zoo::start("local")?;
     for (zoo, words) in [
-        (&counter, &["put c 5", "get c", "delete c", "all", "load 1", "add many"][..]),
-        (&plain, &["add 1", "put k v --ttl 1s", "put k v --if-version 1", "txn put k=v", "batch put k=v", "subscribe"]),
+        (
+            &counter,
+            &["put c 5", "get c", "delete c", "all", "load 1", "add many"][..],
+        ),
+        (
+            &plain,
+            &[
+                "add 1",
+                "put k v --ttl 1s",
+                "put k v --if-version 1",
+                "txn put k=v",
+                "batch put k=v",
+                "subscribe",
+            ],
+        ),
     ] {
         for words in words {
             let (code, text) = zoo.kvs(words)?;
@@ -220,7 +263,10 @@ fn killed_clients_lose_no_money() -> Result<()> {
         clients.wait()?;
     }
     let (code, text) = zoo.kvs("load 2")?;
-    assert!(code == 0 && text.ends_with("transactions read all accounts, and found 800 there"), "{text}");
+    assert!(
+        code == 0 && text.ends_with("transactions read all accounts, and found 800 there"),
+        "{text}"
+    );
     Ok(())
 }
 
@@ -232,7 +278,11 @@ fn rabia_has_batches_expiry_and_subscriptions() -> Result<()> {
     assert_eq!(changes.next().transpose()?.as_deref(), Some("subscribed"));
     zoo.expect(&[
         ("batch put a=1, put b=2, get a", 0, "ok, ok, 1"),
-        ("--json batch { get a, exists c }", 0, r#"{"outcome":"ok","results":[{"values":["1"]},{"exists":false}]}"#),
+        (
+            "--json batch { get a, exists c }",
+            0,
+            r#"{"outcome":"ok","results":[{"values":["1"]},{"exists":false}]}"#,
+        ),
         ("exists a", 0, "yes"),
         ("exists c", 3, "no"),
         ("mget a b c", 0, "a = 1, b = 2, c = none"),

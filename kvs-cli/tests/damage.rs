@@ -27,7 +27,11 @@ impl Drop for Server {
 impl Server {
     fn start(store: &str, name: &str, peers: &str, data: &Path) -> Result<Self> {
         let mut command = Command::new(crate::KVS);
-        command.arg("serve").args(store.split(' ')).args(["--id", name, "--peers", peers, "--data"]).arg(data);
+        command
+            .arg("serve")
+            .args(store.split(' '))
+            .args(["--id", name, "--peers", peers, "--data"])
+            .arg(data);
         Ok(Self(command.stdout(Stdio::null()).stderr(Stdio::piped()).spawn()?))
     }
 
@@ -53,7 +57,10 @@ impl Server {
     fn runs(&mut self, address: &str) -> Result<bool> {
         let began = Instant::now();
         while self.0.try_wait()?.is_none() && TcpStream::connect(address).is_err() {
-            assert!(began.elapsed() < Duration::from_secs(60), "the server neither starts nor ends");
+            assert!(
+                began.elapsed() < Duration::from_secs(60),
+                "the server neither starts nor ends"
+            );
             thread::sleep(Duration::from_millis(2));
         }
         Ok(self.0.try_wait()?.is_none())
@@ -62,7 +69,11 @@ impl Server {
     /// Waits until the server refuses to start, and returns its message.
     fn refusal(mut self) -> Result<String> {
         let mut message = String::new();
-        self.0.stderr.take().ok_or("there is a pipe")?.read_to_string(&mut message)?;
+        self.0
+            .stderr
+            .take()
+            .ok_or("there is a pipe")?
+            .read_to_string(&mut message)?;
         assert!(!self.0.wait()?.success(), "{message}");
         Ok(message)
     }
@@ -79,7 +90,10 @@ fn free_addresses<const N: usize>() -> Result<[String; N]> {
 
 /// Runs a command of a client, and returns what it prints.
 fn ask(server: &str, words: &str) -> Result<String> {
-    let output = Command::new(crate::KVS).args(["--server", server]).args(words.split(' ')).output()?;
+    let output = Command::new(crate::KVS)
+        .args(["--server", server])
+        .args(words.split(' '))
+        .output()?;
     Ok(String::from_utf8(output.stdout)?)
 }
 
@@ -105,7 +119,10 @@ fn place_of(folder: &Path, text: &str) -> Result<Option<(PathBuf, usize)>> {
         if path.with_extension("").ends_with("synced") {
             continue;
         }
-        if let Some(place) = fs::read(&path)?.windows(text.len()).position(|part| part == text.as_bytes()) {
+        if let Some(place) = fs::read(&path)?
+            .windows(text.len())
+            .position(|part| part == text.as_bytes())
+        {
             return Ok(Some((path, place)));
         }
     }
@@ -152,12 +169,20 @@ fn single_server_refuses_to_start_and_names_the_damaged_file() -> Result<()> {
 fn damaged_replica_does_not_bring_an_old_value_back() -> Result<()> {
     let folder = tempfile::tempdir()?;
     let addresses: [String; 3] = free_addresses()?;
-    let peers: Vec<String> = (1..).zip(&addresses).map(|(place, address)| format!("R{place}={address}")).collect();
+    let peers: Vec<String> = (1..)
+        .zip(&addresses)
+        .map(|(place, address)| format!("R{place}={address}"))
+        .collect();
     let start = |place: usize| Server::start("abd", &format!("R{place}"), &peers.join(","), folder.path());
     let up = |place: usize| start(place)?.wait_for(&addresses[place - 1]);
     let (first, second, third) = (up(1)?, up(2)?, up(3)?);
     for (key, value) in [("x", "old"), ("y", "2222")] {
-        put_everywhere(&addresses[0], key, value, &["R2", "R3"].map(|name| folder.path().join(name)))?;
+        put_everywhere(
+            &addresses[0],
+            key,
+            value,
+            &["R2", "R3"].map(|name| folder.path().join(name)),
+        )?;
     }
     drop(third);
     assert_eq!(ask(&addresses[0], "put x newer")?, "ok\n");
@@ -181,7 +206,9 @@ const DAMAGES: [(&str, Damage); 5] = [
     ("removed", |_| None),
     ("emptied", |_| Some(Vec::new())),
     ("cut in half", |content| Some(content[..content.len() / 2].to_vec())),
-    ("one byte shorter", |content| Some(content[..content.len().saturating_sub(1)].to_vec())),
+    ("one byte shorter", |content| {
+        Some(content[..content.len().saturating_sub(1)].to_vec())
+    }),
 ];
 
 fn zero_last_block(mut content: Vec<u8>) -> Option<Vec<u8>> {
@@ -191,8 +218,13 @@ fn zero_last_block(mut content: Vec<u8>) -> Option<Vec<u8>> {
 }
 
 fn read_folder(folder: &Path) -> Result<BTreeMap<PathBuf, Vec<u8>>> {
-    let paths = fs::read_dir(folder)?.map(|entry| Ok(entry?.path())).collect::<Result<Vec<_>>>()?;
-    paths.into_iter().map(|path| Ok((path.clone(), fs::read(path)?))).collect()
+    let paths = fs::read_dir(folder)?
+        .map(|entry| Ok(entry?.path()))
+        .collect::<Result<Vec<_>>>()?;
+    paths
+        .into_iter()
+        .map(|path| Ok((path.clone(), fs::read(path)?)))
+        .collect()
 }
 
 /// Damages each file in each way. The server has all confirmed writes, or refuses to start and leaves its data alone.
@@ -200,13 +232,21 @@ fn read_folder(folder: &Path) -> Result<BTreeMap<PathBuf, Vec<u8>>> {
 #[ignore = "slow: the second tier runs it"]
 fn a_single_server_loses_no_confirmed_write_in_silence() -> Result<()> {
     let flat = "versioned engine=flat-file";
-    for store in ["local journal=on", "versioned engine=embedded", flat, &format!("{flat} flat-file=append")] {
+    for store in [
+        "local journal=on",
+        "versioned engine=embedded",
+        flat,
+        &format!("{flat} flat-file=append"),
+    ] {
         let data = tempfile::tempdir()?;
         let ([address], folder) = (free_addresses()?, data.path().join("S1"));
         let start = || Server::start(store, "S1", &format!("S1={address}"), data.path());
         let (server, value) = (start()?.wait_for(&address)?, "v".repeat(100));
         for key in 0..12 {
-            assert!(ask(&address, &format!("put k{key} {value}"))?.starts_with("ok"), "{store}");
+            assert!(
+                ask(&address, &format!("put k{key} {value}"))?.starts_with("ok"),
+                "{store}"
+            );
         }
         drop(server);
         let (intact, mut refusals) = (read_folder(&folder)?, 0);
@@ -216,22 +256,35 @@ fn a_single_server_loses_no_confirmed_write_in_silence() -> Result<()> {
             let mut damaged = intact.clone();
             damaged.remove(file);
             damaged.extend(damage(intact[file].clone()).map(|content| (file.clone(), content)));
-            damaged.iter().try_for_each(|(path, content)| fs::write(path, content))?;
+            damaged
+                .iter()
+                .try_for_each(|(path, content)| fs::write(path, content))?;
 
             let mut server = start()?;
             if server.runs(&address)? {
                 for key in ["k0", "k11"] {
-                    assert!(ask(&address, &format!("get {key}"))?.starts_with(&value), "{case}: {key} is lost");
+                    assert!(
+                        ask(&address, &format!("get {key}"))?.starts_with(&value),
+                        "{case}: {key} is lost"
+                    );
                 }
                 continue;
             }
             refusals += 1;
             let message = server.refusal()?;
-            assert!(message.contains(&*file.file_name().ok_or("a name")?.to_string_lossy()), "{case}: {message}");
+            assert!(
+                message.contains(&*file.file_name().ok_or("a name")?.to_string_lossy()),
+                "{case}: {message}"
+            );
             assert!(!start()?.runs(&address)?, "{case}: the second start forgets the damage");
             let after = read_folder(&folder)?;
             let is_data = |path: &PathBuf| !path.ends_with("synced") && !path.ends_with("incarnations");
-            assert!(damaged.iter().all(|(path, it)| !is_data(path) || after.get(path) == Some(it)), "{case}");
+            assert!(
+                damaged
+                    .iter()
+                    .all(|(path, it)| !is_data(path) || after.get(path) == Some(it)),
+                "{case}"
+            );
         }
         assert!(refusals >= 8, "{store}: {refusals}");
     }
@@ -246,11 +299,17 @@ fn a_server_says_what_it_drops_and_takes_no_used_folder_for_a_new_one() -> Resul
     let server = start()?.wait_for(&address)?;
     assert_eq!(ask(&address, "put a 1")?, "ok\n");
     drop(server);
-    fs::File::options().append(true).open(folder.join("journal-1"))?.write_all(b"torn!")?;
+    fs::File::options()
+        .append(true)
+        .open(folder.join("journal-1"))?
+        .write_all(b"torn!")?;
     let server = start()?.wait_for(&address)?;
     assert_eq!(ask(&address, "get a")?, "1\n");
     let said = server.stop()?;
-    assert!(said.contains("warning: S1: drops the last 5 bytes of journal-1"), "{said}");
+    assert!(
+        said.contains("warning: S1: drops the last 5 bytes of journal-1"),
+        "{said}"
+    );
 
     fs::remove_dir_all(&folder)?;
     let said = start()?.refusal()?;
@@ -267,7 +326,10 @@ fn a_server_says_what_it_drops_and_takes_no_used_folder_for_a_new_one() -> Resul
 fn a_raft_server_without_its_last_block_elects_no_leader_that_lacks_it() -> Result<()> {
     let data = tempfile::tempdir()?;
     let addresses: [String; 3] = free_addresses()?;
-    let peers: Vec<String> = (1..).zip(&addresses).map(|(place, address)| format!("S{place}={address}")).collect();
+    let peers: Vec<String> = (1..)
+        .zip(&addresses)
+        .map(|(place, address)| format!("S{place}={address}"))
+        .collect();
     let up = |place: usize| {
         Server::start("raft", &format!("S{place}"), &peers.join(","), data.path())?.wait_for(&addresses[place - 1])
     };
@@ -278,7 +340,10 @@ fn a_raft_server_without_its_last_block_elects_no_leader_that_lacks_it() -> Resu
     assert_eq!(insist("put x new"), "ok\n");
     drop((first, second));
     let files = read_folder(&data.path().join("S2"))?;
-    for (path, content) in files.into_iter().filter(|(path, _)| path.to_string_lossy().contains("journal-")) {
+    for (path, content) in files
+        .into_iter()
+        .filter(|(path, _)| path.to_string_lossy().contains("journal-"))
+    {
         fs::write(path, zero_last_block(content).unwrap_or_default())?;
     }
 
@@ -295,13 +360,23 @@ fn a_raft_server_without_its_last_block_elects_no_leader_that_lacks_it() -> Resu
 fn a_server_whose_folder_is_moved_confirms_no_more_writes() -> Result<()> {
     let data = tempfile::tempdir()?;
     let ([address], folder, moved) = (free_addresses()?, data.path().join("S1"), data.path().join("moved"));
-    let start = || Server::start("local journal=on retries=1", "S1", &format!("S1={address}"), data.path());
+    let start = || {
+        Server::start(
+            "local journal=on retries=1",
+            "S1",
+            &format!("S1={address}"),
+            data.path(),
+        )
+    };
     let server = start()?.wait_for(&address)?;
     assert_eq!(insist(&address, "put a 1"), "ok\n");
     fs::rename(&folder, &moved)?;
     assert_eq!(ask(&address, "put b 2")?, "unknown\n");
     let said = server.refusal()?;
-    assert!(said.contains("the directory was removed, moved or replaced while it was in use"), "{said}");
+    assert!(
+        said.contains("the directory was removed, moved or replaced while it was in use"),
+        "{said}"
+    );
     fs::rename(&moved, &folder)?;
     let _server = start()?.wait_for(&address)?;
     assert_eq!(insist(&address, "get a"), "1\n");
@@ -317,10 +392,15 @@ fn insist(servers: &str, words: &str) -> String {
 /// Runs `kvs serve` for a whole cluster. Returns the addresses of the processes that run, with commas.
 fn start_cluster(store: &str, data: &Path) -> Result<(Server, String)> {
     let mut command = Command::new(crate::KVS);
-    command.arg("serve").args(store.split(' ')).args(["--port", "0", "--data"]).arg(data);
+    command
+        .arg("serve")
+        .args(store.split(' '))
+        .args(["--port", "0", "--data"])
+        .arg(data);
     let mut cluster = Server(command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn()?);
-    let lines =
-        BufReader::new(cluster.0.stdout.take().ok_or("there is a pipe")?).lines().map_while(std::io::Result::ok);
+    let lines = BufReader::new(cluster.0.stdout.take().ok_or("there is a pipe")?)
+        .lines()
+        .map_while(std::io::Result::ok);
     let address = |line: String| Some(line.split_once(" runs at ")?.1.split_once(',')?.0.to_owned());
     Ok((cluster, lines.map_while(address).collect::<Vec<_>>().join(",")))
 }
@@ -336,10 +416,18 @@ fn restart_damaged(store: &str, nodes: &[&str], damage: Damage, data: &Path) -> 
         ClusterSettings::default(),
         &kvs_core::catalog::built_in(),
     )?;
-    assert!(insist(&cluster.addresses().join(","), "put x 1").starts_with("ok"), "{store}");
+    assert!(
+        insist(&cluster.addresses().join(","), "put x 1").starts_with("ok"),
+        "{store}"
+    );
     let journals = |node: &str| -> Result<Vec<PathBuf>> {
-        let paths = fs::read_dir(data.join(node))?.map(|entry| Ok(entry?.path())).collect::<Result<Vec<_>>>()?;
-        Ok(paths.into_iter().filter(|path| path.to_string_lossy().contains("journal-")).collect())
+        let paths = fs::read_dir(data.join(node))?
+            .map(|entry| Ok(entry?.path()))
+            .collect::<Result<Vec<_>>>()?;
+        Ok(paths
+            .into_iter()
+            .filter(|path| path.to_string_lossy().contains("journal-"))
+            .collect())
     };
     // A node may keep writes in memory for a second if no message waits for them.
     thread::sleep(Duration::from_millis(1_500));
@@ -367,7 +455,11 @@ fn a_cluster_goes_on_with_a_damaged_node() -> Result<()> {
         let data = tempfile::tempdir()?;
         let (mut cluster, servers) = restart_damaged(store, &[node], zero_last_block, data.path())?;
         assert_eq!(servers.split(',').count(), processes, "{store}");
-        assert_eq!([insist(&servers, "get x"), insist(&servers, "put x 2")], ["1\n", "ok\n"], "{store}");
+        assert_eq!(
+            [insist(&servers, "get x"), insist(&servers, "put x 2")],
+            ["1\n", "ok\n"],
+            "{store}"
+        );
         let mut said = BufReader::new(cluster.0.stderr.take().ok_or("there is a pipe")?).lines();
         // The cluster passes on what its processes print ten times a second.
         thread::sleep(Duration::from_millis(500));
@@ -393,7 +485,11 @@ fn a_cluster_that_cannot_go_on_says_why() -> Result<()> {
         assert_eq!(servers, "", "{store}");
         let said = cluster.refusal()?;
         assert!(said.contains(piece), "{store}: {said}");
-        assert_eq!(said.matches("this file is missing").count(), nodes.len(), "{store}: {said}");
+        assert_eq!(
+            said.matches("this file is missing").count(),
+            nodes.len(),
+            "{store}: {said}"
+        );
     }
     Ok(())
 }
@@ -410,6 +506,10 @@ fn a_users_engine_serves_and_keeps_its_values_when_it_is_killed() -> Result<()> 
     drop(server);
     let _server = start()?;
     assert!(ask(&address, "get a")?.starts_with("1111"));
-    assert_eq!(place_of(&folder.path().join("S1"), "1111")?, None, "no built-in engine has it");
+    assert_eq!(
+        place_of(&folder.path().join("S1"), "1111")?,
+        None,
+        "no built-in engine has it"
+    );
     Ok(())
 }

@@ -22,7 +22,11 @@ C1: put x=fixed -> R1  expect ok
 /// Returns the exit code, the output and the errors.
 fn kvs(arguments: &str, input: &str) -> (i32, String, String) {
     let mut command = Command::new(KVS);
-    command.args(arguments.split(' ')).stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
+    command
+        .args(arguments.split(' '))
+        .stdin(Stdio::piped())
+        .stdout(Stdio::piped())
+        .stderr(Stdio::piped());
     let mut child = command.spawn().expect("kvs runs");
     child.stdin.take().unwrap().write_all(input.as_bytes()).unwrap();
     let output = child.wait_with_output().unwrap();
@@ -76,14 +80,20 @@ fn preprocess(markdown: &str) -> Result<String, String> {
         return Err(errors);
     }
     let book: Value = serde_json::from_str(&book).unwrap();
-    Ok(book["items"][1]["Chapter"]["sub_items"][0]["Chapter"]["content"].as_str().unwrap().into())
+    Ok(book["items"][1]["Chapter"]["sub_items"][0]["Chapter"]["content"]
+        .as_str()
+        .unwrap()
+        .into())
 }
 
 #[test]
 fn fenced_block_becomes_a_scene_with_its_picture() {
     let html = preprocess("Before\n```kvs\nsay \"a < b\"\n\nput x=1\n```\nAfter").unwrap();
     let start = "Before\n<kvs-zoo schedule=\"say &quot;a &lt; b&quot;&#10;&#10;put x=1&#10;\">\n<img src=\"data:image";
-    assert!(html.starts_with(start) && html.contains("</kvs-zoo>\n\nAfter") && html.contains("<script "), "{html}");
+    assert!(
+        html.starts_with(start) && html.contains("</kvs-zoo>\n\nAfter") && html.contains("<script "),
+        "{html}"
+    );
     let still = preprocess("> ```kvs still\n> put x=1\n> ```\n").unwrap();
     assert!(still.starts_with("> <p><img ") && !still.contains("<kvs-zoo"));
 }
@@ -105,15 +115,29 @@ fn other_blocks_stay_and_wrong_ones_fail() {
 #[test]
 fn blocks_are_found_wherever_markdown_has_them() {
     let wrong = "```kvs\nget x expect 1\n```\n";
-    for before in ["1. ```sh\n   echo\n   ```\n\n", "    ```\n\n", "> ```\n\n", "<!--\n```\n-->\n"] {
+    for before in [
+        "1. ```sh\n   echo\n   ```\n\n",
+        "    ```\n\n",
+        "> ```\n\n",
+        "<!--\n```\n-->\n",
+    ] {
         let error = preprocess(&format!("{before}{wrong}")).unwrap_err();
-        assert!(error.contains(&format!("inner.md:{}:1: expected 1", before.lines().count() + 2)), "{before}: {error}");
+        assert!(
+            error.contains(&format!("inner.md:{}:1: expected 1", before.lines().count() + 2)),
+            "{before}: {error}"
+        );
     }
-    for no_block in ["    ```kvs\n    nonsense\n    ```\n", "<!--\n```kvs\nnonsense\n```\n-->\n"] {
+    for no_block in [
+        "    ```kvs\n    nonsense\n    ```\n",
+        "<!--\n```kvs\nnonsense\n```\n-->\n",
+    ] {
         assert_eq!(preprocess(no_block).unwrap(), no_block);
     }
     let item = preprocess("> 1. ```kvs\n>    put x=1\n>    ```\n> 2. Next\n").unwrap();
-    assert!(item.starts_with("> 1. <kvs-zoo schedule=\"put x=1&#10;\">\n>    <img "), "{item}");
+    assert!(
+        item.starts_with("> 1. <kvs-zoo schedule=\"put x=1&#10;\">\n>    <img "),
+        "{item}"
+    );
     assert!(item.contains("\n>    </kvs-zoo>\n>    \n> 2. Next\n"), "{item}");
 }
 
@@ -129,7 +153,10 @@ fn control_characters_are_drawn_as_escapes() {
         let schedule = format!("zoo gossip replicas=2\nput k=\"a\\u{{{code_point}}}b\"\nrun 200ms\n");
         let (code, svg, errors) = kvs("draw - --show stage,time", &schedule);
         assert_eq!(code, 0, "{errors}");
-        assert!(!svg.contains(character) && svg.contains(&format!("a\\u{{{code_point}}}b")), "{svg}");
+        assert!(
+            !svg.contains(character) && svg.contains(&format!("a\\u{{{code_point}}}b")),
+            "{svg}"
+        );
     }
 }
 

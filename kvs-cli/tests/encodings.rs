@@ -11,7 +11,11 @@ fn forms(text: &str) -> Vec<Vec<u8>> {
     let marked = texts.into_iter().flat_map(|text| [format!("\u{feff}{text}"), text]);
     let encoded = marked.flat_map(|text| {
         let wide = |bytes: fn(u16) -> [u8; 2]| text.encode_utf16().flat_map(bytes).collect::<Vec<u8>>();
-        [wide(u16::to_le_bytes), wide(u16::to_be_bytes), text.clone().into_bytes()]
+        [
+            wide(u16::to_le_bytes),
+            wide(u16::to_be_bytes),
+            text.clone().into_bytes(),
+        ]
     });
     encoded.collect()
 }
@@ -22,9 +26,15 @@ fn kvs(words: &str, input: &[u8]) -> (Option<i32>, String) {
     let path = folder.path().join("input");
     fs::write(&path, input).expect("there is room");
     let mut command = Command::new(KVS);
-    command.args(words.split(' ')).current_dir(&folder).stdin(File::open(path).expect("it was written"));
+    command
+        .args(words.split(' '))
+        .current_dir(&folder)
+        .stdin(File::open(path).expect("it was written"));
     let output = command.output().expect("kvs runs");
-    (output.status.code(), String::from_utf8([output.stdout, output.stderr].concat()).expect("it prints UTF-8"))
+    (
+        output.status.code(),
+        String::from_utf8([output.stdout, output.stderr].concat()).expect("it prints UTF-8"),
+    )
 }
 
 #[test]
@@ -43,11 +53,19 @@ fn every_text_is_read_in_every_form() {
         ("check input", history, 1, "é🦀"),
         ("check -", log, 0, "linearizable"),
         ("stress input", &format!("{config:#}\n"), 0, "linearizable"),
-        ("get x --server 127.0.0.1:1 --secret input", &format!("{}\n", "5a".repeat(32)), 2, "no server replied"),
+        (
+            "get x --server 127.0.0.1:1 --secret input",
+            &format!("{}\n", "5a".repeat(32)),
+            2,
+            "no server replied",
+        ),
         ("serve local --maelstrom lin-kv", &format!("{init}\n"), 0, "init_ok"),
     ] {
         let plain = kvs(words, text.as_bytes());
-        assert!(plain.0 == Some(code) && plain.1.contains(piece), "kvs {words}: {plain:?}");
+        assert!(
+            plain.0 == Some(code) && plain.1.contains(piece),
+            "kvs {words}: {plain:?}"
+        );
         for form in forms(text) {
             assert_eq!(kvs(words, &form), plain, "kvs {words}: {form:?}");
         }
@@ -61,7 +79,10 @@ fn other_encodings_are_refused_with_the_fix() {
     for input in [&utf32[..], half_a_unit, half_a_pair] {
         for words in ["run input", "check input", "stress input", "get x --secret input"] {
             let (code, said) = kvs(words, input);
-            assert!(code == Some(2) && said.contains("input: this is not text in UTF-8 or UTF-16"), "{words}: {said}");
+            assert!(
+                code == Some(2) && said.contains("input: this is not text in UTF-8 or UTF-16"),
+                "{words}: {said}"
+            );
         }
     }
 }

@@ -53,11 +53,19 @@ fn transfers_keep_the_sum_under_real_faults() -> Result<()> {
     let (folder, load) = (tempfile::tempdir()?, Load::default());
     let (mut cluster, clients, probe) = start(&["transactions", "replicas=3"], folder.path(), &load)?;
     let transfers: Vec<_> = clients.into_iter().map(Load::transfer).collect();
-    let faults = inflict(&mut cluster, &probe, Instant::now() + Duration::from_secs(seconds.into()), kills)?;
+    let faults = inflict(
+        &mut cluster,
+        &probe,
+        Instant::now() + Duration::from_secs(seconds.into()),
+        kills,
+    )?;
     // Reads that begin after the last fault see whether it has lost anything.
     let (healed, before) = (Instant::now(), load.sums().len());
     while load.sums().len() < before + 2 * CLIENTS {
-        assert!(healed.elapsed() < RECOVERY, "no transaction could read all accounts after {faults:?}");
+        assert!(
+            healed.elapsed() < RECOVERY,
+            "no transaction could read all accounts after {faults:?}"
+        );
         thread::sleep(Duration::from_millis(100));
     }
     drop(transfers);
@@ -66,7 +74,11 @@ fn transfers_keep_the_sum_under_real_faults() -> Result<()> {
     let isolation = load.judge_isolation(cluster.config());
     assert_eq!(isolation, Some(Verdict::Holds), "{faults:?}");
     assert_eq!(cluster.failure(), None);
-    println!("transactions: {} times, all accounts had {} together, {faults:?}", sums.len(), sums[0]);
+    println!(
+        "transactions: {} times, all accounts had {} together, {faults:?}",
+        sums.len(),
+        sums[0]
+    );
     Ok(())
 }
 
@@ -155,7 +167,9 @@ fn inflict(cluster: &mut Cluster, probe: &Client, until: Instant, kills: u32) ->
             }
             _ => {
                 // Cuts off a minority of the processes, in one direction or both.
-                let others = (1..processes).map(|step| (process + step) % processes).collect::<Vec<_>>();
+                let others = (1..processes)
+                    .map(|step| (process + step) % processes)
+                    .collect::<Vec<_>>();
                 let minority_max = u32::try_from((processes - 1) / 2)?;
                 let (more, rest) = others.split_at(luck.choose(minority_max) as usize);
                 let minority = [&[process], more].concat();

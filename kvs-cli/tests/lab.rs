@@ -20,20 +20,35 @@ fn grade(arguments: &str, texts: &[&str]) -> (i32, String) {
         command.arg(format!("{index}.rs"));
     }
     let output = command.output().unwrap();
-    assert_eq!(fs::read_dir(&folder).unwrap().count(), texts.len(), "the grader writes no file");
-    (output.status.code().unwrap(), String::from_utf8([output.stdout, output.stderr].concat()).unwrap())
+    assert_eq!(
+        fs::read_dir(&folder).unwrap().count(),
+        texts.len(),
+        "the grader writes no file"
+    );
+    (
+        output.status.code().unwrap(),
+        String::from_utf8([output.stdout, output.stderr].concat()).unwrap(),
+    )
 }
 
 fn paxos_that_boots_with(code: &str) -> String {
-    PAXOS.skeleton.replace("Self::default()", &format!("{code}; Self::default()"))
+    PAXOS
+        .skeleton
+        .replace("Self::default()", &format!("{code}; Self::default()"))
 }
 
 #[test]
 fn the_first_failure_is_told_in_full_and_the_others_in_a_line() {
     let (code, report) = grade("raft --only 1", &[RAFT.skeleton]);
     assert!(code == 1 && report.matches("\nFAIL  1  ").count() == 7, "{report}");
-    assert!(report.contains("failure is first_leader") && report.contains("raft.html#who-leads"), "{report}");
-    assert!(report.matches("The run:").count() == 1 && report.contains("0.rs: 0 of 7 tests pass"), "{report}");
+    assert!(
+        report.contains("failure is first_leader") && report.contains("raft.html#who-leads"),
+        "{report}"
+    );
+    assert!(
+        report.matches("The run:").count() == 1 && report.contains("0.rs: 0 of 7 tests pass"),
+        "{report}"
+    );
     assert_eq!(grade("raft --only 7", &[RAFT.skeleton]).0, 2);
     assert_eq!(grade("paxos --only duel", &[SOLVED_PAXOS]).0, 0);
 }
@@ -41,11 +56,23 @@ fn the_first_failure_is_told_in_full_and_the_others_in_a_line() {
 #[test]
 fn each_file_gets_a_line_of_json() {
     let writer = paxos_that_boots_with(r#"std::fs::write("grade", "A")"#);
-    let (code, output) = grade("paxos --only 1 --seed 4711 --json", &[&writer, PAXOS.skeleton, SOLVED_PAXOS]);
+    let (code, output) = grade(
+        "paxos --only 1 --seed 4711 --json",
+        &[&writer, PAXOS.skeleton, SOLVED_PAXOS],
+    );
     let lines: Vec<Value> = output.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
-    assert!(code == 2 && lines[0]["error"].as_str().unwrap().starts_with("0.rs:"), "{output}");
-    assert!(lines[1]["failed"] == 2 && lines[1]["tests"][1]["name"] == "majorities", "{output}");
-    assert!(lines[2]["passed"] == 2 && lines[2]["seed"] == 4711 && lines[2]["file"] == "2.rs", "{output}");
+    assert!(
+        code == 2 && lines[0]["error"].as_str().unwrap().starts_with("0.rs:"),
+        "{output}"
+    );
+    assert!(
+        lines[1]["failed"] == 2 && lines[1]["tests"][1]["name"] == "majorities",
+        "{output}"
+    );
+    assert!(
+        lines[2]["passed"] == 2 && lines[2]["seed"] == 4711 && lines[2]["file"] == "2.rs",
+        "{output}"
+    );
 }
 
 #[test]
@@ -53,7 +80,10 @@ fn a_file_can_neither_control_the_terminal_nor_forge_a_line() {
     let forger = paxos_that_boots_with("assert!(false, \"\u{1b}[2J\u{9b}\u{202e}\\npass  1  all\")");
     for arguments in ["paxos --only 1", "paxos --only 1 --json"] {
         let (_, output) = grade(arguments, &[&forger, "\u{1b}"]);
-        assert!(output.contains("pass  1  all") && !output.contains("\npass"), "{output:?}");
+        assert!(
+            output.contains("pass  1  all") && !output.contains("\npass"),
+            "{output:?}"
+        );
         assert!(!output.contains(['\u{1b}', '\u{9b}', '\u{202e}']), "{output:?}");
     }
 }
@@ -65,6 +95,9 @@ fn a_file_that_is_endless_or_slow_fails() {
 
     // Each step is within the interpreter's limits.
     let busy = "_: Timer, cx: &mut Cx<'_>) { for _ in 0..2_000 {} cx.set_timer(Timer::Election, Span::from_ms(1));";
-    let (code, output) = grade("raft --timeout 1", &[&RAFT.skeleton.replace("timer: Timer, cx: &mut Cx<'_>) {", busy)]);
+    let (code, output) = grade(
+        "raft --timeout 1",
+        &[&RAFT.skeleton.replace("timer: Timer, cx: &mut Cx<'_>) {", busy)],
+    );
     assert!(code == 1 && output.contains("used up its 1 s"), "{output}");
 }

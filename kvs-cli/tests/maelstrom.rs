@@ -39,8 +39,12 @@ impl Maelstrom {
         let (mut processes, mut inputs, mut outputs) = (Vec::new(), Vec::new(), Vec::new());
         for _ in 0..3 {
             let mut command = Command::new(crate::KVS);
-            let mut process =
-                command.arg("serve").args(arguments).stdin(Stdio::piped()).stdout(Stdio::piped()).spawn()?;
+            let mut process = command
+                .arg("serve")
+                .args(arguments)
+                .stdin(Stdio::piped())
+                .stdout(Stdio::piped())
+                .spawn()?;
             inputs.push(Mutex::new(process.stdin.take().ok_or("no input")?));
             outputs.push(BufReader::new(process.stdout.take().ok_or("no output")?));
             processes.push(process);
@@ -85,8 +89,10 @@ impl Maelstrom {
         if is_between && (is_cut || lock(&self.luck).chance(Probability::from_percent(2))) {
             return;
         }
-        let place =
-            to.strip_prefix('n').and_then(|place| place.parse::<usize>().ok()).expect("messages go to n1, n2 or n3");
+        let place = to
+            .strip_prefix('n')
+            .and_then(|place| place.parse::<usize>().ok())
+            .expect("messages go to n1, n2 or n3");
         // The process may have ended with the test.
         let _ = writeln!(lock(&self.inputs[place - 1]), "{message}");
     }
@@ -94,7 +100,11 @@ impl Maelstrom {
     fn client(self: &Arc<Self>, name: &str) -> Client {
         let (sender, replies) = channel();
         lock(&self.clients).insert(name.to_owned(), sender);
-        Client { net: self.clone(), name: name.to_owned(), replies }
+        Client {
+            net: self.clone(),
+            name: name.to_owned(),
+            replies,
+        }
     }
 }
 
@@ -148,7 +158,11 @@ struct History {
 impl History {
     fn add(&mut self, process: usize, kind: &'static str, f: &'static str, key: u32, value: &Value) {
         let value = value.to_string().replace(',', " ").replace("null", "nil");
-        writeln!(self.text, "{{:process {process}, :type :{kind}, :f :{f}, :value [{key} {value}]}}").expect("memory");
+        writeln!(
+            self.text,
+            "{{:process {process}, :type :{kind}, :f :{f}, :value [{key} {value}]}}"
+        )
+        .expect("memory");
         *self.counts.entry((f, kind)).or_default() += 1;
     }
 }
@@ -159,7 +173,10 @@ fn load(client: &Client, number: usize, history: &Mutex<History>, until: Instant
     let mut process = number;
     for round in 0.. {
         // On a busy machine, it takes longer until enough of the rarest kind of request have succeeded.
-        let has_enough = lock(history).counts.get(&("cas", "ok")).is_some_and(|count| *count > 20);
+        let has_enough = lock(history)
+            .counts
+            .get(&("cas", "ok"))
+            .is_some_and(|count| *count > 20);
         if Instant::now() > until + Duration::from_secs(if has_enough { 0 } else { 60 }) {
             return Ok(());
         }
@@ -169,7 +186,11 @@ fn load(client: &Client, number: usize, history: &Mutex<History>, until: Instant
         let (f, value, body) = match luck.choose(3) {
             0 => ("read", Value::Null, json!({ "type": "read", "key": key })),
             1 => ("write", json!(to), json!({ "type": "write", "key": key, "value": to })),
-            _ => ("cas", json!([from, to]), json!({ "type": "cas", "key": key, "from": from, "to": to })),
+            _ => (
+                "cas",
+                json!([from, to]),
+                json!({ "type": "cas", "key": key, "from": from, "to": to }),
+            ),
         };
         lock(history).add(process, "invoke", f, key, &value);
         let reply = client.ask(&format!("n{}", luck.choose(3) + 1), body)?;
@@ -195,7 +216,10 @@ fn load(client: &Client, number: usize, history: &Mutex<History>, until: Instant
 fn lin_kv_is_linearizable_with_raft() -> Result<()> {
     const CLIENTS: usize = 6;
     let net = Maelstrom::start(&["raft", "--maelstrom", "lin-kv"])?;
-    let history = Mutex::new(History { processes: CLIENTS, ..History::default() });
+    let history = Mutex::new(History {
+        processes: CLIENTS,
+        ..History::default()
+    });
     let until = Instant::now() + Duration::from_secs(8);
     thread::scope(|scope| {
         let clients = (0..CLIENTS).map(|number| {
@@ -207,12 +231,18 @@ fn lin_kv_is_linearizable_with_raft() -> Result<()> {
             thread::sleep(Duration::from_millis(1_200));
             net.is_cut.store(is_cut, Ordering::Relaxed);
         }
-        clients.into_iter().try_for_each(|client| client.join().expect("no client panics"))
+        clients
+            .into_iter()
+            .try_for_each(|client| client.join().expect("no client panics"))
     })?;
     let history = lock(&history);
     for f in ["read", "write", "cas"] {
         let successes = history.counts.get(&(f, "ok")).copied().unwrap_or(0);
-        assert!(successes > 20, "{successes} successful requests {f}: {:?}", history.counts);
+        assert!(
+            successes > 20,
+            "{successes} successful requests {f}: {:?}",
+            history.counts
+        );
     }
     let mut reader = Reader::default();
     reader.read(history.text.as_bytes())?;
@@ -258,7 +288,12 @@ fn add_and_converge(workload: &str, add: &dyn Fn(i64) -> Value, expected: &dyn F
 
 /// Whether a list has the numbers from 0 to 11, in any order.
 fn has_all(list: &Value) -> bool {
-    let mut numbers: Vec<i64> = list.as_array().into_iter().flatten().filter_map(Value::as_i64).collect();
+    let mut numbers: Vec<i64> = list
+        .as_array()
+        .into_iter()
+        .flatten()
+        .filter_map(Value::as_i64)
+        .collect();
     numbers.sort_unstable();
     numbers == (0..12).collect::<Vec<_>>()
 }
@@ -271,7 +306,11 @@ fn broadcast_reaches_all_nodes() -> Result<()> {
 
 #[test]
 fn a_set_converges() -> Result<()> {
-    add_and_converge("g-set", &|number| json!({ "type": "add", "element": number }), &|reply| has_all(&reply["value"]))
+    add_and_converge(
+        "g-set",
+        &|number| json!({ "type": "add", "element": number }),
+        &|reply| has_all(&reply["value"]),
+    )
 }
 
 #[test]

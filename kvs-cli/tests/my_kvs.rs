@@ -14,7 +14,10 @@ fn my_kvs() -> PathBuf {
 /// Runs a program, checks its exit code, and returns all that it has printed.
 #[track_caller]
 fn run(program: &Path, words: &str, code: i32) -> String {
-    let output = Command::new(program).args(words.split(' ')).output().expect("the example is built");
+    let output = Command::new(program)
+        .args(words.split(' '))
+        .output()
+        .expect("the example is built");
     let printed = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
     assert_eq!(output.status.code(), Some(code), "{words}: {printed}");
     printed
@@ -49,9 +52,16 @@ fn a_users_store_is_listed_simulated_and_searched() {
 fn a_panic_of_a_users_store_is_a_finding_with_a_seed_and_a_schedule() {
     let (picky, folder) = (my_kvs().with_file_name("picky"), tempfile::tempdir().unwrap());
     let found = run(&picky, "hunt picky", 1);
-    assert!(found.contains("this server has crashed before") && found.contains("from seed"), "{found}");
+    assert!(
+        found.contains("this server has crashed before") && found.contains("from seed"),
+        "{found}"
+    );
     let file = folder.path().join("found.kvs");
-    std::fs::write(&file, Command::new(&picky).args(["hunt", "picky"]).output().unwrap().stdout).unwrap();
+    std::fs::write(
+        &file,
+        Command::new(&picky).args(["hunt", "picky"]).output().unwrap().stdout,
+    )
+    .unwrap();
     run(&picky, &format!("run {}", file.display()), 0);
 }
 
@@ -60,12 +70,16 @@ fn a_panic_of_a_users_store_is_a_finding_with_a_seed_and_a_schedule() {
 fn a_users_store_runs_as_real_processes() {
     let data = tempfile::tempdir().unwrap();
     let mut serve = Command::new(my_kvs());
-    serve.args(["serve", "relay", "--port", "0", "--json", "--data"]).arg(data.path());
+    serve
+        .args(["serve", "relay", "--port", "0", "--json", "--data"])
+        .arg(data.path());
     let mut serving = Serving(serve.stdout(Stdio::piped()).spawn().expect("the example is built"));
     let address = |line: String| serde_json::from_str::<serde_json::Value>(&line).unwrap()["address"].to_string();
     let lines = BufReader::new(serving.0.stdout.take().unwrap()).lines().take(3);
     let addresses: Vec<String> = lines.map(|line| address(line.unwrap()).replace('"', "")).collect();
-    let [_, second, third] = &addresses[..] else { panic!("the cluster has not started") };
+    let [_, second, third] = &addresses[..] else {
+        panic!("the cluster has not started")
+    };
 
     // Both requests are forwarded to S1. That message is lost until the processes are connected, and the store's
     // clients don't retry.

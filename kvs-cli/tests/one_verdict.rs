@@ -37,7 +37,10 @@ impl Verdict {
     }
 
     fn failed(run: &Recording) -> Self {
-        let inputs = run.inputs().iter().map(|(moment, _)| serde_json::to_value(moment.time).unwrap());
+        let inputs = run
+            .inputs()
+            .iter()
+            .map(|(moment, _)| serde_json::to_value(moment.time).unwrap());
         Self::Failed([run.seed.into()].into_iter().chain(inputs).collect())
     }
 }
@@ -74,7 +77,9 @@ fn records<const IS_RIGHT: bool>() -> KVSServer<Record<IS_RIGHT>, Gossip, Sticky
 fn library() -> &'static Library {
     static LIBRARY: LazyLock<Library> = LazyLock::new(|| {
         let right = records::<true>().into_store(StoreInfo::named("records")).unwrap();
-        let wrong = records::<false>().into_store(StoreInfo::named("wrong-records")).unwrap();
+        let wrong = records::<false>()
+            .into_store(StoreInfo::named("wrong-records"))
+            .unwrap();
         kvs_book::library().catalog().with([right, wrong]).unwrap().into()
     });
     &LIBRARY
@@ -97,7 +102,12 @@ fn main() -> ExitCode {
     let gossip = KVSServer::<Siblings, _, _>::new(Gossip::default(), Sticky);
     let linearizable = Some(Guarantee::Linearizability);
     compare(&raft, "raft", None, None);
-    compare(&raft.local_reads(), "raft reads=local", linearizable, Some("Linearizable"));
+    compare(
+        &raft.local_reads(),
+        "raft reads=local",
+        linearizable,
+        Some("Linearizable"),
+    );
     compare(&gossip, "replicated routing=sticky", None, None);
     compare(&gossip, "replicated routing=sticky", linearizable, Some("Linearizable"));
     compare(
@@ -136,9 +146,17 @@ fn compare(composed: &impl Testable, words: &str, goal: Option<Guarantee>, broke
     }
     let of_api = in_test(&hunt(composed), goal);
     let (of_command, name) = in_command(&words, goal);
-    assert_eq!((&of_command, name.as_deref()), (&of_api, broken), "the command and the API, for {words:?}");
+    assert_eq!(
+        (&of_command, name.as_deref()),
+        (&of_api, broken),
+        "the command and the API, for {words:?}"
+    );
     let (of_page, name) = in_page(&Recording::new(listed, 1), goal);
-    assert_eq!((&of_page, name.as_deref()), (&of_api, broken), "the page and the API, for {words:?}");
+    assert_eq!(
+        (&of_page, name.as_deref()),
+        (&of_api, broken),
+        "the page and the API, for {words:?}"
+    );
     println!("{words:?}: {of_api:?}");
 }
 
@@ -149,7 +167,11 @@ fn in_test(hunt: &Hunt, goal: Option<Guarantee>) -> Verdict {
         Err(Error::Failed(report)) => {
             let lines = report.saved_run().unwrap().lines().take(1 + report.inputs());
             let values = lines.map(|line| serde_json::from_str::<serde_json::Value>(line).unwrap());
-            Verdict::Failed(values.map(|line| line.get("seed").unwrap_or(&line[0]["time"]).clone()).collect())
+            Verdict::Failed(
+                values
+                    .map(|line| line.get("seed").unwrap_or(&line[0]["time"]).clone())
+                    .collect(),
+            )
         }
         Err(error) => panic!("{error}"),
     }
@@ -157,9 +179,17 @@ fn in_test(hunt: &Hunt, goal: Option<Guarantee>) -> Verdict {
 
 fn in_command(words: &[&str], goal: Option<Guarantee>) -> (Verdict, Option<String>) {
     let mut command = Command::new(env::current_exe().unwrap());
-    command.env(AS_COMMAND, "1").args(["--json", "hunt", "--threads=5"]).args(words);
-    command.arg(format!("--seed={SEED}")).env("KVS_HUNT_RUNS", RUNS.to_string());
-    let output = command.args(goal.map(|goal| format!("--guarantee={}", goal.name()))).output().unwrap();
+    command
+        .env(AS_COMMAND, "1")
+        .args(["--json", "hunt", "--threads=5"])
+        .args(words);
+    command
+        .arg(format!("--seed={SEED}"))
+        .env("KVS_HUNT_RUNS", RUNS.to_string());
+    let output = command
+        .args(goal.map(|goal| format!("--guarantee={}", goal.name())))
+        .output()
+        .unwrap();
     let json: serde_json::Value = serde_json::from_slice(&output.stdout).unwrap();
     let text = |value: &serde_json::Value| value.as_str().unwrap_or_else(|| panic!("{output:?}")).to_owned();
     if output.status.success() {
@@ -199,7 +229,10 @@ fn in_page(run: &Recording, goal: Option<Guarantee>) -> (Verdict, Option<String>
                 return (Verdict::Passed(text.split(" Not tested").next().unwrap().into()), None);
             }
             JobReport::Found(found) => {
-                return (Verdict::failed(&share::decode(&found.run, library().catalog()).unwrap().0), Some(found.name));
+                return (
+                    Verdict::failed(&share::decode(&found.run, library().catalog()).unwrap().0),
+                    Some(found.name),
+                );
             }
             other => panic!("{other:?}"),
         }

@@ -22,7 +22,10 @@ fn stress_runs_are_linearizable_and_reproducible_on_every_engine() {
         assert_eq!(report.linearizable, Verdict::Holds, "{engine}");
         assert!(report.final_values.iter().all(|(_, kept)| kept.is_some()));
         for client in &report.clients {
-            assert!(client.reads > 20 && client.puts > 20 && client.refused > 0, "{engine}: {client:?}");
+            assert!(
+                client.reads > 20 && client.puts > 20 && client.refused > 0,
+                "{engine}: {client:?}"
+            );
         }
         assert_eq!(report.clients, run().clients, "equal seeds give equal runs");
         // The run's export in Jepsen's format gets the same verdict when it is read back.
@@ -43,12 +46,25 @@ fn stress_runs_are_linearizable_and_reproducible_on_every_engine() {
 fn stress_run_with_false_recovery_is_not_linearizable() {
     let text = CONFIG.replace("\"server_packet_loss_rate\": 2.0", "\"server_packet_loss_rate\": 20.0");
     let config = StressConfig::parse(&text).expect("it is right");
-    let report = ServerRunner::new(&config, "memory", 1).expect("an engine").with_option("recovery", "false-recovery");
-    let found = report.expect("an option").run(|_| {}).counterexample().expect("it is broken");
+    let report = ServerRunner::new(&config, "memory", 1)
+        .expect("an engine")
+        .with_option("recovery", "false-recovery");
+    let found = report
+        .expect("an option")
+        .run(|_| {})
+        .counterexample()
+        .expect("it is broken");
     // The shrunk run is a schedule that anybody can open.
     let schedule = shrink(&found, &mut |_| true).schedule();
-    let requests = schedule.lines.iter().filter(|line| matches!(line.statement, Statement::Call { .. })).count();
-    assert!(requests < 10 && play(&schedule, &mut ()).failure.is_none(), "{schedule}");
+    let requests = schedule
+        .lines
+        .iter()
+        .filter(|line| matches!(line.statement, Statement::Call { .. }))
+        .count();
+    assert!(
+        requests < 10 && play(&schedule, &mut ()).failure.is_none(),
+        "{schedule}"
+    );
 }
 
 #[test]
@@ -63,8 +79,11 @@ fn all_configuration_errors_are_reported_with_their_paths() {
             3
         ]
     }"#;
-    let mistakes: Vec<String> =
-        StressConfig::parse(text).expect_err("it is wrong").iter().map(ToString::to_string).collect();
+    let mistakes: Vec<String> = StressConfig::parse(text)
+        .expect_err("it is wrong")
+        .iter()
+        .map(ToString::to_string)
+        .collect();
     let rate = "expected a rate in percent, from 0 to 100, with at most 4 decimals, not";
     let fields = "name, keys, client_packet_loss_rate, success_sleep_ms, error_sleep_ms";
     let all = "test_duration_seconds, server_packet_loss_rate, max_retries_server_packet_loss, clients";
@@ -92,7 +111,12 @@ fn all_configuration_errors_are_reported_with_their_paths() {
         "\"server_packet_loss_rate\": 2.0, \"server_packet_loss_rate\": 3.0",
     );
     let twice = StressConfig::parse(&twice).expect_err("it is ambiguous");
-    assert!(twice[0].to_string().contains("`server_packet_loss_rate` is given twice at line 3"), "{twice:?}");
+    assert!(
+        twice[0]
+            .to_string()
+            .contains("`server_packet_loss_rate` is given twice at line 3"),
+        "{twice:?}"
+    );
     let broken = StressConfig::parse("{ \"clients\": [").expect_err("it is no JSON");
     assert!(broken.len() == 1 && broken[0].message.contains("line 1"), "{broken:?}");
 }
@@ -102,5 +126,8 @@ fn rates_are_parsed_as_percentages() {
     let config = StressConfig::parse(CONFIG).expect("it is right");
     assert_eq!(config.server_packet_loss.as_ppm(), 20_000);
     assert_eq!(config.clients[2].packet_loss.as_ppm(), 50_000);
-    assert_eq!(config.clients[0].keys, ["key1", "key2", "key3"].map(|name| Key::new(name).expect("short")));
+    assert_eq!(
+        config.clients[0].keys,
+        ["key1", "key2", "key3"].map(|name| Key::new(name).expect("short"))
+    );
 }

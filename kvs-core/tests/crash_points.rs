@@ -16,10 +16,19 @@ use kvs_process::model::{Key, Value, Versioned};
 use kvs_process::random::{Choose, Odometer};
 
 /// So small that the log becomes a table after a few changes, and tables are merged after a few more.
-const TINY: EmbeddedDbOptions = EmbeddedDbOptions { log_bytes: 120, block_bytes: 40, buffer_bytes: 100, sync: true };
+const TINY: EmbeddedDbOptions = EmbeddedDbOptions {
+    log_bytes: 120,
+    block_bytes: 40,
+    buffer_bytes: 100,
+    sync: true,
+};
 
 fn flat(mode: FlatFileMode, format: LineFormat) -> EngineOptions {
-    EngineOptions::FlatFile(FlatFileOptions { mode, format, spare_changes: 3 })
+    EngineOptions::FlatFile(FlatFileOptions {
+        mode,
+        format,
+        spare_changes: 3,
+    })
 }
 
 fn durable_engines() -> [EngineOptions; 3] {
@@ -32,17 +41,26 @@ fn durable_engines() -> [EngineOptions; 3] {
 
 fn put(key: &str, value: &str) -> Change {
     let (key, value) = (Key::new(key).expect("short"), Value::new(value).expect("short"));
-    Change::Put { key, value, expected: ExpectedVersion::Any }
+    Change::Put {
+        key,
+        value,
+        expected: ExpectedVersion::Any,
+    }
 }
 
 fn delete(key: &str) -> Change {
-    Change::Delete { key: Key::new(key).expect("short"), expected: ExpectedVersion::Any }
+    Change::Delete {
+        key: Key::new(key).expect("short"),
+        expected: ExpectedVersion::Any,
+    }
 }
 
 /// Puts, deletes and batches, on few keys.
 fn script() -> Vec<Batch> {
     let alone = |change: Change| Batch::from(change);
-    let both = |changes: [Change; 2]| Batch { changes: changes.into() };
+    let both = |changes: [Change; 2]| Batch {
+        changes: changes.into(),
+    };
     vec![
         alone(put("a", "1")),
         alone(put("b", "several\nlines, and commas")),
@@ -107,10 +125,18 @@ impl Files for FilesIgnoringSyncs {
     }
     fn sync(&mut self, file: &str) -> Result<(), StorageFault> {
         let is_ignored = matches!(self.ignored, Some(IgnoredSync::Files(prefix)) if file.starts_with(prefix));
-        if is_ignored { Ok(()) } else { Files::sync(&mut self.disk, file) }
+        if is_ignored {
+            Ok(())
+        } else {
+            Files::sync(&mut self.disk, file)
+        }
     }
     fn sync_directory(&mut self) -> Result<(), StorageFault> {
-        if self.ignored == Some(IgnoredSync::Directory) { Ok(()) } else { Files::sync_directory(&mut self.disk) }
+        if self.ignored == Some(IgnoredSync::Directory) {
+            Ok(())
+        } else {
+            Files::sync_directory(&mut self.disk)
+        }
     }
 }
 
@@ -125,14 +151,26 @@ struct Run {
 
 impl Run {
     fn new(options: EngineOptions, honesty: Honesty) -> Self {
-        Self::on(options, FilesIgnoringSyncs { disk: Disk::new(honesty), ignored: None })
+        Self::on(
+            options,
+            FilesIgnoringSyncs {
+                disk: Disk::new(honesty),
+                ignored: None,
+            },
+        )
     }
 
     fn on(options: EngineOptions, mut files: FilesIgnoringSyncs) -> Self {
         let mut engine = AnyEngine::open(options, &mut files, Incarnation::counted(0)).expect("the disk is empty");
-        let mut run = Self { options, states: vec![seen(&engine, &files.disk)], disks: vec![files.disk.clone()] };
+        let mut run = Self {
+            options,
+            states: vec![seen(&engine, &files.disk)],
+            disks: vec![files.disk.clone()],
+        };
         for batch in script() {
-            engine.batch(&mut files, &batch).expect("every key in the script exists");
+            engine
+                .batch(&mut files, &batch)
+                .expect("every key in the script exists");
             run.states.push(seen(&engine, &files.disk));
             run.disks.push(files.disk.clone());
         }
@@ -148,7 +186,9 @@ impl Run {
         };
         let found = seen(&engine, &crashed);
         if !self.states[answered..=begun].contains(&found) {
-            return Some(format!("{answered} changes were acknowledged, but recovery found {found:?}"));
+            return Some(format!(
+                "{answered} changes were acknowledged, but recovery found {found:?}"
+            ));
         }
         None
     }
@@ -209,7 +249,14 @@ fn reordered_during(run: &Run, change: usize, mut see: impl FnMut(&Disk, usize, 
     while answers.next_run() {
         // During the change, only the changes before it are acknowledged; after it, this one is acknowledged, too.
         let mut crashed = after.clone();
-        let mut last = Latest { ended: 0, inner: NotBefore { sync: syncs, rest: &mut answers, has_said: false } };
+        let mut last = Latest {
+            ended: 0,
+            inner: NotBefore {
+                sync: syncs,
+                rest: &mut answers,
+                has_said: false,
+            },
+        };
         crashed.crash(CrashFate::Reordered, &mut last);
         let is_answered = last.ended + 1 == waits(after);
         let answered = change + usize::from(is_answered);
@@ -258,7 +305,10 @@ fn torn(run: &Run) -> (u64, Vec<String>) {
         let mut bytes = 0;
         loop {
             let mut crashed = last.clone();
-            let mut bound = Asked { answers: [u32::try_from(whole).expect("few"), bytes], bounds: Vec::new() };
+            let mut bound = Asked {
+                answers: [u32::try_from(whole).expect("few"), bytes],
+                bounds: Vec::new(),
+            };
             crashed.crash(CrashFate::Torn, &mut bound);
             // All changes but the last one in the completed writes were acknowledged.
             let answered = run.disks.iter().filter(|disk| disk.last_write().0 <= whole).count() - 1;
@@ -299,7 +349,11 @@ fn recovers_a_prefix_with_all_acknowledged_changes() {
         for fate in [CrashFate::Dropped, CrashFate::Kept] {
             let mut crashed = run.disks.last().expect("one").clone();
             crashed.crash(fate, &mut Given([], 0));
-            let answered = if fate == CrashFate::Kept { run.states.len() - 1 } else { 0 };
+            let answered = if fate == CrashFate::Kept {
+                run.states.len() - 1
+            } else {
+                0
+            };
             assert_eq!(run.fault(crashed, answered, answered), None, "{options:?}, {fate:?}");
         }
     }
@@ -321,7 +375,11 @@ fn crash_during_recovery_loses_nothing() {
                 second.crash(CrashFate::Reordered, &mut answers);
                 assert_eq!(run.fault(second.clone(), answered, begun), None);
                 let again = open(options, &mut second).expect("it recovers again");
-                assert_eq!(seen(&again, &second), found, "{options:?}: a second recovery must find the same state");
+                assert_eq!(
+                    seen(&again, &second),
+                    found,
+                    "{options:?}: a second recovery must find the same state"
+                );
                 crashes += 1;
             }
         });
@@ -353,7 +411,11 @@ fn recovered_store_accepts_new_writes() {
 fn mutant_rewriting_in_place_loses_the_whole_file() {
     let run = Run::new(flat(FlatFileMode::RewriteInPlace, LineFormat::Json), Honesty::Honest);
     let (_, faults) = torn(&run);
-    assert!(faults.iter().any(|fault| fault.contains("7 changes were acknowledged, but recovery found []")));
+    assert!(
+        faults
+            .iter()
+            .any(|fault| fault.contains("7 changes were acknowledged, but recovery found []"))
+    );
 }
 
 #[test]
@@ -368,11 +430,20 @@ fn mutant_comma_format_loses_a_value_without_a_crash() {
 
 #[test]
 fn mutant_without_syncs_loses_acknowledged_changes() {
-    let options = EngineOptions::Embedded(EmbeddedDbOptions { sync: false, buffer_bytes: 256 << 10, ..TINY });
+    let options = EngineOptions::Embedded(EmbeddedDbOptions {
+        sync: false,
+        buffer_bytes: 256 << 10,
+        ..TINY
+    });
     let run = Run::new(options, Honesty::Honest);
     let (_, faults) = reordered(&run, |_, _, _| {});
     assert!(!faults.is_empty());
-    assert!(faults.iter().all(|fault| fault.contains("were acknowledged, but recovery found")), "{faults:?}");
+    assert!(
+        faults
+            .iter()
+            .all(|fault| fault.contains("were acknowledged, but recovery found")),
+        "{faults:?}"
+    );
 }
 
 /// For each sync that an engine could forget, some crash reveals it.
@@ -389,7 +460,13 @@ fn mutant_every_sync_is_necessary() {
         (embedded, IgnoredSync::Files("manifest.new")),
         (embedded, IgnoredSync::Directory),
     ] {
-        let run = Run::on(options, FilesIgnoringSyncs { disk: Disk::new(Honesty::Honest), ignored: Some(ignored) });
+        let run = Run::on(
+            options,
+            FilesIgnoringSyncs {
+                disk: Disk::new(Honesty::Honest),
+                ignored: Some(ignored),
+            },
+        );
         let mut fault = None;
         for change in 0..run.disks.len() - 1 {
             reordered_during(&run, change, |crashed, answered, begun| {
@@ -436,7 +513,10 @@ fn damaged_bytes_are_never_returned_as_data() {
                     refused += 1;
                     continue;
                 };
-                assert!(run.states.contains(&found), "{options:?}: {file}, byte {position}: {found:?}");
+                assert!(
+                    run.states.contains(&found),
+                    "{options:?}: {file}, byte {position}: {found:?}"
+                );
             }
         }
         assert!(refused > 50, "{options:?}: {refused}");

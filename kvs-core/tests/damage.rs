@@ -17,14 +17,29 @@ use kvs_process::model::{Key, Value};
 type Map = BTreeMap<Key, Value>;
 
 /// So small that the log becomes a table after two changes, and tables are merged after a few more.
-const TINY: EmbeddedDbOptions = EmbeddedDbOptions { log_bytes: 120, block_bytes: 60, buffer_bytes: 100, sync: true };
+const TINY: EmbeddedDbOptions = EmbeddedDbOptions {
+    log_bytes: 120,
+    block_bytes: 60,
+    buffer_bytes: 100,
+    sync: true,
+};
 /// The number of changes before the damage, and after it.
 const BEFORE: u32 = 14;
 const AFTER: u32 = 14;
 
 fn engines() -> [EngineOptions; 3] {
-    let flat = |mode| EngineOptions::FlatFile(FlatFileOptions { mode, format: LineFormat::Json, spare_changes: 3 });
-    [flat(FlatFileMode::AtomicReplace), flat(FlatFileMode::Append), EngineOptions::Embedded(TINY)]
+    let flat = |mode| {
+        EngineOptions::FlatFile(FlatFileOptions {
+            mode,
+            format: LineFormat::Json,
+            spare_changes: 3,
+        })
+    };
+    [
+        flat(FlatFileMode::AtomicReplace),
+        flat(FlatFileMode::Append),
+        EngineOptions::Embedded(TINY),
+    ]
 }
 
 fn open(options: EngineOptions, disk: &mut Disk) -> Option<AnyEngine> {
@@ -33,11 +48,18 @@ fn open(options: EngineOptions, disk: &mut Disk) -> Option<AnyEngine> {
 
 /// Returns the change with this number: a put of one of six keys or, every fifth time, a delete.
 fn change(number: u32) -> Change {
-    let (key, expected) = (Key::new(&format!("k{}", number % 6)).expect("short"), ExpectedVersion::Any);
+    let (key, expected) = (
+        Key::new(&format!("k{}", number % 6)).expect("short"),
+        ExpectedVersion::Any,
+    );
     if number % 5 == 4 {
         return Change::Delete { key, expected };
     }
-    Change::Put { key, value: Value::new(&format!("value {number}")).expect("short"), expected }
+    Change::Put {
+        key,
+        value: Value::new(&format!("value {number}")).expect("short"),
+        expected,
+    }
 }
 
 /// Applies a change to the map. Returns false if there is nothing to delete.
@@ -79,13 +101,19 @@ fn keep_writing(options: EngineOptions, mut engine: AnyEngine, mut disk: Disk, m
         }
         if made.is_err() || found.is_none() {
             if let Some(found) = open(options, &mut disk).and_then(|again| kept(&again, &disk)) {
-                assert!(maps.contains(&found), "{case}, opened again after change {number}: {found:?}");
+                assert!(
+                    maps.contains(&found),
+                    "{case}, opened again after change {number}: {found:?}"
+                );
             }
             return true;
         }
     }
     let again = open(options, &mut disk).and_then(|again| kept(&again, &disk));
-    assert!(again.as_ref().is_none_or(|found| maps.contains(found)), "{case}, opened again: {again:?}");
+    assert!(
+        again.as_ref().is_none_or(|found| maps.contains(found)),
+        "{case}, opened again: {again:?}"
+    );
     again.is_none()
 }
 
@@ -98,7 +126,9 @@ fn merges_never_copy_damaged_data() {
         for change in (0..BEFORE).map(change) {
             let mut next = maps.last().expect("one").clone();
             if apply(&change, &mut next) {
-                engine.batch(&mut disk, &Batch::from(change)).expect("the disk is undamaged");
+                engine
+                    .batch(&mut disk, &Batch::from(change))
+                    .expect("the disk is undamaged");
                 maps.push(next);
             }
         }
@@ -123,16 +153,24 @@ fn merges_never_copy_damaged_data() {
                 detected += u32::from(running || opened != Some(false));
             }
         }
-        assert!(detected > bytes / 4, "{options:?}: only {detected} of {bytes} damaged bytes were detected");
+        assert!(
+            detected > bytes / 4,
+            "{options:?}: only {detected} of {bytes} damaged bytes were detected"
+        );
     }
 }
 
 #[test]
 fn a_torn_record_may_hold_a_copy_of_an_older_one() {
     let mut disk = Disk::new(Honesty::Honest);
-    let (options, key) = (EngineOptions::Embedded(EmbeddedDbOptions::default()), Key::new("a").expect("short"));
+    let (options, key) = (
+        EngineOptions::Embedded(EmbeddedDbOptions::default()),
+        Key::new("a").expect("short"),
+    );
     let mut engine = open(options, &mut disk).expect("the disk is empty");
-    engine.put(&mut disk, &key, &Value::new("1").expect("short"), ExpectedVersion::Any).expect("the disk works");
+    engine
+        .put(&mut disk, &key, &Value::new("1").expect("short"), ExpectedVersion::Any)
+        .expect("the disk works");
     let log = disk.files().last().expect("the log").to_owned();
     let record = disk.read(&log).expect("the log").to_vec();
     disk.append(&log, b"the beginning of a torn record");

@@ -18,10 +18,21 @@ use kvs_process::model::{Generation, Key, Value, Version, Versioned};
 use kvs_process::random::{Choose as _, Odometer};
 use proptest::prelude::*;
 
-const SMALL: EmbeddedDbOptions = EmbeddedDbOptions { log_bytes: 400, block_bytes: 100, buffer_bytes: 100, sync: true };
+const SMALL: EmbeddedDbOptions = EmbeddedDbOptions {
+    log_bytes: 400,
+    block_bytes: 100,
+    buffer_bytes: 100,
+    sync: true,
+};
 
 fn engines() -> [EngineOptions; 5] {
-    let flat = |mode| EngineOptions::FlatFile(FlatFileOptions { mode, format: LineFormat::Json, spare_changes: 3 });
+    let flat = |mode| {
+        EngineOptions::FlatFile(FlatFileOptions {
+            mode,
+            format: LineFormat::Json,
+            spare_changes: 3,
+        })
+    };
     [
         EngineOptions::Memory,
         flat(FlatFileMode::RewriteInPlace),
@@ -51,14 +62,30 @@ impl Model {
         let old = self.kept.get(key).map(|kept| kept.version);
         let version = match (old, expected) {
             (None, ExpectedVersion::Version(Version { number: 1.., .. })) => return Err(StorageError::KeyNotFound),
-            (None, _) => Version { generation: self.generation, number: 1 },
+            (None, _) => Version {
+                generation: self.generation,
+                number: 1,
+            },
             (Some(old), ExpectedVersion::Version(expected)) if expected != old => {
                 let mismatch = StorageError::VersionMismatch { expected, actual: old };
-                return Err(if expected.number == 0 { StorageError::KeyAlreadyExists } else { mismatch });
+                return Err(if expected.number == 0 {
+                    StorageError::KeyAlreadyExists
+                } else {
+                    mismatch
+                });
             }
-            (Some(old), _) => Version { number: old.number + 1, ..old },
+            (Some(old), _) => Version {
+                number: old.number + 1,
+                ..old
+            },
         };
-        self.kept.insert(key.clone(), Versioned { value: value.clone(), version });
+        self.kept.insert(
+            key.clone(),
+            Versioned {
+                value: value.clone(),
+                version,
+            },
+        );
         Ok(version)
     }
 
@@ -110,12 +137,15 @@ fn changes() -> impl Strategy<Value = Change> {
         }),
     ];
     let values = "[a-z,\n\"\u{0}🦓=]{0,12}".prop_map(|text| value(&text));
-    (keys(), prop_oneof![3 => values.prop_map(Some), 1 => Just(None)], expected).prop_map(|(key, value, expected)| {
-        match value {
+    (
+        keys(),
+        prop_oneof![3 => values.prop_map(Some), 1 => Just(None)],
+        expected,
+    )
+        .prop_map(|(key, value, expected)| match value {
             Some(value) => Change::Put { key, value, expected },
             None => Change::Delete { key, expected },
-        }
-    })
+        })
 }
 
 fn acts() -> impl Strategy<Value = Act> {
@@ -140,7 +170,12 @@ fn compare_with_model(options: EngineOptions, files: &mut dyn Files, acts: &[Act
     for act in acts {
         match act {
             Act::Batch(changes) => {
-                let said = engine.batch(files, &Batch { changes: changes.clone() });
+                let said = engine.batch(
+                    files,
+                    &Batch {
+                        changes: changes.clone(),
+                    },
+                );
                 assert_eq!(said, model.batch(changes), "{options:?}: {changes:?}");
             }
             Act::Get(key) => assert_eq!(engine.get(files, key), Ok(model.kept.get(key).cloned()), "{options:?}"),
@@ -198,10 +233,15 @@ proptest! {
 fn mutant_comma_format_loses_some_texts() {
     let mut disk = Disk::new(Honesty::Honest);
     let format = LineFormat::Commas;
-    let options = EngineOptions::FlatFile(FlatFileOptions { format, ..FlatFileOptions::default() });
+    let options = EngineOptions::FlatFile(FlatFileOptions {
+        format,
+        ..FlatFileOptions::default()
+    });
     let mut engine = AnyEngine::open(options, &mut disk, Incarnation::counted(0)).expect("the disk is empty");
     for text in ["plain", "a,b", "two\nlines"] {
-        engine.put(&mut disk, &key(text), &value(text), ExpectedVersion::ABSENT).expect("the put succeeds");
+        engine
+            .put(&mut disk, &key(text), &value(text), ExpectedVersion::ABSENT)
+            .expect("the put succeeds");
     }
     let again = AnyEngine::open(options, &mut disk, Incarnation::counted(0)).expect("it reports no error");
     assert_eq!(again.print_all(&disk).as_deref(), Ok("plain = plain v1\n"));
@@ -218,7 +258,9 @@ fn mutant_separate_check_and_put_succeeds_twice() {
             let mut disk = Disk::new(Honesty::Honest);
             let mut store = InMemoryStorage::new(Incarnation::counted(0));
             let (k, seen) = (key("k"), Version::new(1));
-            store.put(&mut disk, &k, &value("0"), ExpectedVersion::ABSENT).expect("it is new");
+            store
+                .put(&mut disk, &k, &value("0"), ExpectedVersion::ABSENT)
+                .expect("it is new");
             let mut made = BTreeMap::<Version, u32>::new();
             let mut clients = [(0, false); 2];
             while clients.iter().any(|(step, _)| *step < 2) {
@@ -228,7 +270,10 @@ fn mutant_separate_check_and_put_succeeds_twice() {
                 match (*step, is_one_step) {
                     (0, true) => {}
                     (0, false) => {
-                        *may = store.get(&disk, &k).expect("it works").is_some_and(|kept| kept.version == seen);
+                        *may = store
+                            .get(&disk, &k)
+                            .expect("it works")
+                            .is_some_and(|kept| kept.version == seen);
                     }
                     (_, true) => {
                         let said = store.put(&mut disk, &k, &value("1"), seen.into());
@@ -246,7 +291,11 @@ fn mutant_separate_check_and_put_succeeds_twice() {
             }
             most = most.max(made.values().copied().max().unwrap_or(0));
         }
-        assert_eq!(most, if is_one_step { 1 } else { 2 }, "at most one put may succeed for each version");
+        assert_eq!(
+            most,
+            if is_one_step { 1 } else { 2 },
+            "at most one put may succeed for each version"
+        );
     }
 }
 
@@ -254,7 +303,10 @@ fn mutant_separate_check_and_put_succeeds_twice() {
 #[test]
 fn space_of_old_values_is_reclaimed() {
     let live: usize = 20;
-    for (options, name) in engines().into_iter().zip(["memory", "in place", "replaced", "appended", "embedded"]) {
+    for (options, name) in engines()
+        .into_iter()
+        .zip(["memory", "in place", "replaced", "appended", "embedded"])
+    {
         let mut disk = Disk::new(Honesty::Honest);
         let mut engine = AnyEngine::open(options, &mut disk, Incarnation::counted(0)).expect("the disk is empty");
         let mut largest = 0;
@@ -264,14 +316,23 @@ fn space_of_old_values_is_reclaimed() {
             if round % 3 == 2 && round * 7 % (2 * live) >= live {
                 let _ = engine.delete(&mut disk, &name, ExpectedVersion::Any);
             } else {
-                engine.put(&mut disk, &name, &value("0123456789"), ExpectedVersion::Any).expect("the put succeeds");
+                engine
+                    .put(&mut disk, &name, &value("0123456789"), ExpectedVersion::Any)
+                    .expect("the put succeeds");
             }
             disk.reach_medium(disk.last_write());
-            let size: usize = disk.files().map(|file| disk.read(file).expect("it is there").len()).sum();
+            let size: usize = disk
+                .files()
+                .map(|file| disk.read(file).expect("it is there").len())
+                .sum();
             largest = largest.max(size);
             if let AnyEngine::Embedded(store) = &engine {
                 let kept = engine.scan(&disk, &KeyRange::all()).expect("it works").len() as u64;
-                assert!(store.records() <= 3 * kept + 20, "{} records for {kept} keys", store.records());
+                assert!(
+                    store.records() <= 3 * kept + 20,
+                    "{} records for {kept} keys",
+                    store.records()
+                );
                 assert!(store.tables() <= 6, "{} tables", store.tables());
             }
         }
@@ -293,10 +354,14 @@ fn leftover_files_are_removed_after_a_crash() {
         let mut engine = AnyEngine::open(options, &mut disk, Incarnation::counted(0)).expect("the disk is empty");
         // Enough for a manifest. Without one, such files would show that it is lost.
         for _ in 0..40 {
-            engine.put(&mut disk, &key("k"), &value("x"), ExpectedVersion::Any).expect("it has room");
+            engine
+                .put(&mut disk, &key("k"), &value("x"), ExpectedVersion::Any)
+                .expect("it has room");
         }
         let files: Vec<String> = disk.files().map(str::to_owned).collect();
-        leftovers.iter().for_each(|file| disk.append(file, b"half of something"));
+        leftovers
+            .iter()
+            .for_each(|file| disk.append(file, b"half of something"));
         let engine = AnyEngine::open(options, &mut disk, Incarnation::counted(0)).expect("it opens again");
         assert!(disk.files().eq(files.iter().map(String::as_str)), "{options:?}");
         assert!(engine.get(&disk, &key("k")).is_ok_and(|kept| kept.is_some()));
@@ -308,14 +373,25 @@ fn deleted_records_are_compacted_away() {
     let mut disk = Disk::new(Honesty::Honest);
     let mut store = EmbeddedDbStorage::open(SMALL, &mut disk, Incarnation::counted(0)).expect("the disk is empty");
     for number in 0..60 {
-        store.put(&mut disk, &key(&format!("{number}")), &value("x"), ExpectedVersion::ABSENT).expect("it is new");
+        store
+            .put(
+                &mut disk,
+                &key(&format!("{number}")),
+                &value("x"),
+                ExpectedVersion::ABSENT,
+            )
+            .expect("it is new");
     }
     assert!(store.tables() > 0);
     for number in 0..60 {
-        store.delete(&mut disk, &key(&format!("{number}")), ExpectedVersion::Any).expect("it is there");
+        store
+            .delete(&mut disk, &key(&format!("{number}")), ExpectedVersion::Any)
+            .expect("it is there");
     }
     for _ in 0..60 {
-        store.put(&mut disk, &key("last"), &value("x"), ExpectedVersion::Any).expect("the put succeeds");
+        store
+            .put(&mut disk, &key("last"), &value("x"), ExpectedVersion::Any)
+            .expect("the put succeeds");
     }
     assert!(store.records() < 20, "{} records for one key", store.records());
 }
@@ -330,7 +406,10 @@ struct Failing {
 impl Failing {
     fn count(&mut self) -> Result<&mut Disk, StorageFault> {
         let why = "no space left on device".to_owned();
-        self.left = self.left.checked_sub(1).ok_or(StorageFault::Io { file: "disk".into(), why })?;
+        self.left = self.left.checked_sub(1).ok_or(StorageFault::Io {
+            file: "disk".into(),
+            why,
+        })?;
         Ok(&mut self.disk)
     }
 }
@@ -383,8 +462,13 @@ impl Files for Failing {
 fn disk_failures_are_not_reported_as_missing_keys() {
     for options in engines().into_iter().skip(2) {
         for calls in 0..60 {
-            let mut files = Failing { disk: Disk::new(Honesty::Honest), left: calls };
-            let Ok(mut engine) = AnyEngine::open(options, &mut files, Incarnation::counted(0)) else { continue };
+            let mut files = Failing {
+                disk: Disk::new(Honesty::Honest),
+                left: calls,
+            };
+            let Ok(mut engine) = AnyEngine::open(options, &mut files, Incarnation::counted(0)) else {
+                continue;
+            };
             let mut kept = 0;
             let fault = loop {
                 let text = format!("{kept}");
@@ -393,7 +477,10 @@ fn disk_failures_are_not_reported_as_missing_keys() {
                     Err(fault) => break fault,
                 }
             };
-            assert!(matches!(fault, StorageError::Fault(StorageFault::Io { .. })), "{options:?}: {fault}");
+            assert!(
+                matches!(fault, StorageError::Fault(StorageFault::Io { .. })),
+                "{options:?}: {fault}"
+            );
             let read = engine.get(&files, &key("0"));
             assert!(matches!(read, Err(StorageError::Fault(_))), "{options:?}: {read:?}");
             files.left = u32::MAX;
@@ -416,17 +503,26 @@ fn directory_is_locked_and_starts_a_new_generation_when_wiped() {
     let mut database = Database::open(place.path(), options).expect("it is not locked");
     let second = Database::open(place.path(), options).map(drop);
     assert!(matches!(second, Err(StorageFault::Io { .. })), "{second:?}");
-    let first = database.put(&key("k"), &value("x"), ExpectedVersion::ABSENT).expect("it is new");
+    let first = database
+        .put(&key("k"), &value("x"), ExpectedVersion::ABSENT)
+        .expect("it is new");
     drop(database);
     fs::remove_file(place.path().join("wal-0")).expect("it was there");
     for _ in 0..2 {
-        let refusal = Database::open(place.path(), options).map(drop).expect_err("a synced file is missing");
-        assert!(refusal.to_string().starts_with("wal-0: this file is missing"), "{refusal}");
+        let refusal = Database::open(place.path(), options)
+            .map(drop)
+            .expect_err("a synced file is missing");
+        assert!(
+            refusal.to_string().starts_with("wal-0: this file is missing"),
+            "{refusal}"
+        );
     }
     fs::remove_file(place.path().join("synced")).expect("it was there");
     let mut database = Database::open(place.path(), options).expect("it is unlocked again");
     assert_eq!(database.get(&key("k")), Ok(None));
-    let second = database.put(&key("k"), &value("y"), ExpectedVersion::ABSENT).expect("it is new again");
+    let second = database
+        .put(&key("k"), &value("y"), ExpectedVersion::ABSENT)
+        .expect("it is new again");
     assert!(second > first, "the new version {second} must be greater than {first}");
 }
 
@@ -439,8 +535,13 @@ fn for_each_file(folder: &Path, act: impl Fn(&Path) -> std::io::Result<()>) -> s
 }
 
 fn contents(folder: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
-    let paths = fs::read_dir(folder).into_iter().flatten().map(|file| file.expect("a file").path());
-    paths.map(|path| (path.clone(), fs::read(path).expect("it is readable"))).collect()
+    let paths = fs::read_dir(folder)
+        .into_iter()
+        .flatten()
+        .map(|file| file.expect("a file").path());
+    paths
+        .map(|path| (path.clone(), fs::read(path).expect("it is readable")))
+        .collect()
 }
 
 const MEDDLINGS: [(&str, Meddling); 7] = [
@@ -448,10 +549,16 @@ const MEDDLINGS: [(&str, Meddling); 7] = [
     ("directory moved", |folder, free| fs::rename(folder, free)),
     ("directory replaced by a copy", |folder, free| {
         fs::rename(folder, free).and_then(|()| fs::create_dir(folder))?;
-        for_each_file(free, |file| fs::copy(file, folder.join(file.file_name().expect("a name"))).map(drop))
+        for_each_file(free, |file| {
+            fs::copy(file, folder.join(file.file_name().expect("a name"))).map(drop)
+        })
     }),
-    ("files removed", |folder, _| for_each_file(folder, |file| fs::remove_file(file))),
-    ("files emptied", |folder, _| for_each_file(folder, |file| fs::write(file, ""))),
+    ("files removed", |folder, _| {
+        for_each_file(folder, |file| fs::remove_file(file))
+    }),
+    ("files emptied", |folder, _| {
+        for_each_file(folder, |file| fs::write(file, ""))
+    }),
     ("files replaced by copies", |folder, free| {
         for_each_file(folder, |file| fs::copy(file, free).and_then(|_| fs::rename(free, file)))
     }),
@@ -465,7 +572,9 @@ fn a_write_fails_or_is_found_again_whatever_happens_to_an_open_directory() {
             let place = tempfile::tempdir().expect("a directory");
             let folder = place.path().join("data");
             let mut database = Database::open(&folder, options).expect("it is new");
-            database.put(&key("a"), &value("1"), ExpectedVersion::Any).expect("there is room");
+            database
+                .put(&key("a"), &value("1"), ExpectedVersion::Any)
+                .expect("there is room");
             meddle(&folder, &place.path().join("free")).expect("the files are ours");
             let before = contents(&folder);
             // Longer than all that the files had, so that their length doesn't show a loss.
@@ -473,7 +582,11 @@ fn a_write_fails_or_is_found_again_whatever_happens_to_an_open_directory() {
             let result = database.put(&key("b"), &long, ExpectedVersion::Any);
             drop(database);
             if name.starts_with("directory") {
-                assert_eq!(contents(&folder), before, "{options:?}, {name}: another process may have these files");
+                assert_eq!(
+                    contents(&folder),
+                    before,
+                    "{options:?}, {name}: another process may have these files"
+                );
             }
             if result.is_ok() {
                 let database = Database::open(&folder, options).expect("it has all its files");
@@ -490,9 +603,14 @@ fn a_directory_stays_locked_without_its_files_and_under_another_name() {
     let place = tempfile::tempdir().expect("a directory");
     let (old, new) = (place.path().join("old"), place.path().join("new"));
     let _first = Directory::open(&old).expect("it is new");
-    for_each_file(&old, |file| fs::remove_file(file)).and_then(|()| fs::rename(&old, &new)).expect("they are ours");
+    for_each_file(&old, |file| fs::remove_file(file))
+        .and_then(|()| fs::rename(&old, &new))
+        .expect("they are ours");
     let refusal = Directory::open(&new).expect_err("it is in use");
-    assert!(refusal.to_string().contains("another process is using this directory"), "{refusal}");
+    assert!(
+        refusal.to_string().contains("another process is using this directory"),
+        "{refusal}"
+    );
 }
 
 /// A second name for the file shows all that is done to it in place, and so all that a kill could leave.
@@ -502,7 +620,10 @@ fn the_record_of_syncs_is_never_rewritten_in_place() {
     let (folder, link) = (place.path().join("data"), place.path().join("link"));
     let mut directory = Directory::open(&folder).expect("it is new");
     let write = |directory: &mut Directory, file| {
-        directory.append(file, b"text").and_then(|()| directory.sync(file)).expect("there is room");
+        directory
+            .append(file, b"text")
+            .and_then(|()| directory.sync(file))
+            .expect("there is room");
         directory.sync_directory().expect("it is there");
     };
     write(&mut directory, "old");
@@ -514,7 +635,9 @@ fn the_record_of_syncs_is_never_rewritten_in_place() {
     drop(directory);
 
     // What a kill during the next rewrite leaves, and a loss.
-    fs::write(folder.join("synced.new"), "half").and_then(|()| fs::write(folder.join("new"), "te")).expect("room");
+    fs::write(folder.join("synced.new"), "half")
+        .and_then(|()| fs::write(folder.join("new"), "te"))
+        .expect("room");
     let directory = Directory::open(&folder).expect("it is unlocked");
     assert!(!directory.has_lost_ledger());
     assert_eq!(directory.losses().keys().collect::<Vec<_>>(), ["new"]);
@@ -528,7 +651,14 @@ fn embedded_database_without_its_manifest_keeps_its_tables() {
     let mut disk = Disk::new(Honesty::Honest);
     let mut engine = AnyEngine::open(options, &mut disk, Incarnation::counted(0)).expect("the disk is empty");
     for number in 0..100 {
-        engine.put(&mut disk, &key(&format!("k{number}")), &value("x"), ExpectedVersion::Any).expect("it has room");
+        engine
+            .put(
+                &mut disk,
+                &key(&format!("k{number}")),
+                &value("x"),
+                ExpectedVersion::Any,
+            )
+            .expect("it has room");
         let mut damaged = disk.clone();
         damaged.remove("manifest");
         let before = damaged.clone();
@@ -544,20 +674,42 @@ const ENGINE: &str = "KVS_TO_BE_KILLED_WITH";
 
 /// Puts one key after another, and reports each one once it is saved.
 fn write_until_killed(place: &str) {
-    let number: usize = std::env::var(ENGINE).expect("it is set, too").parse().expect("a number");
+    let number: usize = std::env::var(ENGINE)
+        .expect("it is set, too")
+        .parse()
+        .expect("a number");
     let mut database = Database::open(place, killable()[number]).expect("it is not locked");
     let mut out = std::io::stdout().lock();
     for number in 0_u64.. {
         let name = key(&format!("key-{}", number % 50));
-        database.put(&name, &value(&format!("{number}")), ExpectedVersion::Any).expect("there is room");
-        writeln!(out, "kept {number}").and_then(|()| out.flush()).expect("the pipe is open");
+        database
+            .put(&name, &value(&format!("{number}")), ExpectedVersion::Any)
+            .expect("there is room");
+        writeln!(out, "kept {number}")
+            .and_then(|()| out.flush())
+            .expect("the pipe is open");
     }
 }
 
 fn killable() -> [EngineOptions; 3] {
-    let flat = |mode| EngineOptions::FlatFile(FlatFileOptions { mode, format: LineFormat::Json, spare_changes: 3 });
-    let embedded = EmbeddedDbOptions { log_bytes: 2_000, block_bytes: 200, buffer_bytes: 100, sync: true };
-    [flat(FlatFileMode::AtomicReplace), flat(FlatFileMode::Append), EngineOptions::Embedded(embedded)]
+    let flat = |mode| {
+        EngineOptions::FlatFile(FlatFileOptions {
+            mode,
+            format: LineFormat::Json,
+            spare_changes: 3,
+        })
+    };
+    let embedded = EmbeddedDbOptions {
+        log_bytes: 2_000,
+        block_bytes: 200,
+        buffer_bytes: 100,
+        sync: true,
+    };
+    [
+        flat(FlatFileMode::AtomicReplace),
+        flat(FlatFileMode::Append),
+        EngineOptions::Embedded(embedded),
+    ]
 }
 
 #[test]
@@ -571,14 +723,22 @@ fn killed_process_loses_no_acknowledged_write() {
         let mut answered = None;
         for stop_after in [1, 40, 173] {
             let mut child = Command::new(std::env::current_exe().expect("this test"))
-                .args(["--exact", "engines::killed_process_loses_no_acknowledged_write", "--nocapture"])
+                .args([
+                    "--exact",
+                    "engines::killed_process_loses_no_acknowledged_write",
+                    "--nocapture",
+                ])
                 .env(PLACE, place.path())
                 .env(ENGINE, number.to_string())
                 .stdout(Stdio::piped())
                 .spawn()
                 .expect("it starts");
-            let mut lines = BufReader::new(child.stdout.take().expect("it is piped")).lines().map_while(Result::ok);
-            let mut kept = lines.by_ref().filter_map(|line| line.strip_prefix("kept ")?.parse::<u64>().ok());
+            let mut lines = BufReader::new(child.stdout.take().expect("it is piped"))
+                .lines()
+                .map_while(Result::ok);
+            let mut kept = lines
+                .by_ref()
+                .filter_map(|line| line.strip_prefix("kept ")?.parse::<u64>().ok());
             kept.by_ref().take(stop_after).last().expect("it reports a write");
             // SIGKILL, at any point of its work. All writes that it reported until then must survive.
             child.kill().expect("it runs");
@@ -587,9 +747,15 @@ fn killed_process_loses_no_acknowledged_write() {
             answered = Some(last);
 
             let database = Database::open(place.path(), options).expect("it recovers");
-            let found = database.get(&key(&format!("key-{}", last % 50))).expect("it works").expect("it was kept");
+            let found = database
+                .get(&key(&format!("key-{}", last % 50)))
+                .expect("it works")
+                .expect("it was kept");
             let found: u64 = found.value.as_str().parse().expect("a number");
-            assert!(found == last || found == last + 50, "{options:?}: {last} was kept, and there is {found}");
+            assert!(
+                found == last || found == last + 50,
+                "{options:?}: {last} was kept, and there is {found}"
+            );
             for before in last.saturating_sub(49)..last {
                 let name = key(&format!("key-{}", before % 50));
                 let found = database.get(&name).expect("it works").expect("it was kept");

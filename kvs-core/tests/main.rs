@@ -1,6 +1,11 @@
 //! Tests the storage of a single server. Tests of whole clusters are in `kvs-sim`.
 
-#![allow(clippy::expect_used, clippy::panic, clippy::unwrap_used, reason = "a failed test panics")]
+#![allow(
+    clippy::expect_used,
+    clippy::panic,
+    clippy::unwrap_used,
+    reason = "a failed test panics"
+)]
 #![cfg(not(target_arch = "wasm32"))]
 
 mod crash_points;

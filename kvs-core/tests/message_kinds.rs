@@ -21,7 +21,11 @@ fn each_protocol_lists_all_its_kinds() {
         ("raft", raft::Message::VARIANTS),
         ("replicated", gossip::Message::VARIANTS),
     ] {
-        assert_eq!(names(catalog::built_in().get(store).config().protocol.vocabulary().messages), variants, "{store}");
+        assert_eq!(
+            names(catalog::built_in().get(store).config().protocol.vocabulary().messages),
+            variants,
+            "{store}"
+        );
     }
     assert_eq!(names(subscriptions::KINDS), subscriptions::Message::VARIANTS);
     assert!(names(Message::common_kinds()).ends_with(sharding::Message::VARIANTS));

@@ -16,22 +16,40 @@ fn list_of_options() -> String {
          that would have no effect are rejected. “Needs x” applies only to stores that have x.\n",
     );
     let (mut groups, mut listed): (Vec<(&str, String)>, _) = (Vec::new(), BTreeSet::new());
-    for option in catalog::built_in().options().into_iter().filter(|option| listed.insert((option.name, option.help))) {
+    for option in catalog::built_in()
+        .options()
+        .into_iter()
+        .filter(|option| listed.insert((option.name, option.help)))
+    {
         let with = stores.iter().filter_map(|store| {
-            let found = store.config().options().find(|(each, _)| (each.name, each.help) == (option.name, option.help));
+            let found = store
+                .config()
+                .options()
+                .find(|(each, _)| (each.name, each.help) == (option.name, option.help));
             Some((store.name, found?.1.to_string()))
         });
         let with: Vec<_> = with.collect();
-        let names = if with.len() == stores.len() { vec!["all"] } else { with.iter().map(|(name, _)| *name).collect() };
+        let names = if with.len() == stores.len() {
+            vec!["all"]
+        } else {
+            with.iter().map(|(name, _)| *name).collect()
+        };
         let names = names.join(", ");
         let defaults: BTreeSet<&String> = with.iter().map(|(_, value)| value).collect();
-        let default = defaults.into_iter().map(|value| format!("`{value}`")).collect::<Vec<_>>().join(" or ");
+        let default = defaults
+            .into_iter()
+            .map(|value| format!("`{value}`"))
+            .collect::<Vec<_>>()
+            .join(" or ");
         let mut help = option.help.replace('|', "\\|").replace('\n', " ");
         if !option.only_with.is_empty() {
             let conditions: Vec<String> = option.only_with.iter().map(ToString::to_string).collect();
             help += &format!("<br>Needs {}.", conditions.join(" and "));
         }
-        let row = format!("| `{}`<br>{help} | {} | {default} | {names} |\n", option.name, option.kind);
+        let row = format!(
+            "| `{}`<br>{help} | {} | {default} | {names} |\n",
+            option.name, option.kind
+        );
         match groups.iter_mut().find(|(group, _)| *group == option.group) {
             Some((_, rows)) => rows.push_str(&row),
             None => groups.push((option.group, row)),
@@ -51,5 +69,8 @@ fn options_are_documented() {
         fs::write(&path, list_of_options()).expect("it can be written");
     }
     let found = fs::read_to_string(&path).unwrap_or_default();
-    assert!(found == list_of_options(), "run this test with KVS_BLESS=1 and check the diff");
+    assert!(
+        found == list_of_options(),
+        "run this test with KVS_BLESS=1 and check the diff"
+    );
 }

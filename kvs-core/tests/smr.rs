@@ -61,9 +61,18 @@ fn every_command_has_its_result() {
     store.begin_slot(1, at(5), Time::ZERO);
     assert_eq!(store.apply(&BatchOperation::Get(key("k"))), BatchResult::NotFound);
     assert_eq!(store.set(key("k"), value("x")), BatchResult::DONE);
-    assert_eq!(store.apply(&BatchOperation::Get(key("k"))), BatchResult::success(value("x")));
-    assert_eq!(store.apply(&BatchOperation::Exists(key("k"))), BatchResult::success(true));
-    assert_eq!(store.apply(&BatchOperation::Exists(key("j"))), BatchResult::success(false));
+    assert_eq!(
+        store.apply(&BatchOperation::Get(key("k"))),
+        BatchResult::success(value("x"))
+    );
+    assert_eq!(
+        store.apply(&BatchOperation::Exists(key("k"))),
+        BatchResult::success(true)
+    );
+    assert_eq!(
+        store.apply(&BatchOperation::Exists(key("j"))),
+        BatchResult::success(false)
+    );
     assert_eq!(store.apply(&set("a", "")), BatchResult::DONE);
     let keys = BatchData::Keys([key("a"), key("k")].into());
     assert_eq!(store.apply(&BatchOperation::ListKeys), BatchResult::Success(keys));
@@ -89,15 +98,23 @@ fn slots_execute_once_and_log_time_never_decreases() {
 fn size_limits_are_enforced() {
     let two = entry_size(&key("a"), &value("1")) + entry_size(&key("bb"), &value("22"));
     assert_eq!(two, 2 + 4 + 2 * ENTRY_OVERHEAD);
-    let mut store =
-        store(KVStoreConfig { max_entries: 3, max_memory_bytes: two, max_value_bytes: 3, ..KVStoreConfig::default() });
+    let mut store = store(KVStoreConfig {
+        max_entries: 3,
+        max_memory_bytes: two,
+        max_value_bytes: 3,
+        ..KVStoreConfig::default()
+    });
     store.begin_slot(1, at(1), Time::ZERO);
     let refused = |error| BatchResult::Error(error);
     assert_eq!(store.apply(&set("a", "1")), BatchResult::DONE);
     assert_eq!(store.apply(&set("bb", "22")), BatchResult::DONE);
     assert_eq!(store.room(), two);
     assert_eq!(store.apply(&set("c", "")), refused(KVStoreError::StoreFull));
-    assert_eq!(store.apply(&set("bb", "333")), refused(KVStoreError::StoreFull), "one byte too much");
+    assert_eq!(
+        store.apply(&set("bb", "333")),
+        refused(KVStoreError::StoreFull),
+        "one byte too much"
+    );
     assert_eq!(store.apply(&set("a", "")), BatchResult::DONE);
     assert_eq!(store.apply(&set("bb", "333")), BatchResult::DONE, "there is room now");
     assert_eq!(store.apply(&set("a", "4444")), refused(KVStoreError::ValueTooLarge));
@@ -108,8 +125,11 @@ fn size_limits_are_enforced() {
 
 #[test]
 fn eviction_removes_the_oldest_write_then_the_first_key() {
-    let mut store =
-        store(KVStoreConfig { max_entries: 2, eviction: Eviction::OldestWrite, ..KVStoreConfig::default() });
+    let mut store = store(KVStoreConfig {
+        max_entries: 2,
+        eviction: Eviction::OldestWrite,
+        ..KVStoreConfig::default()
+    });
     store.begin_slot(1, at(1), Time::ZERO);
     store.apply_commands(&[set("b", "1"), set("a", "1")]);
     store.begin_slot(2, at(2), Time::ZERO);
@@ -125,9 +145,18 @@ fn eviction_removes_the_oldest_write_then_the_first_key() {
 
 #[test]
 fn lru_eviction_counts_only_reads_in_the_log() {
-    let config = KVStoreConfig { max_entries: 2, eviction: Eviction::LruLogged, ..KVStoreConfig::default() };
+    let config = KVStoreConfig {
+        max_entries: 2,
+        eviction: Eviction::LruLogged,
+        ..KVStoreConfig::default()
+    };
     let mut store = store(config);
-    for (slot, command) in (1..).zip([set("a", "1"), set("b", "1"), BatchOperation::Get(key("a")), set("c", "1")]) {
+    for (slot, command) in (1..).zip([
+        set("a", "1"),
+        set("b", "1"),
+        BatchOperation::Get(key("a")),
+        set("c", "1"),
+    ]) {
         store.begin_slot(slot, at(slot), Time::ZERO);
         store.read_here(&key("b"));
         store.apply(&command);
@@ -157,15 +186,27 @@ fn eviction_frees_enough_space_and_keeps_the_written_key() {
     let deliveries = taken(&mut store, all);
     let causes: Vec<Cause> = changes(&deliveries).iter().map(|published| published.cause).collect();
     assert_eq!(causes, [Cause::Evict, Cause::Evict, Cause::Client]);
-    assert_eq!(store.apply(&set("b", &"x".repeat(200))), BatchResult::Error(KVStoreError::StoreFull));
-    assert_eq!(names(&store), ["a"], "nothing is evicted for a value that can never fit");
+    assert_eq!(
+        store.apply(&set("b", &"x".repeat(200))),
+        BatchResult::Error(KVStoreError::StoreFull)
+    );
+    assert_eq!(
+        names(&store),
+        ["a"],
+        "nothing is evicted for a value that can never fit"
+    );
 }
 
 #[test]
 fn next_slot_removes_expired_entries_in_order() {
     let mut store = store(KVStoreConfig::default());
     store.begin_slot(1, at(100), Time::ZERO);
-    store.apply_commands(&[set_for("b", "1", 50), set_for("a", "1", 50), set_for("c", "1", 20), set_for("d", "1", 90)]);
+    store.apply_commands(&[
+        set_for("b", "1", 50),
+        set_for("a", "1", 50),
+        set_for("c", "1", 20),
+        set_for("d", "1", 90),
+    ]);
     let all = store.subscribe_to_changes(None).expect("there are notifications");
     // Expiration ignores the replica's own clock.
     assert_eq!(store.get(&key("c")), Some(&value("1")));
@@ -176,11 +217,19 @@ fn next_slot_removes_expired_entries_in_order() {
     let deliveries = taken(&mut store, all);
     let gone: Vec<(u64, u32, String)> = changes(&deliveries)
         .into_iter()
-        .map(|PublishedChange { position, cause, change }| {
-            assert_eq!(cause, Cause::Ttl);
-            let ChangeNotification::KeyDeleted { key, .. } = change else { panic!("{change:?} is no deletion") };
-            (position.slot, position.i, key.to_string())
-        })
+        .map(
+            |PublishedChange {
+                 position,
+                 cause,
+                 change,
+             }| {
+                assert_eq!(cause, Cause::Ttl);
+                let ChangeNotification::KeyDeleted { key, .. } = change else {
+                    panic!("{change:?} is no deletion")
+                };
+                (position.slot, position.i, key.to_string())
+            },
+        )
         .collect();
     assert_eq!(gone, [(3, 0, "c".into()), (3, 1, "a".into()), (3, 2, "b".into())]);
     // A write without a TTL removes the earlier TTL.
@@ -197,7 +246,10 @@ fn next_slot_removes_expired_entries_in_order() {
 
 #[test]
 fn without_expiration_values_stay() {
-    let mut store = store(KVStoreConfig { key_expiration_enabled: false, ..KVStoreConfig::default() });
+    let mut store = store(KVStoreConfig {
+        key_expiration_enabled: false,
+        ..KVStoreConfig::default()
+    });
     store.begin_slot(1, at(1), Time::ZERO);
     store.apply(&set_for("k", "x", 1));
     store.begin_slot(2, at(9_000), at(9_000));
@@ -206,7 +258,11 @@ fn without_expiration_values_stay() {
 
 #[test]
 fn batches_are_atomic() {
-    let mut store = store(KVStoreConfig { max_entries: 3, max_value_bytes: 9, ..KVStoreConfig::default() });
+    let mut store = store(KVStoreConfig {
+        max_entries: 3,
+        max_value_bytes: 9,
+        ..KVStoreConfig::default()
+    });
     store.begin_slot(1, at(1), Time::ZERO);
     store.apply_commands(&[set("a", "1"), set_for("b", "1", 50)]);
     let before = store.serialize_state().expect("bytes");
@@ -228,7 +284,10 @@ fn batches_are_atomic() {
     assert_eq!(taken(&mut store, all), []);
     assert_eq!((store.metrics().rolled_back, store.metrics().done), (1, 2));
     // The rollback also restored derived data: expiration times and used space.
-    assert_eq!(store.room(), entry_size(&key("a"), &value("1")) + entry_size(&key("b"), &value("1")));
+    assert_eq!(
+        store.room(),
+        entry_size(&key("a"), &value("1")) + entry_size(&key("b"), &value("1"))
+    );
     store.begin_slot(2, at(60), Time::ZERO);
     assert_eq!(names(&store), ["a"]);
     assert_eq!(taken(&mut store, all).len(), 1);
@@ -236,7 +295,10 @@ fn batches_are_atomic() {
 
 #[test]
 fn stopping_at_an_error_keeps_earlier_commands() {
-    let mut store = store(KVStoreConfig { batches: Batches::StopAtError, ..KVStoreConfig::default() });
+    let mut store = store(KVStoreConfig {
+        batches: Batches::StopAtError,
+        ..KVStoreConfig::default()
+    });
     store.begin_slot(1, at(1), Time::ZERO);
     let results = store.apply_commands(&[set("a", "1"), set("", "1"), set("b", "1")]);
     let [invalid, not_run] = [KVStoreError::InvalidKey, KVStoreError::NotRun].map(BatchResult::Error);
@@ -248,7 +310,9 @@ fn stopping_at_an_error_keeps_earlier_commands() {
 fn notifications_contain_old_values_and_skip_no_ops() {
     let mut store = store(KVStoreConfig::default());
     let all = store.subscribe_to_changes(None).expect("there are notifications");
-    let some = store.subscribe_to_prefix("user:", None).expect("there are notifications");
+    let some = store
+        .subscribe_to_prefix("user:", None)
+        .expect("there are notifications");
     store.begin_slot(7, at(1), Time::ZERO);
     store.apply_commands(&[
         BatchOperation::Delete(key("user:1")),
@@ -269,14 +333,30 @@ fn notifications_contain_old_values_and_skip_no_ops() {
         is_set("user:1", "x", None),
         is_set("user:1", "x", Some("x")),
         is_set("other", "y", None),
-        ChangeNotification::KeyDeleted { key: key("user:1"), old_value: value("x") },
+        ChangeNotification::KeyDeleted {
+            key: key("user:1"),
+            old_value: value("x"),
+        },
         ChangeNotification::StoreCleared { key_count: 1 },
     ];
     for (i, (published, expected)) in (0..).zip(changes(&deliveries).into_iter().zip(expected)) {
         let position = ChangePosition { slot: 7, i };
-        assert_eq!(published, PublishedChange { position, cause: Cause::Client, change: expected });
+        assert_eq!(
+            published,
+            PublishedChange {
+                position,
+                cause: Cause::Client,
+                change: expected
+            }
+        );
     }
-    assert_eq!(changes(&taken(&mut store, some)).iter().map(|c| c.position.i).collect::<Vec<_>>(), [0, 1, 3, 4]);
+    assert_eq!(
+        changes(&taken(&mut store, some))
+            .iter()
+            .map(|c| c.position.i)
+            .collect::<Vec<_>>(),
+        [0, 1, 3, 4]
+    );
     assert!(store.unsubscribe(all) && !store.unsubscribe(all));
     store.apply(&set("z", "1"));
     assert_eq!(store.take_notification(all), None);
@@ -284,7 +364,10 @@ fn notifications_contain_old_values_and_skip_no_ops() {
 
 #[test]
 fn slow_subscribers_learn_how_many_changes_they_missed() {
-    let mut store = store(KVStoreConfig { notification_buffer_size: 3, ..KVStoreConfig::default() });
+    let mut store = store(KVStoreConfig {
+        notification_buffer_size: 3,
+        ..KVStoreConfig::default()
+    });
     let slow = store.subscribe_to_changes(None).expect("there are notifications");
     for slot in 1..=8 {
         store.begin_slot(slot, at(slot), Time::ZERO);
@@ -292,26 +375,41 @@ fn slow_subscribers_learn_how_many_changes_they_missed() {
     }
     let deliveries = taken(&mut store, slow);
     assert_eq!(deliveries[0], Queued::Lagged { n: 5 });
-    assert_eq!(changes(&deliveries[1..]).iter().map(|change| change.position.slot).collect::<Vec<_>>(), [6, 7, 8]);
+    assert_eq!(
+        changes(&deliveries[1..])
+            .iter()
+            .map(|change| change.position.slot)
+            .collect::<Vec<_>>(),
+        [6, 7, 8]
+    );
     assert_eq!(store.metrics().lagged, 5);
 }
 
 #[test]
 fn returning_subscribers_continue_or_resync() {
-    let mut store = store(KVStoreConfig { notification_buffer_size: 3, ..KVStoreConfig::default() });
+    let mut store = store(KVStoreConfig {
+        notification_buffer_size: 3,
+        ..KVStoreConfig::default()
+    });
     for slot in 1..=5 {
         store.begin_slot(slot, at(slot), Time::ZERO);
         store.apply_commands(&[set("k", "x")]);
     }
     let slots = |deliveries: &[Queued]| changes(deliveries).iter().map(|c| c.position.slot).collect::<Vec<_>>();
-    let known = store.subscribe_to_changes(Some(ChangePosition { slot: 3, i: 0 })).expect("there are notifications");
+    let known = store
+        .subscribe_to_changes(Some(ChangePosition { slot: 3, i: 0 }))
+        .expect("there are notifications");
     assert_eq!(slots(&taken(&mut store, known)), [4, 5]);
-    let gap = store.subscribe_to_changes(Some(ChangePosition { slot: 1, i: 0 })).expect("there are notifications");
+    let gap = store
+        .subscribe_to_changes(Some(ChangePosition { slot: 1, i: 0 }))
+        .expect("there are notifications");
     let deliveries = taken(&mut store, gap);
     assert_eq!(deliveries[0], Queued::Resync { slot: 2 });
     assert_eq!(slots(&deliveries[1..]), [3, 4, 5]);
     // The subscriber last heard from a replica that was ahead. It must not get the same changes again.
-    let ahead = store.subscribe_to_changes(Some(ChangePosition { slot: 6, i: 0 })).expect("there are notifications");
+    let ahead = store
+        .subscribe_to_changes(Some(ChangePosition { slot: 6, i: 0 }))
+        .expect("there are notifications");
     for slot in 6..=7 {
         store.begin_slot(slot, at(slot), Time::ZERO);
         store.apply_commands(&[set("k", "x")]);
@@ -331,7 +429,9 @@ fn snapshot_replaces_the_state_and_resyncs_subscribers() {
     other.apply_commands(&[set("gone", "z"), set_for("gone too", "z", 1)]);
     let watcher = other.subscribe_to_changes(None).expect("there are notifications");
     other.apply(&set("gone", "z"));
-    other.deserialize_state(&one.serialize_state().expect("bytes")).expect("a snapshot");
+    other
+        .deserialize_state(&one.serialize_state().expect("bytes"))
+        .expect("a snapshot");
     assert_eq!(other.state(), one.state());
     assert_eq!(other.room(), one.room());
     assert_eq!(taken(&mut other, watcher), [Queued::Resync { slot: 4 }]);
@@ -346,7 +446,10 @@ fn snapshot_replaces_the_state_and_resyncs_subscribers() {
 #[test]
 fn damaged_snapshot_is_refused_without_effect() {
     for snapshot_compression in [false, true] {
-        let mut store = store(KVStoreConfig { snapshot_compression, ..KVStoreConfig::default() });
+        let mut store = store(KVStoreConfig {
+            snapshot_compression,
+            ..KVStoreConfig::default()
+        });
         store.begin_slot(1, at(1), Time::ZERO);
         store.apply_commands(&[set("a", &"1".repeat(200)), set("b", "2")]);
         let bytes = store.serialize_state().expect("bytes");
@@ -355,7 +458,11 @@ fn damaged_snapshot_is_refused_without_effect() {
             let mut damaged = bytes.clone();
             damaged[place] ^= 0x10;
             let error = store.deserialize_state(&damaged);
-            assert!(error.is_err(), "damage to byte {place} of {} goes unnoticed", bytes.len());
+            assert!(
+                error.is_err(),
+                "damage to byte {place} of {} goes unnoticed",
+                bytes.len()
+            );
             assert!(store.deserialize_state(&bytes[..place]).is_err());
         }
         assert_eq!(store.deserialize_state(b"KVS?"), Err(SnapshotError::NoSnapshot));
@@ -368,15 +475,22 @@ fn damaged_snapshot_is_refused_without_effect() {
 
 #[test]
 fn compressed_snapshots_are_shorter_and_compatible() {
-    let [mut plain, mut compressed] = [false, true]
-        .map(|snapshot_compression| store(KVStoreConfig { snapshot_compression, ..KVStoreConfig::default() }));
+    let [mut plain, mut compressed] = [false, true].map(|snapshot_compression| {
+        store(KVStoreConfig {
+            snapshot_compression,
+            ..KVStoreConfig::default()
+        })
+    });
     for store in [&mut plain, &mut compressed] {
         store.begin_slot(1, at(1), Time::ZERO);
         for number in 0..50 {
             store.apply(&set(&format!("key {number}"), "one and the same value"));
         }
     }
-    let (long, short) = (plain.serialize_state().expect("bytes"), compressed.serialize_state().expect("bytes"));
+    let (long, short) = (
+        plain.serialize_state().expect("bytes"),
+        compressed.serialize_state().expect("bytes"),
+    );
     assert!(short.len() * 2 < long.len(), "{} and {}", short.len(), long.len());
     plain.deserialize_state(&short).expect("a snapshot");
     compressed.deserialize_state(&long).expect("a snapshot");
@@ -387,7 +501,12 @@ fn compressed_snapshots_are_shorter_and_compatible() {
 #[test]
 fn expiration_by_local_clocks_makes_replicas_diverge() {
     for (expiry, agree) in [(Expiry::Log, true), (Expiry::Local, false)] {
-        let [mut one, mut other] = [(); 2].map(|()| store(KVStoreConfig { expiry, ..KVStoreConfig::default() }));
+        let [mut one, mut other] = [(); 2].map(|()| {
+            store(KVStoreConfig {
+                expiry,
+                ..KVStoreConfig::default()
+            })
+        });
         for (slot, command) in [(1, set_for("k", "x", 2_000)), (2, BatchOperation::Size)] {
             one.begin_slot(slot, at(slot), at(slot));
             other.begin_slot(slot, at(slot), at(5_000 + slot));
@@ -403,7 +522,12 @@ fn expiration_by_local_clocks_makes_replicas_diverge() {
 #[test]
 fn lru_with_local_reads_makes_replicas_diverge() {
     for (touch, agree) in [(Touch::Logged, true), (Touch::Local, false)] {
-        let config = KVStoreConfig { max_entries: 2, eviction: Eviction::LruLogged, touch, ..KVStoreConfig::default() };
+        let config = KVStoreConfig {
+            max_entries: 2,
+            eviction: Eviction::LruLogged,
+            touch,
+            ..KVStoreConfig::default()
+        };
         let [mut one, mut other] = [(); 2].map(|()| store(config));
         for (slot, command) in (1..).zip([set("a", "1"), set("b", "1"), BatchOperation::Size, set("c", "1")]) {
             for store in [&mut one, &mut other] {
@@ -445,7 +569,11 @@ fn any_log() -> impl Strategy<Value = Vec<(u64, Vec<Vec<BatchOperation>>)>> {
 }
 
 fn any_config() -> impl Strategy<Value = KVStoreConfig> {
-    let eviction = prop_oneof![Just(Eviction::None), Just(Eviction::OldestWrite), Just(Eviction::LruLogged)];
+    let eviction = prop_oneof![
+        Just(Eviction::None),
+        Just(Eviction::OldestWrite),
+        Just(Eviction::LruLogged)
+    ];
     (1..6_u64, 100..400_u64, eviction, 1..9_u32, any::<bool>()).prop_map(
         |(max_entries, max_memory_bytes, eviction, notification_buffer_size, snapshot_compression)| KVStoreConfig {
             max_entries,
@@ -480,8 +608,11 @@ impl Plain {
                 BatchOperation::Put(key, value) | BatchOperation::PutFor(key, value, _)
                     if key.as_str().is_empty() || value.as_str().len() > 100 =>
                 {
-                    let error =
-                        if key.as_str().is_empty() { KVStoreError::InvalidKey } else { KVStoreError::ValueTooLarge };
+                    let error = if key.as_str().is_empty() {
+                        KVStoreError::InvalidKey
+                    } else {
+                        KVStoreError::ValueTooLarge
+                    };
                     BatchResult::Error(error)
                 }
                 BatchOperation::Put(key, value) | BatchOperation::PutFor(key, value, _) => {

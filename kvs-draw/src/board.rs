@@ -54,7 +54,10 @@ impl Board {
 
     /// Creates a board that shows the first `shown` moves of a run that consists of moves.
     pub fn from_moves(recording: Recording, moves: MoveOptions, shown: usize) -> Self {
-        Self { moves: Some(moves.clone()), ..Self::from_steps(recording, moves.instants, None, shown) }
+        Self {
+            moves: Some(moves.clone()),
+            ..Self::from_steps(recording, moves.instants, None, shown)
+        }
     }
 
     /// Creates a board that shows the first `shown` steps of a report's failing run. Returns None if the report has no
@@ -68,13 +71,21 @@ impl Board {
             shows_people: play.network().holds_clients(&recording.config),
             ..MoveOptions::default()
         });
-        Some(Self { moves, ..Self::from_steps(recording.clone(), instants, story.culprit.clone(), shown) })
+        Some(Self {
+            moves,
+            ..Self::from_steps(recording.clone(), instants, story.culprit.clone(), shown)
+        })
     }
 
     /// Sets the figure to draw, and takes the fields to show and the names to hide from a scene's header.
     #[must_use]
     pub fn with_header(self, header: &SceneHeader, figure: Figure) -> Self {
-        Self { figure, card: header.card.clone(), hidden: header.hidden.clone(), ..self }
+        Self {
+            figure,
+            card: header.card.clone(),
+            hidden: header.hidden.clone(),
+            ..self
+        }
     }
 
     /// Circles the step where the run goes wrong. If a rule now prevents the failure, the circle marks a success
@@ -111,7 +122,9 @@ impl Board {
 
     /// Shows the next page of a node's inbox.
     pub fn turn_inbox(&mut self, node: NodeId) {
-        let Some(controls) = self.moves.as_mut().and_then(|moves| moves.controls.as_mut()) else { return };
+        let Some(controls) = self.moves.as_mut().and_then(|moves| moves.controls.as_mut()) else {
+            return;
+        };
         controls.turn_page(node);
     }
 
@@ -122,8 +135,14 @@ impl Board {
 
     /// Draws the whole board without controls, for export to a file.
     pub fn draw_still(&self, width: f64, height: f64) -> Drawing {
-        let moves = self.moves.clone().map(|moves| MoveOptions { controls: None, ..moves });
-        Self { moves, ..self.clone() }.draw_with(FigureOptions { is_file: true, ..FigureOptions::new(width, height) })
+        let moves = self.moves.clone().map(|moves| MoveOptions {
+            controls: None,
+            ..moves
+        });
+        Self { moves, ..self.clone() }.draw_with(FigureOptions {
+            is_file: true,
+            ..FigureOptions::new(width, height)
+        })
     }
 
     fn draw_with(&self, options: FigureOptions<'_>) -> Drawing {
@@ -146,11 +165,19 @@ impl Board {
     }
 
     fn time_after(&self, steps: usize) -> Time {
-        steps.checked_sub(1).and_then(|last| self.instants.get(last).copied()).unwrap_or(Time::ZERO)
+        steps
+            .checked_sub(1)
+            .and_then(|last| self.instants.get(last).copied())
+            .unwrap_or(Time::ZERO)
     }
 }
 
 fn failure_circle(Culprit { step, node, action }: Culprit, instants: &[Time]) -> Option<Circle> {
     let label = action.unwrap_or_else(|| DEFAULT_CULPRIT_LABEL.into());
-    Some(Circle { at: *instants.get(step)?, node, label: Some(label), tone: CircleTone::Bad })
+    Some(Circle {
+        at: *instants.get(step)?,
+        node,
+        label: Some(label),
+        tone: CircleTone::Bad,
+    })
 }

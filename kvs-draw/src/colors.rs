@@ -44,6 +44,9 @@ pub(crate) fn hue_of_term(term: Term) -> &'static str {
 
 fn pick(palette: &[&'static str], number: u64) -> &'static str {
     let index = number % palette.len() as u64;
-    #[expect(clippy::cast_possible_truncation, reason = "the index is less than the palette's length")]
+    #[expect(
+        clippy::cast_possible_truncation,
+        reason = "the index is less than the palette's length"
+    )]
     palette[index as usize]
 }

@@ -117,7 +117,11 @@ impl Speed {
     /// was hidden for an hour doesn't simulate that hour at once.
     pub fn simulated_time(self, elapsed_ms: f64) -> Span {
         let elapsed_us = elapsed_ms.clamp(0.0, Self::FRAME_MS_MAX) * 1_000.0 * self.factor();
-        #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "at most 12.5 million")]
+        #[expect(
+            clippy::cast_possible_truncation,
+            clippy::cast_sign_loss,
+            reason = "at most 12.5 million"
+        )]
         Span::from_us(elapsed_us as u64)
     }
 

@@ -158,7 +158,10 @@ impl Segment {
         let crossing = || self.at(start_excess / (start_excess - end_excess));
         match (start_excess > 0.0, end_excess > 0.0) {
             (true, true) => None,
-            (true, false) => Some(Self { from: crossing(), ..self }),
+            (true, false) => Some(Self {
+                from: crossing(),
+                ..self
+            }),
             (false, true) => Some(Self { to: crossing(), ..self }),
             (false, false) => Some(self),
         }
@@ -175,7 +178,11 @@ pub(crate) struct Curve {
 
 impl Curve {
     pub(crate) fn straight(segment: Segment) -> Self {
-        Self { from: segment.from, control: segment.at(0.5), to: segment.to }
+        Self {
+            from: segment.from,
+            control: segment.at(0.5),
+            to: segment.to,
+        }
     }
 
     /// Returns the point at a fraction of the way.
@@ -186,19 +193,29 @@ impl Curve {
     /// Returns the beginning of the curve, up to a fraction of the way, by de Casteljau's algorithm.
     pub(crate) fn until(self, fraction: f64) -> Self {
         let control = self.from.towards(self.control, fraction);
-        Self { from: self.from, control, to: control.towards(self.control.towards(self.to, fraction), fraction) }
+        Self {
+            from: self.from,
+            control,
+            to: control.towards(self.control.towards(self.to, fraction), fraction),
+        }
     }
 
     /// Approximates the curve with short straight lines.
     pub(crate) fn pieces(self) -> impl Iterator<Item = Segment> {
         const PIECES: u32 = 23;
         let corner = move |index: u32| self.at(f64::from(index) / f64::from(PIECES));
-        (0..PIECES).map(move |index| Segment { from: corner(index), to: corner(index + 1) })
+        (0..PIECES).map(move |index| Segment {
+            from: corner(index),
+            to: corner(index + 1),
+        })
     }
 
     /// Returns the straight line between the ends of the curve.
     pub(crate) fn chord(self) -> Segment {
-        Segment { from: self.from, to: self.to }
+        Segment {
+            from: self.from,
+            to: self.to,
+        }
     }
 }
 
@@ -237,11 +254,21 @@ impl Area {
     }
 
     pub(crate) fn from_corner(corner: Point, width: f64, height: f64) -> Self {
-        Self { left: corner.x, top: corner.y, right: corner.x + width, bottom: corner.y + height }
+        Self {
+            left: corner.x,
+            top: corner.y,
+            right: corner.x + width,
+            bottom: corner.y + height,
+        }
     }
 
     pub(crate) fn between(top_left: Point, bottom_right: Point) -> Self {
-        Self { left: top_left.x, top: top_left.y, right: bottom_right.x, bottom: bottom_right.y }
+        Self {
+            left: top_left.x,
+            top: top_left.y,
+            right: bottom_right.x,
+            bottom: bottom_right.y,
+        }
     }
 
     pub(crate) fn width(self) -> f64 {
@@ -258,7 +285,10 @@ impl Area {
 
     /// Converts relative coordinates to a point: (-1, -1) is the top left corner, and (1, 1) the bottom right.
     pub(crate) fn at(self, place: Point) -> Point {
-        point(self.left + self.width() * (place.x + 1.0) / 2.0, self.top + self.height() * (place.y + 1.0) / 2.0)
+        point(
+            self.left + self.width() * (place.x + 1.0) / 2.0,
+            self.top + self.height() * (place.y + 1.0) / 2.0,
+        )
     }
 
     /// Moves all four edges inward by `margin`, or outward if it is negative.
@@ -267,7 +297,11 @@ impl Area {
     }
 
     pub(crate) fn widened(self, left: f64, right: f64) -> Self {
-        Self { left: self.left - left, right: self.right + right, ..self }
+        Self {
+            left: self.left - left,
+            right: self.right + right,
+            ..self
+        }
     }
 
     /// Whether two rectangles overlap. Sharing only a border doesn't count.
@@ -330,8 +364,14 @@ mod tests {
 
     #[test]
     fn segments_cross_only_within_their_ends() {
-        let across = Segment { from: point(0.0, 0.0), to: point(8.0, 0.0) };
-        let down = |x, bottom| Segment { from: point(x, -2.0), to: point(x, bottom) };
+        let across = Segment {
+            from: point(0.0, 0.0),
+            to: point(8.0, 0.0),
+        };
+        let down = |x, bottom| Segment {
+            from: point(x, -2.0),
+            to: point(x, bottom),
+        };
         assert_eq!(across.crossed_by(down(2.0, 1.0)), Some(0.25));
         assert_eq!(across.crossed_by(down(2.0, -1.0)), None);
         assert_eq!(across.crossed_by(down(9.0, 1.0)), None);
@@ -340,6 +380,9 @@ mod tests {
     #[test]
     fn a_hull_leaves_out_inner_points() {
         let corners = [point(0.0, 0.0), point(4.0, 0.0), point(4.0, 4.0), point(0.0, 4.0)];
-        assert_eq!(convex_hull([&[point(1.0, 2.0), point(2.0, 0.0)], &corners[..]].concat()), corners);
+        assert_eq!(
+            convex_hull([&[point(1.0, 2.0), point(2.0, 0.0)], &corners[..]].concat()),
+            corners
+        );
     }
 }

@@ -75,29 +75,55 @@ impl Keyspace {
         let views = player.sim().views();
         let newest = views.last()?;
         let map = ShardMap::new(player.config().sharding.as_ref()?.options.placement, newest.clone());
-        let previous = if is_filled_since_last_view(player) { None } else { views.iter().rev().nth(1) };
+        let previous = if is_filled_since_last_view(player) {
+            None
+        } else {
+            views.iter().rev().nth(1)
+        };
         let previous_map = previous.map(|view| map.with_view(view.clone()));
 
         let keys = stored_keys(player);
-        let mut shards: Vec<ShardShare> =
-            newest.shards.iter().map(|shard| ShardShare { name: shard.name.clone(), keys: 0, gained: 0 }).collect();
+        let mut shards: Vec<ShardShare> = newest
+            .shards
+            .iter()
+            .map(|shard| ShardShare {
+                name: shard.name.clone(),
+                keys: 0,
+                gained: 0,
+            })
+            .collect();
         let mut dots = Vec::with_capacity(keys.len());
         for key in keys {
             let shard = map.owner(&key);
             let share = &mut shards[shard];
-            let has_moved = previous_map.as_ref().is_some_and(|previous| previous.shard_of(&key).name != share.name);
+            let has_moved = previous_map
+                .as_ref()
+                .is_some_and(|previous| previous.shard_of(&key).name != share.name);
             share.keys += 1;
             if has_moved {
                 share.gained += 1;
             }
             let owner_before = previous_map.as_ref().map(|previous| previous.owner(&key));
             let at = ring_position(position_of(&key, HashInput::Bytes));
-            dots.push(RingKey { at, key, shard, has_moved, owner_before });
+            dots.push(RingKey {
+                at,
+                key,
+                shard,
+                has_moved,
+                owner_before,
+            });
         }
 
         let arcs = ring_arcs(&map);
         let moved = shards.iter().map(|share| share.gained).sum();
-        Some(Self { epoch: newest.epoch, shards, arcs, keys: dots, moved, is_compared: previous_map.is_some() })
+        Some(Self {
+            epoch: newest.epoch,
+            shards,
+            arcs,
+            keys: dots,
+            moved,
+            is_compared: previous_map.is_some(),
+        })
     }
 
     /// Says how many keys the newest shard map moved. None if there is no map to compare it with, or no key.
@@ -119,7 +145,10 @@ impl Keyspace {
 pub fn servers_of_key(player: &Player, key: &Key) -> Vec<NodeId> {
     let config = player.config();
     match config.sharding.as_ref().zip(player.sim().views().last()) {
-        Some((shards, view)) => ShardMap::new(shards.options.placement, view.clone()).shard_of(key).nodes.to_vec(),
+        Some((shards, view)) => ShardMap::new(shards.options.placement, view.clone())
+            .shard_of(key)
+            .nodes
+            .to_vec(),
         None => config.server_ids().collect(),
     }
 }
@@ -127,8 +156,14 @@ pub fn servers_of_key(player: &Player, key: &Key) -> Vec<NodeId> {
 /// Returns the servers that are not in the newest shard map, grouped by the shard that they would join.
 pub fn spare_servers(player: &Player) -> SortedMap<ShardName, Vec<NodeId>> {
     let mut spares: SortedMap<ShardName, Vec<_>> = SortedMap::new();
-    let Some(view) = player.sim().newest_view() else { return spares };
-    for server in player.config().server_ids().filter(|server| view.shard_of(*server).is_none()) {
+    let Some(view) = player.sim().newest_view() else {
+        return spares;
+    };
+    for server in player
+        .config()
+        .server_ids()
+        .filter(|server| view.shard_of(*server).is_none())
+    {
         if let Some(home) = player.config().home_shard(server) {
             spares.entry(home).or_default().push(server);
         }
@@ -151,7 +186,9 @@ fn stored_keys(player: &Player) -> SortedSet<Key> {
     let world = player.world();
     let mut keys = Vec::new();
     for node in player.config().server_ids().filter(|node| world.is_up(*node)) {
-        let Some(server) = world.node(node).as_server() else { continue };
+        let Some(server) = world.node(node).as_server() else {
+            continue;
+        };
         if let Some(leaving) = server.status().shards.and_then(|shards| shards.leaving) {
             keys.extend(leaving.all().iter().map(|entry| entry.key.clone()));
         }
@@ -162,14 +199,23 @@ fn stored_keys(player: &Player) -> SortedSet<Key> {
 
 /// Returns the arcs of the ring. Adjacent arcs of the same shard are merged.
 fn ring_arcs(map: &ShardMap) -> Vec<RingArc> {
-    let Some(points) = map.ring().map(RingRouter::points) else { return Vec::new() };
+    let Some(points) = map.ring().map(RingRouter::points) else {
+        return Vec::new();
+    };
     let Some(first) = points.first() else { return Vec::new() };
     // Each point owns the arc before it. The ring wraps around, so the first point also owns the arc after the last.
-    let end_of_ring = VirtualNode { position: u64::MAX, member: first.member };
+    let end_of_ring = VirtualNode {
+        position: u64::MAX,
+        member: first.member,
+    };
 
     let mut arcs: Vec<RingArc> = Vec::new();
     let mut from = 0.0;
-    for VirtualNode { position: hash, member: shard } in points.iter().copied().chain([end_of_ring]) {
+    for VirtualNode {
+        position: hash,
+        member: shard,
+    } in points.iter().copied().chain([end_of_ring])
+    {
         let to = if hash == u64::MAX { 1.0 } else { ring_position(hash) };
         let shard = shard as usize;
         match arcs.last_mut() {

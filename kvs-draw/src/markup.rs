@@ -28,7 +28,13 @@ pub struct Element {
 
 /// Creates an element without attributes or children.
 pub fn element(tag: &'static str) -> Element {
-    Element { tag: tag.into(), key: String::new(), attributes: Vec::new(), text: String::new(), children: Vec::new() }
+    Element {
+        tag: tag.into(),
+        key: String::new(),
+        attributes: Vec::new(),
+        text: String::new(),
+        children: Vec::new(),
+    }
 }
 
 /// Formats a number with one decimal, which is enough for a screen.
@@ -100,7 +106,12 @@ impl Element {
 
 /// Escapes a text for XML and HTML. A `>` needs escaping only as part of `]]>` (XML 1.0, section 2.4).
 pub(crate) fn escape(text: &str) -> String {
-    printable(text.replace('&', "&amp;").replace('<', "&lt;").replace('"', "&quot;").replace("]]>", "]]&gt;"))
+    printable(
+        text.replace('&', "&amp;")
+            .replace('<', "&lt;")
+            .replace('"', "&quot;")
+            .replace("]]>", "]]&gt;"),
+    )
 }
 
 /// Replaces the characters that XML forbids (XML 1.0, section 2.2) and the other control characters by escapes.
@@ -131,6 +142,9 @@ mod tests {
 
     #[test]
     fn no_value_makes_the_xml_malformed() {
-        assert_eq!(escape("]]]> <!-- &a; \" \0 \u{ffff}"), r"]]]&gt; &lt;!-- &amp;a; &quot; \u{0} \u{ffff}");
+        assert_eq!(
+            escape("]]]> <!-- &a; \" \0 \u{ffff}"),
+            r"]]]&gt; &lt;!-- &amp;a; &quot; \u{0} \u{ffff}"
+        );
     }
 }

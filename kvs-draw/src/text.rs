@@ -67,8 +67,14 @@ pub(crate) fn wrapped(text: &str, room: f64) -> Vec<String> {
 
 /// Isolates the writing direction of a user's text, so that right-to-left text doesn't affect the text around it.
 pub(crate) fn isolated(text: &str) -> String {
-    let is_plain = text.chars().all(|character| character < FIRST_RIGHT_TO_LEFT || SYMBOLS.contains(&character));
-    if is_plain { text.into() } else { format!("{FIRST_STRONG_ISOLATE}{text}{POP_DIRECTIONAL_ISOLATE}") }
+    let is_plain = text
+        .chars()
+        .all(|character| character < FIRST_RIGHT_TO_LEFT || SYMBOLS.contains(&character));
+    if is_plain {
+        text.into()
+    } else {
+        format!("{FIRST_STRONG_ISOLATE}{text}{POP_DIRECTIONAL_ISOLATE}")
+    }
 }
 
 #[cfg(test)]

@@ -22,7 +22,10 @@ fn player(kind: usize) -> Player {
 
 fn put(client: u32, value: &str) -> Command {
     let op = KVSOperation::Put(Key::new("k").expect("short"), Value::new(value).expect("short"));
-    Command::Input(Input::Call { client: NodeId(client), call: Arc::new(Call { op, to: None }) })
+    Command::Input(Input::Call {
+        client: NodeId(client),
+        call: Arc::new(Call { op, to: None }),
+    })
 }
 
 fn apply(player: &mut Player, command: Command) {
@@ -33,10 +36,16 @@ fn apply(player: &mut Player, command: Command) {
 /// The observable state of the present.
 fn look(player: &Player) -> (Time, String, Vec<TraceEntry>) {
     let world = player.world();
-    let nodes: Vec<String> =
-        world.node_ids().map(|node| format!("{:?} {}", world.node(node), world.is_up(node))).collect();
+    let nodes: Vec<String> = world
+        .node_ids()
+        .map(|node| format!("{:?} {}", world.node(node), world.is_up(node)))
+        .collect();
     let cuts: Vec<_> = world.cuts().collect();
-    (player.now(), format!("{nodes:?} {:?} {cuts:?}", world.in_flight()), player.trace().to_vec())
+    (
+        player.now(),
+        format!("{nodes:?} {:?} {cuts:?}", world.in_flight()),
+        player.trace().to_vec(),
+    )
 }
 
 /// Checks that a fresh replay to the same step has the same world, trace and history.
@@ -47,13 +56,22 @@ fn check(player: &Player) {
     let mut replay = Replay::new(recording, &mut (&mut *history, &mut *trace));
     while replay.progress() < player.progress() && replay.step(recording, &mut (&mut *history, &mut *trace)) {}
     for node in replay.sim().world().node_ids() {
-        assert_eq!(format!("{:?}", replay.sim().world().node(node)), format!("{:?}", player.world().node(node)));
+        assert_eq!(
+            format!("{:?}", replay.sim().world().node(node)),
+            format!("{:?}", player.world().node(node))
+        );
     }
-    let told = player.trace().iter().filter(|entry| !matches!(entry.event, TraceEvent::Input(_)));
+    let told = player
+        .trace()
+        .iter()
+        .filter(|entry| !matches!(entry.event, TraceEvent::Input(_)));
     assert!(told.eq(trace.entries()), "the trace is that of a fresh replay");
     let lived = &player.history().whole().expect("a short run").operations()[..history.operations().len()];
     assert!(
-        lived.iter().zip(history.operations()).all(|(mine, fresh)| (mine.id, mine.called) == (fresh.id, fresh.called))
+        lived
+            .iter()
+            .zip(history.operations())
+            .all(|(mine, fresh)| (mine.id, mine.called) == (fresh.id, fresh.called))
     );
     assert!(player.now() <= player.horizon());
 }
@@ -88,7 +106,11 @@ fn undo_restores_the_old_branch_and_redo_the_new_one() {
     let old = look(&player);
     apply(&mut player, Command::Seek(Time::from_us(40_000)));
     apply(&mut player, Command::Input(Input::Crash(NodeId(0))));
-    assert_eq!(player.horizon(), Time::from_us(40_000), "the discarded part does not count");
+    assert_eq!(
+        player.horizon(),
+        Time::from_us(40_000),
+        "the discarded part does not count"
+    );
     apply(&mut player, Command::Seek(Time::from_us(3_000_000)));
     let new = look(&player);
     assert_ne!(new, old);
@@ -105,13 +127,22 @@ fn a_rejected_command_changes_nothing_and_names_the_reason() {
     apply(&mut player, Command::Seek(Time::from_us(500_000)));
     apply(&mut player, Command::Seek(Time::from_us(100_000)));
     let before = (look(&player), player.horizon(), player.recording().clone());
-    let set = |name, value: &str| Command::SetOption { name, value: value.into() };
+    let set = |name, value: &str| Command::SetOption {
+        name,
+        value: value.into(),
+    };
     let refusals = [
         (Command::Input(Input::Restart(NodeId(0))), "the server is already up"),
         (Command::Input(Input::Crash(NodeId(99))), "there is no such node"),
         (Command::Input(Input::Crash(NodeId(3))), "only a server can do that"),
-        (set("replicas", "none"), "`replicas` must be a number from 1 to 1000, not `none`"),
-        (set("latency-min", "9s"), "latency-min (9s) must not be longer than latency-max (60ms)"),
+        (
+            set("replicas", "none"),
+            "`replicas` must be a number from 1 to 1000, not `none`",
+        ),
+        (
+            set("latency-min", "9s"),
+            "latency-min (9s) must not be longer than latency-max (60ms)",
+        ),
     ];
     for (command, sentence) in refusals {
         assert_eq!(player.apply(command).expect_err(sentence).to_string(), sentence);
@@ -124,7 +155,9 @@ fn time_passes_at_the_chosen_speed_and_not_at_all_while_paused() {
     let mut player = player(1);
     assert!(!player.advance(1_000.0).any());
     apply(&mut player, Command::Play);
-    let spans_us = [400, 1_000, 2_000, 4_000, 10_000, 20_000, 40_000, 100_000, 200_000, 400_000, 1_000_000];
+    let spans_us = [
+        400, 1_000, 2_000, 4_000, 10_000, 20_000, 40_000, 100_000, 200_000, 400_000, 1_000_000,
+    ];
     for (speed, us) in Speed::all().zip(spans_us) {
         apply(&mut player, Command::SetSpeed(speed));
         let before = player.now();
@@ -135,7 +168,11 @@ fn time_passes_at_the_chosen_speed_and_not_at_all_while_paused() {
 
 fn command() -> impl Strategy<Value = Command> {
     let node = (0..6_u32).prop_map(NodeId);
-    let traffic = Traffic { every: Span::from_ms(40), keys: 2, reads_percent: 30 };
+    let traffic = Traffic {
+        every: Span::from_ms(40),
+        keys: 2,
+        reads_percent: 30,
+    };
     prop_oneof![
         3 => (2..6_u32, "[a-c]").prop_map(|(client, value)| put(client, &value)),
         4 => Just(Command::StepForward),
@@ -175,9 +212,17 @@ fn the_ring_marks_keys_moved_by_the_current_shard_map() {
     apply(&mut player, Command::Input(Input::Fill(40)));
     apply(&mut player, seconds(2));
     let before = Keyspace::new(&player).expect("there are shards");
-    assert_eq!((before.epoch, before.keys.len(), before.describe_moves()), (1, 40, None));
-    let joins = player.sim().membership_change(&[NodeId(3)], true).expect("a server stands by");
-    let Input::View { view, .. } = joins.clone() else { panic!("{joins:?}") };
+    assert_eq!(
+        (before.epoch, before.keys.len(), before.describe_moves()),
+        (1, 40, None)
+    );
+    let joins = player
+        .sim()
+        .membership_change(&[NodeId(3)], true)
+        .expect("a server stands by");
+    let Input::View { view, .. } = joins.clone() else {
+        panic!("{joins:?}")
+    };
     let keys: Vec<Key> = before.keys.iter().map(|dot| dot.key.clone()).collect();
     let wanted = count_moved_keys(&first, &first.with_view(Arc::new(view)), &keys);
     apply(&mut player, Command::Input(joins));
@@ -186,7 +231,11 @@ fn the_ring_marks_keys_moved_by_the_current_shard_map() {
     assert_eq!((after.epoch, after.keys.len(), after.moved), (2, 40, wanted));
     assert!(wanted > 0 && after.describe_moves().is_some());
     apply(&mut player, seconds(1));
-    assert_eq!(Keyspace::new(&player).map(|keyspace| keyspace.epoch), Some(1), "the view is still to come");
+    assert_eq!(
+        Keyspace::new(&player).map(|keyspace| keyspace.epoch),
+        Some(1),
+        "the view is still to come"
+    );
 }
 
 #[test]
@@ -198,9 +247,24 @@ fn replaced_runs_are_restored_one_by_one() {
     let mut larger = player.config().clone();
     larger.servers = 5;
     apply(&mut player, Command::Compose(Box::new(larger.clone())));
-    assert_eq!((player.config(), player.recording().seed, player.now()), (&larger, 7, first.1));
-    assert!(matches!(player.recording().inputs(), [(_, Input::Call { client: NodeId(5), .. })]), "C1 has another ID");
-    apply(&mut player, Command::SetOption { name: "loss", value: "10%".into() });
+    assert_eq!(
+        (player.config(), player.recording().seed, player.now()),
+        (&larger, 7, first.1)
+    );
+    assert!(
+        matches!(
+            player.recording().inputs(),
+            [(_, Input::Call { client: NodeId(5), .. })]
+        ),
+        "C1 has another ID"
+    );
+    apply(
+        &mut player,
+        Command::SetOption {
+            name: "loss",
+            value: "10%".into(),
+        },
+    );
     let mut refused = larger.clone();
     refused.links.latency_min = Span::from_secs(9);
     assert!(player.apply(Command::Compose(Box::new(refused))).is_err());
@@ -213,7 +277,11 @@ fn replaced_runs_are_restored_one_by_one() {
     apply(&mut player, Command::Undo);
     assert_eq!(player.recording(), &lossy);
     apply(&mut player, Command::Undo);
-    assert_eq!(player.recording().inputs().len(), 1, "what was done before the restart can be undone, too");
+    assert_eq!(
+        player.recording().inputs().len(),
+        1,
+        "what was done before the restart can be undone, too"
+    );
     apply(&mut player, Command::RestoreReplaced);
     assert_eq!(player.config(), &larger);
     apply(&mut player, Command::RestoreReplaced);

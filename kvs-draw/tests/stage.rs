@@ -24,27 +24,44 @@ struct Placed<'a> {
 fn flatten<'a>(element: &'a Element, within: &str, mut origin: Point, all: &mut Vec<Placed<'a>>) {
     if let Some(shift) = attribute(element, "transform").strip_prefix("translate(") {
         let (x, y) = shift.trim_end_matches(')').split_once(' ').unwrap();
-        origin = Point { x: origin.x + x.parse::<f64>().unwrap(), y: origin.y + y.parse::<f64>().unwrap() };
+        origin = Point {
+            x: origin.x + x.parse::<f64>().unwrap(),
+            y: origin.y + y.parse::<f64>().unwrap(),
+        };
     }
-    let within = format!("{within} {} {}", attribute(element, "class"), attribute(element, "data-node"));
+    let within = format!(
+        "{within} {} {}",
+        attribute(element, "class"),
+        attribute(element, "data-node")
+    );
     for child in &element.children {
         flatten(child, &within, origin, all);
     }
-    all.push(Placed { element, within, origin });
+    all.push(Placed {
+        element,
+        within,
+        origin,
+    });
 }
 
 /// Returns the elements that have all these classes or node names, themselves or around them.
 fn find<'a>(stage: &'a Element, tag: &str, words: &str) -> Vec<Placed<'a>> {
     let mut all = Vec::new();
     flatten(stage, "", Point::default(), &mut all);
-    let has_words =
-        |placed: &Placed<'_>| words.split_whitespace().all(|word| placed.within.split(' ').any(|it| it == word));
+    let has_words = |placed: &Placed<'_>| {
+        words
+            .split_whitespace()
+            .all(|word| placed.within.split(' ').any(|it| it == word))
+    };
     all.retain(|placed| placed.element.tag == tag && has_words(placed));
     all
 }
 
 fn texts(stage: &Element, words: &str) -> Vec<String> {
-    find(stage, "text", words).into_iter().map(|placed| placed.element.text.clone()).collect()
+    find(stage, "text", words)
+        .into_iter()
+        .map(|placed| placed.element.text.clone())
+        .collect()
 }
 
 fn center(stage: &Element, node: &str) -> Point {
@@ -66,7 +83,12 @@ pub(crate) fn misfits(player: &Player, options: &StageOptions) -> Vec<String> {
             let half = regular_width(&element.text) * 1.07 * size / 2.0;
             (
                 element.text.clone(),
-                [origin.x + x - half, origin.x + x + half, origin.y + y - 0.75 * size, origin.y + y + 0.2 * size],
+                [
+                    origin.x + x - half,
+                    origin.x + x + half,
+                    origin.y + y - 0.75 * size,
+                    origin.y + y + 0.2 * size,
+                ],
             )
         };
         let texts: Vec<_> = find(&stage, "text", "").into_iter().map(extent).collect();
@@ -87,15 +109,28 @@ pub(crate) fn misfits(player: &Player, options: &StageOptions) -> Vec<String> {
 #[test]
 fn no_text_overlaps_another_or_leaves_the_stage_in_any_store() {
     let mut found = Vec::new();
-    for store in catalog().stores().iter().map(|store| store.name).chain(["paxos roles=together"]) {
-        let last =
-            run(&format!("zoo {store}")).names().iter().filter(|it| !it.starts_with('C')).last().unwrap().to_owned();
-        let mut player =
-            run_on_page(&format!("zoo {store}\nrun 3s\nput x=1\nC2: put y=22\nrun 1s\ncrash {last}\nget x\nrun 3s"));
+    for store in catalog()
+        .stores()
+        .iter()
+        .map(|store| store.name)
+        .chain(["paxos roles=together"])
+    {
+        let last = run(&format!("zoo {store}"))
+            .names()
+            .iter()
+            .filter(|it| !it.starts_with('C'))
+            .last()
+            .unwrap()
+            .to_owned();
+        let mut player = run_on_page(&format!(
+            "zoo {store}\nrun 3s\nput x=1\nC2: put y=22\nrun 1s\ncrash {last}\nget x\nrun 3s"
+        ));
         for ms in (0..7_000).step_by(37) {
             let _changes = player.apply(Command::Seek(Time::ZERO + Span::from_ms(ms))).unwrap();
             found.extend(
-                misfits(&player, &StageOptions::for_free_play(&player)).into_iter().map(|it| format!("{store}, {it}")),
+                misfits(&player, &StageOptions::for_free_play(&player))
+                    .into_iter()
+                    .map(|it| format!("{store}, {it}")),
             );
         }
     }
@@ -105,10 +140,15 @@ fn no_text_overlaps_another_or_leaves_the_stage_in_any_store() {
 
 #[test]
 fn servers_show_their_values_and_people_what_they_were_told() {
-    let player = run("zoo abd read-quorum=1 read-writes-back=off\nput x=1 expect ok\nrun 1s\n\
-         cut R3 | R1 R2\nput x=2 -> R1 expect ok\nC2: get x -> R3 expect 1");
+    let player = run(
+        "zoo abd read-quorum=1 read-writes-back=off\nput x=1 expect ok\nrun 1s\n\
+         cut R3 | R1 R2\nput x=2 -> R1 expect ok\nC2: get x -> R3 expect 1",
+    );
     let stage = drawn(&player, &StageOptions::for_free_play(&player));
-    assert_eq!(["R1", "R2", "R3"].map(|server| texts(&stage, &format!("{server} token"))), [["x=2"], ["x=2"], ["x=1"]]);
+    assert_eq!(
+        ["R1", "R2", "R3"].map(|server| texts(&stage, &format!("{server} token"))),
+        [["x=2"], ["x=2"], ["x=1"]]
+    );
     assert_eq!(texts(&stage, "R1 f-hue0 token solid"), ["x=2"]);
     assert_eq!(texts(&stage, "R3 f-muted"), ["x=1"], "Alice has replaced it");
     assert_eq!(texts(&stage, "C1 bubble good").join(" "), "x=2 is saved ✓");
@@ -121,17 +161,32 @@ fn a_running_server_has_a_card_with_the_chosen_fields_even_if_it_has_a_note() {
     let player = run("zoo raft\nfire Election S2\nrun 500ms\ncrash S3");
     assert_eq!(texts(&drawn(&player, &StageOptions::default()), "server-card"), [""; 0]);
     let notes = vec![(NodeId(0), "follows".into())];
-    let options = StageOptions { card: vec!["voted-for".into()], notes, ..StageOptions::default() };
-    assert_eq!(texts(&drawn(&player, &options), "server-card"), ["voted for", "S2", "voted for", "S2"]);
+    let options = StageOptions {
+        card: vec!["voted-for".into()],
+        notes,
+        ..StageOptions::default()
+    };
+    assert_eq!(
+        texts(&drawn(&player, &options), "server-card"),
+        ["voted for", "S2", "voted for", "S2"]
+    );
     assert_eq!(misfits(&player, &options), [""; 0]);
 }
 
 #[test]
 fn a_queue_is_a_pile_with_a_dot_for_each_request() {
     let player = run("zoo local request-time=10ms\nopen-traffic 200/s keys 10 reads 100%\nrun 400ms");
-    let (stage, waiting) = (drawn(&player, &StageOptions::default()), player.world().queue_length(NodeId(0)) - 1);
+    let (stage, waiting) = (
+        drawn(&player, &StageOptions::default()),
+        player.world().queue_length(NodeId(0)) - 1,
+    );
     assert_eq!(texts(&stage, "server token"), [format!("{waiting} waiting")]);
-    assert_eq!(attribute(find(&stage, "path", "queued")[0].element, "d").matches('M').count(), waiting);
+    assert_eq!(
+        attribute(find(&stage, "path", "queued")[0].element, "d")
+            .matches('M')
+            .count(),
+        waiting
+    );
 }
 
 #[test]
@@ -142,7 +197,13 @@ fn a_person_recalls_her_previous_read_only_if_its_key_has_changed() {
         ("C2: get y expect 3", "y is 3"),
         ("C1: put x=2 expect ok\nC2: get x expect 2", "x is 2, was 1"),
     ] {
-        assert_eq!(texts(&drawn(&run(&format!("{start}\n{rest}")), &StageOptions::default()), "C2 bubble"), [told]);
+        assert_eq!(
+            texts(
+                &drawn(&run(&format!("{start}\n{rest}")), &StageOptions::default()),
+                "C2 bubble"
+            ),
+            [told]
+        );
     }
 }
 
@@ -150,11 +211,23 @@ fn a_person_recalls_her_previous_read_only_if_its_key_has_changed() {
 fn dots_are_counted_and_take_notes_as_people_do() {
     let mut player = run("zoo replicated replicas=40 values=lww\nput x=1 -> R1 expect ok\nsettle");
     let notes = [("R7", "is slow"), ("C1", "is in a hurry")].map(|(at, note)| (player.names().node(at), note));
-    let notes = notes.into_iter().map(|(node, note)| (node.unwrap(), note.into())).collect();
-    let options = StageOptions { notes, ..StageOptions::default() };
-    assert_eq!(texts(&drawn(&player, &options), "remark"), ["40 of 40 have it", "is slow", "is in a hurry"]);
+    let notes = notes
+        .into_iter()
+        .map(|(node, note)| (node.unwrap(), note.into()))
+        .collect();
+    let options = StageOptions {
+        notes,
+        ..StageOptions::default()
+    };
+    assert_eq!(
+        texts(&drawn(&player, &options), "remark"),
+        ["40 of 40 have it", "is slow", "is in a hurry"]
+    );
     player = run("zoo replicated replicas=40 values=lww\nisolate R2\nput x=1 -> R1 expect ok\nrun 30s\ncrash R3");
-    assert_eq!(texts(&drawn(&player, &StageOptions::default()), "remark"), ["38 of 40 have it"]);
+    assert_eq!(
+        texts(&drawn(&player, &StageOptions::default()), "remark"),
+        ["38 of 40 have it"]
+    );
 }
 
 #[test]
@@ -164,16 +237,27 @@ fn the_wall_crosses_the_links_of_a_partition_and_no_others() {
         for (first, size) in (0..servers).flat_map(|first| (1..servers).map(move |size| (first, size))) {
             let name = |index: u32| format!("R{}", (first + index) % servers + 1);
             let side = |indices: std::ops::Range<u32>| indices.map(name).collect::<Vec<_>>().join(" ");
-            let player =
-                run(&format!("zoo replicated replicas={servers}\ncut {} | {}", side(0..size), side(size..servers)));
+            let player = run(&format!(
+                "zoo replicated replicas={servers}\ncut {} | {}",
+                side(0..size),
+                side(size..servers)
+            ));
             let stage = drawn(&player, &StageOptions::default());
-            let point =
-                |text: &str| text.split_once(' ').map(|(x, y)| (x.parse().unwrap(), y.parse().unwrap())).unwrap();
-            let wall = attribute(find(&stage, "path", "wall")[0].element, "d").split('M').skip(1);
+            let point = |text: &str| {
+                text.split_once(' ')
+                    .map(|(x, y)| (x.parse().unwrap(), y.parse().unwrap()))
+                    .unwrap()
+            };
+            let wall = attribute(find(&stage, "path", "wall")[0].element, "d")
+                .split('M')
+                .skip(1);
             let lines: Vec<Vec<(f64, f64)>> = wall.map(|line| line.split('L').map(point).collect()).collect();
             for (one, other) in (0..servers).flat_map(|one| (0..one).map(move |other| (one, other))) {
                 let link = [center(&stage, &name(one)), center(&stage, &name(other))].map(|at| (at.x, at.y));
-                let is_crossed = lines.iter().flat_map(|line| line.windows(2)).any(|it| cross(link, [it[0], it[1]]));
+                let is_crossed = lines
+                    .iter()
+                    .flat_map(|line| line.windows(2))
+                    .any(|it| cross(link, [it[0], it[1]]));
                 assert_eq!(
                     is_crossed,
                     (one < size) != (other < size),
@@ -194,16 +278,25 @@ fn cross([a, b]: [(f64, f64); 2], [c, d]: [(f64, f64); 2]) -> bool {
 #[test]
 fn a_person_who_reaches_no_server_is_behind_a_wall() {
     let stage = drawn(&run("zoo replicated\ncut C1 | R1 R2 R3"), &StageOptions::default());
-    assert_eq!((find(&stage, "path", "wall").len(), find(&stage, "path", "bar").len()), (2, 0));
+    assert_eq!(
+        (find(&stage, "path", "wall").len(), find(&stage, "path", "bar").len()),
+        (2, 0)
+    );
     let label = attribute(find(&stage, "g", "heal")[0].element, "aria-label");
-    assert_eq!(label, "Partition: R1, R2, R3, C2 apart from C1. Press Enter to heal it.");
+    assert_eq!(
+        label,
+        "Partition: R1, R2, R3, C2 apart from C1. Press Enter to heal it."
+    );
 }
 
 #[test]
 fn a_single_cut_is_no_wall() {
     let player = run("zoo replicated\ncut R1 | R2\ncut R2 -> R3");
     let stage = drawn(&player, &StageOptions::default());
-    assert_eq!((find(&stage, "path", "wall").len(), find(&stage, "path", "bar").len()), (0, 2));
+    assert_eq!(
+        (find(&stage, "path", "wall").len(), find(&stage, "path", "bar").len()),
+        (0, 2)
+    );
 }
 
 #[test]
@@ -211,23 +304,44 @@ fn a_stroke_divides_the_servers_and_replaces_earlier_cuts() {
     let mut player = run("zoo replicated\ncut R2 | R3");
     let options = StageOptions::for_free_play(&player);
     let at = center(&drawn(&player, &options), "R1");
-    let stroke = Segment { from: Point { x: at.x + 70.0, y: 100.0 }, to: Point { x: at.x + 70.0, y: 200.0 } };
+    let stroke = Segment {
+        from: Point {
+            x: at.x + 70.0,
+            y: 100.0,
+        },
+        to: Point {
+            x: at.x + 70.0,
+            y: 200.0,
+        },
+    };
     for input in Stage::new(&player, &options, 748.0, 380.0).partition_by(stroke) {
         let _changes = player.apply(Command::Input(input)).unwrap();
     }
     let names = player.names();
     let cuts = player.world().cuts().filter(|(from, to)| from < to);
-    let cuts: Vec<String> = cuts.map(|(from, to)| format!("{}-{}", names.name(from), names.name(to))).collect();
+    let cuts: Vec<String> = cuts
+        .map(|(from, to)| format!("{}-{}", names.name(from), names.name(to)))
+        .collect();
     assert_eq!(cuts, ["R1-R2", "R1-R3", "R1-C2", "R2-C1", "R3-C1", "C1-C2"]);
 }
 
 #[test]
 fn quorums_count_the_servers_that_answered() {
     let store = "zoo abd replicas=5 write-quorum=3 read-quorum=2 read-writes-back=off\ncut R1 R4 R5 | R2 R3";
-    let options = StageOptions { shows_quorums: true, ..StageOptions::default() };
+    let options = StageOptions {
+        shows_quorums: true,
+        ..StageOptions::default()
+    };
     let labels = |text: &str| texts(&drawn(&run(&format!("{store}\n{text}")), &options), "quorum");
-    assert_eq!(labels("put x=1 -> R1 expect ok\nC2: get x -> R2 expect none"), ["3 stored x=1", "2 answered C2"]);
-    assert_eq!(labels("put x=1 -> R2\nrun 500ms"), ["2 stored x=1"], "a write that still waits for its quorum");
+    assert_eq!(
+        labels("put x=1 -> R1 expect ok\nC2: get x -> R2 expect none"),
+        ["3 stored x=1", "2 answered C2"]
+    );
+    assert_eq!(
+        labels("put x=1 -> R2\nrun 500ms"),
+        ["2 stored x=1"],
+        "a write that still waits for its quorum"
+    );
     assert_eq!(labels("hold Update R2->R3\nput x=1 -> R2\nrun 500ms"), ["1 stored x=1"]);
 }
 
@@ -250,7 +364,10 @@ fn heartbeats_are_faint_and_hurry_but_a_write_does_not() {
     let write = StageOptions::for_free_play(&player).buttons[0].input(&player);
     let _changes = player.apply(Command::Input(write)).unwrap();
     assert!(!player.is_quiet());
-    assert_eq!(texts(&drawn(&player, &StageOptions::default()), "message f-hue0"), ["put x=2"]);
+    assert_eq!(
+        texts(&drawn(&player, &StageOptions::default()), "message f-hue0"),
+        ["put x=2"]
+    );
     assert!(watched_ms(&mut player) > 2_000);
 }
 
@@ -258,8 +375,10 @@ fn heartbeats_are_faint_and_hurry_but_a_write_does_not() {
 fn many_messages_are_specks() {
     let player = run("zoo replicated replicas=300 gossip-interval=50ms\ntraffic every 50ms\nrun 1500ms");
     let stage = drawn(&player, &StageOptions::default());
-    let specks: usize =
-        find(&stage, "path", "specks").iter().map(|it| attribute(it.element, "d").matches('M').count()).sum();
+    let specks: usize = find(&stage, "path", "specks")
+        .iter()
+        .map(|it| attribute(it.element, "d").matches('M').count())
+        .sum();
     assert!(specks > 60 && specks <= player.world().in_flight().len(), "{specks}");
     assert!(find(&stage, "g", "message").is_empty());
 }
@@ -267,13 +386,19 @@ fn many_messages_are_specks() {
 #[test]
 fn a_chain_stands_in_a_row_with_links_between_neighbors() {
     for views in ["service", "external"] {
-        let stage = drawn(&run(&format!("zoo primary-backup form=chain views={views}")), &StageOptions::default());
+        let stage = drawn(
+            &run(&format!("zoo primary-backup form=chain views={views}")),
+            &StageOptions::default(),
+        );
         let [head, middle, tail] = ["S1", "S2", "S3"].map(|name| center(&stage, name));
         assert!(head.x < middle.x && middle.x < tail.x, "{views}");
         assert!((head.y - middle.y).abs() + (middle.y - tail.y).abs() < 1.0, "{views}");
         let mut picture = String::new();
         stage.print(&mut picture);
-        assert_eq!(["S1-S2", "S2-S3", "S1-S3"].map(|link| picture.contains(link)), [true, true, false]);
+        assert_eq!(
+            ["S1-S2", "S2-S3", "S1-S3"].map(|link| picture.contains(link)),
+            [true, true, false]
+        );
     }
 }
 
@@ -281,13 +406,18 @@ fn a_chain_stands_in_a_row_with_links_between_neighbors() {
 fn the_link_of_a_person_goes_around_a_server_in_its_way() {
     let player = run("zoo replicated replicas=2\nC1: put x=1 -> R1 expect ok\nC2: put x=2 -> R1 expect ok");
     let stage = Stage::new(&player, &StageOptions::default(), 1_000.0, 370.0).draw(&Interaction::default());
-    let radius: f64 = attribute(find(&stage, "circle", "R2 body")[0].element, "r").parse().unwrap();
+    let radius: f64 = attribute(find(&stage, "circle", "R2 body")[0].element, "r")
+        .parse()
+        .unwrap();
     let wires = find(&stage, "path", "client wire");
     assert_eq!(wires.len(), 2);
     for wire in wires {
         let numbers = attribute(wire.element, "d").split(['M', 'Q', ' ']).skip(1);
         let numbers: Vec<f64> = numbers.map(|number| number.parse().unwrap()).collect();
-        let [from, control, to] = [0, 2, 4].map(|index| Point { x: numbers[index], y: numbers[index + 1] });
+        let [from, control, to] = [0, 2, 4].map(|index| Point {
+            x: numbers[index],
+            y: numbers[index + 1],
+        });
         for part in (0..=100).map(|percent| f64::from(percent) / 100.0) {
             let at = from * (1.0 - part).powi(2) + control * (2.0 * part * (1.0 - part)) + to * part.powi(2);
             assert!(at.distance(center(&stage, "R2")) > radius, "{at:?}");

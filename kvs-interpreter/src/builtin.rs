@@ -11,7 +11,12 @@ use strum::EnumString;
 #[strum(serialize_all = "snake_case")]
 pub(crate) enum Native {
     /// Returns its argument. Values are untyped and copied on write, so this also implements `clone` and conversions.
-    #[strum(serialize = "identity", serialize = "clone", serialize = "from", serialize = "to_vec")]
+    #[strum(
+        serialize = "identity",
+        serialize = "clone",
+        serialize = "from",
+        serialize = "to_vec"
+    )]
     Identity,
     Panic,
     NotCovered,
@@ -109,7 +114,10 @@ pub(crate) struct Overridable {
 
 impl Native {
     pub(crate) fn from_name(name: &str) -> Option<Self> {
-        name.parse().or_else(|_| name.parse().map(Self::Integer)).or_else(|_| name.parse().map(Self::Text)).ok()
+        name.parse()
+            .or_else(|_| name.parse().map(Self::Integer))
+            .or_else(|_| name.parse().map(Self::Text))
+            .ok()
     }
 
     /// Returns the trait whose handwritten `impl`s this function has to respect, if any.
@@ -130,7 +138,10 @@ impl Native {
 
     /// Whether this is a comparison, which needs a layout only if the values contain a `&mut` or a handwritten `impl`.
     pub(crate) fn compares(self) -> bool {
-        matches!(self, Self::Eq | Self::PartialCmp | Self::Cmp | Self::Locate | Self::LocateEqual)
+        matches!(
+            self,
+            Self::Eq | Self::PartialCmp | Self::Cmp | Self::Locate | Self::LocateEqual
+        )
     }
 
     /// Whether the function needs the layout of its type argument, even though it isn't
@@ -172,6 +183,9 @@ pub(crate) enum HostCall {
 
 impl HostCall {
     pub(crate) fn writes_file(self) -> bool {
-        matches!(self, Self::Append | Self::Remove | Self::Truncate | Self::Rename | Self::Sync | Self::SyncDirectory)
+        matches!(
+            self,
+            Self::Append | Self::Remove | Self::Truncate | Self::Rename | Self::Sync | Self::SyncDirectory
+        )
     }
 }

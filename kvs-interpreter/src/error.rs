@@ -56,7 +56,10 @@ impl Error {
 
         let mut sorted = sorted.into_iter();
         let first = sorted.next()?;
-        Some(Self { further: sorted.collect(), ..first })
+        Some(Self {
+            further: sorted.collect(),
+            ..first
+        })
     }
 
     /// Whether this error is worth reporting after an earlier error in the same function. A failure to infer a type
@@ -66,13 +69,20 @@ impl Error {
     }
 
     pub(crate) fn position(&self) -> SourcePosition {
-        SourcePosition { line: self.line, column: self.column }
+        SourcePosition {
+            line: self.line,
+            column: self.column,
+        }
     }
 
     /// Moves the error to `caller` if its own position is [hidden](Position::HIDDEN).
     pub(crate) fn or_at(self, caller: SourcePosition) -> Self {
         if self.line == SourcePosition::HIDDEN.line {
-            Self { line: caller.line, column: caller.column, ..self }
+            Self {
+                line: caller.line,
+                column: caller.column,
+                ..self
+            }
         } else {
             self
         }
@@ -92,7 +102,12 @@ impl SourcePosition {
     pub(crate) const START: Self = Self { line: 1, column: 1 };
 
     pub(crate) fn error(self, message: impl Into<String>) -> Error {
-        Error { line: self.line, column: self.column, message: message.into(), further: Box::default() }
+        Error {
+            line: self.line,
+            column: self.column,
+            message: message.into(),
+            further: Box::default(),
+        }
     }
 
     pub(crate) fn annotations_needed(self) -> Error {
@@ -138,7 +153,11 @@ pub(crate) type TrapResult<T> = core::result::Result<T, Trap>;
 
 impl Trap {
     pub(crate) fn panic(message: impl Into<String>) -> Self {
-        Self { is_panic: true, is_limit: false, error: SourcePosition::HIDDEN.error(message).into() }
+        Self {
+            is_panic: true,
+            is_limit: false,
+            error: SourcePosition::HIDDEN.error(message).into(),
+        }
     }
 
     pub(crate) fn not_covered(what: &str) -> Self {
@@ -175,12 +194,19 @@ impl Trap {
     }
 
     pub(crate) fn or_at(self, caller: SourcePosition) -> Self {
-        Self { error: self.error.or_at(caller).into(), ..self }
+        Self {
+            error: self.error.or_at(caller).into(),
+            ..self
+        }
     }
 }
 
 impl From<Error> for Trap {
     fn from(error: Error) -> Self {
-        Self { is_panic: false, is_limit: false, error: error.into() }
+        Self {
+            is_panic: false,
+            is_limit: false,
+            error: error.into(),
+        }
     }
 }

@@ -45,7 +45,10 @@ impl From<Error> for TestFailure {
 /// Returns the test failures. A test that the interpreter can't run is not an error, because it may be valid Rust that
 /// calls a function only available to compiled code, such as `hunt`.
 pub(crate) fn file_notes(library: &[File], text: &str, program: &CheckedProgram) -> Result<FileNotes> {
-    let mut notes = FileNotes { has_hash_order: program.has_hash_order(), ..FileNotes::default() };
+    let mut notes = FileNotes {
+        has_hash_order: program.has_hash_order(),
+        ..FileNotes::default()
+    };
 
     // `program` leaves out `#[test]` and `#[cfg(test)]` items, so running them takes a second parse and type check.
     // Most files have no tests, and can skip that work.
@@ -61,7 +64,10 @@ pub(crate) fn file_notes(library: &[File], text: &str, program: &CheckedProgram)
         Ok(suite) => suite,
         Err(error) => {
             let reason = format!("the interpreter can't run them; {error}");
-            notes.skipped_tests.push(SkippedTest { description: "the file's tests".into(), reason });
+            notes.skipped_tests.push(SkippedTest {
+                description: "the file's tests".into(),
+                reason,
+            });
             return Ok(notes);
         }
     };
@@ -72,7 +78,10 @@ pub(crate) fn file_notes(library: &[File], text: &str, program: &CheckedProgram)
             Ok(()) => notes.passed_tests += 1,
             Err(TestFailure::Failed(error)) => errors.push(error),
             Err(TestFailure::Skipped(reason)) => {
-                notes.skipped_tests.push(SkippedTest { description: format!("the test `{}`", test.name), reason });
+                notes.skipped_tests.push(SkippedTest {
+                    description: format!("the test `{}`", test.name),
+                    reason,
+                });
             }
         }
     }
@@ -100,7 +109,11 @@ impl TestSuite {
                 (test, function)
             })
             .collect();
-        Ok(Self { program: checker.finish_despite_errors()?, tests, fuel: FUEL_FOR_ALL })
+        Ok(Self {
+            program: checker.finish_despite_errors()?,
+            tests,
+            fuel: FUEL_FOR_ALL,
+        })
     }
 
     fn run(&mut self, test: &TestFn, function: Option<FunctionId>) -> core::result::Result<(), TestFailure> {
@@ -115,8 +128,13 @@ impl TestSuite {
         let orders = if self.program.has_hash_order() { HASH_ORDERS } else { 1 };
         for hash_seed in 0..orders {
             let fuel = self.fuel.min(FUEL_FOR_ONE);
-            let outcome =
-                machine::run_with(Fuel::new(fuel), &self.program, function, Vec::new(), &mut NoHost { hash_seed });
+            let outcome = machine::run_with(
+                Fuel::new(fuel),
+                &self.program,
+                function,
+                Vec::new(),
+                &mut NoHost { hash_seed },
+            );
             self.fuel -= fuel - outcome.fuel.left();
             judge(test, outcome.result, hash_seed > 0)?;
         }
@@ -128,13 +146,22 @@ impl TestSuite {
 fn judge(test: &TestFn, result: TrapResult<Value>, has_passed: bool) -> core::result::Result<(), TestFailure> {
     let why = match (result, &test.expected_panic) {
         (Err(Trap { is_limit: true, .. }), _) => {
-            return Err(TestFailure::Skipped("it takes more time or stack than the interpreter allows".into()));
+            return Err(TestFailure::Skipped(
+                "it takes more time or stack than the interpreter allows".into(),
+            ));
         }
-        (Err(Trap { is_panic: false, error, .. }), _) => return Err(error.or_at(test.at).into()),
+        (
+            Err(Trap {
+                is_panic: false, error, ..
+            }),
+            _,
+        ) => return Err(error.or_at(test.at).into()),
         (Err(trap), Some(expected)) if trap.error.message.contains(expected) => return Ok(()),
         // The interpreter words the panics of `std` differently, so a mismatch doesn't prove that the test fails.
         (Err(_), Some(_)) => {
-            return Err(TestFailure::Skipped("it panics, but only `cargo test` has the exact message".into()));
+            return Err(TestFailure::Skipped(
+                "it panics, but only `cargo test` has the exact message".into(),
+            ));
         }
         (Err(trap), None) => trap.error.or_at(test.at),
         (Ok(_), Some(_)) => test.at.error("it did not panic as expected"),
@@ -143,8 +170,13 @@ fn judge(test: &TestFn, result: TrapResult<Value>, has_passed: bool) -> core::re
         (Ok(_), None) => return Ok(()),
     };
 
-    let condition = if has_passed { " if a hash map has another order" } else { "" };
-    Err(TestFailure::Failed(
-        why.position().error(format!("the test `{}` fails{condition}: {}", test.name, why.message)),
-    ))
+    let condition = if has_passed {
+        " if a hash map has another order"
+    } else {
+        ""
+    };
+    Err(TestFailure::Failed(why.position().error(format!(
+        "the test `{}` fails{condition}: {}",
+        test.name, why.message
+    ))))
 }

@@ -117,7 +117,9 @@ impl Layout {
                 variant.write(value, bytes, fuel)?;
             }
             Self::Mutable(_) | Self::Opaque | Self::Override(_) => {
-                return Err(Trap::not_covered("keeping a `&mut`, a closure or an iterator after a step"));
+                return Err(Trap::not_covered(
+                    "keeping a `&mut`, a closure or an iterator after a step",
+                ));
             }
         }
         Ok(())
@@ -154,9 +156,10 @@ impl Layout {
     pub(crate) fn variant_name(&self, value: &Value) -> Option<&str> {
         match self {
             Self::Enum(variants) => Some(&find_variant(variants, value.number().ok()?)?.name),
-            Self::Struct(Variant { fields, .. }) => {
-                fields.iter().zip(value.parts()).find_map(|(field, part)| field.layout.variant_name(part))
-            }
+            Self::Struct(Variant { fields, .. }) => fields
+                .iter()
+                .zip(value.parts())
+                .find_map(|(field, part)| field.layout.variant_name(part)),
             _ => None,
         }
     }
@@ -219,7 +222,9 @@ impl Layout {
                 for own in variants {
                     let result = match originals.iter().find(|theirs| theirs.name == own.name) {
                         Some(theirs) => own.project(theirs, projection),
-                        None => Err(own.at.not_covered("a new variant in the state that it draws: add a field")),
+                        None => Err(own
+                            .at
+                            .not_covered("a new variant in the state that it draws: add a field")),
                     };
                     match result {
                         Ok(variant) => projected.push(variant),
@@ -254,15 +259,27 @@ impl Variant {
     fn project(&self, original: &Self, projection: Projection) -> Result<Self> {
         let mut fields = Vec::new();
         for Field { name, layout, .. } in &original.fields {
-            let changed = || self.at.error(format!("the pictures and checks read `{name}`: keep its name and type"));
+            let changed = || {
+                self.at
+                    .error(format!("the pictures and checks read `{name}`: keep its name and type"))
+            };
             let own = self.fields.iter().find(|own| own.name == *name).ok_or_else(changed)?;
             match own.layout.project(layout, projection) {
-                Ok(layout) => fields.push(Field { name: name.clone(), index: own.index, layout }),
+                Ok(layout) => fields.push(Field {
+                    name: name.clone(),
+                    index: own.index,
+                    layout,
+                }),
                 Err(error) if error.line == SourcePosition::HIDDEN.line => return Err(changed()),
                 Err(error) => return Err(error),
             }
         }
-        Ok(Self { name: self.name.clone(), encoded_tag: original.encoded_tag, fields, ..*self })
+        Ok(Self {
+            name: self.name.clone(),
+            encoded_tag: original.encoded_tag,
+            fields,
+            ..*self
+        })
     }
 }
 

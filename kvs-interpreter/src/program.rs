@@ -49,7 +49,9 @@ pub(crate) struct CheckedProgram {
 impl CheckedProgram {
     /// Whether the program iterates over a `HashMap` or a `HashSet`, and so may depend on the iteration order.
     pub(crate) fn has_hash_order(&self) -> bool {
-        self.functions.iter().any(|function| matches!(function, Function::Host(HostCall::HashSeed, _)))
+        self.functions
+            .iter()
+            .any(|function| matches!(function, Function::Host(HostCall::HashSeed, _)))
     }
 }
 

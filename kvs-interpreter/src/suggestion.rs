@@ -51,10 +51,19 @@ pub(crate) struct QuickFix {
 impl QuickFix {
     /// Creates a fix whose `template` wraps or replaces the code at `replaced`. For example, `&…` borrows that code.
     pub(crate) fn new(replaced: SourceSpan, template: &str) -> Self {
-        Self { replaced, template: template.into(), kept: replaced, advice: "; write `…`", is_likely: false }
+        Self {
+            replaced,
+            template: template.into(),
+            kept: replaced,
+            advice: "; write `…`",
+            is_likely: false,
+        }
     }
 
     pub(crate) fn likely(replaced: SourceSpan, template: &str) -> Self {
-        Self { is_likely: true, ..Self::new(replaced, template) }
+        Self {
+            is_likely: true,
+            ..Self::new(replaced, template)
+        }
     }
 }

@@ -27,9 +27,14 @@ const INDENT: &str = "    ";
 ///
 /// A `// HOLE` line is kept unless it is in dead code. Signatures are kept even if a parameter is no longer used.
 pub fn without_switches(text: &str) -> String {
-    let text = text.replace(", with a switch on each rule", "").replace(" || is_mistake", "");
-    let mut lines: Vec<_> =
-        text.lines().filter(|line| !line.trim_start().starts_with("// ANCHOR")).map(String::from).collect();
+    let text = text
+        .replace(", with a switch on each rule", "")
+        .replace(" || is_mistake", "");
+    let mut lines: Vec<_> = text
+        .lines()
+        .filter(|line| !line.trim_start().starts_with("// ANCHOR"))
+        .map(String::from)
+        .collect();
 
     // One simplification can enable another, so move on only when none applies to the current line.
     let mut index = 0;
@@ -82,7 +87,9 @@ fn without_inline_if(line: &str) -> Option<String> {
 /// If `line` is `let name = true;` and `next` uses that variable, returns `next` with the value filled in.
 fn with_variable_inlined(line: &str, next: &str) -> Option<String> {
     let name = line.trim_start().strip_prefix("let ")?.strip_suffix(" = true;")?;
-    let new = next.replace(&format!("if {name} {{"), "if true {").replace(&format!("durably_if({name})"), "durably()");
+    let new = next
+        .replace(&format!("if {name} {{"), "if true {")
+        .replace(&format!("durably_if({name})"), "durably()");
     (new != next).then_some(new)
 }
 
@@ -96,7 +103,9 @@ fn block_end(lines: &[String], start: usize) -> usize {
         return start;
     }
     let closing = [indentation(&lines[start]), "}"].concat();
-    (start + 1..lines.len()).find(|&index| lines[index].starts_with(&closing)).unwrap_or(start)
+    (start + 1..lines.len())
+        .find(|&index| lines[index].starts_with(&closing))
+        .unwrap_or(start)
 }
 
 /// Removes a statement with its comment. Returns the new index of the line after it.
@@ -132,7 +141,10 @@ fn keep_first_branch(lines: &mut Vec<String>, start: usize) {
             && let Some(value) = last.trim_start().strip_prefix("return ")
         {
             *last = [&indent, value.trim_end_matches(';')].concat();
-            after += lines[after..].iter().take_while(|line| line.is_empty() || line.starts_with(&indent)).count();
+            after += lines[after..]
+                .iter()
+                .take_while(|line| line.is_empty() || line.starts_with(&indent))
+                .count();
         }
     }
     lines.splice(start..after, branch);

@@ -41,7 +41,11 @@ impl Value {
 
     /// Creates a struct, a tuple or an enum variant.
     pub(crate) fn data(tag: Discriminant, fields: Vec<Self>) -> Self {
-        if fields.is_empty() { Self::Number(tag.into()) } else { Self::Data(tag, fields.into()) }
+        if fields.is_empty() {
+            Self::Number(tag.into())
+        } else {
+            Self::Data(tag, fields.into())
+        }
     }
 
     pub(crate) fn pair(first: Self, second: Self) -> Self {
@@ -87,12 +91,20 @@ impl Value {
     }
 
     pub(crate) fn text(&self) -> TrapResult<&str> {
-        if let Self::Text(text) = self { Ok(text) } else { Err(Trap::invalid()) }
+        if let Self::Text(text) = self {
+            Ok(text)
+        } else {
+            Err(Trap::invalid())
+        }
     }
 
     #[inline]
     pub(crate) fn handle(&self) -> TrapResult<usize> {
-        if let Self::Handle(handle) = self { Ok(*handle) } else { Err(Trap::invalid()) }
+        if let Self::Handle(handle) = self {
+            Ok(*handle)
+        } else {
+            Err(Trap::invalid())
+        }
     }
 
     /// Returns the content of an `Option`.
@@ -114,7 +126,11 @@ impl Value {
     /// Returns the length of a string in bytes, or the number of parts of any other value.
     #[inline]
     pub(crate) fn len(&self) -> usize {
-        if let Self::Text(text) = self { text.len() } else { self.parts().len() }
+        if let Self::Text(text) = self {
+            text.len()
+        } else {
+            self.parts().len()
+        }
     }
 
     #[inline]
@@ -139,7 +155,9 @@ impl Value {
             fuel.burn(range.len())?;
             *self = self.parts().to_vec().into();
         }
-        let Self::List(items) = self else { return Err(Trap::invalid()) };
+        let Self::List(items) = self else {
+            return Err(Trap::invalid());
+        };
         if Arc::strong_count(items) > 1 {
             fuel.burn(items.len())?;
         }
@@ -149,7 +167,9 @@ impl Value {
     pub(crate) fn slice(&self, Range { start, end }: Range<usize>) -> TrapResult<Self> {
         let length = self.parts().len();
         if start > end || end > length {
-            return Err(Trap::panic(format!("the range {start}..{end} is out of bounds: the length is {length}")));
+            return Err(Trap::panic(format!(
+                "the range {start}..{end} is out of bounds: the length is {length}"
+            )));
         }
         match self {
             Self::List(items) => Ok(Self::Slice(items.clone(), start..end)),
@@ -160,7 +180,11 @@ impl Value {
 
     /// Returns how many more items the allocation behind a list or slice has room for than the value itself contains.
     pub(crate) fn spare_capacity(&self) -> usize {
-        if let Self::List(items) | Self::Slice(items, _) = self { items.capacity() - self.parts().len() } else { 0 }
+        if let Self::List(items) | Self::Slice(items, _) = self {
+            items.capacity() - self.parts().len()
+        } else {
+            0
+        }
     }
 
     /// Whether two values of the same type are equal. Returns `false` if the fuel runs out.

@@ -62,7 +62,9 @@ impl LatticeType {
 
     /// Returns the type of a store's values, if they are interpreted.
     pub(crate) fn from_config(config: &ClusterConfig) -> Option<Arc<Self>> {
-        let InitialState::Crdt(initial) = config.values.initial_state() else { return None };
+        let InitialState::Crdt(initial) = config.values.initial_state() else {
+            return None;
+        };
         Some(initial.get::<InterpretedValue>()?.lattice.clone())
     }
 
@@ -76,7 +78,9 @@ impl LatticeType {
         let initial = InterpretedValue::new(self, self.code.bottom()?, UpdateHistory::default());
         let mut config = BackendKind::GOSSIP.config();
         let lattice = self.clone();
-        use_crdt(&mut config, initial.into_stored(), move |random| lattice.request(random.below(count) as usize));
+        use_crdt(&mut config, initial.into_stored(), move |random| {
+            lattice.request(random.below(count) as usize)
+        });
         config.custom.has_interpreted_values = true;
         config.custom.file = self.code.notes().clone();
         Ok(Store::new(info, config))
@@ -85,7 +89,9 @@ impl LatticeType {
     /// Returns the name and the request of each of the lattice's first `count` updates.
     pub(crate) fn requests(&self, count: usize) -> Vec<(String, KVSOperation)> {
         let names = self.code.updates().take(count).enumerate();
-        names.map(|(update, name)| (name.into(), self.request(update))).collect()
+        names
+            .map(|(update, name)| (name.into(), self.request(update)))
+            .collect()
     }
 
     /// Whether any run has reached a state with an answer or, if `has_answer` is false, a state without one.
@@ -99,18 +105,32 @@ impl LatticeType {
     }
 
     fn seen_flag(&self, has_answer: bool) -> &AtomicBool {
-        if has_answer { &self.has_seen_answered } else { &self.has_seen_unanswered }
+        if has_answer {
+            &self.has_seen_answered
+        } else {
+            &self.has_seen_unanswered
+        }
     }
 
     /// Returns the request that applies the update with this index. All requests use the same key.
     fn request(&self, update: usize) -> KVSOperation {
         let name = self.code.updates().nth(update).unwrap_or_default();
-        let data = Encoded { bytes: to_bytes(&(update as u64)).into(), text: name.into() };
-        KVSOperation::Custom(Arc::new(CustomOp { key: Key::abridged("x"), is_write: true, data }))
+        let data = Encoded {
+            bytes: to_bytes(&(update as u64)).into(),
+            text: name.into(),
+        };
+        KVSOperation::Custom(Arc::new(CustomOp {
+            key: Key::abridged("x"),
+            is_write: true,
+            data,
+        }))
     }
 
     fn check_methods(&self) -> impl Iterator<Item = &str> {
-        self.checks.iter().filter(|check| matches!(check, LatticeCheck::Method { .. })).map(LatticeCheck::name)
+        self.checks
+            .iter()
+            .filter(|check| matches!(check, LatticeCheck::Method { .. }))
+            .map(LatticeCheck::name)
     }
 }
 
@@ -144,7 +164,15 @@ pub(crate) fn error_in(value: &StoredCrdt) -> Option<Error> {
 
 impl InterpretedValue {
     fn new(lattice: &Arc<LatticeType>, state: LatticeValue, history: UpdateHistory) -> Self {
-        Self { lattice: lattice.clone(), state, history, before: None, error: None, flaw: None, label: OnceLock::new() }
+        Self {
+            lattice: lattice.clone(),
+            state,
+            history,
+            before: None,
+            error: None,
+            flaw: None,
+            label: OnceLock::new(),
+        }
     }
 
     fn into_stored(self) -> StoredCrdt {
@@ -160,10 +188,20 @@ impl InterpretedValue {
         match self.lattice.code.apply(operation) {
             Ok((state, has_changed)) => {
                 let has_changed = has_changed || history.version() != self.history.version();
-                let new = Self { before: Some(self.state.clone()), ..Self::new(&self.lattice, state, history) };
+                let new = Self {
+                    before: Some(self.state.clone()),
+                    ..Self::new(&self.lattice, state, history)
+                };
                 (new.into_stored(), has_changed)
             }
-            Err(error) => (Self { error: Some(error), ..self.clone() }.into_stored(), true),
+            Err(error) => (
+                Self {
+                    error: Some(error),
+                    ..self.clone()
+                }
+                .into_stored(),
+                true,
+            ),
         }
     }
 
@@ -171,20 +209,29 @@ impl InterpretedValue {
     fn find_flaw(&self) -> Result<Option<Flaw>, Error> {
         let LatticeType { code, checks, .. } = &*self.lattice;
         if let Some(why) = code.broken_invariant(&self.state)? {
-            return Ok(Some(Flaw { name: Flaw::INVARIANT, description: format!("the invariant is broken: {why}") }));
+            return Ok(Some(Flaw {
+                name: Flaw::INVARIANT,
+                description: format!("the invariant is broken: {why}"),
+            }));
         }
 
         if checks.contains(&LatticeCheck::Monotonic)
             && let Some(what) = self.describe_retraction()?
         {
-            return Ok(Some(Flaw { name: RETRACTION, description: what }));
+            return Ok(Some(Flaw {
+                name: RETRACTION,
+                description: what,
+            }));
         }
 
         for method in self.lattice.check_methods() {
             let all: Vec<usize> = self.history.events().map(|event| event.update).collect();
             let latest = latest_updates(self.history.events());
             if let Some(words) = code.run_check(method, &self.state, &all, &latest)? {
-                return Ok(Some(Flaw { name: COMPLAINT, description: format!("it {words}") }));
+                return Ok(Some(Flaw {
+                    name: COMPLAINT,
+                    description: format!("it {words}"),
+                }));
             }
         }
         Ok(None)
@@ -197,7 +244,9 @@ impl InterpretedValue {
         self.lattice.seen_flag(new.is_some()).store(true, Ordering::Relaxed);
 
         let Some(before) = &self.before else { return Ok(None) };
-        let Some(old) = code.answer(before)? else { return Ok(None) };
+        let Some(old) = code.answer(before)? else {
+            return Ok(None);
+        };
         if new.as_ref() == Some(&old) {
             return Ok(None);
         }
@@ -205,7 +254,9 @@ impl InterpretedValue {
         let change = new.map_or_else(|| "retracts its answer".into(), |new| format!("says “{new}”"));
         let old_state = code.label(before)?;
         let new_state = code.label(&self.state)?;
-        Ok(Some(format!("it said “{old}” with {old_state}, but {change} with {new_state}")))
+        Ok(Some(format!(
+            "it said “{old}” with {old_state}, but {change} with {new_state}"
+        )))
     }
 }
 
@@ -216,14 +267,20 @@ impl AnyCrdt for InterpretedValue {
     }
 
     fn updated(&self, op: &KVSOperation, replica: Replica<'_>) -> Result<StoredCrdt, KVStoreError> {
-        let KVSOperation::Custom(write) = op else { return Err(KVStoreError::Unsupported) };
+        let KVSOperation::Custom(write) = op else {
+            return Err(KVStoreError::Unsupported);
+        };
         let update = update_index(write).ok_or(KVStoreError::Unsupported)?;
         let mut history = self.history.clone();
         if self.lattice.check_methods().next().is_some() {
             history.add(replica.id.node.index(), update);
         }
 
-        let operation = LatticeOp::Update { state: &self.state, update, replica: replica.id };
+        let operation = LatticeOp::Update {
+            state: &self.state,
+            update,
+            replica: replica.id,
+        };
         let (updated, _) = self.apply(operation, history);
         Ok(updated)
     }
@@ -248,7 +305,10 @@ impl AnyCrdt for InterpretedValue {
     }
 
     fn flaw(&self) -> Option<Flaw> {
-        let to_flaw = |error: &Error| Flaw { name: PANIC, description: describe_error(error) };
+        let to_flaw = |error: &Error| Flaw {
+            name: PANIC,
+            description: describe_error(error),
+        };
         if let Some(error) = &self.error {
             return Some(to_flaw(error));
         }
@@ -260,24 +320,43 @@ impl AnyCrdt for InterpretedValue {
 
     fn failing(&self, flaw: Flaw) -> StoredCrdt {
         // Checking the contract involves a merge, so the real cause may be an error in `merge`. Repeat it to find out.
-        let merged = self.before.as_ref().map(|before| self.lattice.code.apply(LatticeOp::Merge(before, &self.state)));
+        let merged = self
+            .before
+            .as_ref()
+            .map(|before| self.lattice.code.apply(LatticeOp::Merge(before, &self.state)));
         let error = self.error.clone().or(merged.and_then(Result::err));
-        Self { error, flaw: Some(flaw), ..self.clone() }.into_stored()
+        Self {
+            error,
+            flaw: Some(flaw),
+            ..self.clone()
+        }
+        .into_stored()
     }
 
     fn check_updates(&self, writes: &[&CustomOp]) -> Result<(), String> {
         let updates: Vec<usize> = writes.iter().filter_map(|write| update_index(write)).collect();
-        let lost = self.lattice.code.lost_updates(&self.state, &updates).map_err(|error| describe_error(&error))?;
+        let lost = self
+            .lattice
+            .code
+            .lost_updates(&self.state, &updates)
+            .map_err(|error| describe_error(&error))?;
         lost.map_or(Ok(()), Err)
     }
 
     fn reading(&self) -> Option<String> {
-        self.lattice.code.reading(&self.state).unwrap_or_else(|error| Some(describe_error(&error)))
+        self.lattice
+            .code
+            .reading(&self.state)
+            .unwrap_or_else(|error| Some(describe_error(&error)))
     }
 
     fn strings(&self) -> Option<Vec<Value>> {
         let label = self.label.get_or_init(|| {
-            let text = self.lattice.code.label(&self.state).unwrap_or_else(|error| describe_error(&error));
+            let text = self
+                .lattice
+                .code
+                .label(&self.state)
+                .unwrap_or_else(|error| describe_error(&error));
             Value::abridged(&text)
         });
         Some(vec![label.clone()])

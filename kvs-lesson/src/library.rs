@@ -73,7 +73,12 @@ impl From<Catalog> for Library {
     /// Creates a library of these stores, and of all others that can be composed of built-in parts.
     fn from(catalog: Catalog) -> Self {
         add_missing_compositions(&catalog);
-        Self { catalog, lattices: &[], programs: None, files: Arc::default() }
+        Self {
+            catalog,
+            lattices: &[],
+            programs: None,
+            files: Arc::default(),
+        }
     }
 }
 
@@ -87,7 +92,10 @@ impl Library {
     /// Sets the book's finished programs.
     #[must_use]
     pub fn with_programs(self, programs: Programs) -> Self {
-        Self { programs: Some(programs), ..self }
+        Self {
+            programs: Some(programs),
+            ..self
+        }
     }
 
     /// Returns a copy whose nodes have names such as Alice and Berlin, as in the playground. Files that are loaded from
@@ -95,7 +103,11 @@ impl Library {
     #[must_use]
     pub fn with_plain_names(&self) -> Self {
         let files = Mutex::new(self.files().clone()).into();
-        Self { catalog: self.catalog.with_plain_names(), files, ..*self }
+        Self {
+            catalog: self.catalog.with_plain_names(),
+            files,
+            ..*self
+        }
     }
 
     /// Returns the stores.
@@ -139,7 +151,10 @@ impl Library {
         }
 
         // The catalog ignores case, so paths that differ only in case need distinct names, too.
-        let namesakes = files.iter().filter(|known| known.path.eq_ignore_ascii_case(&file.path)).count();
+        let namesakes = files
+            .iter()
+            .filter(|known| known.path.eq_ignore_ascii_case(&file.path))
+            .count();
         if namesakes > 0 {
             file.name = format!("{}~{}", file.path, namesakes + 1);
         }
@@ -169,7 +184,14 @@ impl Library {
         }
 
         let has_plain_names = self.catalog.default_store().has_plain_names;
-        Ok(Store::new(StoreInfo { name: &file.name, has_plain_names, ..*store }, defaults))
+        Ok(Store::new(
+            StoreInfo {
+                name: &file.name,
+                has_plain_names,
+                ..*store
+            },
+            defaults,
+        ))
     }
 
     fn files(&self) -> MutexGuard<'_, Vec<&'static AuthorFile>> {
@@ -193,12 +215,21 @@ impl fmt::Debug for Library {
 impl AuthorFile {
     pub(crate) fn new(path: &str, text: &str, kind: AuthorFileKind) -> Self {
         let text = text.trim_start_matches(BYTE_ORDER_MARK).replace("\r\n", "\n");
-        Self { name: path.into(), path: path.into(), text, kind }
+        Self {
+            name: path.into(),
+            path: path.into(),
+            text,
+            kind,
+        }
     }
 
     /// Returns the source code that the servers of this file's store run.
     pub fn running_text(&self) -> &str {
-        if let AuthorFileKind::Variant { text, .. } = &self.kind { text } else { &self.text }
+        if let AuthorFileKind::Variant { text, .. } = &self.kind {
+            text
+        } else {
+            &self.text
+        }
     }
 
     /// Compares everything but the unique name, which the library assigns.

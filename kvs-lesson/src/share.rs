@@ -157,7 +157,11 @@ pub fn decode(fragment: &str, catalog: &Catalog) -> Result<(Recording, Time), Sh
     if fragment.len() > LENGTH_MAX {
         return Err(ShareError::TooLong);
     }
-    let LinkParts { mut recording, at, packed_inputs } = LinkParts::parse(fragment, catalog)?;
+    let LinkParts {
+        mut recording,
+        at,
+        packed_inputs,
+    } = LinkParts::parse(fragment, catalog)?;
     if at > AT_MAX {
         return Err(ShareError::TooFar(at));
     }
@@ -191,12 +195,22 @@ impl LinkParts {
     fn parse(fragment: &str, catalog: &Catalog) -> Result<Self, ShareError> {
         let (store_name, query) = fragment.split_once('?').unwrap_or((fragment, ""));
         let Some(store) = catalog.find(store_name) else {
-            return Err(ShareError::UnknownStore(store_name.chars().take(QUOTED_STORE_MAX).collect()));
+            return Err(ShareError::UnknownStore(
+                store_name.chars().take(QUOTED_STORE_MAX).collect(),
+            ));
         };
         // A bare name opens the store with the playground's preferred options. Any other link lists every option that
         // differs from the store's own defaults.
-        let config = if query.is_empty() { store.page_config() } else { store.config() };
-        let mut link = Self { recording: Recording::new(config, DEFAULT_SEED), at: Time::ZERO, packed_inputs: None };
+        let config = if query.is_empty() {
+            store.page_config()
+        } else {
+            store.config()
+        };
+        let mut link = Self {
+            recording: Recording::new(config, DEFAULT_SEED),
+            at: Time::ZERO,
+            packed_inputs: None,
+        };
 
         let mut has_checksum = false;
         let mut all_parts = DistinctOptions::default();
@@ -242,7 +256,11 @@ pub const SCHEDULE_PREFIX: &str = "schedule/";
 
 /// Returns the address fragment for a scene: a checksum, followed by the compressed schedule.
 pub fn encode_schedule(text: &str) -> String {
-    format!("{SCHEDULE_PREFIX}{}{}", checksum(text), Base64UrlUnpadded::encode_string(&compress(text.as_bytes())))
+    format!(
+        "{SCHEDULE_PREFIX}{}{}",
+        checksum(text),
+        Base64UrlUnpadded::encode_string(&compress(text.as_bytes()))
+    )
 }
 
 /// Reverses [`encode_schedule`], for the part of the fragment after `schedule/`. Other parts may follow an `&`.
@@ -303,7 +321,11 @@ fn pack(inputs: &[(Moment, Input)]) -> Vec<u8> {
     let mut packed = Vec::with_capacity(inputs.len());
     let mut previous = Time::ZERO;
     for (moment, input) in inputs {
-        packed.push(PackedInput { delay: moment.time.since(previous), events: moment.events, input });
+        packed.push(PackedInput {
+            delay: moment.time.since(previous),
+            events: moment.events,
+            input,
+        });
         previous = moment.time;
     }
 
@@ -323,7 +345,10 @@ fn unpack(bytes: &[u8]) -> Result<Vec<(Moment, Input)>, ShareError> {
     let mut inputs = Vec::with_capacity(packed.len());
     let mut previous = Moment::default();
     for PackedInput { delay, events, input } in packed {
-        let moment = Moment { time: previous.time + delay, events };
+        let moment = Moment {
+            time: previous.time + delay,
+            events,
+        };
         if moment < previous {
             return Err(ShareError::Damaged);
         }
@@ -336,7 +361,11 @@ fn unpack(bytes: &[u8]) -> Result<Vec<(Moment, Input)>, ShareError> {
 /// Compresses bytes if that makes them shorter. The first byte of the result says whether they are compressed.
 fn compress(plain: &[u8]) -> Vec<u8> {
     let deflated = miniz_oxide::deflate::compress_to_vec(plain, COMPRESSION_LEVEL);
-    let (tag, bytes) = if deflated.len() < plain.len() { (DEFLATED, &*deflated) } else { (PLAIN, plain) };
+    let (tag, bytes) = if deflated.len() < plain.len() {
+        (DEFLATED, &*deflated)
+    } else {
+        (PLAIN, plain)
+    };
     [&[tag], bytes].concat()
 }
 
@@ -369,16 +398,30 @@ mod tests {
         let node = (0..5_u32).prop_map(NodeId);
         let call = (".{0,9}", ".{0,9}", proptest::option::of(0..3_u32)).prop_map(|(key, value, to)| {
             let op = KVSOperation::Put(Key::new(&key).expect("short"), Value::new(&value).expect("short"));
-            Input::Call { client: NodeId(3), call: Arc::new(Call { op, to: to.map(NodeId) }) }
+            Input::Call {
+                client: NodeId(3),
+                call: Arc::new(Call { op, to: to.map(NodeId) }),
+            }
         });
         prop_oneof![
             call,
             Just(Input::HealAll),
             (0..3_u32).prop_map(|node| Input::Crash(NodeId(node))),
             (node.clone(), node).prop_map(|(a, b)| Input::Cut(Links::pair(a, b))),
-            (0..9_u64).prop_map(|id| Input::Message { id: Sequence(id), fate: Fate::Hold }),
-            Just(Input::Hold(Pattern { kind: Some("Subscribe".into()), from: None, to: Some(NodeId(1)) })),
-            Just(Input::Traffic(Some(Traffic { every: Span::from_ms(100), keys: 5, reads_percent: 50 }))),
+            (0..9_u64).prop_map(|id| Input::Message {
+                id: Sequence(id),
+                fate: Fate::Hold
+            }),
+            Just(Input::Hold(Pattern {
+                kind: Some("Subscribe".into()),
+                from: None,
+                to: Some(NodeId(1))
+            })),
+            Just(Input::Traffic(Some(Traffic {
+                every: Span::from_ms(100),
+                keys: 5,
+                reads_percent: 50
+            }))),
         ]
     }
 
@@ -459,7 +502,10 @@ mod tests {
             decode("replicated?replicas=5&loss=10%&at=1.5s", &catalog::built_in()).expect("it is valid");
         assert_eq!(recording.config.servers, 5);
         assert_eq!(at, Time::from_us(1_500_000));
-        assert_eq!(decode("local", &catalog::built_in()).map(|(recording, _)| recording.config.servers), Ok(1));
+        assert_eq!(
+            decode("local", &catalog::built_in()).map(|(recording, _)| recording.config.servers),
+            Ok(1)
+        );
     }
 
     #[test]
@@ -472,11 +518,16 @@ mod tests {
             ("replicated?fanout=9", "fanout (9) must not exceed"),
             ("replicated?seed=many", "`seed`"),
             ("replicated?run=AAAA", "damaged"),
-            ("raft?replicas=3&seed=1&replicas=5", "`replicas` is given twice, as 3 and as 5"),
+            (
+                "raft?replicas=3&seed=1&replicas=5",
+                "`replicas` is given twice, as 3 and as 5",
+            ),
             ("raft?seed=1&seed=2", "`seed` is given twice"),
         ];
         for (link, words) in cases {
-            let sentence = decode(link, &catalog::built_in()).map_err(|error| error.to_string()).expect_err(link);
+            let sentence = decode(link, &catalog::built_in())
+                .map_err(|error| error.to_string())
+                .expect_err(link);
             assert!(sentence.contains(words), "{sentence}");
         }
     }
@@ -487,7 +538,10 @@ mod tests {
         assert_eq!(servers("paxos"), Ok(3));
         let store = catalog::built_in().get("paxos");
         for config in [store.config(), store.page_config()] {
-            assert_eq!(servers(&encode(&Recording::new(config.clone(), 1), Time::ZERO)), Ok(config.servers));
+            assert_eq!(
+                servers(&encode(&Recording::new(config.clone(), 1), Time::ZERO)),
+                Ok(config.servers)
+            );
         }
     }
 
@@ -495,6 +549,9 @@ mod tests {
     fn an_input_for_a_missing_node_is_rejected() {
         let mut recording = Recording::new(catalog::built_in().get("replicated").config(), 1);
         recording.record(Moment::default(), Input::Crash(NodeId(77)));
-        assert_eq!(decode(&encode(&recording, Time::ZERO), &catalog::built_in()), Err(ShareError::BadInput(1)));
+        assert_eq!(
+            decode(&encode(&recording, Time::ZERO), &catalog::built_in()),
+            Err(ShareError::BadInput(1))
+        );
     }
 }

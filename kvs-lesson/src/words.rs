@@ -28,11 +28,15 @@ pub fn sentence(text: &str) -> String {
 
 /// Describes the outcome of a request as a phrase that follows the client's name, such as "waits" or "was refused".
 pub fn describe_outcome(operation: &Operation) -> String {
-    let Some(ended) = &operation.ended else { return "waits".into() };
+    let Some(ended) = &operation.ended else {
+        return "waits".into();
+    };
     if ended.outcome.is_refused() {
         return "was refused".into();
     }
-    let Outcome::Ok(response) = &ended.outcome else { return "gave up".into() };
+    let Outcome::Ok(response) = &ended.outcome else {
+        return "gave up".into();
+    };
     if response.is_confirmation() {
         return "got ok ✓".into();
     }

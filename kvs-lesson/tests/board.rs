@@ -28,7 +28,12 @@ exchange RequestVote from S3 to S2
 expect invariant "one vote per term" broken"#;
 
 fn begin() -> Attempt {
-    Attempt::new(Puzzle::new(&parse_schedule(TWO_VOTES).unwrap()).unwrap().unwrap().into())
+    Attempt::new(
+        Puzzle::new(&parse_schedule(TWO_VOTES).unwrap())
+            .unwrap()
+            .unwrap()
+            .into(),
+    )
 }
 
 /// Returns the positions of some random games, each with the position before it.
@@ -39,11 +44,21 @@ fn random_positions() -> Vec<(Attempt, Attempt)> {
         while attempt.can_move() && attempt.play().moves().len() < 12 {
             let mut actions: Vec<_> = attempt.offers().into_iter().map(|offer| offer.action).collect();
             if !attempt.inbox().is_empty() && random.choose(3) > 0 {
-                actions = attempt.inbox().into_iter().map(|it| MoveInput::Message(Fate::Deliver, it.name)).collect();
+                actions = attempt
+                    .inbox()
+                    .into_iter()
+                    .map(|it| MoveInput::Message(Fate::Deliver, it.name))
+                    .collect();
             }
             let before = attempt.clone();
-            attempt.take(Turn::Move(actions[random.choose(actions.len().try_into().unwrap()) as usize].clone()));
-            assert_eq!(attempt.play().moves().len(), before.play().moves().len() + 1, "what is offered is possible");
+            attempt.take(Turn::Move(
+                actions[random.choose(actions.len().try_into().unwrap()) as usize].clone(),
+            ));
+            assert_eq!(
+                attempt.play().moves().len(),
+                before.play().moves().len() + 1,
+                "what is offered is possible"
+            );
             positions.push((before, attempt.clone()));
         }
     }
@@ -57,23 +72,39 @@ fn still(attempt: &Attempt) -> Drawing {
 /// Returns the server whose name stands nearest to a height.
 fn server_at(drawing: &Drawing, y: f64) -> u32 {
     let distance = |server: &u32| {
-        let name = parts(drawing).find(|part| part.text == format!("S{}", server + 1)).unwrap();
+        let name = parts(drawing)
+            .find(|part| part.text == format!("S{}", server + 1))
+            .unwrap();
         (attribute(name, "y").parse::<f64>().unwrap() - y).abs()
     };
-    (0..3).min_by(|one, other| distance(one).total_cmp(&distance(other))).unwrap()
+    (0..3)
+        .min_by(|one, other| distance(one).total_cmp(&distance(other)))
+        .unwrap()
 }
 
 #[test]
 fn cards_have_the_terms_of_raft_and_each_delivery_has_its_arrow() {
     for (_, attempt) in random_positions() {
         let (drawing, world) = (still(&attempt), attempt.play().runner().world());
-        let raft = |server| world.node(NodeId(server)).get::<ReplicatedLog<Raft>>().unwrap().agreement();
+        let raft = |server| {
+            world
+                .node(NodeId(server))
+                .get::<ReplicatedLog<Raft>>()
+                .unwrap()
+                .agreement()
+        };
         let term = |server| serde_json::to_value(raft(server)).unwrap()["term"].clone();
-        assert_eq!(texts(&drawing, "f-large"), [0, 1, 2].map(|server| term(server).to_string()));
+        assert_eq!(
+            texts(&drawing, "f-large"),
+            [0, 1, 2].map(|server| term(server).to_string())
+        );
 
         let (mut drawn, mut delivered) = (Vec::new(), Vec::new());
         for arrow in parts(&drawing).filter(|part| attribute(part, "class").starts_with("f-arrow")) {
-            let path: Vec<f64> = attribute(arrow, "d").split(['M', 'L', ' ']).flat_map(str::parse).collect();
+            let path: Vec<f64> = attribute(arrow, "d")
+                .split(['M', 'L', ' '])
+                .flat_map(str::parse)
+                .collect();
             assert!(path[0] < path[2], "a message arrives after it is sent");
             drawn.push((path[2], (server_at(&drawing, path[1]), server_at(&drawing, path[3]))));
         }
@@ -90,21 +121,31 @@ fn cards_have_the_terms_of_raft_and_each_delivery_has_its_arrow() {
 #[test]
 fn a_card_counts_all_entries_that_it_has_no_room_for() {
     let puts = "C1: put x=1 expect ok\n".repeat(20);
-    let scene = Scene::new(&parse_schedule(&format!("zoo raft replicas=1\nrun 2s\n{puts}")).unwrap(), crate::library())
-        .unwrap();
+    let scene = Scene::new(
+        &parse_schedule(&format!("zoo raft replicas=1\nrun 2s\n{puts}")).unwrap(),
+        crate::library(),
+    )
+    .unwrap();
     let (recording, end) = scene.first_run();
     let drawing = Board::from_steps(recording.clone(), vec![end], None, 1).draw(1_000.0, 440.0);
     let small = texts(&drawing, "f-small");
     let shown = small.iter().filter(|text| **text == "term 1").count();
     // The leader begins with a no-op.
-    assert!(small.iter().any(|text| text.ends_with(&format!("last {shown} of 21"))), "{small:?}");
+    assert!(
+        small.iter().any(|text| text.ends_with(&format!("last {shown} of 21"))),
+        "{small:?}"
+    );
 }
 
 #[test]
 fn no_text_overlaps_another_in_any_position() {
     for (_, attempt) in random_positions() {
         for width in [340.0, 720.0, 1_000.0] {
-            assert_eq!(misfits_in(&attempt.board().draw(width, 480.0), width), [""; 0], "{width} px");
+            assert_eq!(
+                misfits_in(&attempt.board().draw(width, 480.0), width),
+                [""; 0],
+                "{width} px"
+            );
         }
     }
 }
@@ -114,7 +155,10 @@ fn undo_and_dragging_now_lead_to_the_position_before() {
     for (before, mut attempt) in random_positions() {
         let mut dragged = attempt.clone();
         dragged.take(Turn::Show(before.play().moves().len()));
-        assert_eq!(still(&dragged).description.split_once("S1:"), still(&before).description.split_once("S1:"));
+        assert_eq!(
+            still(&dragged).description.split_once("S1:"),
+            still(&before).description.split_once("S1:")
+        );
         attempt.take(Turn::Undo(1));
         assert_eq!(attempt.board(), before.board());
     }
@@ -142,7 +186,9 @@ fn hints_win_from_any_position_and_the_rule_repels_each_of_these_attacks() {
 #[test]
 fn the_second_vote_is_circled_and_not_the_second_leader() {
     let drawing = still(&Attempt::solved(begin().puzzle().clone()));
-    let circle = parts(&drawing).find(|it| it.tag == "circle" && attribute(it, "class").contains("f-bad")).unwrap();
+    let circle = parts(&drawing)
+        .find(|it| it.tag == "circle" && attribute(it, "class").contains("f-bad"))
+        .unwrap();
     let fifth = parts(&drawing).find(|part| part.text == "5").unwrap();
     assert_eq!(server_at(&drawing, attribute(circle, "cy").parse().unwrap()), 1);
     assert_eq!(attribute(circle, "cx"), attribute(fifth, "x"));
@@ -152,7 +198,10 @@ fn the_second_vote_is_circled_and_not_the_second_leader() {
 fn a_phone_says_what_the_culprit_does_without_growing() {
     let attempt = Attempt::solved(begin().puzzle().clone());
     let drawing = attempt.board().draw(340.0, 480.0);
-    assert_eq!(texts(&drawing, "f-bad").join(" "), format!("S2 {}", attempt.culprit().unwrap().action.unwrap()));
+    assert_eq!(
+        texts(&drawing, "f-bad").join(" "),
+        format!("S2 {}", attempt.culprit().unwrap().action.unwrap())
+    );
     assert_eq!(drawing.height, 480.0);
 }
 
@@ -160,7 +209,10 @@ fn a_phone_says_what_the_culprit_does_without_growing() {
 fn a_stale_read_is_circled_also_if_its_store_allows_it() {
     let text = "zoo replicated\npuzzle \"Miss it.\"\ngoal linearizable broken\nput x=1 -> R1\nget x -> R2";
     let attempt = Attempt::solved(Puzzle::new(&parse_schedule(text).unwrap()).unwrap().unwrap().into());
-    assert_eq!(attempt.culprit().map(|culprit| (culprit.step, culprit.node)), Some((1, NodeId(1))));
+    assert_eq!(
+        attempt.culprit().map(|culprit| (culprit.step, culprit.node)),
+        Some((1, NodeId(1)))
+    );
 }
 
 #[test]
@@ -175,6 +227,16 @@ fn a_puzzle_in_which_time_would_pass_is_refused() {
         let error = parse_schedule(&format!("{TWO_VOTES}\n{line}")).unwrap_err().to_string();
         assert!(error.contains("time stands still"), "{error}");
     }
-    assert!(parse_schedule("zoo raft\nallow reboot\nrun 1s").unwrap_err().to_string().contains("need a `puzzle`"));
-    assert!(parse_schedule("zoo raft\ncard vote").unwrap_err().to_string().contains("voted-for"));
+    assert!(
+        parse_schedule("zoo raft\nallow reboot\nrun 1s")
+            .unwrap_err()
+            .to_string()
+            .contains("need a `puzzle`")
+    );
+    assert!(
+        parse_schedule("zoo raft\ncard vote")
+            .unwrap_err()
+            .to_string()
+            .contains("voted-for")
+    );
 }

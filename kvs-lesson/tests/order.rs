@@ -15,7 +15,10 @@ struct Dice(u64);
 
 impl Dice {
     fn roll(&mut self, sides: usize) -> usize {
-        self.0 = self.0.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
+        self.0 = self
+            .0
+            .wrapping_mul(6_364_136_223_846_793_005)
+            .wrapping_add(1_442_695_040_888_963_407);
         usize::try_from(self.0 >> 33).unwrap() % sides
     }
 }
@@ -32,9 +35,16 @@ fn random_scene(seed: u64) -> (Scene, History) {
     lines.push("links R1 | R3 latency-max=2s".into());
     for number in 0..6 {
         let key = ["x", "x", "y"][dice.roll(3)];
-        let request = if dice.roll(5) < 2 { format!("put {key}={number}") } else { format!("get {key}") };
+        let request = if dice.roll(5) < 2 {
+            format!("put {key}={number}")
+        } else {
+            format!("get {key}")
+        };
         lines.push(format!("C{}: {request} -> R{}", number % 3 + 1, dice.roll(3) + 1));
-        lines.push(format!("run {}ms", if number % 3 == 2 { 410 } else { 1 + dice.roll(250) }));
+        lines.push(format!(
+            "run {}ms",
+            if number % 3 == 2 { 410 } else { 1 + dice.roll(250) }
+        ));
     }
     let scene = scene(&lines.join("\n")).unwrap_or_else(|why| panic!("seed {seed}: {why}"));
     let (recording, end) = scene.first_run();
@@ -69,7 +79,11 @@ fn keeps_rules(guarantee: Guarantee, history: &History, order: &[usize]) -> bool
             _ => in_session || (one.op().is_write() && value(one) == value(other)),
         }
     };
-    (0..order.len()).all(|position| order[..position].iter().all(|earlier| !must_precede(order[position], *earlier)))
+    (0..order.len()).all(|position| {
+        order[..position]
+            .iter()
+            .all(|earlier| !must_precede(order[position], *earlier))
+    })
 }
 
 /// Whether a single copy gives the same replies in this order: to all clients, or to that of one operation.
@@ -87,7 +101,9 @@ fn explains(history: &History, order: &[usize], reader: Option<&Operation>) -> b
 }
 
 fn permutations(count: usize) -> Vec<Vec<usize>> {
-    let Some(last) = count.checked_sub(1) else { return vec![Vec::new()] };
+    let Some(last) = count.checked_sub(1) else {
+        return vec![Vec::new()];
+    };
     let mut all = Vec::new();
     for shorter in permutations(last) {
         all.extend((0..count).map(|position| [&shorter[..position], &[last], &shorter[position..]].concat()));
@@ -99,9 +115,21 @@ fn permutations(count: usize) -> Vec<Vec<usize>> {
 fn assert_shows_order(game: &OrderGame) {
     let root = draw_with_sliders(game, 360.0);
     let sliders = &root.children[root.children.len() - game.order().len()..];
-    let x = |bar: &usize| sliders[*bar].attributes.iter().find(|(name, _)| *name == "cx").unwrap().1.parse().unwrap();
+    let x = |bar: &usize| {
+        sliders[*bar]
+            .attributes
+            .iter()
+            .find(|(name, _)| *name == "cx")
+            .unwrap()
+            .1
+            .parse()
+            .unwrap()
+    };
     let places: Vec<f64> = game.order().iter().map(x).collect();
-    assert!(places.is_sorted() && places.iter().all(|x| (46.0..360.0).contains(x)), "{places:?}");
+    assert!(
+        places.is_sorted() && places.iter().all(|x| (46.0..360.0).contains(x)),
+        "{places:?}"
+    );
 }
 
 #[test]
@@ -111,7 +139,10 @@ fn the_game_the_checker_and_brute_force_agree() {
         let (scene, history) = random_scene(seed);
         for game in &scene.games {
             let guarantee = game.task().guarantee;
-            let allowed: Vec<_> = all.iter().filter(|order| keeps_rules(guarantee, &history, order)).collect();
+            let allowed: Vec<_> = all
+                .iter()
+                .filter(|order| keeps_rules(guarantee, &history, order))
+                .collect();
             let exists = |reader| allowed.iter().any(|order| explains(&history, order, reader));
             let holds = match guarantee {
                 Guarantee::CausalMemory => history.operations().iter().all(|operation| exists(Some(operation))),
@@ -120,13 +151,29 @@ fn the_game_the_checker_and_brute_force_agree() {
             let (mut denied, mut shown) = (game.clone(), game.clone());
             denied.play(OrderMove::ClaimNoOrder);
             shown.play(OrderMove::ShowSolution);
-            assert_eq!(denied.status(), if holds { OrderStatus::Refuted } else { OrderStatus::Solved }, "seed {seed}");
-            assert_eq!((shown.is_valid(), shown.status()), (holds, OrderStatus::SolutionShown), "seed {seed}");
+            assert_eq!(
+                denied.status(),
+                if holds {
+                    OrderStatus::Refuted
+                } else {
+                    OrderStatus::Solved
+                },
+                "seed {seed}"
+            );
+            assert_eq!(
+                (shown.is_valid(), shown.status()),
+                (holds, OrderStatus::SolutionShown),
+                "seed {seed}"
+            );
             assert_shows_order(&shown);
         }
         kinds.insert(scene.games.iter().filter(|game| game.has_order()).count());
     }
-    assert_eq!(kinds.len(), 4, "some histories keep no guarantee, some one, some two, and some all: {kinds:?}");
+    assert_eq!(
+        kinds.len(),
+        4,
+        "some histories keep no guarantee, some one, some two, and some all: {kinds:?}"
+    );
 }
 
 #[test]
@@ -137,9 +184,16 @@ fn no_move_breaks_the_rules_and_the_keys_reach_every_order() {
         for mut game in scene.games {
             let guarantee = game.task().guarantee;
             for _ in 0..40 {
-                let (bar, fraction) = (dice.roll(6), f64::from(u8::try_from(dice.roll(120)).unwrap()) / 100.0 - 0.1);
+                let (bar, fraction) = (
+                    dice.roll(6),
+                    f64::from(u8::try_from(dice.roll(120)).unwrap()) / 100.0 - 0.1,
+                );
                 game.play(
-                    [OrderMove::Drag(bar, fraction), OrderMove::Earlier(bar), OrderMove::Later(bar)][dice.roll(3)],
+                    [
+                        OrderMove::Drag(bar, fraction),
+                        OrderMove::Earlier(bar),
+                        OrderMove::Later(bar),
+                    ][dice.roll(3)],
                 );
                 assert!(keeps_rules(guarantee, &history, game.order()), "seed {seed}: {game:?}");
                 assert_shows_order(&game);
@@ -176,7 +230,10 @@ C2: get x -> R3    expect none
 fn a_point_leaves_its_bar_only_without_real_time() {
     let games = scene(STALE).unwrap().games;
     for (mut game, outcome) in games.into_iter().zip([OrderStatus::Open, OrderStatus::Solved]) {
-        assert_eq!(game.describe_wrong_read().as_deref(), Some("C2 got nothing, but at that point x holds 1."));
+        assert_eq!(
+            game.describe_wrong_read().as_deref(),
+            Some("C2 got nothing, but at that point x holds 1.")
+        );
         game.play(OrderMove::Drag(1, 0.0));
         game.play(OrderMove::Drag(0, 1.0));
         assert_eq!(game.status(), outcome);
@@ -185,7 +242,10 @@ fn a_point_leaves_its_bar_only_without_real_time() {
 
 #[test]
 fn a_key_pushes_the_points_that_must_stay_ahead() {
-    let game = scene(&format!("{STALE}C2: get y -> R3 expect none")).unwrap().games.remove(1);
+    let game = scene(&format!("{STALE}C2: get y -> R3 expect none"))
+        .unwrap()
+        .games
+        .remove(1);
     let after = |moves: &[OrderMove]| {
         let mut game = game.clone();
         for action in moves {

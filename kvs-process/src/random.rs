@@ -178,7 +178,10 @@ impl Odometer {
 impl Choose for Odometer {
     fn choose(&mut self, bound: u32) -> u32 {
         if self.index == self.wheels.len() {
-            self.wheels.push(Wheel { value: 0, bound: bound.max(1) });
+            self.wheels.push(Wheel {
+                value: 0,
+                bound: bound.max(1),
+            });
         }
         let value = self.wheels[self.index].value;
         self.index += 1;
@@ -260,9 +263,24 @@ mod tests {
             let mut stream = Stream::new(42, purpose);
             [(); 4].map(|()| stream.choose(1_000))
         };
-        let first = draws(StreamPurpose::Node { node: 0, incarnation: 1 });
-        assert_eq!(first, draws(StreamPurpose::Node { node: 0, incarnation: 1 }));
-        assert_ne!(first, draws(StreamPurpose::Node { node: 0, incarnation: 2 }));
+        let first = draws(StreamPurpose::Node {
+            node: 0,
+            incarnation: 1,
+        });
+        assert_eq!(
+            first,
+            draws(StreamPurpose::Node {
+                node: 0,
+                incarnation: 1
+            })
+        );
+        assert_ne!(
+            first,
+            draws(StreamPurpose::Node {
+                node: 0,
+                incarnation: 2
+            })
+        );
         assert_ne!(first, draws(StreamPurpose::Network));
     }
 

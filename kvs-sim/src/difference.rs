@@ -46,10 +46,16 @@ fn triggers_requests(event: &TraceEvent) -> bool {
     match event {
         TraceEvent::Input(input) => input.makes_requests(),
         TraceEvent::FromOutside { message, .. } => {
-            matches!(message, Message::Invoke(_) | Message::Traffic(_) | Message::Fill(_) | Message::OpenTraffic(_))
+            matches!(
+                message,
+                Message::Invoke(_) | Message::Traffic(_) | Message::Fill(_) | Message::OpenTraffic(_)
+            )
         }
         TraceEvent::Fired { timer, .. } => {
-            matches!(timer.get(), Some(ClientTimer::NextRequest | ClientTimer::Arrival | ClientTimer::OpenRetry))
+            matches!(
+                timer.get(),
+                Some(ClientTimer::NextRequest | ClientTimer::Arrival | ClientTimer::OpenRetry)
+            )
         }
         _ => false,
     }
@@ -60,15 +66,33 @@ fn is_same_event(one: &TraceEvent, other: &TraceEvent) -> bool {
     match (one, other) {
         (
             TraceEvent::Sent { from, to, message, .. },
-            TraceEvent::Sent { from: other_from, to: other_to, message: other_message, .. },
+            TraceEvent::Sent {
+                from: other_from,
+                to: other_to,
+                message: other_message,
+                ..
+            },
         )
         | (
             TraceEvent::Delivered { from, to, message, .. },
-            TraceEvent::Delivered { from: other_from, to: other_to, message: other_message, .. },
+            TraceEvent::Delivered {
+                from: other_from,
+                to: other_to,
+                message: other_message,
+                ..
+            },
         ) => (from, to, message) == (other_from, other_to, other_message),
         (
-            TraceEvent::Lost { from, to, message, why, .. },
-            TraceEvent::Lost { from: other_from, to: other_to, message: other_message, why: other_why, .. },
+            TraceEvent::Lost {
+                from, to, message, why, ..
+            },
+            TraceEvent::Lost {
+                from: other_from,
+                to: other_to,
+                message: other_message,
+                why: other_why,
+                ..
+            },
         ) => (from, to, message, why) == (other_from, other_to, other_message, other_why),
         (one, other) => one == other,
     }

@@ -24,8 +24,14 @@ impl Input {
             Self::Clock { offset_us, .. } if *offset_us != 0 => Fault::Skew,
             Self::ClockSpeed { percent, .. } if *percent != NORMAL_CLOCK_SPEED => Fault::Drift,
             Self::DropNext(_) | Self::Message { fate: Fate::Drop, .. } => Fault::Loss,
-            Self::Message { fate: Fate::Duplicate, .. } => Fault::Duplicate,
-            Self::Hold(_) | Self::Message { fate: Fate::Hold | Fate::Deliver, .. } => Fault::Delay,
+            Self::Message {
+                fate: Fate::Duplicate, ..
+            } => Fault::Duplicate,
+            Self::Hold(_)
+            | Self::Message {
+                fate: Fate::Hold | Fate::Deliver,
+                ..
+            } => Fault::Delay,
             Self::PacketLoss(loss) if *loss == PacketLoss::default() => return None,
             Self::LinksEverywhere(_) | Self::LinksBetween(..) | Self::PacketLoss(_) => Fault::BadLinks,
             Self::Fire { .. } => Fault::EarlyTimer,
@@ -44,7 +50,9 @@ impl Input {
             | Self::Restart(_)
             | Self::Resume(_)
             | Self::Release(_)
-            | Self::Message { fate: Fate::Release, .. } => return None,
+            | Self::Message {
+                fate: Fate::Release, ..
+            } => return None,
         })
     }
 }

@@ -109,7 +109,10 @@ impl History {
 
     /// Returns the last operation that a client has called.
     pub fn last_of(&self, client: NodeId) -> Option<&Operation> {
-        self.operations().iter().rev().find(|operation| operation.client() == client)
+        self.operations()
+            .iter()
+            .rev()
+            .find(|operation| operation.client() == client)
     }
 
     /// Returns the operation with this number, if it is stored.
@@ -121,7 +124,10 @@ impl History {
 impl RecentHistory {
     /// Creates an empty history that continues after this many operations.
     pub fn after(operations: usize) -> Self {
-        Self(History { operations_before: operations, ..History::default() })
+        Self(History {
+            operations_before: operations,
+            ..History::default()
+        })
     }
 
     /// Returns the complete history, or `None` if its beginning is missing.
@@ -132,12 +138,20 @@ impl RecentHistory {
     /// Iterates over the stored operations with their numbers, in the order of their calls.
     pub fn numbered(&self) -> impl DoubleEndedIterator<Item = (usize, &Operation)> + ExactSizeIterator {
         let before = self.0.operations_before;
-        self.0.operations.iter().enumerate().map(move |(index, operation)| (before + index, operation))
+        self.0
+            .operations
+            .iter()
+            .enumerate()
+            .map(move |(index, operation)| (before + index, operation))
     }
 
     /// Iterates over the stored operations that were called at or before `until`, latest first.
     pub fn latest(&self, until: Time) -> impl Iterator<Item = &Operation> {
-        self.0.operations.iter().rev().skip_while(move |operation| operation.called > until)
+        self.0
+            .operations
+            .iter()
+            .rev()
+            .skip_while(move |operation| operation.called > until)
     }
 
     /// Returns the operation with this number, if it is stored.
@@ -201,14 +215,24 @@ impl Observer for History {
                 let number = self.operations_before + self.operations.len();
                 self.pending.insert(request.id, number);
                 self.events.push(HistoryEvent::Called(number));
-                self.operations.push(Operation { id: request.id, request: request.clone(), called: now, ended: None });
+                self.operations.push(Operation {
+                    id: request.id,
+                    request: request.clone(),
+                    called: now,
+                    ended: None,
+                });
             }
             Message::Returned(returned) => {
                 // Ignore the return of an operation that was called before this history began.
-                let Some(number) = self.pending.remove(&returned.id) else { return };
+                let Some(number) = self.pending.remove(&returned.id) else {
+                    return;
+                };
                 self.events.push(HistoryEvent::Returned(number));
                 if let Some(operation) = self.operation_mut(number) {
-                    operation.ended = Some(OperationEnd { at: now, outcome: returned.outcome.clone() });
+                    operation.ended = Some(OperationEnd {
+                        at: now,
+                        outcome: returned.outcome.clone(),
+                    });
                 }
             }
             _ => {}

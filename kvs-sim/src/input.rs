@@ -137,7 +137,10 @@ pub enum Input {
 impl Input {
     /// Whether clients make requests because of this input, now or later.
     pub fn makes_requests(&self) -> bool {
-        matches!(self, Self::Call { .. } | Self::Traffic(_) | Self::OpenTraffic(_) | Self::Fill(_))
+        matches!(
+            self,
+            Self::Call { .. } | Self::Traffic(_) | Self::OpenTraffic(_) | Self::Fill(_)
+        )
     }
 }
 
@@ -201,7 +204,9 @@ impl Links {
 }
 
 fn all_pairs(senders: &[NodeId], receivers: &[NodeId]) -> impl Iterator<Item = (NodeId, NodeId)> {
-    senders.iter().flat_map(move |&from| receivers.iter().map(move |&to| (from, to)))
+    senders
+        .iter()
+        .flat_map(move |&from| receivers.iter().map(move |&to| (from, to)))
 }
 
 /// What happens to a single message.
@@ -234,14 +239,21 @@ impl Pattern {
     /// Returns the pattern of the messages that have the same kind, sender and receiver as this one.
     pub fn from_envelope(envelope: &Envelope) -> Self {
         let kind = Some(envelope.message.kind().into());
-        Self { kind, from: Some(envelope.from), to: Some(envelope.to) }
+        Self {
+            kind,
+            from: Some(envelope.from),
+            to: Some(envelope.to),
+        }
     }
 
     /// Whether a message matches.
     pub fn matches(&self, from: NodeId, to: NodeId, message: &Message) -> bool {
         self.from.is_none_or(|wanted| wanted == from)
             && self.to.is_none_or(|wanted| wanted == to)
-            && self.kind.as_ref().is_none_or(|kind| kind.eq_ignore_ascii_case(&message.kind()))
+            && self
+                .kind
+                .as_ref()
+                .is_none_or(|kind| kind.eq_ignore_ascii_case(&message.kind()))
     }
 
     /// Returns the matching messages that have not arrived, oldest first.

@@ -52,7 +52,10 @@ impl ManualNetwork {
 
     /// Starts a run in which links don't lose or duplicate messages at random, and syncs and servers take no time.
     pub(crate) fn start(&self, config: &ClusterConfig, seed: u64, observer: &mut dyn Observer) -> Runner {
-        let mut config = ClusterConfig { load: LoadOptions::default(), ..config.clone() };
+        let mut config = ClusterConfig {
+            load: LoadOptions::default(),
+            ..config.clone()
+        };
         config.links.loss = Probability::NEVER;
         config.links.duplication = Probability::NEVER;
         config.disks.sync_latency = Span::ZERO;
@@ -73,7 +76,10 @@ impl ManualNetwork {
     ) -> Result<(), Refusal> {
         for input in inputs {
             match *input {
-                Input::Message { id, fate: Fate::Deliver } => deliver(runner, id, observer)?,
+                Input::Message {
+                    id,
+                    fate: Fate::Deliver,
+                } => deliver(runner, id, observer)?,
                 _ => runner.act(input.clone(), observer)?,
             }
         }
@@ -94,7 +100,9 @@ impl ManualNetwork {
                 runner.advance_to(now + TICK, observer);
                 break;
             };
-            let timer = self.auto_delivery(envelope).and_then(|automatic| automatic.timer.clone());
+            let timer = self
+                .auto_delivery(envelope)
+                .and_then(|automatic| automatic.timer.clone());
             let node = envelope.to;
             deliver(runner, id, observer)?;
             if let Some(timer) = timer {
@@ -106,14 +114,18 @@ impl ManualNetwork {
     }
 
     fn is_automatic(&self, envelope: &Envelope, config: &ClusterConfig) -> bool {
-        let Envelope { from, to, ref message, .. } = *envelope;
+        let Envelope {
+            from, to, ref message, ..
+        } = *envelope;
         let is_automatic_by_default = from == to || !config.is_server(from) || !config.is_server(to);
         (is_automatic_by_default || self.auto_delivery(envelope).is_some())
             && !self.manual.iter().any(|pattern| pattern.matches(from, to, message))
     }
 
     fn auto_delivery(&self, Envelope { from, to, message, .. }: &Envelope) -> Option<&AutoDelivery> {
-        self.automatic.iter().find(|automatic| automatic.pattern.matches(*from, *to, message))
+        self.automatic
+            .iter()
+            .find(|automatic| automatic.pattern.matches(*from, *to, message))
     }
 }
 
@@ -131,7 +143,13 @@ fn deliver(runner: &mut Runner, id: Sequence, observer: &mut dyn Observer) -> Re
     for id in messages_ahead_of(id, runner.world()) {
         runner.act(Input::Message { id, fate: Fate::Drop }, observer)?;
     }
-    runner.act(Input::Message { id, fate: Fate::Deliver }, observer)
+    runner.act(
+        Input::Message {
+            id,
+            fate: Fate::Deliver,
+        },
+        observer,
+    )
 }
 
 /// Returns the messages that are ahead of the message `id` on its FIFO link.

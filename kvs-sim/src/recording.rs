@@ -25,7 +25,11 @@ pub struct Recording {
 impl Recording {
     /// Creates a recording without inputs.
     pub fn new(config: ClusterConfig, seed: u64) -> Self {
-        Self { config, seed, inputs: Vec::new() }
+        Self {
+            config,
+            seed,
+            inputs: Vec::new(),
+        }
     }
 
     /// Returns the inputs with their moments, in order.
@@ -56,7 +60,8 @@ impl Recording {
 
     /// Removes all inputs after a moment.
     pub fn truncate(&mut self, moment: Moment) {
-        self.inputs.truncate(self.inputs.partition_point(|(at, _)| *at <= moment));
+        self.inputs
+            .truncate(self.inputs.partition_point(|(at, _)| *at <= moment));
     }
 }
 
@@ -70,7 +75,10 @@ pub struct Replay {
 impl Replay {
     /// Starts the run from its beginning.
     pub fn new(recording: &Recording, observer: &mut dyn Observer) -> Self {
-        Self { sim: Sim::new(&recording.config, recording.seed, observer), inputs_done: 0 }
+        Self {
+            sim: Sim::new(&recording.config, recording.seed, observer),
+            inputs_done: 0,
+        }
     }
 
     /// Returns the simulation at the current moment.
@@ -97,7 +105,12 @@ impl Replay {
         // In an edited run, an input may be recorded after, say, the fifth event of an instant that now has only three.
         // Move such inputs back to the current moment, so that the recording stays sorted.
         let now = self.moment();
-        for (moment, _) in recording.inputs.iter_mut().rev().take_while(|(moment, _)| *moment > now) {
+        for (moment, _) in recording
+            .inputs
+            .iter_mut()
+            .rev()
+            .take_while(|(moment, _)| *moment > now)
+        {
             *moment = now;
         }
 
@@ -127,7 +140,10 @@ impl Replay {
     /// Returns the next input with its moment, if it comes before the next event.
     pub fn next_input<'a>(&mut self, recording: &'a Recording) -> Option<&'a (Moment, Input)> {
         let input = recording.inputs.get(self.inputs_done)?;
-        self.sim.next_moment().is_none_or(|event| input.0 < event).then_some(input)
+        self.sim
+            .next_moment()
+            .is_none_or(|event| input.0 < event)
+            .then_some(input)
     }
 
     /// Executes the next input or event, whichever comes first. Returns false if there is none.

@@ -27,7 +27,11 @@ impl Runner {
     pub fn new(recording: Recording, observer: &mut dyn Observer) -> Self {
         let mut history = History::default();
         let replay = Replay::new(&recording, &mut (observer, &mut history));
-        Self { recording, replay, history }
+        Self {
+            recording,
+            replay,
+            history,
+        }
     }
 
     /// Plays a recording up to and including an instant.
@@ -84,7 +88,8 @@ impl Runner {
 
     /// Applies an input now and records it. Removes all inputs recorded for later. On an error, nothing changes.
     pub fn act(&mut self, input: Input, observer: &mut dyn Observer) -> Result<(), Refusal> {
-        self.replay.act(&mut self.recording, input, &mut (observer, &mut self.history))
+        self.replay
+            .act(&mut self.recording, input, &mut (observer, &mut self.history))
     }
 
     /// Returns the moment of the next input or event; None if there is none.
@@ -109,7 +114,8 @@ impl Runner {
 
     /// Executes all inputs and events up to and including a moment or an instant.
     pub fn advance_to(&mut self, until: impl Into<Moment>, observer: &mut dyn Observer) {
-        self.replay.advance_to_moment(until.into(), &self.recording, &mut (observer, &mut self.history));
+        self.replay
+            .advance_to_moment(until.into(), &self.recording, &mut (observer, &mut self.history));
     }
 
     /// Makes an idle client call an operation, and runs until the operation ends. Returns `None` if the store has no
@@ -123,10 +129,22 @@ impl Runner {
     ) -> Option<Outcome> {
         let index = self.history.operations().len();
         let deadline = self.now() + timeout;
-        self.act(Input::Call { client, call: Call { op, to: None }.into() }, observer).ok()?;
+        self.act(
+            Input::Call {
+                client,
+                call: Call { op, to: None }.into(),
+            },
+            observer,
+        )
+        .ok()?;
 
         loop {
-            if let Some(ended) = self.history.operations().get(index).and_then(|operation| operation.ended.as_ref()) {
+            if let Some(ended) = self
+                .history
+                .operations()
+                .get(index)
+                .and_then(|operation| operation.ended.as_ref())
+            {
                 return Some(ended.outcome.clone());
             }
             if self.now() > deadline || !self.step(observer) {
@@ -143,7 +161,10 @@ impl Runner {
         if !has_same_start || !other.inputs().starts_with(applied) {
             return false;
         }
-        let has_missed_input = other.inputs().get(applied.len()).is_some_and(|(at, _)| *at < self.replay.moment());
+        let has_missed_input = other
+            .inputs()
+            .get(applied.len())
+            .is_some_and(|(at, _)| *at < self.replay.moment());
         if has_missed_input {
             return false;
         }

@@ -28,7 +28,11 @@ pub struct TraceEntry {
 impl TraceEntry {
     /// Creates an entry whose source line is unknown.
     pub const fn new(time: Time, what: TraceEvent) -> Self {
-        Self { time, event: what, line: SourceLine::Unknown }
+        Self {
+            time,
+            event: what,
+            line: SourceLine::Unknown,
+        }
     }
 
     /// Whether this entry belongs in a summary of the run: a client's operation, an input, a fault or a mark. Messages
@@ -51,11 +55,28 @@ impl TraceEntry {
 #[expect(missing_docs, reason = "the fields are those of `WorldEvent`")]
 pub enum TraceEvent {
     /// A message was sent.
-    Sent { id: Sequence, from: NodeId, to: NodeId, due: Time, message: Message },
+    Sent {
+        id: Sequence,
+        from: NodeId,
+        to: NodeId,
+        due: Time,
+        message: Message,
+    },
     /// A message was lost.
-    Lost { id: Sequence, from: NodeId, to: NodeId, message: Message, why: LossReason },
+    Lost {
+        id: Sequence,
+        from: NodeId,
+        to: NodeId,
+        message: Message,
+        why: LossReason,
+    },
     /// A message arrived.
-    Delivered { id: Sequence, from: NodeId, to: NodeId, message: Message },
+    Delivered {
+        id: Sequence,
+        from: NodeId,
+        to: NodeId,
+        message: Message,
+    },
     /// A node received a message from outside the world.
     FromOutside { node: NodeId, message: Message },
     /// A node sent a message to the outside of the world.
@@ -77,18 +98,50 @@ pub enum TraceEvent {
 impl From<WorldEvent<'_>> for TraceEvent {
     fn from(event: WorldEvent<'_>) -> Self {
         match event {
-            WorldEvent::Sent { id, from, to, due, message } => {
-                Self::Sent { id, from, to, due, message: message.clone() }
-            }
-            WorldEvent::Lost { id, from, to, message, why } => {
-                Self::Lost { id, from, to, message: message.clone(), why }
-            }
-            WorldEvent::Delivered { id, from, to, message } => {
-                Self::Delivered { id, from, to, message: message.clone() }
-            }
-            WorldEvent::FromOutside { node, message } => Self::FromOutside { node, message: message.clone() },
-            WorldEvent::ToOutside { node, message } => Self::ToOutside { node, message: message.clone() },
-            WorldEvent::Fired { node, timer } => Self::Fired { node, timer: timer.clone() },
+            WorldEvent::Sent {
+                id,
+                from,
+                to,
+                due,
+                message,
+            } => Self::Sent {
+                id,
+                from,
+                to,
+                due,
+                message: message.clone(),
+            },
+            WorldEvent::Lost {
+                id,
+                from,
+                to,
+                message,
+                why,
+            } => Self::Lost {
+                id,
+                from,
+                to,
+                message: message.clone(),
+                why,
+            },
+            WorldEvent::Delivered { id, from, to, message } => Self::Delivered {
+                id,
+                from,
+                to,
+                message: message.clone(),
+            },
+            WorldEvent::FromOutside { node, message } => Self::FromOutside {
+                node,
+                message: message.clone(),
+            },
+            WorldEvent::ToOutside { node, message } => Self::ToOutside {
+                node,
+                message: message.clone(),
+            },
+            WorldEvent::Fired { node, timer } => Self::Fired {
+                node,
+                timer: timer.clone(),
+            },
             WorldEvent::Booted { node } => Self::Booted { node },
             WorldEvent::Crashed { node } => Self::Crashed { node },
             WorldEvent::Synced { node } => Self::Synced { node },
@@ -164,8 +217,20 @@ impl Observer for TraceHash {
         self.add(&now);
         // The leading number distinguishes kinds of events that have the same fields.
         match event {
-            WorldEvent::Sent { id, from, to, due, message } => self.add(&(0, id, from, to, due, message)),
-            WorldEvent::Lost { id, from, to, message, why } => self.add(&(1, id, from, to, message, why)),
+            WorldEvent::Sent {
+                id,
+                from,
+                to,
+                due,
+                message,
+            } => self.add(&(0, id, from, to, due, message)),
+            WorldEvent::Lost {
+                id,
+                from,
+                to,
+                message,
+                why,
+            } => self.add(&(1, id, from, to, message, why)),
             WorldEvent::Delivered { id, from, to, message } => self.add(&(2, id, from, to, message)),
             WorldEvent::FromOutside { node, message } => self.add(&(3, node, message)),
             WorldEvent::ToOutside { node, message } => self.add(&(4, node, message)),

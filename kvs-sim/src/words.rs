@@ -23,12 +23,18 @@ pub fn describe(entry: &TraceEntry, names: &Names) -> Option<String> {
     let name = |node: &NodeId| names.name(*node);
     Some(match &entry.event {
         TraceEvent::Sent { from, to, message, .. } => {
-            message.label().after(&format!("{} sends {} to {}", name(from), message.kind(), name(to)))
+            message
+                .label()
+                .after(&format!("{} sends {} to {}", name(from), message.kind(), name(to)))
         }
         TraceEvent::Delivered { from, to, message, .. } => {
-            message.label().after(&format!("{} receives {} from {}", name(to), message.kind(), name(from)))
+            message
+                .label()
+                .after(&format!("{} receives {} from {}", name(to), message.kind(), name(from)))
         }
-        TraceEvent::Lost { from, to, message, why, .. } => {
+        TraceEvent::Lost {
+            from, to, message, why, ..
+        } => {
             let why = match why {
                 LossReason::Random => "the network lost it",
                 LossReason::Cut => "the link is cut",
@@ -38,13 +44,27 @@ pub fn describe(entry: &TraceEntry, names: &Names) -> Option<String> {
             };
             format!("{} from {} to {} is lost: {why}", message.kind(), name(from), name(to))
         }
-        TraceEvent::ToOutside { node, message: Message::Called(request) } => {
+        TraceEvent::ToOutside {
+            node,
+            message: Message::Called(request),
+        } => {
             format!("{} calls {}", name(node), request.op)
         }
-        TraceEvent::ToOutside { node, message: Message::Noticed(noticed) } => {
-            format!("{} gets a notification from {}: {}", name(node), name(&noticed.server), noticed.notice)
+        TraceEvent::ToOutside {
+            node,
+            message: Message::Noticed(noticed),
+        } => {
+            format!(
+                "{} gets a notification from {}: {}",
+                name(node),
+                name(&noticed.server),
+                noticed.notice
+            )
         }
-        TraceEvent::ToOutside { node, message: Message::Returned(returned) } => match &returned.outcome {
+        TraceEvent::ToOutside {
+            node,
+            message: Message::Returned(returned),
+        } => match &returned.outcome {
             Outcome::Ok(response) if response.refusal().is_some() => format!("{} is told: {response}", name(node)),
             Outcome::Ok(response @ KVSResponse::Custom(_)) => format!("{} is told: {response}", name(node)),
             Outcome::Ok(response) if !response.is_confirmation() => format!("{} reads {response}", name(node)),
@@ -80,7 +100,11 @@ pub fn describe_input(input: &Input, world: &World, names: &Names) -> String {
         && let Some((.., envelope)) = world.in_flight().into_iter().find(|(other, ..)| other == id)
     {
         let text = envelope.message.label().text();
-        message = Some(format!("`{text}` from {} to {}", names.name(envelope.from), names.name(envelope.to)));
+        message = Some(format!(
+            "`{text}` from {} to {}",
+            names.name(envelope.from),
+            names.name(envelope.to)
+        ));
     }
     InputDescriber { names }.describe(input, message.as_deref())
 }
@@ -101,10 +125,17 @@ impl InputDescriber<'_> {
             }
             Input::Watch { client, watch } => {
                 let change = if watch.is_on { "on" } else { "off" };
-                format!("the subscription of {} at {} is turned {change}", name(client), name(&watch.server))
+                format!(
+                    "the subscription of {} at {} is turned {change}",
+                    name(client),
+                    name(&watch.server)
+                )
             }
             Input::Traffic(Some(traffic)) => {
-                format!("random traffic is turned on: every client sends a request every {}", traffic.every)
+                format!(
+                    "random traffic is turned on: every client sends a request every {}",
+                    traffic.every
+                )
             }
             Input::Traffic(None) => "random traffic is turned off".into(),
             Input::OpenTraffic(Some(traffic)) => {
@@ -117,7 +148,11 @@ impl InputDescriber<'_> {
             Input::HealAll => "all links are healed".into(),
             Input::LinksEverywhere(options) => format!("all links are set to {}", describe_link_options(options)),
             Input::LinksBetween(links, options) => {
-                format!("{} set to {}", self.links_with_verb(links), describe_link_options(options))
+                format!(
+                    "{} set to {}",
+                    self.links_with_verb(links),
+                    describe_link_options(options)
+                )
             }
             Input::PacketLoss(loss) => format!("packet loss is set: {loss}"),
             Input::Crash(node) => format!("{} crashes", name(node)),
@@ -130,7 +165,11 @@ impl InputDescriber<'_> {
             Input::Clock { node, offset_us: 0 } => format!("{}'s clock is corrected", name(node)),
             Input::Clock { node, offset_us } => {
                 let direction = if *offset_us < 0 { "behind" } else { "ahead" };
-                format!("{}'s clock is set {} {direction}", name(node), span(Span::from_us(offset_us.unsigned_abs())))
+                format!(
+                    "{}'s clock is set {} {direction}",
+                    name(node),
+                    span(Span::from_us(offset_us.unsigned_abs()))
+                )
             }
             Input::ClockSpeed { node, percent } => format!("{}'s clock now runs at {percent}% speed", name(node)),
             Input::FlipBit { node, .. } => format!("a bit is flipped on {}'s disk", name(node)),
@@ -208,7 +247,11 @@ impl InputDescriber<'_> {
     }
 
     fn node_list(&self, nodes: &[NodeId]) -> String {
-        nodes.iter().map(|node| self.names.name(*node)).collect::<Vec<_>>().join(", ")
+        nodes
+            .iter()
+            .map(|node| self.names.name(*node))
+            .collect::<Vec<_>>()
+            .join(", ")
     }
 }
 
@@ -223,12 +266,20 @@ fn describe_link_options(links: &LinkOptions) -> String {
 /// Joins words as in "a, b and c".
 pub fn list(mut words: Vec<String>) -> String {
     let last = words.pop().unwrap_or_default();
-    if words.is_empty() { last } else { format!("{} and {last}", words.join(", ")) }
+    if words.is_empty() {
+        last
+    } else {
+        format!("{} and {last}", words.join(", "))
+    }
 }
 
 /// Formats a count with a noun whose plural ends in "s": `1 message`, `2 messages`.
 pub fn counted(count: usize, noun: &str) -> String {
-    if count == 1 { format!("1 {noun}") } else { format!("{count} {noun}s") }
+    if count == 1 {
+        format!("1 {noun}")
+    } else {
+        format!("{count} {noun}s")
+    }
 }
 
 /// Formats a duration in whole milliseconds: `35 ms`, `1.25 s`.

@@ -21,8 +21,10 @@ fn fault(text: &str) -> Option<String> {
 fn every_case_holds() {
     crate::file_stores::load();
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/cases");
-    let mut files: Vec<_> =
-        fs::read_dir(folder).expect("a folder").map(|entry| entry.expect("a file").path()).collect();
+    let mut files: Vec<_> = fs::read_dir(folder)
+        .expect("a folder")
+        .map(|entry| entry.expect("a file").path())
+        .collect();
     files.sort_unstable();
     let faults: Vec<String> = (files.iter())
         .filter_map(|file| {
@@ -42,7 +44,10 @@ fn violations_fail_a_schedule_unless_it_expects_them() {
         assert!(found.contains(words), "{text}\n{found}");
     };
     fails_with(twice, "add the line `expect invariant \"reference map\" broken`");
-    assert_eq!(fault(&format!("{twice}expect invariant \"reference map\" broken")), None);
+    assert_eq!(
+        fault(&format!("{twice}expect invariant \"reference map\" broken")),
+        None
+    );
     fails_with(
         &format!("{twice}expect invariant \"durable prefix\" broken"),
         "line 9: expected invariant \"durable prefix\" broken, found invariant \"reference map\"",
@@ -61,14 +66,22 @@ fn txn_inside_a_transaction_is_refused() {
     let open = "zoo transactions\nC1: begin\nC1: put x=1\n";
     let refusal = fault(&format!("{open}C1: txn put y=2")).unwrap_or_default();
     assert!(refusal.contains("this client has a transaction open"), "{refusal}");
-    assert_eq!(fault(&format!("{open}C2: txn put y=2 expect ok\nC1: abort\nC1: txn put y=3 expect ok")), None);
+    assert_eq!(
+        fault(&format!(
+            "{open}C2: txn put y=2 expect ok\nC1: abort\nC1: txn put y=3 expect ok"
+        )),
+        None
+    );
 }
 
 #[test]
 fn message_on_a_fifo_link_waits_behind_a_held_one() {
     let held = "zoo local fifo=on\nC1: put x=1\nduplicate Request C1->S1\nhold Request C1->S1 #1\nrun 100ms\n\
                 C2: get x expect none\n";
-    assert_eq!(fault(&format!("{held}release Request C1->S1\nrun 1s\nC2: get x expect 1")), None);
+    assert_eq!(
+        fault(&format!("{held}release Request C1->S1\nrun 1s\nC2: get x expect 1")),
+        None
+    );
     let refusal = fault(&format!("{held}deliver Request C1->S1 #2")).unwrap_or_default();
     assert!(refusal.contains("can't overtake"), "{refusal}");
 }

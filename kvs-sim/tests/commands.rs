@@ -48,13 +48,22 @@ fn batch(commands: &[BatchOperation]) -> KVSOperation {
 
 fn found(text: &str) -> KVSResponse {
     let values = if text.is_empty() { Vec::new() } else { vec![value(text)] };
-    KVSResponse::GetResult { values, context: VectorClock::default() }
+    KVSResponse::GetResult {
+        values,
+        context: VectorClock::default(),
+    }
 }
 
 fn request(client: u32, sequence: u32, op: KVSOperation) -> Request {
     Request {
         called: Time::ZERO,
-        id: RequestId { client: ClientId { node: NodeId(client), session: 0 }, sequence },
+        id: RequestId {
+            client: ClientId {
+                node: NodeId(client),
+                session: 0,
+            },
+            sequence,
+        },
         op,
         context: VectorClock::default(),
         seen: Seen::default(),
@@ -70,14 +79,20 @@ fn machine(smr: KVStoreConfig) -> Machine {
 
 #[test]
 fn every_operation_is_executed_once() {
-    let mut machine = machine(KVStoreConfig { max_value_bytes: 4, ..KVStoreConfig::default() });
+    let mut machine = machine(KVStoreConfig {
+        max_value_bytes: 4,
+        ..KVStoreConfig::default()
+    });
     let refused = KVSResponse::Refused(KVStoreError::ValueTooLarge);
     let [rolled_back, too_large] = [KVStoreError::RolledBack, KVStoreError::ValueTooLarge].map(BatchResult::Error);
     let results = |results: &[BatchResult]| KVSResponse::Batch(results.into());
     let cases = [
         (put("a", "1"), KVSResponse::PutOk),
         (put("a", "12345"), refused),
-        (KVSOperation::PutFor(key("t"), value("2"), Span::from_ms(5)), KVSResponse::PutOk),
+        (
+            KVSOperation::PutFor(key("t"), value("2"), Span::from_ms(5)),
+            KVSResponse::PutOk,
+        ),
         (KVSOperation::Exists(key("t")), KVSResponse::Exists(true)),
         (KVSOperation::Size, KVSResponse::Size(2)),
         (KVSOperation::ListKeys, KVSResponse::Keys([key("a"), key("t")].into())),
@@ -85,7 +100,10 @@ fn every_operation_is_executed_once() {
             batch(&[set("b", "1"), BatchOperation::Get(key("b"))]),
             results(&[BatchResult::DONE, BatchResult::success(value("1"))]),
         ),
-        (batch(&[set("a", "9"), set("b", "12345")]), results(&[rolled_back, too_large])),
+        (
+            batch(&[set("a", "9"), set("b", "12345")]),
+            results(&[rolled_back, too_large]),
+        ),
         (KVSOperation::Get(key("a")), found("1")),
         (KVSOperation::Delete(key("a")), KVSResponse::DeleteOk),
         (KVSOperation::Delete(key("a")), KVSResponse::DeleteOk),
@@ -127,7 +145,12 @@ fn installing_a_snapshot_makes_machines_equal() {
 
 #[test]
 fn server_refuses_to_start_on_the_disk_of_another_machine() {
-    for store in ["raft snapshot-every=4", "paxos checkpoint-frequency=2", "rabia", "primary-backup journal=on"] {
+    for store in [
+        "raft snapshot-every=4",
+        "paxos checkpoint-frequency=2",
+        "rabia",
+        "primary-backup journal=on",
+    ] {
         let puts = "C1: put x=1 expect ok\nrun 1s\n".repeat(8);
         let schedule = parse_schedule(&format!("zoo {store}\n{puts}")).expect(store);
         let outcome = play(&schedule, &mut ());
@@ -140,8 +163,10 @@ fn server_refuses_to_start_on_the_disk_of_another_machine() {
             schedule.config.with_values(KVStoreConfig::default())
         };
         let mut nodes = other.build();
-        let me =
-            other.server_ids().find(|server| matches!(other.role(*server), Role::Server | Role::Replica)).expect(store);
+        let me = other
+            .server_ids()
+            .find(|server| matches!(other.role(*server), Role::Server | Role::Replica))
+            .expect(store);
         let before = runner.world().disk(me);
         let (mut effects, mut disk, mut luck) = (Vec::new(), before.clone(), Stream::new(1, StreamPurpose::Workload));
         let host = Host {
@@ -154,8 +179,20 @@ fn server_refuses_to_start_on_the_disk_of_another_machine() {
         };
         nodes[me.index()].step(Event::Boot, host);
         effects.retain(|effect| !matches!(effect, Effect::RuleApplied(_)));
-        assert!(matches!(effects[0], Effect::Mark { mark: FOREIGN_SNAPSHOT, .. }), "{store}: {effects:?}");
-        assert!(effects.iter().any(|effect| matches!(effect, Effect::Halt(_))), "{store}: {effects:?}");
+        assert!(
+            matches!(
+                effects[0],
+                Effect::Mark {
+                    mark: FOREIGN_SNAPSHOT,
+                    ..
+                }
+            ),
+            "{store}: {effects:?}"
+        );
+        assert!(
+            effects.iter().any(|effect| matches!(effect, Effect::Halt(_))),
+            "{store}: {effects:?}"
+        );
         assert_eq!(disk.last_write(), before.last_write(), "{store}");
     }
 }
@@ -176,8 +213,17 @@ fn command_that_cannot_be_decoded_is_refused() {
         }
     }
 
-    let op = |byte: u8| KVSOperation::Custom(Arc::new(CustomOp { key: key("k"), is_write: true, data: encode(&byte) }));
-    assert_eq!((from_op::<Switch>(&op(1)), from_op::<Switch>(&op(7))), (Some(true), None));
+    let op = |byte: u8| {
+        KVSOperation::Custom(Arc::new(CustomOp {
+            key: key("k"),
+            is_write: true,
+            data: encode(&byte),
+        }))
+    };
+    assert_eq!(
+        (from_op::<Switch>(&op(1)), from_op::<Switch>(&op(7))),
+        (Some(true), None)
+    );
 }
 
 // ---- schedules
@@ -186,12 +232,32 @@ fn command_that_cannot_be_decoded_is_refused() {
 fn simple_stores_refuse_state_machine_operations() {
     let config = catalog().find("local").expect("a store").config();
     let sim = Sim::new(&config, 1, &mut ());
-    for op in [KVSOperation::Size, KVSOperation::Clear, batch(&[set("a", "1")]), KVSOperation::Exists(key("a"))] {
+    for op in [
+        KVSOperation::Size,
+        KVSOperation::Clear,
+        batch(&[set("a", "1")]),
+        KVSOperation::Exists(key("a")),
+    ] {
         let call = kvs_process::message::Call { op, to: None };
-        assert!(sim.check(&Input::Call { client: NodeId(1), call: call.into() }).is_err());
+        assert!(
+            sim.check(&Input::Call {
+                client: NodeId(1),
+                call: call.into()
+            })
+            .is_err()
+        );
     }
-    let problem = parse_schedule("zoo local\nput a=1 ttl=2s expect ok").expect("a valid schedule").run(&mut ()).failure;
-    assert!(problem.expect("it is refused").problem.to_string().contains("only put, get and delete"));
+    let problem = parse_schedule("zoo local\nput a=1 ttl=2s expect ok")
+        .expect("a valid schedule")
+        .run(&mut ())
+        .failure;
+    assert!(
+        problem
+            .expect("it is refused")
+            .problem
+            .to_string()
+            .contains("only put, get and delete")
+    );
 }
 
 #[test]
@@ -204,19 +270,33 @@ fn commands_in_schedules_round_trip() {
         C1: batch { get a, exists a } expect batch { 1, yes }\nC1: batch { put batch=\"refused\" } -> S1 expect ok\n";
     let schedule = parse_schedule(text).expect("a valid schedule");
     let printed = schedule.to_string();
-    assert_eq!(parse_schedule(&printed).expect("it parses again"), schedule, "{printed}");
+    assert_eq!(
+        parse_schedule(&printed).expect("it parses again"),
+        schedule,
+        "{printed}"
+    );
     for line in text.lines().skip(2).take(6) {
         assert!(printed.contains(line), "{line}\n{printed}");
     }
     let text = "zoo smr\nseed 1\nC2: subscribe k -> N1\nC2: subscribe -> N1\nC2: unsubscribe \"a b\" -> N1\n\
         expect heard C2 \"k = 1\" \"too slow: 2 changes lost\"\nexpect heard C2 nothing\n";
     assert_eq!(parse_schedule(text).expect("a valid schedule").to_string(), text);
-    for wrong in
-        ["subscribe k", "C1: subscribe k -> C2", "expect heard N1 nothing", "expect heard C1", "expect heard C1 k"]
-    {
+    for wrong in [
+        "subscribe k",
+        "C1: subscribe k -> C2",
+        "expect heard N1 nothing",
+        "expect heard C1",
+        "expect heard C1 k",
+    ] {
         assert!(parse_schedule(&format!("zoo smr\n{wrong}")).is_err(), "{wrong}");
     }
-    for wrong in ["batch put a=1", "batch { put a=1 delete b }", "batch { mget a }", "batch { get a", "put a=1 ttl=x"] {
+    for wrong in [
+        "batch put a=1",
+        "batch { put a=1 delete b }",
+        "batch { mget a }",
+        "batch { get a",
+        "put a=1 ttl=x",
+    ] {
         assert!(parse_schedule(wrong).is_err(), "{wrong}");
     }
     let long = format!("batch {{ {} }}", vec!["size"; 17].join(", "));
@@ -225,26 +305,54 @@ fn commands_in_schedules_round_trip() {
 
 #[test]
 fn stores_without_notifications_refuse_subscriptions() {
-    for head in ["zoo local\nsubscribe k -> S1", "zoo smr notifications=off\nsubscribe k -> N1"] {
-        let problem = parse_schedule(head).expect("a valid schedule").run(&mut ()).failure.expect("it is refused");
+    for head in [
+        "zoo local\nsubscribe k -> S1",
+        "zoo smr notifications=off\nsubscribe k -> N1",
+    ] {
+        let problem = parse_schedule(head)
+            .expect("a valid schedule")
+            .run(&mut ())
+            .failure
+            .expect("it is refused");
         assert!(problem.to_string().contains("can't subscribe to changes"), "{problem}");
     }
-    assert_eq!(parse_schedule("zoo smr\nsubscribe k -> N1").expect("a valid schedule").run(&mut ()).failure, None);
+    assert_eq!(
+        parse_schedule("zoo smr\nsubscribe k -> N1")
+            .expect("a valid schedule")
+            .run(&mut ())
+            .failure,
+        None
+    );
 }
 
 #[test]
 fn contradictory_options_get_clear_errors() {
     let refusals = [
-        ("expiry=local expiration=off", "`expiry` has no effect without `expiration=on`"),
-        ("touches=local reads=local", "`touches` has no effect without `eviction=lru`"),
-        ("touches=local eviction=lru", "`touches` has no effect without `reads=local`"),
+        (
+            "expiry=local expiration=off",
+            "`expiry` has no effect without `expiration=on`",
+        ),
+        (
+            "touches=local reads=local",
+            "`touches` has no effect without `eviction=lru`",
+        ),
+        (
+            "touches=local eviction=lru",
+            "`touches` has no effect without `reads=local`",
+        ),
         ("reads=lease", "reads must be log or local"),
     ];
     for (options, sentence) in refusals {
-        let error = parse_schedule(&format!("zoo smr {options}")).expect_err(options).to_string();
+        let error = parse_schedule(&format!("zoo smr {options}"))
+            .expect_err(options)
+            .to_string();
         assert!(error.contains(sentence), "{error}");
     }
-    for options in ["reads=local touches=local eviction=lru", "expiry=local", "max-entries=1 eviction=lru"] {
+    for options in [
+        "reads=local touches=local eviction=lru",
+        "expiry=local",
+        "max-entries=1 eviction=lru",
+    ] {
         assert!(parse_schedule(&format!("zoo smr {options}")).is_ok(), "{options}");
     }
 }
@@ -252,7 +360,10 @@ fn contradictory_options_get_clear_errors() {
 #[test]
 fn snapshots_round_trip_with_and_without_compression() {
     let sizes = [false, true].map(|snapshot_compression| {
-        let mut one = machine(KVStoreConfig { snapshot_compression, ..KVStoreConfig::default() });
+        let mut one = machine(KVStoreConfig {
+            snapshot_compression,
+            ..KVStoreConfig::default()
+        });
         one.begin_slot(Time::from_us(7), Time::ZERO);
         for sequence in 1..20 {
             one.execute(&request(0, sequence, put(&format!("key {sequence}"), &"x".repeat(200))));
@@ -271,7 +382,10 @@ fn snapshots_round_trip_with_and_without_compression() {
 
 fn cluster_with(smr: KVStoreConfig) -> ClusterConfig {
     let local = catalog().find("local").expect("a store").config();
-    ClusterConfig { clients: 4, ..local.with_values(smr) }
+    ClusterConfig {
+        clients: 4,
+        ..local.with_values(smr)
+    }
 }
 
 /// A history under construction, with its clock.
@@ -286,7 +400,13 @@ impl HistoryBuilder {
     fn record(&mut self, message: &Message) {
         self.now += 1;
         self.events += 1;
-        self.history.on_event(Time::from_us(self.now), WorldEvent::ToOutside { node: NodeId(1), message });
+        self.history.on_event(
+            Time::from_us(self.now),
+            WorldEvent::ToOutside {
+                node: NodeId(1),
+                message,
+            },
+        );
     }
 
     fn call(&mut self, client: u32, sequence: u32, op: KVSOperation) -> RequestId {
@@ -297,7 +417,13 @@ impl HistoryBuilder {
     }
 
     fn reply(&mut self, id: RequestId, response: KVSResponse) {
-        self.record(&Message::Returned(Return { id, outcome: Outcome::Ok(response) }.into()));
+        self.record(&Message::Returned(
+            Return {
+                id,
+                outcome: Outcome::Ok(response),
+            }
+            .into(),
+        ));
     }
 
     /// Creates a history in which each operation ends before the next begins.
@@ -316,7 +442,12 @@ impl HistoryBuilder {
         while sim.world().now() < Time::from_us(self.now) && sim.step(&mut ()) {}
         let run = CheckedRun::new(&config, sim.world(), &self.history, self.events, &[]);
         let judgments = Judge::new(&config).judge(&run, Budget::PATIENT);
-        let of = |guarantee| judgments.iter().find(|judgment| judgment.guarantee == guarantee).expect("it is judged");
+        let of = |guarantee| {
+            judgments
+                .iter()
+                .find(|judgment| judgment.guarantee == guarantee)
+                .expect("it is judged")
+        };
         let linearizable = of(Guarantee::Linearizability).verdict.clone();
         if linearizable == Verdict::Holds {
             for implied in Guarantee::Linearizability.implied() {
@@ -355,7 +486,11 @@ fn refused_commands_have_no_effect() {
         (KVSOperation::Get(key("a")), found("1")),
     ];
     assert!(HistoryBuilder::of(&steps).holds());
-    let seen = [steps[0].clone(), steps[1].clone(), (KVSOperation::Get(key("a")), found("2"))];
+    let seen = [
+        steps[0].clone(),
+        steps[1].clone(),
+        (KVSOperation::Get(key("a")), found("2")),
+    ];
     assert!(!HistoryBuilder::of(&seen).holds());
 }
 
@@ -364,9 +499,23 @@ fn refused_commands_have_no_effect() {
 fn partially_executed_batch_is_detected() {
     let op = batch(&[set("a", "2"), set("", "2"), set("b", "2")]);
     for batches in [Batches::Atomic, Batches::StopAtError] {
-        let mut store = KVStoreSMR::new(KVStoreConfig { batches, ..KVStoreConfig::default() }.into());
-        let ops = [put("a", "1"), op.clone(), KVSOperation::Get(key("a")), KVSOperation::Size];
-        let steps: Vec<_> = ops.into_iter().map(|op| (op.clone(), store.apply_command(&op))).collect();
+        let mut store = KVStoreSMR::new(
+            KVStoreConfig {
+                batches,
+                ..KVStoreConfig::default()
+            }
+            .into(),
+        );
+        let ops = [
+            put("a", "1"),
+            op.clone(),
+            KVSOperation::Get(key("a")),
+            KVSOperation::Size,
+        ];
+        let steps: Vec<_> = ops
+            .into_iter()
+            .map(|op| (op.clone(), store.apply_command(&op)))
+            .collect();
         assert_eq!(HistoryBuilder::of(&steps).holds(), batches == Batches::Atomic);
     }
 }
@@ -395,10 +544,20 @@ fn only_values_with_a_ttl_may_expire() {
         |op: KVSOperation| HistoryBuilder::of(&[(op, KVSResponse::PutOk), (KVSOperation::Get(key("k")), found(""))]);
     assert!(gone(KVSOperation::PutFor(key("k"), value("x"), Span::from_ms(1))).holds());
     assert!(!gone(put("k", "x")).holds());
-    let evicts = KVStoreConfig { eviction: Eviction::LruLogged, ..KVStoreConfig::default() };
-    assert_eq!(gone(put("k", "x")).judge(evicts), Verdict::Holds, "the value may have been evicted");
+    let evicts = KVStoreConfig {
+        eviction: Eviction::LruLogged,
+        ..KVStoreConfig::default()
+    };
+    assert_eq!(
+        gone(put("k", "x")).judge(evicts),
+        Verdict::Holds,
+        "the value may have been evicted"
+    );
     let back = [
-        (KVSOperation::PutFor(key("k"), value("x"), Span::from_ms(1)), KVSResponse::PutOk),
+        (
+            KVSOperation::PutFor(key("k"), value("x"), Span::from_ms(1)),
+            KVSResponse::PutOk,
+        ),
         (KVSOperation::Get(key("k")), found("")),
         (KVSOperation::Get(key("k")), found("x")),
     ];

@@ -40,13 +40,21 @@ fn assert_pass<'a>(stores: impl IntoIterator<Item = &'a str>, runs: u32) {
     let mut failures = Vec::new();
     for store in stores {
         let config = parse_schedule(&format!("zoo {store}")).expect("a store").config;
-        let limits = Limits { runs: Some(runs), ..Limits::default() };
+        let limits = Limits {
+            runs: Some(runs),
+            ..Limits::default()
+        };
         match Search::new(config, CheckTarget::Claims, &[]).run_on_threads(limits, &mut |_| {}) {
             SearchVerdict::Passed(_) => {}
             SearchVerdict::Invalid(why) => failures.push(format!("{store}: {why}")),
-            SearchVerdict::Failed { counterexample, seed, .. } => {
+            SearchVerdict::Failed {
+                counterexample, seed, ..
+            } => {
                 let schedule = Schedule::from_recording(&counterexample.recording);
-                failures.push(format!("kvs hunt {store} --seed {seed}: {}\n{schedule}", counterexample.summary()));
+                failures.push(format!(
+                    "kvs hunt {store} --seed {seed}: {}\n{schedule}",
+                    counterexample.summary()
+                ));
             }
         }
     }

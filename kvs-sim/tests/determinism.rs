@@ -16,7 +16,10 @@ fn recorded_runs_keep_their_fingerprints() {
         (found != hash).then(|| format!("{name}: {found:#x}"))
     };
     let found: Vec<String> = recordings::all().into_iter().filter_map(differs).collect();
-    assert_eq!(found, [""; 0], "if you changed the protocols on purpose, update the fingerprints");
+    assert_eq!(
+        found, [""; 0],
+        "if you changed the protocols on purpose, update the fingerprints"
+    );
 }
 
 #[test]
@@ -76,7 +79,11 @@ fn late_input_changes_neither_the_past_nor_later_random_choices() {
     recording.record(Moment { time: click, events: 0 }, Input::Crash(NodeId(0)));
     let after = trace(&recording);
     let past = |entries: &[kvs_sim::TraceEntry]| {
-        entries.iter().filter(|entry| entry.time < click).cloned().collect::<Vec<_>>()
+        entries
+            .iter()
+            .filter(|entry| entry.time < click)
+            .cloned()
+            .collect::<Vec<_>>()
     };
     assert_eq!(past(&after), past(&before));
     assert_ne!(after, before);
@@ -85,12 +92,20 @@ fn late_input_changes_neither_the_past_nor_later_random_choices() {
 #[test]
 fn inputs_stay_in_order_after_one_that_names_more_events_than_its_instant_has() {
     let Fixed { mut recording, .. } = recordings::all().into_iter().nth(4).expect("a run");
-    recording.record(Moment { time: Time::from_us(6_000_001), events: 7 }, Input::HealAll);
+    recording.record(
+        Moment {
+            time: Time::from_us(6_000_001),
+            events: 7,
+        },
+        Input::HealAll,
+    );
     let mut replay = Replay::new(&recording, &mut ());
     while replay.inputs_done() < recording.inputs().len() {
         assert!(replay.step(&recording, &mut ()));
     }
     assert!(replay.moment().events < 7);
-    replay.act(&mut recording, Input::HealAll, &mut ()).expect("healing is always possible");
+    replay
+        .act(&mut recording, Input::HealAll, &mut ())
+        .expect("healing is always possible");
     assert!(recording.inputs().is_sorted_by_key(|(moment, _)| *moment));
 }

@@ -26,11 +26,16 @@ fn config(name: &str, options: &[(&str, &str)]) -> ClusterConfig {
 
 /// Returns a search that checks only the guarantees to clients, not the internal invariants.
 fn hunt(name: &str, options: &[(&str, &str)]) -> RandomRuns {
-    RandomRuns { checks_invariants: false, ..RandomRuns::new(config(name, options)) }
+    RandomRuns {
+        checks_invariants: false,
+        ..RandomRuns::new(config(name, options))
+    }
 }
 
 fn find(hunt: &RandomRuns, runs: u64) -> Counterexample {
-    (1..=runs).find_map(|seed| hunt.run(seed)).unwrap_or_else(|| panic!("nothing in {runs} runs: {hunt:?}"))
+    (1..=runs)
+        .find_map(|seed| hunt.run(seed))
+        .unwrap_or_else(|| panic!("nothing in {runs} runs: {hunt:?}"))
 }
 
 /// A store, its changed options, and the number of random runs within which clients see a violation.
@@ -43,7 +48,11 @@ const SEEN_BY_CLIENTS: &[Mutant] = &[
     ("local", &[("journal", "on"), ("sync-before-reply", "off")], 200),
     ("local", &[("journal", "on"), ("disk", "lying")], 200),
     ("replicated", &[("values", "lww-wrapper")], 200),
-    ("replicated", &[("values", "mv-register"), ("new-incarnation", "off")], 2_000),
+    (
+        "replicated",
+        &[("values", "mv-register"), ("new-incarnation", "off")],
+        2_000,
+    ),
     ("replicated", &[("anti-entropy", "off"), ("counter-limit", "1")], 200),
     ("replicated", &[("replicated-into", "second-store")], 200),
     ("sharded", &[("handoff", "a-few-tries")], 2_000),
@@ -51,11 +60,17 @@ const SEEN_BY_CLIENTS: &[Mutant] = &[
 
 #[test]
 fn tiny_runs_have_only_the_faults_of_their_search() {
-    let with = |faults| RandomRuns { faults: Faults::new(faults), ..hunt("abd", &[("ask-majority", "off")]) };
+    let with = |faults| RandomRuns {
+        faults: Faults::new(faults),
+        ..hunt("abd", &[("ask-majority", "off")])
+    };
     let (delays, crashes) = (with(&[Fault::Delay]), with(&[Fault::Crash]));
     let runs: Vec<_> = (1..=400).filter_map(|seed| delays.tiny_runs(seed)).collect();
-    let faults: Faults =
-        runs.iter().flat_map(|run| run.recording.inputs()).filter_map(|(_, input)| input.fault()).collect();
+    let faults: Faults = runs
+        .iter()
+        .flat_map(|run| run.recording.inputs())
+        .filter_map(|(_, input)| input.fault())
+        .collect();
     assert_eq!(faults, delays.faults);
     assert!((1..=400).all(|seed| crashes.tiny_runs(seed).is_none()));
 }
@@ -67,7 +82,12 @@ fn disabled_safety_options_are_detected_and_shrunk_runs_replay() {
         let found = find(&hunt(name, options), *runs);
         let small = shrink(&found, &mut |_| true);
         let inputs = |counterexample: &Counterexample| counterexample.recording.inputs().len();
-        println!("{name} {options:?}: {} ({} inputs, then {})", small.violation, inputs(&found), inputs(&small));
+        println!(
+            "{name} {options:?}: {} ({} inputs, then {})",
+            small.violation,
+            inputs(&found),
+            inputs(&small)
+        );
         assert_eq!(small.violation.name(), found.violation.name());
         let whole = Schedule::from_recording(&found.recording).to_string();
         assert_eq!(parse_schedule(&whole).err(), None, "{whole}");
@@ -75,7 +95,9 @@ fn disabled_safety_options_are_detected_and_shrunk_runs_replay() {
 
         // Printed as a schedule and parsed again, the run breaks the same guarantee.
         let text = Schedule::from_recording(&small.recording).to_string();
-        let again = parse_schedule(&text).unwrap_or_else(|error| panic!("{error}\n{text}")).run(&mut ());
+        let again = parse_schedule(&text)
+            .unwrap_or_else(|error| panic!("{error}\n{text}"))
+            .run(&mut ());
         assert_eq!(again.failure, None, "{text}");
         let again = first_violation(&again.recording, small.at, false).expect("it breaks again");
         assert_eq!(again.violation, small.violation, "{text}");
@@ -96,9 +118,11 @@ fn disabled_safety_options_are_detected_and_shrunk_runs_replay() {
 #[test]
 #[ignore = "slow: the second tier runs it"]
 fn incremental_and_final_verdicts_agree() {
-    for (name, options) in
-        [("local", &[("dedupe", "off"), ("duplication", "25%")][..]), ("replicated", &[]), ("local", &[])]
-    {
+    for (name, options) in [
+        ("local", &[("dedupe", "off"), ("duplication", "25%")][..]),
+        ("replicated", &[]),
+        ("local", &[]),
+    ] {
         for seed in 0..30 {
             let config = config(name, options);
             let mut hunt = RandomRuns::new(config.clone());
@@ -130,7 +154,12 @@ fn incremental_and_final_verdicts_agree() {
                     Verdict::Broken(_) => "broken",
                     Verdict::Undecided(_) => "undecided",
                 };
-                assert_eq!(kind(&followed.verdict), kind(&late.verdict), "{name} {seed} {:?}", followed.guarantee);
+                assert_eq!(
+                    kind(&followed.verdict),
+                    kind(&late.verdict),
+                    "{name} {seed} {:?}",
+                    followed.guarantee
+                );
             }
         }
     }
@@ -151,11 +180,18 @@ fn an_unknown_outcome_is_not_a_failure() {
     for seed in 0..60 {
         let mut observer = ();
         let mut run = kvs_sim::explore::RandomRun::new(&hunt, seed, &mut observer);
-        assert_eq!(run.play_fault_phase().map_err(|violation| violation.to_string()), Ok(()), "seed {seed}");
+        assert_eq!(
+            run.play_fault_phase().map_err(|violation| violation.to_string()),
+            Ok(()),
+            "seed {seed}"
+        );
         let history = run.runner().history();
         let mut mistaken = Linearizability::new(StoreModel { has_one_key: true });
         let mut numbers = vec![None; history.operations().len()];
-        let name = |text: &str| text.bytes().fold(7, |sum: u32, byte| sum.wrapping_mul(31) + u32::from(byte));
+        let name = |text: &str| {
+            text.bytes()
+                .fold(7, |sum: u32, byte| sum.wrapping_mul(31) + u32::from(byte))
+        };
         for event in history.events() {
             let (HistoryEvent::Called(place) | HistoryEvent::Returned(place)) = *event;
             let operation = &history.operations()[place];
@@ -190,17 +226,34 @@ fn an_unknown_outcome_is_not_a_failure() {
 
 fn put(client: u32, key: &str, value: &str, to: u32) -> (NodeId, Call) {
     let op = KVSOperation::Put(Key::new(key).expect("short"), Value::new(value).expect("short"));
-    (NodeId(client), Call { op, to: Some(NodeId(to)) })
+    (
+        NodeId(client),
+        Call {
+            op,
+            to: Some(NodeId(to)),
+        },
+    )
 }
 
 fn get(client: u32, key: &str, to: u32) -> (NodeId, Call) {
-    (NodeId(client), Call { op: KVSOperation::Get(Key::new(key).expect("short")), to: Some(NodeId(to)) })
+    (
+        NodeId(client),
+        Call {
+            op: KVSOperation::Get(Key::new(key).expect("short")),
+            to: Some(NodeId(to)),
+        },
+    )
 }
 
 #[test]
 fn every_run_of_a_small_single_server_is_linearizable() {
     let calls = [put(1, "k", "1", 0), put(2, "k", "2", 0), get(1, "k", 0), get(2, "k", 0)];
-    let bounds = Bounds { duplicates: 1, drops: 1, timers: 1, ..Bounds::default() };
+    let bounds = Bounds {
+        duplicates: 1,
+        drops: 1,
+        timers: 1,
+        ..Bounds::default()
+    };
     let explored = explore(&config("local", &[]), &calls, bounds, &mut |_| true);
     assert!(explored.is_complete && explored.found.is_none(), "{explored:?}");
     assert!(explored.states > 500, "{}", explored.states);
@@ -231,16 +284,37 @@ fn leaving_out_redundant_orders_misses_no_state() {
     let calls = |first: u32| [put(first, "k", "1", 0), get(first + 1, "k", 0)];
     let clients = ("clients", "2");
     for (store, options, bounds) in [
-        ("replicated", [("replicas", "2"), clients], Bounds { drops: 1, crashes: 1, ..Bounds::default() }),
+        (
+            "replicated",
+            [("replicas", "2"), clients],
+            Bounds {
+                drops: 1,
+                crashes: 1,
+                ..Bounds::default()
+            },
+        ),
         ("primary-backup", [("replicas", "2"), clients], Bounds::default()),
-        ("abd", [("replicas", "2"), clients], Bounds { duplicates: 1, ..Bounds::default() }),
+        (
+            "abd",
+            [("replicas", "2"), clients],
+            Bounds {
+                duplicates: 1,
+                ..Bounds::default()
+            },
+        ),
     ] {
         let config = exploration_config(&config(store, &options));
         let first = ClusterState::new(&config, &calls(config.servers), bounds);
-        let limits = SearchLimits { states: 40_000, breadth: 1 << 10 };
+        let limits = SearchLimits {
+            states: 40_000,
+            breadth: 1 << 10,
+        };
         let all = search(AllOrders(first.clone()), limits, |_| None::<()>, &mut |_| true);
         let fewer = search(first, limits, |_| None::<()>, &mut |_| true);
-        println!("{store}: {} states, {} steps, {} of them needed", all.states, all.steps, fewer.steps);
+        println!(
+            "{store}: {} states, {} steps, {} of them needed",
+            all.states, all.steps, fewer.steps
+        );
         assert!(all.is_complete && fewer.is_complete, "{store}");
         assert_eq!(all.states, fewer.states, "{store}");
         assert!(fewer.steps < all.steps, "{store}");
@@ -252,11 +326,21 @@ fn leaving_out_redundant_orders_misses_no_state() {
 fn without_dedupe_one_duplicate_breaks_linearizability() {
     let calls = [put(1, "k", "1", 0), put(2, "k", "2", 0), get(2, "k", 0), get(2, "k", 0)];
     let without_dedupe = config("local", &[("dedupe", "off")]);
-    let found = explore(&without_dedupe, &calls, Bounds { duplicates: 1, ..Bounds::default() }, &mut |_| true);
+    let found = explore(
+        &without_dedupe,
+        &calls,
+        Bounds {
+            duplicates: 1,
+            ..Bounds::default()
+        },
+        &mut |_| true,
+    );
     let found = found.found.expect("it is there");
     assert_eq!(found.violation.name(), "reference map");
     let text = Schedule::from_recording(&found.recording).to_string();
-    let again = parse_schedule(&text).unwrap_or_else(|error| panic!("{error}\n{text}")).run(&mut ());
+    let again = parse_schedule(&text)
+        .unwrap_or_else(|error| panic!("{error}\n{text}"))
+        .run(&mut ());
     assert!(first_violation(&again.recording, found.at, true).is_some(), "{text}");
     let without = explore(&without_dedupe, &calls, Bounds::default(), &mut |_| true);
     assert!(without.is_complete && without.found.is_none());
@@ -280,7 +364,9 @@ fn late_duplicate_after_a_crash_is_no_violation() {
         release Request C1->S1 #1
         run 1s
         expect S1 k = old";
-    let outcome = parse_schedule(text).unwrap_or_else(|error| panic!("{error}")).run(&mut ());
+    let outcome = parse_schedule(text)
+        .unwrap_or_else(|error| panic!("{error}"))
+        .run(&mut ());
     assert_eq!(outcome.failure, None);
     let found = first_violation(&outcome.recording, outcome.end, true);
     assert!(found.is_none(), "{found:?}");
@@ -310,7 +396,10 @@ fn missing_dependency_breaks_causal_consistency() {
 #[ignore = "slow: the second tier runs it"]
 fn a_shrunk_run_lists_calls_in_the_order_in_which_they_begin() {
     let gossip = config("gossip", &[]);
-    let hunt = RandomRuns { target: Some(Guarantee::Linearizability).into(), ..RandomRuns::new(gossip) };
+    let hunt = RandomRuns {
+        target: Some(Guarantee::Linearizability).into(),
+        ..RandomRuns::new(gossip)
+    };
     let mut compared = 0;
     for found in (1..=16).filter_map(|seed| hunt.run(seed)) {
         let small = shrink(&found, &mut |_| true);
@@ -319,7 +408,11 @@ fn a_shrunk_run_lists_calls_in_the_order_in_which_they_begin() {
             _ => None,
         });
         let runner = Runner::until(small.recording.clone(), small.at);
-        let mut begun = runner.history().operations().iter().map(|operation| (operation.client(), operation.op()));
+        let mut begun = runner
+            .history()
+            .operations()
+            .iter()
+            .map(|operation| (operation.client(), operation.op()));
         for call in listed {
             assert!(begun.any(|other| other == call), "{}", small.schedule());
             compared += 1;
@@ -340,7 +433,9 @@ fn shrinking_keeps_what_the_predicate_needs_and_stops_at_its_budget() {
             let writes_y =
                 |input: &Input| matches!(input, Input::Call { call, .. } if call.op.to_string() == "put y=2");
             let mut later = run.inputs().iter().skip_while(|(_, input)| !writes_y(input));
-            later.find(|(_, input)| input.fault() == Some(Fault::Crash)).map(|(at, _)| at.time)
+            later
+                .find(|(_, input)| input.fault() == Some(Fault::Crash))
+                .map(|(at, _)| at.time)
         };
         let (small, at) = kvs_sim::shrink::shrink(recording.clone(), Time::from_us(3_000_000), replays_max, &mut fails);
         (small.inputs().len(), small.config.servers, at, replays)

@@ -113,7 +113,10 @@ fn flips_in_the_last_record_and_its_seal_are_not_taken_for_a_torn_write() {
         let disk = runner.world().disk(NodeId(1));
         let bytes: usize = disk.files().filter_map(|file| disk.read(file)).map(<[u8]>::len).sum();
         for byte in (0..bytes - 1).step_by(11) {
-            let text = format!("{before}\ncrash S2\nflip-bit S2 {byte}\nflip-bit S2 {}\n{after}", bytes - 1);
+            let text = format!(
+                "{before}\ncrash S2\nflip-bit S2 {byte}\nflip-bit S2 {}\n{after}",
+                bytes - 1
+            );
             assert_eq!(verify(&parse(&text), &mut ()).failure, None, "{text}");
         }
     }

@@ -199,9 +199,18 @@ fn delete_without_effect_breaks_guarantees() {
         let mut replay = Replay::new(recording, &mut ());
         replay.advance_to(outcome.end, recording, &mut ());
         let (history, inputs) = (&outcome.history, recording.inputs());
-        let run = CheckedRun::new(&recording.config, replay.sim().world(), history, history.events().len(), inputs);
+        let run = CheckedRun::new(
+            &recording.config,
+            replay.sim().world(),
+            history,
+            history.events().len(),
+            inputs,
+        );
         let judgments = Judge::new(&recording.config).judge(&run, Budget::PATIENT);
-        let judgment = judgments.into_iter().find(|judgment| judgment.guarantee == guarantee).expect("judged");
+        let judgment = judgments
+            .into_iter()
+            .find(|judgment| judgment.guarantee == guarantee)
+            .expect("judged");
         match judgment.verdict {
             Verdict::Broken(proof) => Some(proof.operations),
             _ => None,

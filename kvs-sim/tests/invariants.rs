@@ -47,7 +47,10 @@ impl Observer for Watch {
 
 /// Hides the commands that commit a transaction.
 fn without_commits(event: &WorldEvent<'_>) -> usize {
-    if let WorldEvent::Sent { message: Message::Request(request), .. } = event
+    if let WorldEvent::Sent {
+        message: Message::Request(request),
+        ..
+    } = event
         && let KVSOperation::Transaction(TransactionOp::Command(command)) = &request.op
         && matches!(command.action, ShardAction::Commit { .. })
     {
@@ -58,12 +61,21 @@ fn without_commits(event: &WorldEvent<'_>) -> usize {
 
 /// Returns the invariants of the store `expected` that a run violates.
 fn violations(text: &str, expected: &str, distortion: Distortion) -> Vec<&'static str> {
-    let mut watch = Watch { invariants: Invariants::new(&parse(expected).config), distortion };
+    let mut watch = Watch {
+        invariants: Invariants::new(&parse(expected).config),
+        distortion,
+    };
     let (mut runner, end) = start(text, &mut watch);
     let mut violated = Vec::new();
     while runner.has_step_by(end) {
         runner.step(&mut watch);
-        violated.extend(watch.invariants.after_step(runner.world()).err().map(|violation| violation.name()));
+        violated.extend(
+            watch
+                .invariants
+                .after_step(runner.world())
+                .err()
+                .map(|violation| violation.name()),
+        );
     }
     violated
 }
@@ -74,7 +86,10 @@ fn a_lock_that_ends_without_a_command_violates_lock_ownership() {
         let store = format!("zoo transactions shards=1 replicas=3 ordering={ordering}");
         let text = format!("{store}\nrun 3s\nC1: put a=1 expect ok\nrun 1s");
         assert_eq!(violations(&text, &store, AS_IT_WAS).first(), None, "{text}");
-        assert!(violations(&text, &store, without_commits).contains(&"lock ownership"), "{text}");
+        assert!(
+            violations(&text, &store, without_commits).contains(&"lock ownership"),
+            "{text}"
+        );
     }
 }
 
@@ -97,7 +112,11 @@ fn a_key_that_forgets_a_rollback_is_caught() {
                 runner.step(&mut invariants);
                 twin.step(&mut ());
                 // From the last put on, the invariants see the servers of the twin.
-                let is_late = runner.history().operations().iter().any(|it| it.op().to_string().starts_with("put c"));
+                let is_late = runner
+                    .history()
+                    .operations()
+                    .iter()
+                    .any(|it| it.op().to_string().starts_with("put c"));
                 if let Err(violation) = invariants.after_step(if is_late { twin.world() } else { runner.world() }) {
                     return Some(violation.name());
                 }
@@ -112,14 +131,20 @@ fn a_key_that_forgets_a_rollback_is_caught() {
 fn a_snapshot_with_a_member_that_was_never_added_is_caught() {
     let text = "zoo raft replicas=4 snapshot-every=1\nrun 3s\nC1: put x=1 expect ok\nrun 1s";
     assert_eq!(violations(text, "zoo raft replicas=4", AS_IT_WAS).first(), None);
-    assert_eq!(violations(text, "zoo raft replicas=3 spares=1", AS_IT_WAS).first(), Some(&"snapshot members"));
+    assert_eq!(
+        violations(text, "zoo raft replicas=3 spares=1", AS_IT_WAS).first(),
+        Some(&"snapshot members")
+    );
 }
 
 #[test]
 fn an_operation_that_ends_twice_is_caught() {
     let text = "zoo local\nrun 1s\nput x=1 expect ok";
     let twice: Distortion = |event| match event {
-        WorldEvent::ToOutside { message: Message::Returned(_), .. } => 2,
+        WorldEvent::ToOutside {
+            message: Message::Returned(_),
+            ..
+        } => 2,
         _ => 1,
     };
     assert_eq!(violations(text, "zoo local", AS_IT_WAS).first(), None);
@@ -130,7 +155,10 @@ fn an_operation_that_ends_twice_is_caught() {
 fn a_read_of_a_value_that_no_client_has_written_is_caught() {
     let text = "zoo local\nrun 1s\nput x=1 expect ok\nget x expect 1";
     let without_puts: Distortion = |event| match event {
-        WorldEvent::ToOutside { message: Message::Called(request), .. } if request.op.is_write() => 0,
+        WorldEvent::ToOutside {
+            message: Message::Called(request),
+            ..
+        } if request.op.is_write() => 0,
         _ => 1,
     };
     assert!(!violations(text, "zoo local", AS_IT_WAS).contains(&"reads return written values"));
@@ -142,5 +170,8 @@ fn a_register_that_forgets_a_tag_which_it_has_shown_is_caught() {
     let text =
         |disk| format!("zoo abd disk={disk}\nput x=1 -> R1 expect ok\nrun 50ms\ncrash R2\nrestart R2\nrun 1s\nget x");
     assert_eq!(violations(&text("honest"), "zoo abd", AS_IT_WAS).first(), None);
-    assert_eq!(violations(&text("lying"), "zoo abd", AS_IT_WAS).first(), Some(&"monotonic tags"));
+    assert_eq!(
+        violations(&text("lying"), "zoo abd", AS_IT_WAS).first(),
+        Some(&"monotonic tags")
+    );
 }

@@ -47,7 +47,9 @@ const TWO_RAISES: &str = "C1: put pay=100 expect ok\n\
 
 #[test]
 fn conflict_check_prevents_lost_updates() {
-    run(&format!("zoo transactions\n{TWO_RAISES}C2: commit expect refused\nexpect snapshot-isolation holds"));
+    run(&format!(
+        "zoo transactions\n{TWO_RAISES}C2: commit expect refused\nexpect snapshot-isolation holds"
+    ));
     run(&format!(
         "zoo transactions check-conflicts=off\n{TWO_RAISES}C2: commit expect ok\n\
          expect read-committed holds\nexpect snapshot-isolation broken"
@@ -94,7 +96,9 @@ const BOTH_CREATE: &str = "zoo transactions
 
 #[test]
 fn a_later_delete_hides_no_anomaly() {
-    run(&format!("{BOTH_CREATE}expect snapshot-isolation holds\nexpect strictly-serializable broken"));
+    run(&format!(
+        "{BOTH_CREATE}expect snapshot-isolation holds\nexpect strictly-serializable broken"
+    ));
     run("zoo transactions check-conflicts=off
          C1: begin
          C2: begin
@@ -110,18 +114,21 @@ fn a_later_delete_hides_no_anomaly() {
 
 #[test]
 fn equal_timestamps_hide_no_lost_update() {
-    run("zoo transactions timestamps-from=clock latency-min=10ms latency-max=10ms
+    run(
+        "zoo transactions timestamps-from=clock latency-min=10ms latency-max=10ms
          run 1s
          C1: txn get n, put n=ann
          C2: txn get n, put n=bob
          run 3s
-         expect snapshot-isolation broken");
+         expect snapshot-isolation broken",
+    );
 }
 
 /// Both clients begin at the same instant, so the refused transaction's value replaces that of the committed one.
 #[test]
 fn a_refused_value_with_the_right_version_is_an_aborted_read() {
-    run("zoo transactions timestamps-from=clock clients=3 shards=1 latency-min=5ms latency-max=5ms
+    run(
+        "zoo transactions timestamps-from=clock clients=3 shards=1 latency-min=5ms latency-max=5ms
          run 2s
          C1: begin
          C2: begin
@@ -136,7 +143,8 @@ fn a_refused_value_with_the_right_version_is_an_aborted_read() {
          expect C1 ok
          expect C2 refused
          C3: get x expect bad
-         expect read-committed broken");
+         expect read-committed broken",
+    );
 }
 
 /// The export has no timestamps, and the bank writes the same balances again and again.
@@ -144,16 +152,33 @@ fn a_refused_value_with_the_right_version_is_an_aborted_read() {
 fn exported_transactions_get_the_verdict_of_the_run() {
     let bank = "clients=4\ntraffic every 20ms keys 4 reads 30%\nrun 3s\ncut C1 | S1 S2 S3 T1\nrun 5s\nheal\nrun 3s";
     for (text, expected) in [
-        (BOTH_CREATE.into(), "strict serializability is broken\n  write skew (G2)"),
-        (format!("zoo transactions check-conflicts=off\n{TWO_RAISES}C2: commit expect ok"), "lost update"),
-        (format!("zoo transactions\n{TWO_RAISES}C2: put pay=0\nC1: get pay expect 110"), "serializability holds"),
-        (format!("zoo transactions isolation=serializable {bank}"), "strict serializability holds"),
+        (
+            BOTH_CREATE.into(),
+            "strict serializability is broken\n  write skew (G2)",
+        ),
+        (
+            format!("zoo transactions check-conflicts=off\n{TWO_RAISES}C2: commit expect ok"),
+            "lost update",
+        ),
+        (
+            format!("zoo transactions\n{TWO_RAISES}C2: put pay=0\nC1: get pay expect 110"),
+            "serializability holds",
+        ),
+        (
+            format!("zoo transactions isolation=serializable {bank}"),
+            "strict serializability holds",
+        ),
     ] {
         let schedule = parse_schedule(&text).expect("a schedule");
         let (mut export, mut reader) = (String::new(), Reader::default());
         kvs_sim::export::jepsen(&mut export, &schedule.config, &schedule.run(&mut ()).history).expect("a text");
-        let history = reader.read(export.as_bytes()).and_then(|()| reader.finish()).expect("a history");
-        let report = history.report(&CheckOptions::default(), Budget::LIVE, &mut |_| {}).expect("transactions");
+        let history = reader
+            .read(export.as_bytes())
+            .and_then(|()| reader.finish())
+            .expect("a history");
+        let report = history
+            .report(&CheckOptions::default(), Budget::LIVE, &mut |_| {})
+            .expect("transactions");
         assert!(report.to_string().contains(expected), "{report}\n{export}");
     }
 }

@@ -13,7 +13,11 @@ pub(crate) fn schedules() -> BTreeMap<String, String> {
         for path in paths.filter(|path| path.extension().is_some_and(|extension| extension == "kvs")) {
             let name = path.file_stem().expect("a name").to_string_lossy().into_owned();
             let other = schedules.insert(name, fs::read_to_string(&path).expect("text"));
-            assert!(other.is_none(), "{}: another schedule has the same name", path.display());
+            assert!(
+                other.is_none(),
+                "{}: another schedule has the same name",
+                path.display()
+            );
         }
     }
     assert!(schedules.len() > 100, "the schedules are found");

@@ -15,15 +15,26 @@ use crate::support::catalog;
 /// Returns the distinct states of each key that replicas reach while clients write over slow links.
 fn reached(values: &str) -> Vec<Vec<StoredCrdt>> {
     let mut config = catalog().find("replicated").expect("a store").config();
-    for (name, value) in [("values", values), ("clients", "3"), ("latency-max", "400ms"), ("loss", "10%")] {
+    for (name, value) in [
+        ("values", values),
+        ("clients", "3"),
+        ("latency-max", "400ms"),
+        ("loss", "10%"),
+    ] {
         config.set(name, value).expect("an option");
     }
     let mut states: BTreeMap<Key, Vec<StoredCrdt>> = BTreeMap::new();
     for seed in 0..12 {
         let mut recording = Recording::new(config.clone(), seed);
         let mut replay = Replay::new(&recording, &mut ());
-        let traffic = Traffic { every: Span::from_ms(30), keys: 3, reads_percent: 40 };
-        replay.act(&mut recording, Input::Traffic(Some(traffic)), &mut ()).expect("clients");
+        let traffic = Traffic {
+            every: Span::from_ms(30),
+            keys: 3,
+            reads_percent: 40,
+        };
+        replay
+            .act(&mut recording, Input::Traffic(Some(traffic)), &mut ())
+            .expect("clients");
         while replay.moment().time < Time::from_us(6_000_000) && replay.step(&recording, &mut ()) {
             let world = replay.sim().world();
             let servers = world.node_ids().filter_map(|node| world.node(node).as_server());
@@ -40,7 +51,10 @@ fn reached(values: &str) -> Vec<Vec<StoredCrdt>> {
         }
     }
     let states: Vec<Vec<StoredCrdt>> = states.into_values().collect();
-    assert!(states.iter().map(Vec::len).sum::<usize>() > 200, "many states are reached");
+    assert!(
+        states.iter().map(Vec::len).sum::<usize>() > 200,
+        "many states are reached"
+    );
     states
 }
 
@@ -51,17 +65,27 @@ fn lattices_satisfy_the_laws_on_reached_states() {
             assert_eq!(check_laws(&states), Ok(()), "{values}");
         }
     }
-    let clocks: Vec<VectorClock> =
-        reached("mv-register").into_iter().flatten().map(|state| state.context()).take(40).collect();
+    let clocks: Vec<VectorClock> = reached("mv-register")
+        .into_iter()
+        .flatten()
+        .map(|state| state.context())
+        .take(40)
+        .collect();
     assert_eq!(check_laws(&clocks), Ok(()));
-    let sets: Vec<SetUnion<u8>> =
-        (0..16_u8).map(|bits| SetUnion((0..4).filter(|bit| bits >> bit & 1 == 1).collect())).collect();
+    let sets: Vec<SetUnion<u8>> = (0..16_u8)
+        .map(|bits| SetUnion((0..4).filter(|bit| bits >> bit & 1 == 1).collect()))
+        .collect();
     assert_eq!(check_laws(&sets), Ok(()));
 }
 
 #[test]
 fn broken_merges_violate_the_laws_on_reached_states() {
-    let broken = |values: &str| reached(values).iter().filter_map(|states| check_laws(states).err()).next();
+    let broken = |values: &str| {
+        reached(values)
+            .iter()
+            .filter_map(|states| check_laws(states).err())
+            .next()
+    };
     assert_eq!(broken("lww-wrapper").unwrap().law, Law::Commutativity);
     assert_eq!(broken("dom-pair").unwrap().law, Law::Associativity);
 }
@@ -70,20 +94,30 @@ fn broken_merges_violate_the_laws_on_reached_states() {
 fn last_arrival_wins_is_not_commutative() {
     let states = [LwwWrapper(1), LwwWrapper(2)];
     let broken = check_laws(&states).unwrap_err();
-    assert_eq!((broken.law, broken.operands), (Law::Commutativity, vec![LwwWrapper(1), LwwWrapper(2)]));
+    assert_eq!(
+        (broken.law, broken.operands),
+        (Law::Commutativity, vec![LwwWrapper(1), LwwWrapper(2)])
+    );
 }
 
 /// Three writes, each of which increments its own clock entry correctly: x at a; y at b, concurrent with x; z at a,
 /// which replaces x.
 #[test]
 fn dom_pair_brings_back_a_replaced_value() {
-    let [a, b] = [0, 1].map(|node| ReplicaId { node: NodeId(node), incarnation: 0, epoch: 0 });
+    let [a, b] = [0, 1].map(|node| ReplicaId {
+        node: NodeId(node),
+        incarnation: 0,
+        epoch: 0,
+    });
     let pair = |bumps: &[ReplicaId], value: char| {
         let mut clock = VectorClock::default();
         for replica in bumps {
             clock.bump(*replica);
         }
-        DomPair { clock, value: SetUnion([value].into()) }
+        DomPair {
+            clock,
+            value: SetUnion([value].into()),
+        }
     };
     let (x, y, z) = (pair(&[a], 'x'), pair(&[b], 'y'), pair(&[a, a], 'z'));
     let merged = |order: [&DomPair<VectorClock, SetUnion<char>>; 3]| {

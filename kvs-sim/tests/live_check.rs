@@ -69,17 +69,24 @@ impl Both {
         if let HistoryEvent::Called(_) = event {
             let next = self.keys.len() as u32;
             let key = *self.keys.entry(key).or_insert(next);
-            self.numbers.push(self.whole.call(key, write.unwrap_or_else(StoreOp::nothing)));
+            self.numbers
+                .push(self.whole.call(key, write.unwrap_or_else(StoreOp::nothing)));
             return;
         }
-        let Some(Outcome::Ok(response)) = operation.ended.map(|ended| ended.outcome) else { return };
+        let Some(Outcome::Ok(response)) = operation.ended.map(|ended| ended.outcome) else {
+            return;
+        };
         let op = write.unwrap_or_else(|| {
             let found = match response.values() {
                 Some([]) => Observed::Nothing,
                 Some([value]) => Observed::Value(self.value(value)),
                 _ => Observed::Impossible,
             };
-            StoreOp::One(Access { key: 0, found, change: Modification::None })
+            StoreOp::One(Access {
+                key: 0,
+                found,
+                change: Modification::None,
+            })
         });
         self.whole.returned(self.numbers[place], op);
         if self.found_whole.is_none() && self.whole.judge(Budget::LIVE).is_broken() {
@@ -113,13 +120,19 @@ fn finds_the_same_first_wrong_reply_as_a_full_search() {
         ("local", &[][..]),
         ("replicated", &[]),
         ("replicated", &[("values", "lww")]),
-        ("replicated", &[("values", "lww"), ("replicas", "2"), ("latency-max", "400ms")]),
+        (
+            "replicated",
+            &[("values", "lww"), ("replicas", "2"), ("latency-max", "400ms")],
+        ),
     ] {
         let mut config = catalog().find(store).expect("a store").config();
         for (name, value) in options {
             config.set(name, value).expect("an option");
         }
-        let hunt = RandomRuns { checks_invariants: false, ..RandomRuns::new(config.clone()) };
+        let hunt = RandomRuns {
+            checks_invariants: false,
+            ..RandomRuns::new(config.clone())
+        };
         for seed in 1..=RUNS {
             let mut both = Both::new(&config);
             let _finding = hunt.run_seen_by(seed, &mut both);
@@ -144,7 +157,10 @@ fn found(text: &str) -> Vec<(AnomalyKind, Guarantee, Vec<usize>, Time)> {
         let last = inputs.last().map_or(Time::ZERO, |(moment, _)| moment.time);
         live.look_for_missing_values(replay.sim().world(), inputs);
         live.look_for_lost_writes(10, &recording.config, replay.sim().world(), last);
-        found.extend(live.take().map(|found| (found.kind, found.guarantee, found.operations, found.at)));
+        found.extend(
+            live.take()
+                .map(|found| (found.kind, found.guarantee, found.operations, found.at)),
+        );
     }
     found
 }
@@ -160,7 +176,10 @@ fn every_stale_read_is_found_with_what_it_contradicts() {
          C2: get x -> R3 expect none
          C1: get x -> R2 expect none",
     );
-    let found: Vec<_> = found.into_iter().map(|(_, guarantee, operations, _)| (guarantee, operations)).collect();
+    let found: Vec<_> = found
+        .into_iter()
+        .map(|(_, guarantee, operations, _)| (guarantee, operations))
+        .collect();
     assert_eq!(found.len(), 3, "{found:?}");
     assert_eq!(found[0], (Guarantee::Linearizability, vec![0, 1]));
     assert_eq!(found[2].0, Guarantee::ReadYourWrites);

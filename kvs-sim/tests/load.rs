@@ -21,7 +21,10 @@ fn run(text: &str) -> History {
 fn answered(history: &History, from: u64, until: u64) -> usize {
     let period = Time::ZERO + Span::from_secs(from)..Time::ZERO + Span::from_secs(until);
     let is_answered = |operation: &&Operation| {
-        operation.ended.as_ref().is_some_and(|ended| period.contains(&ended.at) && ended.outcome.is_success())
+        operation
+            .ended
+            .as_ref()
+            .is_some_and(|ended| period.contains(&ended.at) && ended.outcome.is_success())
     };
     history.operations().iter().filter(is_answered).count()
 }
@@ -34,10 +37,25 @@ fn open_traffic_arrives_at_its_rate() {
     let is_near =
         |found: usize, expected: usize| assert!(found.abs_diff(expected) * 20 < expected, "{found}, not {expected}");
     is_near(operations.len(), 10_000);
-    is_near(operations.iter().filter(|operation| !operation.op().is_write()).count(), 3_000);
+    is_near(
+        operations.iter().filter(|operation| !operation.op().is_write()).count(),
+        3_000,
+    );
     // Half of all requests, and a ninth of the other half.
-    is_near(operations.iter().filter(|operation| operation.op().keys()[0].as_str() == "k1").count(), 5_556);
-    is_near(operations.iter().filter(|operation| operation.client() == NodeId(1)).count(), 3_333);
+    is_near(
+        operations
+            .iter()
+            .filter(|operation| operation.op().keys()[0].as_str() == "k1")
+            .count(),
+        5_556,
+    );
+    is_near(
+        operations
+            .iter()
+            .filter(|operation| operation.client() == NodeId(1))
+            .count(),
+        3_333,
+    );
     assert_eq!(answered(&history, 0, 60), operations.len());
 }
 
@@ -50,7 +68,9 @@ fn requests_of_open_traffic_do_not_replace_each_other() {
         let history = run(&format!("zoo {store} retry-after=500ms retries=0\nrun 2s\n{traffic}"));
         assert_eq!(answered(&history, 0, 60), history.operations().len(), "{store}");
     }
-    run(&format!("zoo replicated clients=1 routing=round-robin\n{traffic}\nexpect durable holds"));
+    run(&format!(
+        "zoo replicated clients=1 routing=round-robin\n{traffic}\nexpect durable holds"
+    ));
 }
 
 #[test]
@@ -74,7 +94,9 @@ fn share_of_the_busiest(config: &ClusterConfig, history: &History) -> u64 {
     let map = config.initial_shard_map();
     let mut requests = BTreeMap::new();
     for operation in history.operations() {
-        *requests.entry(&map.shard_of(&operation.op().keys()[0]).name).or_insert(0) += 1_000;
+        *requests
+            .entry(&map.shard_of(&operation.op().keys()[0]).name)
+            .or_insert(0) += 1_000;
     }
     requests.values().max().expect("a request") / history.operations().len() as u64
 }
@@ -87,12 +109,18 @@ fn most_requests_a_second_follow_from_the_service_time_and_the_busiest_shard() {
         if shards > 1 {
             config.set("shards", &shards.to_string()).expect("an option");
         }
-        let Capacity { rate, bottleneck: limit } = capacity(&config).expect("requests take time");
+        let Capacity {
+            rate,
+            bottleneck: limit,
+        } = capacity(&config).expect("requests take time");
         let mut history = History::default();
         let LoadPoint { recording, until, .. } = measure(&config, rate);
         Replay::new(&recording, &mut history).advance_to(until, &recording, &mut history);
         let expected = 200_000 / share_of_the_busiest(&config, &history);
-        assert!(u64::from(rate).abs_diff(expected) * 50 <= expected, "{name}, {shards}: {rate}/s, not {expected}/s");
+        assert!(
+            u64::from(rate).abs_diff(expected) * 50 <= expected,
+            "{name}, {shards}: {rate}/s, not {expected}/s"
+        );
         assert_eq!(limit, if shards == 1 { "the server" } else { "one shard" });
     }
 }
@@ -100,30 +128,60 @@ fn most_requests_a_second_follow_from_the_service_time_and_the_busiest_shard() {
 #[test]
 fn popular_key_keeps_its_shard_busy_and_no_other() {
     let options = "request-time=5ms retries=0 retry-after=60s";
-    let history = run(&format!("zoo sharded {options}\nopen-traffic 500/s keys 100 popular 50%\nrun 20s"));
+    let history = run(&format!(
+        "zoo sharded {options}\nopen-traffic 500/s keys 100 popular 50%\nrun 20s"
+    ));
     let map = catalog().find("sharded").expect("a store").config().initial_shard_map();
     let popular = map.shard_of(&Key::new("k1").expect("a key"));
     let (of_popular, others): (Vec<_>, Vec<_>) = (history.operations().iter())
         .filter(|operation| (5_000_000..15_000_000).contains(&operation.called.as_us()))
         .partition(|operation| map.shard_of(&operation.op().keys()[0]) == popular);
     let took = |operation: &&Operation| operation.ended.as_ref().map(|ended| ended.at.since(operation.called));
-    assert!(others.iter().all(|operation| took(operation).is_some_and(|took| took < Span::from_ms(300))));
-    assert!(of_popular.iter().all(|operation| took(operation).is_none_or(|took| took > Span::from_secs(1))));
+    assert!(
+        others
+            .iter()
+            .all(|operation| took(operation).is_some_and(|took| took < Span::from_ms(300)))
+    );
+    assert!(
+        of_popular
+            .iter()
+            .all(|operation| took(operation).is_none_or(|took| took > Span::from_secs(1)))
+    );
 }
 
 #[test]
 fn more_replicas_take_fewer_requests() {
     let rates = ["3", "5"].map(|replicas| {
         let mut store = with_service_times(&catalog().find("raft").expect("a store").config());
-        let options = [("latency-min", "1ms"), ("latency-max", "2ms"), ("replicas", replicas), ("retry-after", "60s")];
-        options.into_iter().for_each(|(name, value)| store.set(name, value).expect("an option"));
-        let Capacity { rate, bottleneck: limit } = capacity(&store).expect("requests take time");
+        let options = [
+            ("latency-min", "1ms"),
+            ("latency-max", "2ms"),
+            ("replicas", replicas),
+            ("retry-after", "60s"),
+        ];
+        options
+            .into_iter()
+            .for_each(|(name, value)| store.set(name, value).expect("an option"));
+        let Capacity {
+            rate,
+            bottleneck: limit,
+        } = capacity(&store).expect("requests take time");
         assert_eq!(limit, "the leader");
         // The predicted limit is where replies begin to take long.
         let [below, above] = [90, 120].map(|percent| measure(&store, rate * percent / 100));
         let took = |point: &LoadPoint| point.latency.expect("some answers").p50;
-        assert!(took(&below) < Span::from_ms(100), "{replicas}: {} at {}/s", took(&below), below.rate);
-        assert!(took(&above) > Span::from_ms(500), "{replicas}: {} at {}/s", took(&above), above.rate);
+        assert!(
+            took(&below) < Span::from_ms(100),
+            "{replicas}: {} at {}/s",
+            took(&below),
+            below.rate
+        );
+        assert!(
+            took(&above) > Span::from_ms(500),
+            "{replicas}: {} at {}/s",
+            took(&above),
+            above.rate
+        );
         rate
     });
     assert!(rates[0] * 10 > rates[1] * 11, "{rates:?}");
@@ -133,7 +191,11 @@ fn more_replicas_take_fewer_requests() {
 fn answered_after_a_spike(options: &str) -> usize {
     let traffic =
         ["120/s\nrun 5s", "600/s\nrun 2s", "120/s\nrun 40s"].map(|traffic| format!("\nopen-traffic {traffic}"));
-    answered(&run(&format!("zoo local request-time=5ms {options}{}", traffic.concat())), 37, 47)
+    answered(
+        &run(&format!("zoo local request-time=5ms {options}{}", traffic.concat())),
+        37,
+        47,
+    )
 }
 
 #[test]

@@ -1,7 +1,12 @@
 //! The tests of stores in the simulator.
 //! `cargo test -p kvs-sim --test sim raft -- --include-ignored` runs the tests with `raft` in their names.
 
-#![allow(clippy::expect_used, clippy::panic, clippy::unwrap_used, reason = "a failed test panics")]
+#![allow(
+    clippy::expect_used,
+    clippy::panic,
+    clippy::unwrap_used,
+    reason = "a failed test panics"
+)]
 #![cfg(not(target_arch = "wasm32"))]
 
 mod allocations;

@@ -20,7 +20,9 @@ fn counterexample(schedule: &str) -> Counterexample {
     let outcome = parse_schedule(schedule).expect("a schedule").run(&mut ());
     assert_eq!(outcome.failure, None);
     let wrong_answer = first_violation_of(Guarantee::Linearizability, &outcome.recording, outcome.end);
-    wrong_answer.or_else(|| first_violation(&outcome.recording, outcome.end, true)).expect("it fails")
+    wrong_answer
+        .or_else(|| first_violation(&outcome.recording, outcome.end, true))
+        .expect("it fails")
 }
 
 fn fails_like(original: &Counterexample, play: &Play) -> bool {
@@ -54,11 +56,22 @@ fn check_captions(report: &Report) {
         let (mut calls, mut reboots, mut has_mark) = (0, 0, false);
         for entry in trace.entries().iter().filter(|entry| entry.time == step.at.time) {
             match &entry.event {
-                TraceEvent::ToOutside { node, message: Message::Called(request) } => {
-                    assert!(text.starts_with(&format!("{} sends `{}`", names.name(*node), request.op)), "{text}");
+                TraceEvent::ToOutside {
+                    node,
+                    message: Message::Called(request),
+                } => {
+                    assert!(
+                        text.starts_with(&format!("{} sends `{}`", names.name(*node), request.op)),
+                        "{text}"
+                    );
                     calls += 1;
                 }
-                TraceEvent::Delivered { from, to, message: message @ Message::Peer(_), .. } if from != to => {
+                TraceEvent::Delivered {
+                    from,
+                    to,
+                    message: message @ Message::Peer(_),
+                    ..
+                } if from != to => {
                     let (arrival, _) = text.split_once(&format!(" from {}", names.name(*from))).expect(text);
                     assert!(arrival.starts_with(&format!("{} gets ", names.name(*to))), "{text}");
                     assert!(arrival.contains(&message.to_string()), "{message}: {text}");
@@ -75,7 +88,12 @@ fn check_captions(report: &Report) {
         }
         let is_elected =
             |server: &_| runner.world().node(*server).status().leads && !before.node(*server).status().leads;
-        let happened = [calls, reboots, store.server_ids().filter(is_elected).count(), has_mark.into()];
+        let happened = [
+            calls,
+            reboots,
+            store.server_ids().filter(is_elected).count(),
+            has_mark.into(),
+        ];
         let told = ["` to ", " reboots", "becomes leader", "Without the rule"].map(|words| text.matches(words).count());
         assert_eq!(told, happened, "{text}");
     }
@@ -106,10 +124,15 @@ fn a_run_that_is_made_by_hand_is_told_as_it_is() {
 
 #[test]
 fn a_store_with_leases_is_told_in_real_time() {
-    let outcome = parse_schedule(include_str!("schedules/lease_and_clocks.kvs")).expect("a schedule").run(&mut ());
+    let outcome = parse_schedule(include_str!("schedules/lease_and_clocks.kvs"))
+        .expect("a schedule")
+        .run(&mut ());
     let found = first_violation_of(Guarantee::Linearizability, &outcome.recording, outcome.end).expect("a stale read");
     let report = Report::reduced(&found);
-    assert!(report.play.is_none() && report.to_string().contains("A2's clock"), "{report}");
+    assert!(
+        report.play.is_none() && report.to_string().contains("A2's clock"),
+        "{report}"
+    );
 }
 
 #[test]

@@ -52,11 +52,25 @@ fn rumor(gossip: &GossipConfig, seed: u64) -> (f64, f64) {
     let mut told = Told::default();
     let mut sim = Sim::new(&config, seed, &mut told);
     let (key, value) = (Key::new("rumor").expect("short"), Value::new("x").expect("short"));
-    let call = Call { op: KVSOperation::Put(key.clone(), value), to: Some(NodeId(0)) };
-    sim.apply(&Input::Call { client: NodeId(SITES), call: call.into() }, &mut told).expect("it is there");
+    let call = Call {
+        op: KVSOperation::Put(key.clone(), value),
+        to: Some(NodeId(0)),
+    };
+    sim.apply(
+        &Input::Call {
+            client: NodeId(SITES),
+            call: call.into(),
+        },
+        &mut told,
+    )
+    .expect("it is there");
     let servers = |sim: &Sim| {
         let world = sim.world();
-        world.node_ids().filter_map(move |node| world.node(node).as_server()).cloned().collect::<Vec<_>>()
+        world
+            .node_ids()
+            .filter_map(move |node| world.node(node).as_server())
+            .cloned()
+            .collect::<Vec<_>>()
     };
     let is_hot = |sim: &Sim| servers(sim).iter().any(|server| server.status().spreading > 0);
     for cycle in 1..=200_u64 {
@@ -66,7 +80,10 @@ fn rumor(gossip: &GossipConfig, seed: u64) -> (f64, f64) {
         }
     }
     assert!(!is_hot(&sim), "the rumor dies out");
-    let missed = servers(&sim).iter().filter(|server| server.read(&key).to_string() == "none").count();
+    let missed = servers(&sim)
+        .iter()
+        .filter(|server| server.read(&key).to_string() == "none")
+        .count();
     (missed as f64 / f64::from(SITES), told.0 as f64 / f64::from(SITES))
 }
 
@@ -91,22 +108,46 @@ fn reproduce(name: &str, contacts: Contacts, cooling: Cooling, runs: u64, rows: 
         let (s, m) = (mean(|(s, _)| *s), mean(|(_, m)| *m));
         println!("{name}, k = {k}: residue {s:.4} ({residue}), traffic {m:.2} ({traffic})");
         // The paper gives two digits, and our values are means of a few runs.
-        assert!((s - residue).abs() < 0.12 * residue + 0.003, "{name}, k = {k}: residue {s}, not {residue}");
-        assert!((m - traffic).abs() < 0.06 * traffic + 0.02, "{name}, k = {k}: traffic {m}, not {traffic}");
+        assert!(
+            (s - residue).abs() < 0.12 * residue + 0.003,
+            "{name}, k = {k}: residue {s}, not {residue}"
+        );
+        assert!(
+            (m - traffic).abs() < 0.06 * traffic + 0.02,
+            "{name}, k = {k}: traffic {m}, not {traffic}"
+        );
     }
 }
 
 #[test]
 #[ignore = "slow: the second tier runs it"]
 fn table_1_push_feedback_counter() {
-    let rows = [(1, 0.18, 1.74), (2, 0.037, 3.30), (3, 0.011, 4.53), (4, 0.0036, 5.64), (5, 0.0012, 6.68)];
-    reproduce("push, feedback, counter", Contacts::Feedback, Cooling::Counter, 12, &rows);
+    let rows = [
+        (1, 0.18, 1.74),
+        (2, 0.037, 3.30),
+        (3, 0.011, 4.53),
+        (4, 0.0036, 5.64),
+        (5, 0.0012, 6.68),
+    ];
+    reproduce(
+        "push, feedback, counter",
+        Contacts::Feedback,
+        Cooling::Counter,
+        12,
+        &rows,
+    );
 }
 
 /// With k = 1, a site sends the rumor once, so it often dies out at its origin. The mean needs many runs.
 #[test]
 #[ignore = "slow: the second tier runs it"]
 fn table_2_push_blind_coin() {
-    let rows = [(1, 0.96, 0.04), (2, 0.20, 1.59), (3, 0.060, 2.82), (4, 0.021, 3.91), (5, 0.008, 4.95)];
+    let rows = [
+        (1, 0.96, 0.04),
+        (2, 0.20, 1.59),
+        (3, 0.060, 2.82),
+        (4, 0.021, 3.91),
+        (5, 0.008, 4.95),
+    ];
     reproduce("push, blind, coin", Contacts::Blind, Cooling::Coin, 40, &rows);
 }

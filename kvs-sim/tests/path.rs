@@ -46,7 +46,9 @@ const FAULTS: [(&str, &str); 7] = [
 fn run(store: &str, seed: u64, statements: &str) -> Recording {
     let text = format!("zoo {store}; seed {seed}; run 3s; put cart=milk expect ok; run 2s; {statements}");
     let catalog = kvs_core::catalog::built_in().with_plain_names();
-    let outcome = Schedule::parse(&text.replace(';', "\n"), &catalog).unwrap().run(&mut ());
+    let outcome = Schedule::parse(&text.replace(';', "\n"), &catalog)
+        .unwrap()
+        .run(&mut ());
     assert_eq!(outcome.failure, None, "{text}");
     outcome.recording
 }
@@ -68,7 +70,15 @@ fn reply_time(recording: &Recording, delayed: Option<(Sequence, Time)>) -> Time 
         runner.advance_to(Time::from_us(arrival.as_us() - 1), &mut ());
         runner.act(Input::Message { id, fate: Fate::Hold }, &mut ()).unwrap();
         runner.advance_to(arrival + DELAY, &mut ());
-        runner.act(Input::Message { id, fate: Fate::Deliver }, &mut ()).unwrap();
+        runner
+            .act(
+                Input::Message {
+                    id,
+                    fate: Fate::Deliver,
+                },
+                &mut (),
+            )
+            .unwrap();
     }
     loop {
         if let Some(ended) = &runner.history().operations().last().unwrap().ended {
@@ -95,7 +105,10 @@ fn check_against_run(recording: &Recording, case: &str) -> (usize, usize) {
     let mut critical = 0;
     let mut slack = 0;
     // A message that is lost, or that a server sends to itself, has no flight that could be longer.
-    for step in path.steps_before_reply().filter(|step| step.loss.is_none() && step.sent < step.end) {
+    for step in path
+        .steps_before_reply()
+        .filter(|step| step.loss.is_none() && step.sent < step.end)
+    {
         let moved_by = reply_time(recording, Some((step.id, step.end))).since(reply);
         if step.urgency == Urgency::Critical {
             assert_eq!(moved_by, DELAY, "{case}: {} in {sentences:#?}", step.sentence);
@@ -192,8 +205,12 @@ fn a_server_waits_for_its_quorum() {
         ("replicated", vec![]),
     ] {
         let path = follow_last_call(&run(store, 1, "put cart=tea"));
-        let counts: Vec<_> =
-            path.steps.iter().filter_map(|step| step.answers).map(|count| (count.got, count.total)).collect();
+        let counts: Vec<_> = path
+            .steps
+            .iter()
+            .filter_map(|step| step.answers)
+            .map(|count| (count.got, count.total))
+            .collect();
         assert_eq!(counts, expected, "{store}");
     }
 }
@@ -202,14 +219,28 @@ fn a_server_waits_for_its_quorum() {
 fn after_the_reply_the_path_goes_on_until_each_replica_has_the_write() {
     let recording = run("replicated replicas=4", 1, "put cart=tea");
     let path = follow_last_call(&recording);
-    let copies: Vec<_> = path.steps.iter().filter(|step| step.urgency == Urgency::Background).collect();
+    let copies: Vec<_> = path
+        .steps
+        .iter()
+        .filter(|step| step.urgency == Urgency::Background)
+        .collect();
     assert_eq!((path.steps_before_reply().count(), copies.len()), (2, 3));
     let has_tea = |at: Time, node| {
         let runner = Runner::until(recording.clone(), at);
-        runner.world().node(node).as_server().unwrap().lines().concat().contains("tea")
+        runner
+            .world()
+            .node(node)
+            .as_server()
+            .unwrap()
+            .lines()
+            .concat()
+            .contains("tea")
     };
     for step in copies {
-        assert!(has_tea(step.end, step.to) && !has_tea(Time::from_us(step.end.as_us() - 1), step.to), "{step:?}");
+        assert!(
+            has_tea(step.end, step.to) && !has_tea(Time::from_us(step.end.as_us() - 1), step.to),
+            "{step:?}"
+        );
     }
 }
 

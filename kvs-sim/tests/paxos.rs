@@ -46,10 +46,24 @@ const STEADY: &str = "zoo linearizable clients=3 latency-min=10ms latency-max=10
 
 #[test]
 fn with_a_stable_leader_a_write_takes_one_round_trip() {
-    let write = [("Request", 1), ("Response", 4), ("Propose", 1), ("P2a", 3), ("P2b", 3), ("Decide", 3)];
+    let write = [
+        ("Request", 1),
+        ("Response", 4),
+        ("Propose", 1),
+        ("P2a", 3),
+        ("P2b", 3),
+        ("Decide", 3),
+    ];
     assert_eq!(cost(STEADY, "C1: put b=2 expect ok"), write);
     assert_eq!(cost(STEADY, "C1: get a expect 1"), write);
-    let of_five = [("Request", 1), ("Response", 4), ("Propose", 1), ("P2a", 5), ("P2b", 5), ("Decide", 3)];
+    let of_five = [
+        ("Request", 1),
+        ("Response", 4),
+        ("Propose", 1),
+        ("P2a", 5),
+        ("P2b", 5),
+        ("Decide", 3),
+    ];
     assert_eq!(cost(&format!("{STEADY} f=2"), "C1: put b=2 expect ok"), of_five);
 }
 
@@ -68,12 +82,21 @@ fn reads_outside_the_log_need_fewer_messages() {
 #[test]
 fn roles_of_one_server_need_no_messages() {
     let together = format!("{STEADY} roles=together");
-    let (ends, round) = ([("Request", 1), ("Response", 1)], [("P2a", 2), ("P2b", 3), ("Decide", 2)]);
+    let (ends, round) = (
+        [("Request", 1), ("Response", 1)],
+        [("P2a", 2), ("P2b", 3), ("Decide", 2)],
+    );
     assert_eq!(cost(&together, "C1: put b=2 expect ok"), [&ends[..], &round].concat());
-    assert_eq!(cost(&together, "C2: put b=2 expect ok"), [&ends[..], &[("Propose", 1)], &round].concat());
+    assert_eq!(
+        cost(&together, "C2: put b=2 expect ok"),
+        [&ends[..], &[("Propose", 1)], &round].concat()
+    );
     let leased = format!("{together} reads=lease");
     assert_eq!(cost(&leased, "C1: get a expect 1"), ends);
-    assert_eq!(cost(&leased, "C2: get a expect 1"), [&ends[..], &[("Propose", 1), ("ReadAt", 1)]].concat());
+    assert_eq!(
+        cost(&leased, "C2: get a expect 1"),
+        [&ends[..], &[("Propose", 1), ("ReadAt", 1)]].concat()
+    );
 }
 
 #[test]
@@ -86,11 +109,24 @@ fn a_server_with_all_roles_shows_its_ballot_timer_and_log() {
     let mut replay = Replay::new(&outcome.recording, &mut ());
     replay.advance_to(outcome.end, &outcome.recording, &mut ());
     for server in 0..3 {
-        let status = replay.sim().world().node(NodeId(server)).status().snapshot().expect("it has a role");
+        let status = replay
+            .sim()
+            .world()
+            .node(NodeId(server))
+            .status()
+            .snapshot()
+            .expect("it has a role");
         assert_eq!((status.leads, status.timer.is_some()), (server == 0, server != 0));
         assert_eq!(status.term, Some(Term::Ballot(Ballot { num: 1, proposer_id: 1 })));
         let log: Vec<_> = status.log.iter().map(|entry| (entry.index, entry.state)).collect();
-        assert_eq!(log, [(0, EntryState::Applied), (1, EntryState::Applied), (2, EntryState::Accepted)]);
+        assert_eq!(
+            log,
+            [
+                (0, EntryState::Applied),
+                (1, EntryState::Applied),
+                (2, EntryState::Accepted)
+            ]
+        );
     }
 }
 
@@ -99,7 +135,10 @@ fn waiting_requests_share_a_slot() {
     let three = "C1: put x=1\nC2: put y=1\nC3: put z=1";
     let slots = |options: &str| {
         let costs = cost(&format!("{STEADY} {options}"), three);
-        costs.iter().find(|(kind, _)| *kind == "Decide").map(|(_, count)| count / 3)
+        costs
+            .iter()
+            .find(|(kind, _)| *kind == "Decide")
+            .map(|(_, count)| count / 3)
     };
     assert_eq!(slots("window=1 batch=4"), Some(2));
     assert_eq!(slots("window=1 batch=1"), Some(3));
@@ -178,7 +217,10 @@ fn votes_count_only_in_their_own_ballot() {
                 i-am-leader-check=60s";
     assert_eq!(first_violation(&format!("{head}\n{VOTES_ACROSS_BALLOTS}")), None);
     let violation = first_violation(&format!("{head} votes-by-ballot=off\n{VOTES_ACROSS_BALLOTS}"));
-    assert_eq!(violation.map(|violation| violation.name()), Some("learned values are chosen"));
+    assert_eq!(
+        violation.map(|violation| violation.name()),
+        Some("learned values are chosen")
+    );
 }
 
 /// A2 accepts L1's proposal and then loses its disk, so L2 doesn't learn of the proposal.
@@ -193,7 +235,10 @@ fn acceptor_that_loses_its_disk_breaks_its_promise() {
     };
     assert_eq!(first_violation(&text("crash A2")), None);
     let violation = first_violation(&text("wipe A2")).map(|violation| violation.name());
-    assert!(matches!(violation, Some("monotonic promises" | "chosen values stay")), "{violation:?}");
+    assert!(
+        matches!(violation, Some("monotonic promises" | "chosen values stay")),
+        "{violation:?}"
+    );
 }
 
 /// A proposer that forgets its ballot number reuses it for a different command.
@@ -205,7 +250,10 @@ fn reused_ballot_proposes_two_commands() {
     let head = "zoo linearizable latency-min=10ms latency-max=10ms i-am-leader-check=20s";
     assert_eq!(first_violation(&format!("{head}\n{rest}")), None);
     let violation = first_violation(&format!("{head} ballot-journal=off\n{rest}"));
-    assert_eq!(violation.map(|violation| violation.name()), Some("one proposal per ballot"));
+    assert_eq!(
+        violation.map(|violation| violation.name()),
+        Some("one proposal per ballot")
+    );
 }
 
 /// A1 has accepted v in slot 1 at L1's ballot. At L2's higher ballot, A2 and A3 have chosen w. L3 then learns of both,
@@ -298,9 +346,13 @@ fn known_runs_with_all_rules_break_no_invariant() {
 }
 
 fn kinds_of_messages() -> impl Iterator<Item = &'static str> {
-    message_kinds(&catalog().get("paxos").config()).into_iter().map(|kind| kind.name)
+    message_kinds(&catalog().get("paxos").config())
+        .into_iter()
+        .map(|kind| kind.name)
 }
 
 fn listed(kind: &str) -> &'static str {
-    kinds_of_messages().find(|listed| *listed == kind).expect("a listed kind")
+    kinds_of_messages()
+        .find(|listed| *listed == kind)
+        .expect("a listed kind")
 }

@@ -29,7 +29,12 @@ fn world_of(outcome: &ScheduleOutcome) -> World {
 fn view(world: &World) -> (u32, u32, Vec<u32>, bool) {
     let service = world
         .node_ids()
-        .find_map(|node| world.node(node).get::<kvs_core::stores::primary_backup::ViewService>().cloned())
+        .find_map(|node| {
+            world
+                .node(node)
+                .get::<kvs_core::stores::primary_backup::ViewService>()
+                .cloned()
+        })
         .expect("there is one");
     let primary = service.view().primary.expect("there is one").node.0;
     let backups = service.view().backups.iter().map(|backup| backup.node.0).collect();
@@ -69,9 +74,11 @@ fn new_primary_must_have_the_state() {
         ));
     }
     // Until the new server gets the state, neither it nor any other server leads.
-    run("zoo primary-backup views=external\nview all = S2 S3\nrun 200ms\nC1: put k=v expect ok\n\
+    run(
+        "zoo primary-backup views=external\nview all = S2 S3\nrun 200ms\nC1: put k=v expect ok\n\
          isolate S1\nview all = S1 S2 S3\nC1: get k expect unavailable\n\
-         expect mark \"named primary, but has no state: does not lead\" S1\nheal\nC1: get k expect v\n");
+         expect mark \"named primary, but has no state: does not lead\" S1\nheal\nC1: get k expect v\n",
+    );
 }
 
 /// A15: one message to one backup is lost.
@@ -88,19 +95,22 @@ fn without_resends_a_lost_message_blocks_later_writes() {
 /// A server that learns of a view only from another server must still follow it.
 #[test]
 fn servers_learn_of_new_views_from_each_other() {
-    run("zoo primary-backup views=external replicas=3\nC1: put k=1 expect ok\nview all = S2 S3 -> S2\nrun 500ms\n\
+    run(
+        "zoo primary-backup views=external replicas=3\nC1: put k=1 expect ok\nview all = S2 S3 -> S2\nrun 500ms\n\
          expect mark \"a newer view exists: asks for it first\" S3\nC1: put k=2 expect ok\nexpect S3 k = 2\n\
          expect S1 k = 1\nview all = S1 -> S1\nrun 500ms\nexpect S1 k = 2\nC2: get k expect 2\n\
-         expect linearizable holds\n");
+         expect linearizable holds\n",
+    );
 }
 
 /// A new backup that crashes during the state transfer is removed, although the primary has not acknowledged the view
 /// yet.
 #[test]
 fn crashed_new_backup_does_not_block_the_primary() {
-    let outcome =
-        run("zoo primary-backup replicas=3\nC1: put k=1 expect ok\nhold StateTransfer S1->S3\ncrash S2\nrun 2s\n\
-                       crash S3\nrun 2s\nC1: put k=2 expect ok\nC2: get k expect 2\nexpect linearizable holds\n");
+    let outcome = run(
+        "zoo primary-backup replicas=3\nC1: put k=1 expect ok\nhold StateTransfer S1->S3\ncrash S2\nrun 2s\n\
+                       crash S3\nrun 2s\nC1: put k=2 expect ok\nC2: get k expect 2\nexpect linearizable holds\n",
+    );
     let (number, primary, backups, acked) = view(&world_of(&outcome));
     assert_eq!((number, primary, backups.len(), acked), (3, 0, 0, true));
 }
@@ -108,8 +118,10 @@ fn crashed_new_backup_does_not_block_the_primary() {
 /// The view service recovers its view from disk after a crash. Until then, the other servers work without it.
 #[test]
 fn view_service_recovers_its_view_after_a_crash() {
-    let outcome = run("zoo primary-backup\ncrash S1\nrun 2s\ncrash VS\nC1: put k=1 expect ok\nrestart VS\nrun 2s\n\
-                       C1: get k expect 1\nexpect linearizable holds\n");
+    let outcome = run(
+        "zoo primary-backup\ncrash S1\nrun 2s\ncrash VS\nC1: put k=1 expect ok\nrestart VS\nrun 2s\n\
+                       C1: get k expect 1\nexpect linearizable holds\n",
+    );
     assert_eq!(view(&world_of(&outcome)).1, 1);
 }
 
@@ -122,8 +134,15 @@ fn store_is_stuck_when_every_copy_of_the_state_is_lost() {
              restart S2\nrun 2s\n"
         );
         let outcome = run(&both_crash);
-        assert_eq!(is_stuck(&outcome.recording.config, &world_of(&outcome)), stuck, "journal={journal}");
-        run(&format!("{both_crash}C1: get k expect {}\n", if stuck { "unavailable" } else { "1" }));
+        assert_eq!(
+            is_stuck(&outcome.recording.config, &world_of(&outcome)),
+            stuck,
+            "journal={journal}"
+        );
+        run(&format!(
+            "{both_crash}C1: get k expect {}\n",
+            if stuck { "unavailable" } else { "1" }
+        ));
     }
     let one_crashes = run("zoo primary-backup\ncrash S1\nrun 2s\n");
     assert!(!is_stuck(&one_crashes.recording.config, &world_of(&one_crashes)));
@@ -139,7 +158,10 @@ fn durability_ends_when_the_last_server_with_the_state_crashes() {
         let (history, inputs) = (&outcome.history, recording.inputs());
         let run = CheckedRun::new(&recording.config, &world, history, history.events().len(), inputs);
         let judgments = Judge::new(&recording.config).judge(&run, Budget::PATIENT);
-        judgments.into_iter().find(|judgment| judgment.guarantee == Guarantee::Durability).expect("it is judged")
+        judgments
+            .into_iter()
+            .find(|judgment| judgment.guarantee == Guarantee::Durability)
+            .expect("it is judged")
     };
     for form in ["primary-backup", "chain"] {
         let alone = format!(
@@ -182,19 +204,29 @@ fn chain_survives_a_crash_of_any_server() {
              C2: get k expect 2\nrun 2s\nexpect agree\nexpect linearizable holds\n"
         ));
         let (_, head, others, acked) = view(&world_of(&outcome));
-        assert_eq!((head, &others[..], acked), (chain[0], &chain[1..], true), "without {gone}");
+        assert_eq!(
+            (head, &others[..], acked),
+            (chain[0], &chain[1..], true),
+            "without {gone}"
+        );
     }
-    let outcome = run("zoo primary-backup form=chain backups=2\nC1: put k=1 expect ok\ncrash S1\nrun 2s\nrestart S1\n\
-                       run 2s\nexpect S1 k = 1\nC1: put k=2 expect ok\nexpect S1 k = 2\nexpect agree\n");
+    let outcome = run(
+        "zoo primary-backup form=chain backups=2\nC1: put k=1 expect ok\ncrash S1\nrun 2s\nrestart S1\n\
+                       run 2s\nexpect S1 k = 1\nC1: put k=2 expect ok\nexpect S1 k = 2\nexpect agree\n",
+    );
     assert_eq!(view(&world_of(&outcome)), (3, 1, vec![2, 0], true));
 }
 
 /// Each message between the servers of a chain is lost once and must be resent.
 #[test]
 fn chain_resends_lost_messages() {
-    for lost in
-        ["Replicate S1->S2", "Replicate S2->S3", "ReplicateAck S3->S2", "ReplicateAck S2->S1", "Response S3->C1"]
-    {
+    for lost in [
+        "Replicate S1->S2",
+        "Replicate S2->S3",
+        "ReplicateAck S3->S2",
+        "ReplicateAck S2->S1",
+        "Response S3->C1",
+    ] {
         run(&format!(
             "zoo primary-backup form=chain backups=2\ndrop next {lost}\nC1: put k=1 expect ok\nrun 500ms\n\
              expect S3 k = 1\nC2: get k expect 1\nexpect linearizable holds\n"
@@ -205,8 +237,10 @@ fn chain_resends_lost_messages() {
 /// The head must not repeat a reply before the tail has the write: the write could still be lost.
 #[test]
 fn head_acknowledges_no_retry_before_the_tail_has_the_write() {
-    run("zoo primary-backup form=chain backups=2 retry-after=100ms\nhold Replicate S1->S2\nC1: put k=1\nrun 400ms\n\
-         expect C1 pending\nexpect S1 k = 1\nheal\nrelease Replicate S1->S2\nrun 1s\nexpect C1 ok\n");
+    run(
+        "zoo primary-backup form=chain backups=2 retry-after=100ms\nhold Replicate S1->S2\nC1: put k=1\nrun 400ms\n\
+         expect C1 pending\nexpect S1 k = 1\nheal\nrelease Replicate S1->S2\nrun 1s\nexpect C1 ok\n",
+    );
 }
 
 /// The tail answers reads alone only while it has a lease. Without one, it redirects clients to the head.
@@ -256,8 +290,13 @@ fn external_views_round_trip_through_schedules() {
         _ => None,
     });
     let nodes = |nodes: &[u32]| nodes.iter().copied().map(NodeId).collect::<Vec<_>>();
-    assert_eq!(epochs.collect::<Vec<_>>(), [(2, nodes(&[1, 2])), (3, nodes(&[2])), (4, nodes(&[0, 1, 2]))]);
+    assert_eq!(
+        epochs.collect::<Vec<_>>(),
+        [(2, nodes(&[1, 2])), (3, nodes(&[2])), (4, nodes(&[0, 1, 2]))]
+    );
     // Commands to join or leave are refused if there is a view service.
-    let refused = parse_schedule("zoo primary-backup\njoin S1\n").expect("a valid schedule").run(&mut ());
+    let refused = parse_schedule("zoo primary-backup\njoin S1\n")
+        .expect("a valid schedule")
+        .run(&mut ());
     assert!(refused.failure.is_some());
 }

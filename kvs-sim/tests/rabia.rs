@@ -24,9 +24,25 @@ use crate::support::{catalog, parse_schedule};
 /// Returns a command that differs from others by its client.
 fn command(client: u32) -> LogCommand {
     let op = KVSOperation::Put(Key::new("k").expect("short"), Value::new("v").expect("short"));
-    let id = RequestId { client: ClientId { node: NodeId(client), session: 0 }, sequence: 1 };
+    let id = RequestId {
+        client: ClientId {
+            node: NodeId(client),
+            session: 0,
+        },
+        sequence: 1,
+    };
     let (called, context, seen) = Default::default();
-    LogCommand::Op(Request { id, op, called, context, seen, epoch: 1 }.into())
+    LogCommand::Op(
+        Request {
+            id,
+            op,
+            called,
+            context,
+            seen,
+            epoch: 1,
+        }
+        .into(),
+    )
 }
 
 /// Runs the agreement on one slot with messages in random order. Messages from a replica to itself are delayed like all
@@ -55,8 +71,18 @@ fn agree(proposals: [&LogCommand; 3], rules: Parameters<'_>, luck: &mut Stream) 
         }
     }
     let value = decided.first().expect("one replica decides").0;
-    assert!(decided.iter().all(|(other, _)| *other == value), "replicas disagree: {decided:?}");
-    (value, decided.iter().map(|(_, phase)| *phase).max().expect("one replica decides"))
+    assert!(
+        decided.iter().all(|(other, _)| *other == value),
+        "replicas disagree: {decided:?}"
+    );
+    (
+        value,
+        decided
+            .iter()
+            .map(|(_, phase)| *phase)
+            .max()
+            .expect("one replica decides"),
+    )
 }
 
 /// In 20,000 random runs with two different requests, all replicas agree. 57 % of the runs need one phase, 39 % two,
@@ -68,7 +94,11 @@ fn most_agreements_take_one_or_two_phases() {
     let mut luck = Stream::new(1, StreamPurpose::Workload);
     let mut phases: BTreeMap<u32, u32> = BTreeMap::new();
     for slot in 0..20_000 {
-        let rules = Parameters { options: &options, replicas: 3, slot };
+        let rules = Parameters {
+            options: &options,
+            replicas: 3,
+            slot,
+        };
         let proposals = [(); 3].map(|()| if luck.choose(2) == 0 { &q } else { &r });
         let (_, phase) = agree(proposals, rules, &mut luck);
         *phases.entry(phase).or_default() += 1;
@@ -77,7 +107,10 @@ fn most_agreements_take_one_or_two_phases() {
     // The expected values are per thousand, with a tolerance of 15.
     for (phase, expected) in [(1, 573), (2, 388), (3, 36), (4, 3)] {
         let found = phases.get(&phase).copied().unwrap_or(0) / 20;
-        assert!(found.abs_diff(expected) <= 15, "phase {phase}: {found} of 1000, not {expected}; {phases:?}");
+        assert!(
+            found.abs_diff(expected) <= 15,
+            "phase {phase}: {found} of 1000, not {expected}; {phases:?}"
+        );
     }
 }
 
@@ -103,10 +136,17 @@ fn run(text: &str, observer: &mut impl Observer) {
 #[test]
 fn a_slot_takes_eighteen_messages_if_all_propose_the_same() {
     let mut count = Count::default();
-    run("zoo smr latency-min=20ms latency-max=20ms\nput k=x expect ok\nrun 1s\n", &mut count);
+    run(
+        "zoo smr latency-min=20ms latency-max=20ms\nput k=x expect ok\nrun 1s\n",
+        &mut count,
+    );
     let of = |kind| count.0.get(kind).copied().unwrap_or(0);
     assert_eq!([of("Proposal"), of("State"), of("Vote")], [6, 6, 6], "{:?}", count.0);
-    assert_eq!(of("Forward"), 2, "the contacted replica forwards the request to the others");
+    assert_eq!(
+        of("Forward"),
+        2,
+        "the contacted replica forwards the request to the others"
+    );
     assert_eq!(
         of("Decision"),
         6 + 3,
@@ -126,21 +166,44 @@ impl Alone {
         let (mut effects, mut luck) = (Vec::new(), Stream::new(1, StreamPurpose::Workload));
         let mut step = |server: &mut Server, event| {
             let (effects, clocks) = (&mut effects, ClockReadings::default());
-            server.step(event, Host { me: NodeId(0), incarnation: 0, clocks, effects, disk, choices: &mut luck });
+            server.step(
+                event,
+                Host {
+                    me: NodeId(0),
+                    incarnation: 0,
+                    clocks,
+                    effects,
+                    disk,
+                    choices: &mut luck,
+                },
+            );
         };
         let server = self.0.get_or_insert_with(|| {
-            let config = ClusterConfig { servers: 3, ..ClusterConfig::new(self.1.clone()) };
+            let config = ClusterConfig {
+                servers: 3,
+                ..ClusterConfig::new(self.1.clone())
+            };
             let mut server = config.protocol.build(&config, &config.server_ids().collect()).remove(0);
             step(&mut server, Event::Boot);
             server
         });
         let message = kvs_process::message::Message::Peer(PeerMessage::new(message, Rabia::describe));
-        step(server, Event::Receive { from: NodeId(from), message });
+        step(
+            server,
+            Event::Receive {
+                from: NodeId(from),
+                message,
+            },
+        );
         effects
     }
 
     fn rabia(&self) -> &Rabia {
-        self.0.as_ref().and_then(Server::get::<ReplicatedLog<Rabia>>).expect("it has heard a message").agreement()
+        self.0
+            .as_ref()
+            .and_then(Server::get::<ReplicatedLog<Rabia>>)
+            .expect("it has heard a message")
+            .agreement()
     }
 }
 
@@ -150,21 +213,52 @@ fn messages_too_far_ahead_are_ignored() {
     let mut disk = Arc::new(Disk::new(Honesty::Honest));
     let mut replica = Alone::new(RabiaOptions::default());
     // This boots the replica.
-    replica.hear(9, Message::Decision { slot: 0, command: LogCommand::Noop }, &mut disk);
+    replica.hear(
+        9,
+        Message::Decision {
+            slot: 0,
+            command: LogCommand::Noop,
+        },
+        &mut disk,
+    );
     for message in [
-        Message::State { slot: u64::MAX, phase: 1, value: true, request: Some(command(1)) },
-        Message::Vote { slot: 0, phase: u32::MAX, vote: None },
-        Message::Decision { slot: 1_000, command: LogCommand::Noop },
+        Message::State {
+            slot: u64::MAX,
+            phase: 1,
+            value: true,
+            request: Some(command(1)),
+        },
+        Message::Vote {
+            slot: 0,
+            phase: u32::MAX,
+            vote: None,
+        },
+        Message::Decision {
+            slot: 1_000,
+            command: LogCommand::Noop,
+        },
     ] {
         let before = replica.rabia().clone();
         let effects = replica.hear(1, message, &mut disk);
         assert!(
-            effects.iter().any(|effect| matches!(effect, Effect::Mark { mark, .. } if *mark == TOO_FAR)),
+            effects
+                .iter()
+                .any(|effect| matches!(effect, Effect::Mark { mark, .. } if *mark == TOO_FAR)),
             "{effects:?}"
         );
-        assert_eq!((before.applied(), before.agreement()), (replica.rabia().applied(), replica.rabia().agreement()));
+        assert_eq!(
+            (before.applied(), before.agreement()),
+            (replica.rabia().applied(), replica.rabia().agreement())
+        );
     }
-    let stranger = replica.hear(9, Message::Decision { slot: 0, command: LogCommand::Noop }, &mut disk);
+    let stranger = replica.hear(
+        9,
+        Message::Decision {
+            slot: 0,
+            command: LogCommand::Noop,
+        },
+        &mut disk,
+    );
     assert!(stranger.is_empty(), "{stranger:?}");
     assert_eq!(replica.rabia().applied(), 0);
 }
@@ -177,22 +271,50 @@ fn later_states_do_not_change_a_vote() {
         let mut replica = Alone::new(options);
         let mut effects = Vec::new();
         for (from, message) in [
-            (1, Message::Proposal { slot: 0, command: command(1) }),
-            (2, Message::State { slot: 0, phase: 1, value: false, request: None }),
-            (1, Message::State { slot: 0, phase: 1, value: true, request: Some(command(1)) }),
+            (
+                1,
+                Message::Proposal {
+                    slot: 0,
+                    command: command(1),
+                },
+            ),
+            (
+                2,
+                Message::State {
+                    slot: 0,
+                    phase: 1,
+                    value: false,
+                    request: None,
+                },
+            ),
+            (
+                1,
+                Message::State {
+                    slot: 0,
+                    phase: 1,
+                    value: true,
+                    request: Some(command(1)),
+                },
+            ),
         ] {
             effects.extend(replica.hear(from, message, &mut disk));
         }
         let votes = effects.iter().filter_map(|effect| match effect {
-            Effect::Send { to: NodeId(1), message, .. } if let Some(Message::Vote { vote, .. }) = message.get() => {
-                Some(*vote)
-            }
+            Effect::Send {
+                to: NodeId(1), message, ..
+            } if let Some(Message::Vote { vote, .. }) = message.get() => Some(*vote),
             _ => None,
         });
         votes.collect::<Vec<_>>()
     };
     assert_eq!(votes(RabiaOptions::default()), [None]);
-    assert_eq!(votes(RabiaOptions { votes_are_frozen: false, ..RabiaOptions::default() }), [None, Some(true)]);
+    assert_eq!(
+        votes(RabiaOptions {
+            votes_are_frozen: false,
+            ..RabiaOptions::default()
+        }),
+        [None, Some(true)]
+    );
 }
 
 /// A replica that announced a request must still have it after a crash. Otherwise the other replicas could not execute
@@ -230,5 +352,9 @@ fn announced_request_survives_a_crash() {
 
 fn listed(kind: &str) -> &'static str {
     let kinds = message_kinds(&catalog().get("rabia").config());
-    kinds.iter().map(|listed| listed.name).find(|listed| *listed == kind).expect("a listed kind")
+    kinds
+        .iter()
+        .map(|listed| listed.name)
+        .find(|listed| *listed == kind)
+        .expect("a listed kind")
 }

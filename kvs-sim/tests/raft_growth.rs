@@ -46,7 +46,10 @@ fn much_data_makes_neither_snapshots_frequent_nor_followers_slow() {
     let long = "x".repeat(250);
     let head = "zoo raft snapshot-every=8 latency-min=1ms latency-max=1ms\nrun 2s\n";
     let little = run(&format!("{head}{}settle\n", puts("1")));
-    assert!(little.taken >= 3 * 350 / 9, "with little data, a snapshot replaces 8 entries: {little:?}");
+    assert!(
+        little.taken >= 3 * 350 / 9,
+        "with little data, a snapshot replaces 8 entries: {little:?}"
+    );
 
     let full = format!("{head}{}settle\n", puts(&long));
     let before = run(&full);
@@ -55,7 +58,10 @@ fn much_data_makes_neither_snapshots_frequent_nor_followers_slow() {
     assert!(after.taken - before.taken <= 3 * 3, "{before:?}, {after:?}");
 
     // The others replace the entries that S3 lacks with a snapshot. They still have them.
-    let lag = format!("{full}isolate S3\n{0}{0}heal\nrun 5s\nexpect S3 k349 = {long}\n", puts(&long));
+    let lag = format!(
+        "{full}isolate S3\n{0}{0}heal\nrun 5s\nexpect S3 k349 = {long}\n",
+        puts(&long)
+    );
     let after = run(&lag);
     assert!(after.taken > before.taken, "{before:?}, {after:?}");
     assert_eq!(after.sent, before.sent);

@@ -37,15 +37,17 @@ fn limits_of_protocols_can_be_made_small() {
     const OTHERS: [&str; 3] = ["PARTS", "FANOUT_MAX", "READ_AT_ONCE"];
     let folders = ["consensus", "gossip", "sharding", "server/direct", "stores"];
     let mut limits = 0;
-    for (path, text) in
-        sources("kvs-core").iter().filter(|(path, _)| folders.iter().any(|folder| path.starts_with(folder)))
+    for (path, text) in sources("kvs-core")
+        .iter()
+        .filter(|(path, _)| folders.iter().any(|folder| path.starts_with(folder)))
     {
         for line in code(text) {
             let Some((name, rest)) = line.split_once("const ").and_then(|(_, rest)| rest.split_once(": u")) else {
                 continue;
             };
-            let number =
-                rest.split_once(" = ").and_then(|(_, number)| number.trim_end_matches(';').parse::<u32>().ok());
+            let number = rest
+                .split_once(" = ")
+                .and_then(|(_, number)| number.trim_end_matches(';').parse::<u32>().ok());
             if number.is_some_and(|number| number >= 16) && !OTHERS.contains(&name) {
                 assert!(
                     text.contains(&format!("records({name})")),
@@ -63,16 +65,31 @@ fn limits_of_protocols_can_be_made_small() {
 fn every_mark_occurs_in_a_test_or_scene() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     let read = |folder: PathBuf| {
-        let files = fs::read_dir(folder).expect("a folder").map(|entry| entry.expect("an entry").path());
-        files.filter(|path| path.is_file()).map(|path| fs::read_to_string(path).expect("text")).collect::<String>()
+        let files = fs::read_dir(folder)
+            .expect("a folder")
+            .map(|entry| entry.expect("an entry").path());
+        files
+            .filter(|path| path.is_file())
+            .map(|path| fs::read_to_string(path).expect("text"))
+            .collect::<String>()
     };
-    let tests_and_scenes = ["tests", "tests/random_runs", "tests/cases", "tests/schedules", "../book/src/scenes"]
-        .map(|folder| read(root.join(folder)))
-        .concat();
+    let tests_and_scenes = [
+        "tests",
+        "tests/random_runs",
+        "tests/cases",
+        "tests/schedules",
+        "../book/src/scenes",
+    ]
+    .map(|folder| read(root.join(folder)))
+    .concat();
     let mut marks = 0;
     for (path, text) in [sources("kvs-process"), sources("kvs-core")].concat() {
         for line in text.lines().filter(|line| line.contains(": Mark = Mark(")) {
-            let name = line.split(':').next().and_then(|start| start.rsplit(' ').next()).expect("a name");
+            let name = line
+                .split(':')
+                .next()
+                .and_then(|start| start.rsplit(' ').next())
+                .expect("a name");
             let words = line.split('"').nth(1).expect("its words");
             assert!(
                 // The tests of explanations reach the marks of rules.

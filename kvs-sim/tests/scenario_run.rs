@@ -71,7 +71,11 @@ fn all_stores_get_the_same_requests_at_the_same_times() {
         let expected = asked(&run.recording(&config("local")));
         assert_eq!(expected.len(), run.requests());
         assert!(
-            expected.iter().map(|(_, client, _)| client).collect::<BTreeSet<_>>().len()
+            expected
+                .iter()
+                .map(|(_, client, _)| client)
+                .collect::<BTreeSet<_>>()
+                .len()
                 == ScenarioInputs::CLIENTS as usize
         );
         for store in catalog().stores() {
@@ -80,7 +84,13 @@ fn all_stores_get_the_same_requests_at_the_same_times() {
             let mut history = History::default();
             replay_until(&recording, horizon() + Span::from_secs(600), &mut history);
             // In the end, every request has started, in the order of its client's requests.
-            assert_eq!(history.operations().len(), expected.len(), "{} under {}", store.name, scenario.name());
+            assert_eq!(
+                history.operations().len(),
+                expected.len(),
+                "{} under {}",
+                store.name,
+                scenario.name()
+            );
         }
     }
 }
@@ -92,12 +102,21 @@ fn every_fault_can_be_applied_and_ends() {
         assert!(run.periods().len() > 2 && run.periods().iter().all(|period| period.from < period.until));
         for store in catalog().stores() {
             let recording = run.recording(&store.config());
-            assert_eq!(refusals(&recording), Vec::<String>::new(), "{} with seed {seed}", store.name);
+            assert_eq!(
+                refusals(&recording),
+                Vec::<String>::new(),
+                "{} with seed {seed}",
+                store.name
+            );
             let replay = replay_until(&recording, horizon(), &mut ());
             let world = replay.sim().world();
             assert_eq!(world.cuts().count(), 0, "{} with seed {seed}", store.name);
             let is_well = |server: NodeId| world.is_up(server) && !world.is_paused(server);
-            assert!(recording.config.server_ids().all(is_well), "{} with seed {seed}", store.name);
+            assert!(
+                recording.config.server_ids().all(is_well),
+                "{} with seed {seed}",
+                store.name
+            );
         }
     }
 }
@@ -110,10 +129,26 @@ fn partition_isolates_a_site_with_its_servers_and_client() {
     let run = run.expect("some seed cuts the second site off");
     let period = run.periods()[0];
     for (name, apart, together) in [
-        ("replicated", [("R2", "R1"), ("C2", "R3"), ("C1", "R2")], [("R1", "R3"), ("C2", "R2")]),
-        ("linearizable", [("A2", "A1"), ("R2", "L1"), ("C2", "P1")], [("A1", "R3"), ("A2", "R2")]),
-        ("primary-backup", [("S2", "S1"), ("S2", "VS"), ("C2", "S1")], [("S1", "VS"), ("C2", "S2")]),
-        ("local", [("C2", "S1"), ("S1", "C2"), ("C2", "C1")], [("C1", "S1"), ("C3", "S1")]),
+        (
+            "replicated",
+            [("R2", "R1"), ("C2", "R3"), ("C1", "R2")],
+            [("R1", "R3"), ("C2", "R2")],
+        ),
+        (
+            "linearizable",
+            [("A2", "A1"), ("R2", "L1"), ("C2", "P1")],
+            [("A1", "R3"), ("A2", "R2")],
+        ),
+        (
+            "primary-backup",
+            [("S2", "S1"), ("S2", "VS"), ("C2", "S1")],
+            [("S1", "VS"), ("C2", "S2")],
+        ),
+        (
+            "local",
+            [("C2", "S1"), ("S1", "C2"), ("C2", "C1")],
+            [("C1", "S1"), ("C3", "S1")],
+        ),
     ] {
         let recording = run.recording(&config(name));
         let names = Names::new(&recording.config);
@@ -131,7 +166,10 @@ fn one_of_two_data_centers_takes_the_majority_along() {
     let recording = run.recording(&config("raft"));
     let replay = replay_until(&recording, run.periods()[0].from + Span::from_ms(1), &mut ());
     let is_up = |server| replay.sim().world().is_up(server);
-    assert_eq!(recording.config.server_ids().map(is_up).collect::<Vec<_>>(), [false, true, false]);
+    assert_eq!(
+        recording.config.server_ids().map(is_up).collect::<Vec<_>>(),
+        [false, true, false]
+    );
 }
 
 #[test]
@@ -172,18 +210,39 @@ fn scenarios_are_found_by_name() {
 
 #[test]
 fn without_faults_all_requests_succeed_and_no_read_is_stale() {
-    for name in ["local", "sharded", "raft", "linearizable", "smr", "primary-backup", "abd", "versioned"] {
+    for name in [
+        "local",
+        "sharded",
+        "raft",
+        "linearizable",
+        "smr",
+        "primary-backup",
+        "abd",
+        "versioned",
+    ] {
         let recording = ScenarioInputs::new(FaultScenario::Calm, 3).recording(&config(name));
         let figures = Measurements::from_recording(&recording, horizon(), EVERY);
         let refused = if name == "versioned" { figures.failed } else { 0 };
-        assert_eq!((figures.answered + refused, figures.unknown, figures.open()), (figures.requested, 0, 0), "{name}");
+        assert_eq!(
+            (figures.answered + refused, figures.unknown, figures.open()),
+            (figures.requested, 0, 0),
+            "{name}"
+        );
         assert_eq!((figures.stale, figures.staleness), (0, Span::ZERO), "{name}");
-        let verdict = |guarantee| figures.judgments.iter().find(|judgment| judgment.guarantee == guarantee);
+        let verdict = |guarantee| {
+            figures
+                .judgments
+                .iter()
+                .find(|judgment| judgment.guarantee == guarantee)
+        };
         let linearizable = verdict(Guarantee::Linearizability).expect("it is judged");
         assert_eq!(linearizable.verdict, Verdict::Holds, "{name}");
         let available = figures.series(Measure::Availability).iter().flatten();
         assert!(name == "versioned" || available.clone().count() > 20, "{name}");
-        assert!(name == "versioned" || available.clone().all(|point| point.value == 100), "{name}");
+        assert!(
+            name == "versioned" || available.clone().all(|point| point.value == 100),
+            "{name}"
+        );
         let states = figures.series(Measure::Convergence).last().copied().flatten();
         assert_eq!(states.map(|point| point.value), Some(1), "{name}");
     }
@@ -200,10 +259,19 @@ fn in_a_partition_raft_is_unavailable_and_gossip_is_stale() {
     assert!(worst(&raft, Measure::Availability) < Some(100));
     assert!(gossip.stale > 0 && gossip.staleness > Span::from_secs(1));
     assert_eq!(raft.stale, 0);
-    let most = gossip.series(Measure::Convergence).iter().flatten().map(|point| point.value).max();
+    let most = gossip
+        .series(Measure::Convergence)
+        .iter()
+        .flatten()
+        .map(|point| point.value)
+        .max();
     assert!(most >= Some(2));
     assert!(gossip.latency.expect("answers").p99 < raft.latency.expect("answers").p99);
-    assert!(gossip.latency.is_some_and(|took| took.p50 <= took.p95 && took.p95 <= took.p99));
+    assert!(
+        gossip
+            .latency
+            .is_some_and(|took| took.p50 <= took.p95 && took.p95 <= took.p99)
+    );
 }
 
 /// Counts the sent messages independently.
@@ -224,13 +292,28 @@ fn outcomes_and_messages_are_counted() {
     let figures = Measurements::from_recording(&recording, end, EVERY);
     let (mut sent, mut history) = (Sent::default(), History::default());
     replay_until(&recording, end, &mut (&mut sent, &mut history));
-    assert_eq!((figures.requested, figures.answered, figures.failed, figures.unknown, figures.open()), (3, 1, 1, 1, 0));
+    assert_eq!(
+        (
+            figures.requested,
+            figures.answered,
+            figures.failed,
+            figures.unknown,
+            figures.open()
+        ),
+        (3, 1, 1, 1, 0)
+    );
     assert_eq!(figures.messages, sent.0);
     assert_eq!(figures.messages_per_ten_operations(), Some(sent.0 * 10 / 3));
     let first = &history.operations()[0];
     let took = first.ended.as_ref().map(|ended| ended.at.since(first.called));
-    assert_eq!(figures.latency.map(|latency| (Some(latency.p50), Some(latency.p99))), Some((took, took)));
-    assert!(matches!(history.operations()[1].ended.as_ref().map(|ended| &ended.outcome), Some(Outcome::Maybe)));
+    assert_eq!(
+        figures.latency.map(|latency| (Some(latency.p50), Some(latency.p99))),
+        Some((took, took))
+    );
+    assert!(matches!(
+        history.operations()[1].ended.as_ref().map(|ended| &ended.outcome),
+        Some(Outcome::Maybe)
+    ));
     // The put after the crash was requested at the end of the first second.
     let missed = figures.series(Measure::Availability)[2].expect("a request started then");
     assert_eq!((missed.value, missed.at), (0, Time::from_us(1_000_000)));
@@ -260,7 +343,12 @@ fn staleness_counts_from_the_acknowledged_overwrite() {
     let figures = Measurements::from_recording(&recording, end, EVERY);
     assert_eq!((figures.reads, figures.stale), (1, 1));
     assert_eq!(figures.staleness, get.called.since(acknowledged));
-    let point = figures.series(Measure::Staleness).iter().flatten().next_back().expect("there is one read");
+    let point = figures
+        .series(Measure::Staleness)
+        .iter()
+        .flatten()
+        .next_back()
+        .expect("there is one read");
     assert_eq!(point.value, figures.staleness.as_us());
     assert_eq!(Some(point.at), get.ended.as_ref().map(|ended| ended.at));
 }
@@ -294,14 +382,21 @@ fn first_difference_is_an_event_of_only_one_run() {
     let mut changed = Recording::new(recording.config.clone(), recording.seed);
     let mut replay = Replay::new(&changed, &mut ());
     for (_, input) in recording.inputs() {
-        replay.act(&mut changed, input.clone(), &mut ()).expect("it was done before");
+        replay
+            .act(&mut changed, input.clone(), &mut ())
+            .expect("it was done before");
     }
     let first = replay.sim().world().in_flight()[0].0;
     let fate = kvs_sim::Fate::Drop;
-    replay.act(&mut changed, Input::Message { id: first, fate }, &mut ()).expect("it is in flight");
+    replay
+        .act(&mut changed, Input::Message { id: first, fate }, &mut ())
+        .expect("it is in flight");
     let [one, other] = traces(&recording, &changed, end);
-    let dropped =
-        other.entries().iter().position(|entry| matches!(entry.event, TraceEvent::Lost { .. })).expect("it is lost");
+    let dropped = other
+        .entries()
+        .iter()
+        .position(|entry| matches!(entry.event, TraceEvent::Lost { .. }))
+        .expect("it is lost");
     let difference = first_difference(&one.entries()[dropped..], &other.entries()[dropped + 1..]).expect("they differ");
     // The first difference is the delivery of the lost message, which happens only in the original run.
     let arrives = difference.one.expect("an event of the original run");
@@ -316,6 +411,9 @@ fn shorter_trace_differs_at_its_end() {
     let whole = trace.entries();
     let (last, part) = whole.split_last().expect("there are entries");
     let difference = first_difference(whole, part).expect("one goes on");
-    assert_eq!((difference.one, difference.other, difference.time), (Some(last), None, last.time));
+    assert_eq!(
+        (difference.one, difference.other, difference.time),
+        (Some(last), None, last.time)
+    );
     assert_eq!(first_difference(part, part), None);
 }

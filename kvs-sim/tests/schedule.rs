@@ -39,7 +39,10 @@ fn input_of((which, a, b, _): Move, replay: &Replay, config: &ClusterConfig) -> 
     let (server, other) = (NodeId(a % servers), NodeId(b % servers));
     let client = NodeId(servers + b % 2);
     let key = Key::new(&format!("k {}", a % 3)).expect("short");
-    let call = |op, to| Input::Call { client, call: Arc::new(Call { op, to }) };
+    let call = |op, to| Input::Call {
+        client,
+        call: Arc::new(Call { op, to }),
+    };
     let pattern = Pattern {
         kind: (a % 3 > 0).then(|| kinds[b as usize % kinds.len()].name.into()),
         from: (b % 3 > 0).then_some(NodeId(a % (servers + 2))),
@@ -54,10 +57,16 @@ fn input_of((which, a, b, _): Move, replay: &Replay, config: &ClusterConfig) -> 
     };
     Some(match which % 26 {
         0 => call(KVSOperation::Get(key), None),
-        1 | 2 => call(KVSOperation::Put(key, Value::new(&format!("v\"{b}\n")).expect("short")), Some(server)),
+        1 | 2 => call(
+            KVSOperation::Put(key, Value::new(&format!("v\"{b}\n")).expect("short")),
+            Some(server),
+        ),
         3 => call(KVSOperation::Delete(key), None),
         4 => Input::Cut(Links::pair(server, other)),
-        5 => Input::Cut(Links::OneWay { from: vec![server], to: vec![other, client] }),
+        5 => Input::Cut(Links::OneWay {
+            from: vec![server],
+            to: vec![other, client],
+        }),
         6 => Input::Heal(Links::pair(server, other)),
         7 => Input::HealAll,
         8 => Input::Crash(server),
@@ -65,12 +74,22 @@ fn input_of((which, a, b, _): Move, replay: &Replay, config: &ClusterConfig) -> 
         10 => Input::Wipe(server),
         11 => Input::Pause(server),
         12 => Input::Resume(server),
-        13 => Input::Clock { node: server, offset_us: i64::from(b) * 1_000 - 500_000 },
-        14 => Input::Traffic((b % 2 == 0).then_some(Traffic { every: Span::from_ms(50), keys: 3, reads_percent: 50 })),
+        13 => Input::Clock {
+            node: server,
+            offset_us: i64::from(b) * 1_000 - 500_000,
+        },
+        14 => Input::Traffic((b % 2 == 0).then_some(Traffic {
+            every: Span::from_ms(50),
+            keys: 3,
+            reads_percent: 50,
+        })),
         15 => {
             let node = NodeId(a % (servers + 2));
             let timers = timer_names(config);
-            Input::Fire { node, timer: timers[b as usize % timers.len()].into() }
+            Input::Fire {
+                node,
+                timer: timers[b as usize % timers.len()].into(),
+            }
         }
         16 => Input::Hold(pattern),
         17 => Input::Release(pattern),
@@ -81,12 +100,21 @@ fn input_of((which, a, b, _): Move, replay: &Replay, config: &ClusterConfig) -> 
             requests: Probability::from_ppm(a * 100),
             replies: Probability::from_ppm(b * 100),
         }),
-        22 => Input::ClockSpeed { node: server, percent: 1 + a },
-        23 => Input::Slow { node: server, by: Span::from_ms(u64::from(a % 100)) },
+        22 => Input::ClockSpeed {
+            node: server,
+            percent: 1 + a,
+        },
+        23 => Input::Slow {
+            node: server,
+            by: Span::from_ms(u64::from(a % 100)),
+        },
         _ => {
             let envelopes = replay.sim().world().in_flight();
             let envelope = (!envelopes.is_empty()).then(|| envelopes[a as usize % envelopes.len()].0)?;
-            Input::Message { id: envelope, fate: FATES[b as usize % FATES.len()] }
+            Input::Message {
+                id: envelope,
+                fate: FATES[b as usize % FATES.len()],
+            }
         }
     })
 }
@@ -179,8 +207,13 @@ fn check_parser(text: &str) -> Result<(), TestCaseError> {
         Ok(schedule) => {
             let again = parse_schedule(&schedule.to_string());
             let again = again.map_err(|error| TestCaseError::fail(format!("{error}\n{schedule}")))?;
-            let statements =
-                |schedule: &Schedule| schedule.lines.iter().map(|line| line.statement.clone()).collect::<Vec<_>>();
+            let statements = |schedule: &Schedule| {
+                schedule
+                    .lines
+                    .iter()
+                    .map(|line| line.statement.clone())
+                    .collect::<Vec<_>>()
+            };
             prop_assert_eq!(statements(&again), statements(&schedule));
             prop_assert_eq!((&again.config, again.seed), (&schedule.config, schedule.seed));
             prop_assert_eq!(&again.header, &schedule.header);
@@ -188,7 +221,10 @@ fn check_parser(text: &str) -> Result<(), TestCaseError> {
         Err(error) => {
             let line = text.lines().nth(error.line as usize - 1);
             let line = line.ok_or_else(|| TestCaseError::fail(format!("{error}: there is no such line")))?;
-            prop_assert!((1..=line.chars().count() + 1).contains(&(error.column as usize)), "{error}");
+            prop_assert!(
+                (1..=line.chars().count() + 1).contains(&(error.column as usize)),
+                "{error}"
+            );
             prop_assert!(error.to_string().chars().count() < 500, "{error}");
         }
     }
@@ -208,5 +244,13 @@ fn the_log_tells_texts_from_what_they_could_mean() {
     let names = Names::new(&schedule.config);
     let words = trace.entries().iter().filter_map(|entry| describe(entry, &names));
     let reads: Vec<String> = words.filter(|words| words.contains(" reads ")).collect();
-    assert_eq!(reads, ["C1 reads \"none\"", "C1 reads none", "C1 reads \"{a, b}\"", "C1 reads {a, b}"]);
+    assert_eq!(
+        reads,
+        [
+            "C1 reads \"none\"",
+            "C1 reads none",
+            "C1 reads \"{a, b}\"",
+            "C1 reads {a, b}"
+        ]
+    );
 }

@@ -31,7 +31,11 @@ fn has_order(kept: &ModelState, left: &[Operation], open: &[Operation]) -> bool 
 fn operation(processes: u32) -> impl Strategy<Value = Operation> {
     (0..processes, 0..2_u32, 0..3_u64, 0..3).prop_map(|(process, key, value, kind)| {
         let value = (value > 0).then_some(value);
-        let op = if kind == 0 { StoreOp::write(key.into(), value) } else { StoreOp::read(key.into(), value) };
+        let op = if kind == 0 {
+            StoreOp::write(key.into(), value)
+        } else {
+            StoreOp::read(key.into(), value)
+        };
         (process, key, op)
     })
 }
@@ -86,8 +90,10 @@ proptest! {
 fn sequential_consistency_is_not_composable() {
     let mut check = SequentialConsistency::new(StoreModel { has_one_key: true });
     for (process, key) in [(0, 0), (1, 1)] {
-        for (key, op) in [(key, StoreOp::write(key.into(), Some(1))), (1 - key, StoreOp::read((1 - key).into(), None))]
-        {
+        for (key, op) in [
+            (key, StoreOp::write(key.into(), Some(1))),
+            (1 - key, StoreOp::read((1 - key).into(), None)),
+        ] {
             let number = check.call(process, key, op.clone());
             check.returned(number, op);
         }

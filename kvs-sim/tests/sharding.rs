@@ -19,7 +19,9 @@ use proptest::prelude::*;
 use crate::support::parse_schedule;
 
 fn keys(count: u32) -> Vec<Key> {
-    (1..=count).map(|number| Key::new(&format!("k{number}")).expect("short")).collect()
+    (1..=count)
+        .map(|number| Key::new(&format!("k{number}")).expect("short"))
+        .collect()
 }
 
 fn map(placement: Placement, names: &[&str]) -> ShardMap {
@@ -27,11 +29,20 @@ fn map(placement: Placement, names: &[&str]) -> ShardMap {
         name: ShardName::new(name).expect("a name"),
         nodes: [NodeId(node)].into(),
     };
-    ShardMap::new(placement, Arc::new(ShardView { epoch: 1, shards: names.iter().zip(0..).map(shard).collect() }))
+    ShardMap::new(
+        placement,
+        Arc::new(ShardView {
+            epoch: 1,
+            shards: names.iter().zip(0..).map(shard).collect(),
+        }),
+    )
 }
 
 fn ring(virtual_nodes: u32) -> Placement {
-    Placement::Ring(RingOptions { virtual_nodes, ..RingOptions::default() })
+    Placement::Ring(RingOptions {
+        virtual_nodes,
+        ..RingOptions::default()
+    })
 }
 
 const FOUR: [&str; 4] = ["Shard1", "Shard2", "Shard3", "Shard4"];
@@ -63,7 +74,11 @@ fn joining_shard_takes_its_share_and_no_other_keys_move() {
     }
     let share = count_moved_keys(&before, &after, &all);
     assert!((1_900..=3_100).contains(&share), "{share} of 10000 moved");
-    let by_modulo = count_moved_keys(&map(Placement::Modulo, &FOUR[..3]), &map(Placement::Modulo, &FOUR), &all);
+    let by_modulo = count_moved_keys(
+        &map(Placement::Modulo, &FOUR[..3]),
+        &map(Placement::Modulo, &FOUR),
+        &all,
+    );
     assert!((7_300..=7_700).contains(&by_modulo), "{by_modulo} of 10000 moved");
 }
 
@@ -72,11 +87,17 @@ fn joining_shard_takes_its_share_and_no_other_keys_move() {
 fn leaving_shard_moves_only_its_own_keys() {
     let without_second = [FOUR[0], FOUR[2], FOUR[3]];
     let moved_from_others = |placed_by| {
-        let placement = Placement::Ring(RingOptions { placed_by, ..RingOptions::default() });
+        let placement = Placement::Ring(RingOptions {
+            placed_by,
+            ..RingOptions::default()
+        });
         let (before, after) = (map(placement, &FOUR), map(placement, &without_second));
         let moves = |key: &&Key| before.shard_of(key).name != after.shard_of(key).name;
         let all = keys(10_000);
-        all.iter().filter(moves).filter(|key| before.shard_of(key).name.as_str() != "Shard2").count()
+        all.iter()
+            .filter(moves)
+            .filter(|key| before.shard_of(key).name.as_str() != "Shard2")
+            .count()
     };
     assert_eq!(moved_from_others(PlacedBy::Name), 0);
     assert!(moved_from_others(PlacedBy::Ordinal) > 1_000);
@@ -139,7 +160,11 @@ fn played(schedule: &Schedule) -> ScheduleOutcome {
 
 /// Runs a scene or a scenario. With a fix, it has two runs.
 fn known(name: &str) -> Vec<ScheduleOutcome> {
-    parse_schedule(&crate::known::schedules()[name]).expect("a valid schedule").parts().map(played).collect()
+    parse_schedule(&crate::known::schedules()[name])
+        .expect("a valid schedule")
+        .parts()
+        .map(played)
+        .collect()
 }
 
 /// Returns the number of keys at the end of a run, and how many of them moved to each shard.
@@ -159,7 +184,9 @@ fn moves(outcome: &ScheduleOutcome) -> (usize, BTreeMap<String, u32>) {
         let server = world.node(server).as_server().expect("a server");
         let map = server.status().shards.expect("shards").map;
         for key in server.storage().keys() {
-            kept.entry(key.clone()).or_default().insert(map.shard_of(&key).name.to_string());
+            kept.entry(key.clone())
+                .or_default()
+                .insert(map.shard_of(&key).name.to_string());
         }
     }
     let mut moved = BTreeMap::new();
@@ -177,13 +204,20 @@ fn moves(outcome: &ScheduleOutcome) -> (usize, BTreeMap<String, u32>) {
 fn moved_keys_match_the_captions_of_scenes() {
     let (keys, moved) = moves(&known("growing_pains")[0]);
     let all: u32 = moved.values().sum();
-    assert!(keys == 240 && (165..=195).contains(&all) && moved.len() == 4, "about three quarters: {moved:?}");
-    let (keys, moved) =
-        moves(&run("zoo sharded router=ring virtual-nodes=3 clients=8\nfill 240\nsettle\njoin S4\nsettle\nrun 3s"));
+    assert!(
+        keys == 240 && (165..=195).contains(&all) && moved.len() == 4,
+        "about three quarters: {moved:?}"
+    );
+    let (keys, moved) = moves(&run(
+        "zoo sharded router=ring virtual-nodes=3 clients=8\nfill 240\nsettle\njoin S4\nsettle\nrun 3s",
+    ));
     assert!(keys == 240 && moved.len() == 1, "{keys} {moved:?}");
     assert!((40..=80).contains(&moved["S4"]), "about a quarter: {moved:?}");
     let (keys, moved) = moves(&known("a_shard_joins")[0]);
-    assert!(keys == 60 && moved.len() == 1 && (12..=28).contains(&moved["C"]), "about a third, all to C: {moved:?}");
+    assert!(
+        keys == 60 && moved.len() == 1 && (12..=28).contains(&moved["C"]),
+        "about a third, all to C: {moved:?}"
+    );
 }
 
 #[test]
@@ -268,9 +302,18 @@ fn paused_server_catches_up_after_two_view_changes() {
 #[test]
 fn invalid_schedules_get_clear_errors() {
     let refusals = [
-        ("zoo sharded shards=0", "line 1, column 13: `shards` must be a number from 1 to 12, not `0`"),
-        ("zoo sharded virtual-nodes=0", "line 1, column 13: `virtual-nodes` must be a number from 1 to 1000, not `0`"),
-        ("zoo sharded replicas=3", "line 1, column 13: the store `sharded` has no option `replicas`"),
+        (
+            "zoo sharded shards=0",
+            "line 1, column 13: `shards` must be a number from 1 to 12, not `0`",
+        ),
+        (
+            "zoo sharded virtual-nodes=0",
+            "line 1, column 13: `virtual-nodes` must be a number from 1 to 1000, not `0`",
+        ),
+        (
+            "zoo sharded replicas=3",
+            "line 1, column 13: the store `sharded` has no option `replicas`",
+        ),
         (
             "zoo sharded router=modulo virtual-nodes=8",
             "line 1, column 27: the store `sharded` has no option `virtual-nodes`",
@@ -279,16 +322,28 @@ fn invalid_schedules_get_clear_errors() {
             "zoo sharded-replicated fanout=3",
             "line 1, column 1: fanout (3) must not exceed the number of other replicas",
         ),
-        ("zoo sharded-replicated shards=12 replicas=9", "line 1, column 1: this needs 108 servers"),
+        (
+            "zoo sharded-replicated shards=12 replicas=9",
+            "line 1, column 1: this needs 108 servers",
+        ),
         (
             "zoo sharded-replicated read-context=nearest",
             "line 1, column 1: `read-context` has no effect without `values=causal`",
         ),
-        ("zoo sharded\nview S1 = S9", "line 2, column 11: expected a server (S1, S2, S3, S4), not `S9`"),
-        ("zoo sharded\nview S1", "line 2, column 8: expected `=`, not the end of the line"),
+        (
+            "zoo sharded\nview S1 = S9",
+            "line 2, column 11: expected a server (S1, S2, S3, S4), not `S9`",
+        ),
+        (
+            "zoo sharded\nview S1",
+            "line 2, column 8: expected `=`, not the end of the line",
+        ),
         ("zoo sharded\njoin C1", "line 2, column 6: expected a server"),
         ("zoo sharded\nmget", "line 2, column 5: expected a key"),
-        ("ask \"why?\" = \"so\"", "line 1, column 12: expected the end of the line, not `=`"),
+        (
+            "ask \"why?\" = \"so\"",
+            "line 1, column 12: expected the end of the line, not `=`",
+        ),
         ("say hello", "line 1, column 5: expected a caption, in quotes"),
     ];
     for (text, sentence) in refusals {
@@ -297,16 +352,34 @@ fn invalid_schedules_get_clear_errors() {
     }
     let failures = [
         ("zoo replicated\njoin R1", "line 2: this store has no shards"),
-        ("zoo raft spares=0\nleave S1", "line 2: no server can join or leave: set spares to 1 or more"),
+        (
+            "zoo raft spares=0\nleave S1",
+            "line 2: no server can join or leave: set spares to 1 or more",
+        ),
         (
             "zoo primary-backup\njoin S1",
             "line 2: the view service announces the views here: set views=external to do it yourself",
         ),
-        ("zoo sharded\nview 1: S1 = S1", "line 2: the next shard map must have epoch 2: epochs count up by one"),
-        ("zoo sharded\nview S1 = S1 | S1 = S2", "line 2: two shards have the same name"),
-        ("zoo sharded\nview S1 = S1 | S2 = S1", "line 2: a server can belong to only one shard"),
-        ("zoo sharded\nview S1 = S1 S2", "line 2: without replication, each shard has exactly one server"),
-        ("zoo sharded\nleave S1 S2 S3", "line 2: a shard map needs at least one shard"),
+        (
+            "zoo sharded\nview 1: S1 = S1",
+            "line 2: the next shard map must have epoch 2: epochs count up by one",
+        ),
+        (
+            "zoo sharded\nview S1 = S1 | S1 = S2",
+            "line 2: two shards have the same name",
+        ),
+        (
+            "zoo sharded\nview S1 = S1 | S2 = S1",
+            "line 2: a server can belong to only one shard",
+        ),
+        (
+            "zoo sharded\nview S1 = S1 S2",
+            "line 2: without replication, each shard has exactly one server",
+        ),
+        (
+            "zoo sharded\nleave S1 S2 S3",
+            "line 2: a shard map needs at least one shard",
+        ),
         (
             "zoo sharded-replicated delivery=causal\nleave A1",
             "line 2: shards can't change with causal delivery: set delivery=eventual",
@@ -331,7 +404,10 @@ fn reused_judge_ignores_an_undone_view() {
         replay.advance_to(outcome.end, recording, &mut ());
         let (history, inputs) = (&outcome.history, recording.inputs());
         let events = history.events().len();
-        judge.judge(&CheckedRun::new(&recording.config, replay.sim().world(), history, events, inputs), Budget::PATIENT)
+        judge.judge(
+            &CheckedRun::new(&recording.config, replay.sim().world(), history, events, inputs),
+            Budget::PATIENT,
+        )
     };
     let fresh = || Judge::new(&joins.recording.config);
     let mut follows = fresh();

@@ -16,7 +16,9 @@ use crate::support::parse_schedule;
 
 fn scenes() -> Vec<(String, String)> {
     let folder = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../book/src/scenes");
-    let files = fs::read_dir(folder).expect("the folder of scenes").map(|entry| entry.expect("a file").path());
+    let files = fs::read_dir(folder)
+        .expect("the folder of scenes")
+        .map(|entry| entry.expect("a file").path());
     let mut scenes: Vec<_> = files
         .filter(|path| path.extension().is_some_and(|ending| ending == "kvs"))
         .map(|path| (path.display().to_string(), fs::read_to_string(&path).expect("text")))
@@ -39,7 +41,11 @@ fn known_runs_break_exactly_what_they_expect() {
     for (name, text) in known::schedules() {
         let schedule = parse_schedule(&text).map_err(|error| failures.push(format!("{name}: {error}")));
         for half in schedule.iter().flat_map(Schedule::parts) {
-            failures.extend(verify(half, &mut ()).failure.map(|failure| format!("{name}: {failure}")));
+            failures.extend(
+                verify(half, &mut ())
+                    .failure
+                    .map(|failure| format!("{name}: {failure}")),
+            );
         }
     }
     assert!(failures.is_empty(), "\n{}", failures.join("\n"));
@@ -53,7 +59,9 @@ fn replaced_leader_has_not_stepped_down_when_it_answers() {
     let (before, _) = text.split_once("C2: get x -> S1").expect("the read");
     let steps_down = |then: &str| {
         let text = format!("{before}{then}\nexpect mark \"steps down\" S1");
-        play(&parse_schedule(&text).expect("a valid schedule"), &mut ()).failure.is_none()
+        play(&parse_schedule(&text).expect("a valid schedule"), &mut ())
+            .failure
+            .is_none()
     };
     assert!(!steps_down("C2: get x -> S1 expect 1"));
     assert!(steps_down("run 2s"));
@@ -94,7 +102,10 @@ fn every_scene_has_a_title_of_its_own() {
     for (name, text) in scenes() {
         let schedule = parse_schedule(&text).expect("it is parsed above");
         let title = schedule.header.title.unwrap_or_else(|| panic!("{name} has no title"));
-        assert!(titles.insert(title.clone()), "{name}: another scene has the title {title:?}, too");
+        assert!(
+            titles.insert(title.clone()),
+            "{name}: another scene has the title {title:?}, too"
+        );
     }
 }
 
@@ -102,7 +113,10 @@ fn every_scene_has_a_title_of_its_own() {
 fn texts(schedule: &Schedule) -> Vec<(&'static str, &str)> {
     let front = &schedule.header;
     let head = [("title", &front.title), ("rule", &front.rule)];
-    let mut texts: Vec<_> = head.into_iter().filter_map(|(word, text)| Some((word, text.as_deref()?))).collect();
+    let mut texts: Vec<_> = head
+        .into_iter()
+        .filter_map(|(word, text)| Some((word, text.as_deref()?)))
+        .collect();
     let mut answers: Vec<&QuizAnswer> = Vec::new();
     for line in schedule.parts().flat_map(|half| &half.lines) {
         match &line.statement {
@@ -119,7 +133,11 @@ fn texts(schedule: &Schedule) -> Vec<(&'static str, &str)> {
             _ => {}
         }
     }
-    texts.extend(answers.into_iter().flat_map(|answer| [("answer", &*answer.text), ("why", &answer.why)]));
+    texts.extend(
+        answers
+            .into_iter()
+            .flat_map(|answer| [("answer", &*answer.text), ("why", &answer.why)]),
+    );
     texts
 }
 
@@ -132,10 +150,17 @@ fn sentences_are_short_and_name_who_acts() {
         let schedule = parse_schedule(&text).expect("it is parsed above");
         for (part, text) in texts(&schedule) {
             assert!(!text.trim().is_empty(), "{name}: an empty `{part}`");
-            assert_eq!(text.matches("**").count() % 2, 0, "{name}: a bold term has no closing `**`: {text:?}");
+            assert_eq!(
+                text.matches("**").count() % 2,
+                0,
+                "{name}: a bold term has no closing `**`: {text:?}"
+            );
             let small = text.to_lowercase();
             let mut words = small.split(|character: char| !character.is_alphanumeric());
-            assert!(!words.any(|word| NO_ONE.contains(&word)), "{name}: name who acts: {text:?}");
+            assert!(
+                !words.any(|word| NO_ONE.contains(&word)),
+                "{name}: name who acts: {text:?}"
+            );
             for sentence in text.split_inclusive(['.', '?', '!']) {
                 let words = sentence.split_whitespace().count();
                 assert!(words <= WORDS_MAX, "{name}: {words} words in a sentence: {sentence:?}");
@@ -151,8 +176,15 @@ fn scenes_have_people_and_unambiguous_answers() {
         let schedule = parse_schedule(&text).expect("it is parsed above");
         for (part, text) in texts(&schedule) {
             let mut words = text.split(|character: char| !character.is_alphanumeric());
-            assert!(!words.any(|word| ["C1", "C2", "C3"].contains(&word)), "{name}: add `names C1=Alice`: {text:?}");
-            assert_ne!((part, text), ("answer", "Nothing"), "{name}: write \"No value\" or \"No reply\"");
+            assert!(
+                !words.any(|word| ["C1", "C2", "C3"].contains(&word)),
+                "{name}: add `names C1=Alice`: {text:?}"
+            );
+            assert_ne!(
+                (part, text),
+                ("answer", "Nothing"),
+                "{name}: write \"No value\" or \"No reply\""
+            );
         }
     }
 }
@@ -163,10 +195,13 @@ fn right_answers_do_not_stand_out() {
     let (mut longest, mut places, mut all) = (0, [0; 3], 0);
     for (name, text) in scenes() {
         let schedule = parse_schedule(&text).expect("it is parsed above");
-        let asked = schedule.parts().flat_map(|half| &half.lines).filter_map(|line| match &line.statement {
-            Statement::Ask { answers, .. } => Some(answers),
-            _ => None,
-        });
+        let asked = schedule
+            .parts()
+            .flat_map(|half| &half.lines)
+            .filter_map(|line| match &line.statement {
+                Statement::Ask { answers, .. } => Some(answers),
+                _ => None,
+            });
         for answers in asked {
             assert_eq!(answers.len(), 3, "{name}: a question needs three answers");
             let length = |answer: &QuizAnswer| answer.text.chars().count();
@@ -177,7 +212,10 @@ fn right_answers_do_not_stand_out() {
             all += 1;
         }
     }
-    assert!(longest * 3 <= all, "the right answer is the longest of {longest} in {all} questions");
+    assert!(
+        longest * 3 <= all,
+        "the right answer is the longest of {longest} in {all} questions"
+    );
     assert!(
         places.iter().all(|place| place * 4 >= all),
         "the right answer is at positions {places:?} in {all} questions"

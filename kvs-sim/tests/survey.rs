@@ -11,26 +11,43 @@ use kvs_sim::{History, Replay};
 use crate::support::catalog;
 
 fn of(name: &str, scenario: FaultScenario) -> ScenarioRun {
-    run_scenario(&catalog().find(name).expect("it is in the catalog").config(), scenario, 1)
+    run_scenario(
+        &catalog().find(name).expect("it is in the catalog").config(),
+        scenario,
+        1,
+    )
 }
 
 /// The served time on each side, in thousandths.
 /// Returns the tenths of messages per operation and the median latency, without faults.
 fn cost_of(name: &str) -> (u64, Span) {
     let figures = measure_cost(&catalog().find(name).expect("a store").config(), FaultScenario::Calm, 1);
-    (figures.messages_per_ten_operations().expect("requests"), figures.latency.expect("replies").p50)
+    (
+        figures.messages_per_ten_operations().expect("requests"),
+        figures.latency.expect("replies").p50,
+    )
 }
 
 fn served(trial: &ScenarioRun) -> Vec<u32> {
-    trial.served.iter().map(|share| share.per_mille().expect("there are clients")).collect()
+    trial
+        .served
+        .iter()
+        .map(|share| share.per_mille().expect("there are clients"))
+        .collect()
 }
 
 #[test]
 fn in_a_partition_gossip_serves_both_sides_and_quorums_serve_one() {
-    assert!(served(&of("replicated", FaultScenario::Cut)).iter().all(|side| *side >= 980));
+    assert!(
+        served(&of("replicated", FaultScenario::Cut))
+            .iter()
+            .all(|side| *side >= 980)
+    );
     for name in ["abd", "raft", "linearizable", "smr"] {
         let trial = of(name, FaultScenario::Cut);
-        let [few, rest] = served(&trial)[..] else { panic!("a cut has two sides") };
+        let [few, rest] = served(&trial)[..] else {
+            panic!("a cut has two sides")
+        };
         // The majority side may have to elect a new leader first.
         assert!(few < 100 && rest > 250, "{name}: {few} and {rest}");
         assert_eq!(trial.level, ConsistencyLevel::Linearizable, "{name}");
@@ -41,13 +58,19 @@ fn in_a_partition_gossip_serves_both_sides_and_quorums_serve_one() {
 fn single_server_is_linearizable_but_loses_data_in_a_crash() {
     assert_eq!(of("local", FaultScenario::Calm).level, ConsistencyLevel::Linearizable);
     let crashed = of("local", FaultScenario::OneDown);
-    assert_eq!((crashed.level, crashed.durable), (ConsistencyLevel::Nothing, Some(false)));
+    assert_eq!(
+        (crashed.level, crashed.durable),
+        (ConsistencyLevel::Nothing, Some(false))
+    );
     assert!(served(&crashed)[0] < 100, "no server is up to reply");
     // With a journal, the server recovers everything.
     let mut careful = catalog().get("local").config();
     careful.set("journal", "on").expect("an option");
     let crashed = run_scenario(&careful, FaultScenario::OneDown, 1);
-    assert_eq!((crashed.level, crashed.durable), (ConsistencyLevel::Linearizable, Some(true)));
+    assert_eq!(
+        (crashed.level, crashed.durable),
+        (ConsistencyLevel::Linearizable, Some(true))
+    );
 }
 
 #[test]
@@ -55,7 +78,11 @@ fn replication_survives_a_crash_and_costs_messages_and_latency() {
     let one = cost_of("local");
     for name in ["primary-backup", "abd", "raft", "linearizable", "smr"] {
         let crashed = of(name, FaultScenario::OneDown);
-        assert_eq!((crashed.level, crashed.durable), (ConsistencyLevel::Linearizable, Some(true)), "{name}");
+        assert_eq!(
+            (crashed.level, crashed.durable),
+            (ConsistencyLevel::Linearizable, Some(true)),
+            "{name}"
+        );
         let (messages, latency) = cost_of(name);
         assert!(messages > 3 * one.0 && latency > one.1, "{name}: {messages}, {latency}");
     }
@@ -69,7 +96,10 @@ fn single_server_needs_two_messages_per_operation() {
 #[test]
 fn a_transaction_asks_for_a_timestamp_and_then_a_shard() {
     let (one, (messages, latency)) = (cost_of("local"), cost_of("transactions"));
-    assert!(messages >= 2 * one.0 && latency.as_us() > one.1.as_us() * 3 / 2, "{messages}, {latency}");
+    assert!(
+        messages >= 2 * one.0 && latency.as_us() > one.1.as_us() * 3 / 2,
+        "{messages}, {latency}"
+    );
 }
 
 #[test]
@@ -78,7 +108,11 @@ fn gossip_is_inconsistent_in_a_partition_but_loses_nothing() {
     let worst = worst_run(&replicated, FaultScenario::Cut, 1..4).expect("three runs");
     assert!(worst.level < ConsistencyLevel::Sequential, "{:?}", worst.level);
     assert_eq!(worst.durable, Some(true));
-    assert_eq!(worst.served[0].total, Span::from_secs(3 * 5), "one client on this side, three times five seconds");
+    assert_eq!(
+        worst.served[0].total,
+        Span::from_secs(3 * 5),
+        "one client on this side, three times five seconds"
+    );
 }
 
 #[test]
@@ -89,9 +123,24 @@ fn shown_run_has_the_reported_verdict() {
     replay.advance_to(Time::from_us(60_000_000), &trial.recording, &mut history);
     let recording = &trial.recording;
     let world = replay.sim().world();
-    let run = CheckedRun::new(&recording.config, world, &history, history.events().len(), recording.inputs());
+    let run = CheckedRun::new(
+        &recording.config,
+        world,
+        &history,
+        history.events().len(),
+        recording.inputs(),
+    );
     let judgments = Judge::new(&recording.config).judge(&run, Budget::LIVE);
-    let linearizable = judgments.iter().find(|judgment| judgment.guarantee == Guarantee::Linearizability);
-    assert_eq!(linearizable.expect("it is judged").verdict.is_broken(), trial.level < ConsistencyLevel::Linearizable);
-    assert_eq!(trial, of("replicated", FaultScenario::Cut), "equal seeds give equal trials");
+    let linearizable = judgments
+        .iter()
+        .find(|judgment| judgment.guarantee == Guarantee::Linearizability);
+    assert_eq!(
+        linearizable.expect("it is judged").verdict.is_broken(),
+        trial.level < ConsistencyLevel::Linearizable
+    );
+    assert_eq!(
+        trial,
+        of("replicated", FaultScenario::Cut),
+        "equal seeds give equal trials"
+    );
 }

@@ -23,7 +23,10 @@ fn counterexample(schedule: &str) -> Counterexample {
 /// The invariant notices the second vote. The run goes on until both candidates lead.
 fn two_leaders() -> Counterexample {
     let found = counterexample(TWO_VOTES);
-    Counterexample { at: found.at + Span::from_ms(70), ..found }
+    Counterexample {
+        at: found.at + Span::from_ms(70),
+        ..found
+    }
 }
 
 const TWO_VOTES: &str = "zoo raft vote-once=off pre-vote=off\ncut S1 | S2\nfire Election S1\nfire Election S2\nrun 1s";
@@ -42,16 +45,23 @@ fn a_story_tells_elections_and_the_rule_that_is_missing() {
 #[test]
 fn a_story_ends_with_the_step_that_breaks_an_invariant() {
     let story = Story::new(&counterexample(TWO_VOTES));
-    assert!(story.steps.last().is_some_and(|step| step.text.contains("S3 sends ")), "{story}");
+    assert!(
+        story.steps.last().is_some_and(|step| step.text.contains("S3 sends ")),
+        "{story}"
+    );
 }
 
 #[test]
 fn a_story_without_logs_tells_values_and_answers() {
-    let story =
-        Story::new(&counterexample("zoo replicated\ncut R1 | R2 R3\nput x=1 -> R1 expect ok\nC2: get x -> R3\nrun 1s"));
+    let story = Story::new(&counterexample(
+        "zoo replicated\ncut R1 | R2 R3\nput x=1 -> R1 expect ok\nC2: get x -> R3\nrun 1s",
+    ));
     let texts: Vec<&str> = story.steps.iter().map(|step| &*step.text).collect();
     let write = "R1 is cut off. C1 sends `put x=1` to R1. R1 now has x = 1. R1 answers `put x=1`, and C1 gets ok.";
-    assert_eq!(texts, [write, "C2 sends `get x` to R3. R3 answers `get x`, and C2 gets none."]);
+    assert_eq!(
+        texts,
+        [write, "C2 sends `get x` to R3. R3 answers `get x`, and C2 gets none."]
+    );
 }
 
 #[test]
@@ -59,7 +69,11 @@ fn random_keys_and_values_get_plain_names_only_where_the_run_still_fails() {
     let ops = |schedule: &str| {
         let text = Schedule::from_recording(&with_readable_data(&counterexample(schedule), &[]).recording).to_string();
         let words = text.split_whitespace().collect::<Vec<_>>();
-        words.windows(2).filter(|it| matches!(it[0], "put" | "get")).map(|it| it.join(" ")).collect::<Vec<_>>()
+        words
+            .windows(2)
+            .filter(|it| matches!(it[0], "put" | "get"))
+            .map(|it| it.join(" "))
+            .collect::<Vec<_>>()
     };
     let stale = |old, new| {
         format!(
@@ -87,7 +101,10 @@ fn a_run_gets_the_keys_and_values_of_its_scene() {
     let story = requests("zoo replicated\nC2: put cart=jam\nC1: put cart=tea");
     let stale = counterexample("zoo replicated\nisolate R1\nput k7=w9 -> R1 expect ok\nC2: get k7 -> R3\nrun 1s");
     let outcome = with_readable_data(&stale, &story).outcome();
-    assert!(outcome.starts_with("C1's write of cart=tea was confirmed, but"), "{outcome}");
+    assert!(
+        outcome.starts_with("C1's write of cart=tea was confirmed, but"),
+        "{outcome}"
+    );
 }
 
 #[test]
@@ -100,10 +117,21 @@ fn steps_end_where_a_replay_shows_them() {
             runner.step(&mut ());
         }
         leaders += step.text.matches("becomes leader").count();
-        assert!(runner.replay().progress() == step.progress && runner.world().moment() <= step.at, "{story}");
-        assert_eq!((0..3).filter(|server| runner.world().node(NodeId(*server)).status().leads).count(), leaders);
+        assert!(
+            runner.replay().progress() == step.progress && runner.world().moment() <= step.at,
+            "{story}"
+        );
+        assert_eq!(
+            (0..3)
+                .filter(|server| runner.world().node(NodeId(*server)).status().leads)
+                .count(),
+            leaders
+        );
     }
-    assert_eq!((story.steps.last().map(|step| step.at.time), leaders), (Some(found.at), 2));
+    assert_eq!(
+        (story.steps.last().map(|step| step.at.time), leaders),
+        (Some(found.at), 2)
+    );
 }
 
 #[test]
@@ -111,10 +139,16 @@ fn steps_end_where_a_replay_shows_them() {
 fn shrinking_removes_time_in_which_nothing_happens() {
     let mut config = catalog().find("raft").expect("a store").config();
     config.set("reads", "local").expect("an option");
-    let hunt = RandomRuns { target: Some(Guarantee::Linearizability).into(), ..RandomRuns::new(config) };
+    let hunt = RandomRuns {
+        target: Some(Guarantee::Linearizability).into(),
+        ..RandomRuns::new(config)
+    };
     for found in (1..50).filter_map(|seed| hunt.run(seed)).take(3) {
         let small = shrink(&found, &mut |_| true);
-        let (story, events) = (Story::new(&small), Runner::until(small.recording.clone(), small.at).world().events());
+        let (story, events) = (
+            Story::new(&small),
+            Runner::until(small.recording.clone(), small.at).world().events(),
+        );
         assert!(story.steps.len() <= 8 && events <= 100, "{events} events:\n{story}");
     }
 }

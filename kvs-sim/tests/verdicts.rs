@@ -17,7 +17,9 @@ const APART: &str = "zoo replicated rumors=off anti-entropy=off\ncut R1 | R2 R3\
 fn expected_verdicts_count_quiet_time() {
     for store in ["abd", "smr", "raft", "linearizable", "primary-backup"] {
         assert_eq!(
-            failure(&format!("zoo {store}\nput x=1 expect ok\nrun 1000s\nexpect durable holds")),
+            failure(&format!(
+                "zoo {store}\nput x=1 expect ok\nrun 1000s\nexpect durable holds"
+            )),
             None,
             "{store}"
         );
@@ -49,7 +51,10 @@ fn a_fault_excuses_a_write_that_was_served_at_the_same_instant() {
         let text = format!("zoo versioned\nput x=1\ndeliver Request C1->S1\n{fault}\nrun 1s\nexpect durable broken");
         let outcome = play(&parse_schedule(&text).expect("a schedule"), &mut ());
         assert_eq!(outcome.failure, None, "{fault}");
-        assert!(first_violation(&outcome.recording, outcome.end, false).is_none(), "{fault}");
+        assert!(
+            first_violation(&outcome.recording, outcome.end, false).is_none(),
+            "{fault}"
+        );
     }
 }
 
@@ -59,6 +64,9 @@ fn a_schedule_and_a_replay_of_its_run_find_the_same_breach() {
     let outcome = play(&schedule, &mut ());
     let said = outcome.failure.expect("it is broken").to_string();
     let found = first_violation(&outcome.recording, outcome.end, false).expect("it is broken");
-    assert_eq!((found.violation.name(), found.at), ("Eventually consistent", outcome.end));
+    assert_eq!(
+        (found.violation.name(), found.at),
+        ("Eventually consistent", outcome.end)
+    );
     assert!(said.ends_with(&found.summary()), "{said}");
 }

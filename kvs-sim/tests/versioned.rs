@@ -33,7 +33,12 @@ fn all_engines_give_the_same_replies() {
     let memory = answers("engine=memory");
     assert_eq!(memory.len(), 10);
     assert!(memory.iter().all(Option::is_some));
-    for engine in ["flat-file flat-file=append", "flat-file flat-file=rewrite-in-place", "flat-file", "embedded"] {
+    for engine in [
+        "flat-file flat-file=append",
+        "flat-file flat-file=rewrite-in-place",
+        "flat-file",
+        "embedded",
+    ] {
         assert_eq!(answers(&format!("engine={engine}")), memory, "{engine}");
     }
 }
@@ -87,11 +92,18 @@ fn packet_loss_can_change_during_a_run_and_survives_a_crash() {
     assert_eq!(outcome.failure, None);
     let recorded = Schedule::from_recording(&outcome.recording).to_string();
     assert!(recorded.contains("packet-loss requests=100% replies=0%"), "{recorded}");
-    let elsewhere = parse_schedule("zoo replicated\npacket-loss requests=10%").expect("a valid schedule").run(&mut ());
+    let elsewhere = parse_schedule("zoo replicated\npacket-loss requests=10%")
+        .expect("a valid schedule")
+        .run(&mut ());
     let why = elsewhere.failure.expect("this store has no packet loss").to_string();
     assert!(why.contains("only the network loses messages"), "{why}");
-    for (text, expected) in [("packet-loss", "`requests=` or `replies=`"), ("packet-loss replies=7", "a percentage")] {
-        let error = parse_schedule(&format!("zoo versioned\n{text}")).expect_err("an invalid schedule").to_string();
+    for (text, expected) in [
+        ("packet-loss", "`requests=` or `replies=`"),
+        ("packet-loss replies=7", "a percentage"),
+    ] {
+        let error = parse_schedule(&format!("zoo versioned\n{text}"))
+            .expect_err("an invalid schedule")
+            .to_string();
         assert!(error.contains(expected), "{error}");
     }
 }

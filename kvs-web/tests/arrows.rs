@@ -31,7 +31,10 @@ fn arrows(schedule: &str) -> Vec<String> {
         .collect();
     for arrow in arrows.iter().filter(|arrow| !arrow.ends_with(": missing")) {
         let (ends, _) = arrow.split_once(": ").expect("a label");
-        assert!(messages.iter().any(|message| message == ends), "{arrow} is no message of the run");
+        assert!(
+            messages.iter().any(|message| message == ends),
+            "{arrow} is no message of the run"
+        );
     }
     arrows
 }
@@ -42,7 +45,9 @@ fn an_arrow_is_a_message_of_the_run() {
     let faults = "traffic every 50ms keys 2 reads 50%\nrun 1s\ncut ONE | OTHER\nrun 2s\nheal\ncrash ONE\nrun 2s\n\
                   restart ONE\nrun 5s\n";
     for (store, one, other) in [("replicated", "R1", "R2"), ("local journal=off", "S1", "C1")] {
-        let schedule = format!("zoo {store}\n{faults}").replace("ONE", one).replace("OTHER", other);
+        let schedule = format!("zoo {store}\n{faults}")
+            .replace("ONE", one)
+            .replace("OTHER", other);
         assert!(!arrows(&schedule).is_empty(), "{store}: something breaks");
     }
 }

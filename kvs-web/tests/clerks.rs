@@ -8,7 +8,9 @@ use crate::support::parse_schedule;
 
 /// Runs a schedule, and returns a player at its end.
 fn player(text: &str) -> Player {
-    let outcome = parse_schedule(text).unwrap_or_else(|error| panic!("{error}")).run(&mut ());
+    let outcome = parse_schedule(text)
+        .unwrap_or_else(|error| panic!("{error}"))
+        .run(&mut ());
     assert_eq!(outcome.failure, None);
     let mut player = Player::new(outcome.recording.clone());
     let _changes = player.apply(Command::Seek(outcome.end)).expect("a seek");
@@ -18,7 +20,14 @@ fn player(text: &str) -> Player {
 /// The explanation for the last operation at the end of a schedule.
 fn thought(text: &str) -> Option<String> {
     let player = player(text);
-    let operation = player.history().whole().expect("a short run").operations().last().expect("an operation").clone();
+    let operation = player
+        .history()
+        .whole()
+        .expect("a short run")
+        .operations()
+        .last()
+        .expect("an operation")
+        .clone();
     thoughts(&player, &operation)
 }
 
@@ -33,14 +42,20 @@ fn a_client_explains_its_reasoning_only_after_a_retry() {
     assert_eq!(thought("zoo versioned\nput x=a @0 expect ok"), None);
     let lost = "zoo versioned\nhold Response S1->C1\nput x=a @0\nrun 350ms";
     assert_thinks(lost, "No reply. I can't tell whether my first request arrived");
-    assert_thinks("zoo versioned\nhold Response S1->C1\nget x\nrun 350ms", "No reply. A read changes nothing");
+    assert_thinks(
+        "zoo versioned\nhold Response S1->C1\nget x\nrun 350ms",
+        "No reply. A read changes nothing",
+    );
 }
 
 #[test]
 fn an_unsent_request_cannot_have_been_executed() {
     let begun = "zoo versioned request-loss=100%\nput x=a @0\n";
     assert_thinks(begun, "I dropped this request before sending it");
-    assert_thinks(&format!("{begun}run 350ms"), "I have tried twice and dropped every copy before sending it.");
+    assert_thinks(
+        &format!("{begun}run 350ms"),
+        "I have tried twice and dropped every copy before sending it.",
+    );
     assert_thinks(&format!("{begun}run 60s"), "I have tried ");
     assert!(thought(&format!("{begun}run 60s")).is_some_and(|thought| thought.ends_with("the write did not happen.")));
 }
@@ -48,11 +63,17 @@ fn an_unsent_request_cannot_have_been_executed() {
 #[test]
 fn every_outcome_of_a_put_is_explained() {
     let maybe = "zoo versioned\ndrop next Response S1->C1\nput x=a @0 expect unknown-closed";
-    assert_thinks(maybe, "Version conflict: the key exists now. Either my first request or another client did that");
+    assert_thinks(
+        maybe,
+        "Version conflict: the key exists now. Either my first request or another client did that",
+    );
     let second = "zoo versioned\nput x=a @0 expect ok\ndrop next Response S1->C1\nput x=b @1 expect unknown-closed";
     assert_thinks(second, "Version conflict: v1 has been replaced.");
     let refused = "zoo versioned\nput x=a @0 expect ok\nput x=b @0 expect refused";
-    assert_thinks(refused, "The request was refused: the key exists now. I sent it only once");
+    assert_thinks(
+        refused,
+        "The request was refused: the key exists now. I sent it only once",
+    );
     assert_thinks(
         "zoo versioned\nput x=a @3 expect refused",
         "The key doesn't exist, and I sent the request only once.",
@@ -60,12 +81,18 @@ fn every_outcome_of_a_put_is_explained() {
     let silence = "zoo versioned reply-loss=100%\nput x=a @0 expect unknown";
     assert_thinks(silence, "I have asked ");
     let copies = "zoo versioned assume-no-dup=off\nput x=a @0 expect ok\nput x=b @0 expect unknown-closed";
-    assert_thinks(copies, "Version conflict: the key exists now. The network may have copied");
+    assert_thinks(
+        copies,
+        "Version conflict: the key exists now. The network may have copied",
+    );
     let restart = "zoo versioned engine=flat-file\nput x=a @0 expect ok\nhold Request C1->S1\nput x=b @0\n\
                 crash S1\nrestart S1\nrelease Request C1->S1\nrun 90ms";
     assert_thinks(restart, "The server has restarted since my first request.");
     let liar = "zoo versioned recovery=false-recovery\ndrop next Response S1->C1\nput x=a @0 expect ok";
-    assert_thinks(liar, "This was a retry, and the key exists now. I assume that was my own write");
+    assert_thinks(
+        liar,
+        "This was a retry, and the key exists now. I assume that was my own write",
+    );
 }
 
 #[test]

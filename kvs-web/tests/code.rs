@@ -15,11 +15,16 @@ use kvs_web::model::start::Start;
 
 /// Returns the name of the function in which a line is, and the line's text.
 fn read(line: SourceLine) -> (String, String) {
-    let SourceLine::Compiled(place) = line else { panic!("the line is unknown") };
+    let SourceLine::Compiled(place) = line else {
+        panic!("the line is unknown")
+    };
     let source = fs::read_to_string(format!("{}/../{}", env!("CARGO_MANIFEST_DIR"), place.file())).unwrap();
     let lines: Vec<&str> = source.lines().take(place.line() as usize).collect();
     let (_, signature) = lines.iter().rev().find_map(|line| line.split_once("fn ")).unwrap();
-    (signature.split(['(', '<']).next().unwrap().into(), lines.last().unwrap().trim().into())
+    (
+        signature.split(['(', '<']).next().unwrap().into(),
+        lines.last().unwrap().trim().into(),
+    )
 }
 
 fn at_end_of(schedule: &str) -> GuidedPlayer {
@@ -52,15 +57,25 @@ fn every_message_of_every_store_has_a_line_that_sends_it() {
         let config = store.config();
         let first = config.server_ids().next().unwrap();
         let mut player = Player::new(Recording::new(config, 1));
-        let traffic = Traffic { every: Span::from_ms(200), keys: 3, reads_percent: 50 };
-        for input in [Input::Traffic(Some(traffic)), Input::Crash(first), Input::Restart(first)] {
+        let traffic = Traffic {
+            every: Span::from_ms(200),
+            keys: 3,
+            reads_percent: 50,
+        };
+        for input in [
+            Input::Traffic(Some(traffic)),
+            Input::Crash(first),
+            Input::Restart(first),
+        ] {
             let _changes = player.apply(Command::Input(input)).unwrap();
             let _changes = player.apply(Command::Seek(player.now() + Span::from_secs(3))).unwrap();
             player.finish_seek();
         }
         let mut seen = BTreeSet::new();
         for entry in player.trace() {
-            let TraceEvent::Sent { message, .. } = &entry.event else { continue };
+            let TraceEvent::Sent { message, .. } = &entry.event else {
+                continue;
+            };
             let (kind, SourceLine::Compiled(place)) = (message.kind(), entry.line) else {
                 panic!("{}: {message:?} has no line", store.name)
             };
@@ -68,9 +83,15 @@ fn every_message_of_every_store_has_a_line_that_sends_it() {
                 continue;
             }
             let (function, text) = read(entry.line);
-            assert!(SENDING.iter().any(|call| text.contains(call)), "{place} doesn't send {kind}: {text}");
+            assert!(
+                SENDING.iter().any(|call| text.contains(call)),
+                "{place} doesn't send {kind}: {text}"
+            );
             assert!(!place.file().contains("context"), "{place} only forwards");
-            assert!(!["send_to_all", "reply", "redirect"].contains(&&*function), "{place} only forwards");
+            assert!(
+                !["send_to_all", "reply", "redirect"].contains(&&*function),
+                "{place} only forwards"
+            );
             // The messages of clerks, and those of examples, have other names on the page.
             if let Some((_, named)) = text.split_once(" Message::").filter(|_| kind != "Message") {
                 assert!(named.starts_with(&*kind), "{place} doesn't send {kind}: {text}");
@@ -85,7 +106,11 @@ fn code_follows_a_merge_and_skips_the_gossip_after_it() {
     let mut run = at_end_of("zoo replicated values=set\nadd milk -> R1 expect ok\nrun 5s");
     let ran = code::latest(&run).unwrap();
     assert!(read(ran.line).1.contains("store.merge("), "{:?}", read(ran.line));
-    assert!(ran.words.contains("receives") && ran.words.contains("milk") && !ran.is_ahead, "{}", ran.words);
+    assert!(
+        ran.words.contains("receives") && ran.words.contains("milk") && !ran.is_ahead,
+        "{}",
+        ran.words
+    );
 
     let _changes = run.apply(Command::Seek(Time::ZERO)).unwrap();
     let _changes = run.apply(Command::Play).unwrap();
@@ -110,7 +135,10 @@ fn heartbeats_are_skipped_unless_the_user_steps_to_them() {
         let _changes = run.apply(Command::StepForward).unwrap();
         stepped.insert(function_of(&run));
     }
-    assert!(stepped.contains("send_entries") && stepped.contains("on_append_entries"), "{stepped:?}");
+    assert!(
+        stepped.contains("send_entries") && stepped.contains("on_append_entries"),
+        "{stepped:?}"
+    );
 }
 
 #[test]
@@ -118,11 +146,19 @@ fn a_selected_message_has_its_line_until_it_arrives() {
     let mut run = at_end_of("zoo raft");
     let candidate = |run: &GuidedPlayer| {
         let in_flight = run.player.world().in_flight();
-        in_flight.iter().find(|(_, _, envelope)| envelope.message.kind() == "RequestVote").map(|(id, ..)| *id)
+        in_flight
+            .iter()
+            .find(|(_, _, envelope)| envelope.message.kind() == "RequestVote")
+            .map(|(id, ..)| *id)
     };
     let _changes = run.apply(Command::Seek(Time::ZERO)).unwrap();
-    let id = (0..100).find_map(|_| run.apply(Command::StepForward).ok().and_then(|_| candidate(&run))).unwrap();
-    assert_eq!(read(code::sending_line(&run.player, id).unwrap().line).0, "start_election");
+    let id = (0..100)
+        .find_map(|_| run.apply(Command::StepForward).ok().and_then(|_| candidate(&run)))
+        .unwrap();
+    assert_eq!(
+        read(code::sending_line(&run.player, id).unwrap().line).0,
+        "start_election"
+    );
     let _changes = run.apply(Command::Seek(run.player.now() + Span::from_secs(1))).unwrap();
     assert!(code::sending_line(&run.player, id).is_none());
 }
@@ -131,5 +167,8 @@ fn a_selected_message_has_its_line_until_it_arrives() {
 fn only_safety_rules_that_are_off_are_named() {
     assert_eq!(code::rules_off(&at_end_of("zoo replicated journal=on replicas=5")), "");
     let rules = code::rules_off(&at_end_of("zoo raft vote-once=off"));
-    assert!(rules.starts_with("vote-once=off ") && rules.lines().count() == 1, "{rules}");
+    assert!(
+        rules.starts_with("vote-once=off ") && rules.lines().count() == 1,
+        "{rules}"
+    );
 }

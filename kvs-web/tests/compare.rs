@@ -28,7 +28,12 @@ fn computed(fragment: &str) -> Comparison {
 fn all_lanes_always_show_the_same_instant() {
     let mut comparison = computed("compare?scenario=all&store=local&store=raft");
     let nows = |comparison: &Comparison| -> Vec<Time> {
-        comparison.lanes().iter().map(|lane| lane.player().now()).chain([comparison.now()]).collect()
+        comparison
+            .lanes()
+            .iter()
+            .map(|lane| lane.player().now())
+            .chain([comparison.now()])
+            .collect()
     };
     assert_eq!(nows(&comparison), [Time::ZERO; 3]);
     comparison.seek(ms(5_000));
@@ -40,7 +45,10 @@ fn all_lanes_always_show_the_same_instant() {
     // No lane has an event between two steps.
     let happens = |comparison: &Comparison, from: Time, until: Time| {
         let traces = comparison.lanes().iter().map(|lane| lane.player().whole_trace());
-        traces.flatten().filter(|entry| entry.time > from && entry.time < until).count()
+        traces
+            .flatten()
+            .filter(|entry| entry.time > from && entry.time < until)
+            .count()
     };
     assert_eq!(happens(&comparison, ms(5_000), next), 0);
     comparison.step_back();
@@ -61,7 +69,11 @@ fn all_lanes_play_and_end_together() {
     }
     assert_eq!((comparison.now(), comparison.is_playing()), (ms(20_000), false));
     comparison.toggle_play();
-    assert_eq!((comparison.now(), comparison.is_playing()), (Time::ZERO, true), "Play at the end starts again");
+    assert_eq!(
+        (comparison.now(), comparison.is_playing()),
+        (Time::ZERO, true),
+        "Play at the end starts again"
+    );
 }
 
 #[test]
@@ -85,23 +97,45 @@ fn rows_show_the_figures_of_a_run() {
     let comparison = computed("compare?scenario=partition&seed=1&store=replicated&store=raft");
     let row = |lane: usize, name: &str| {
         let rows = rows(comparison.lanes()[lane].measurements().expect("it is computed"));
-        rows.into_iter().find(|row| row.name == name).expect("there is such a row")
+        rows.into_iter()
+            .find(|row| row.name == name)
+            .expect("there is such a row")
     };
     assert_eq!(
         (row(0, "linearizable").value.as_str(), row(0, "linearizable").rating),
         ("✕ no (not guaranteed)", Rating::Neutral)
     );
-    assert_eq!((row(1, "linearizable").value.as_str(), row(1, "linearizable").rating), ("✓ yes", Rating::Good));
+    assert_eq!(
+        (row(1, "linearizable").value.as_str(), row(1, "linearizable").rating),
+        ("✓ yes", Rating::Good)
+    );
     assert_eq!(row(1, "promises").value, "✓ kept");
-    assert!(row(1, "stale").value.starts_with("none of "), "{}", row(1, "stale").value);
+    assert!(
+        row(1, "stale").value.starts_with("none of "),
+        "{}",
+        row(1, "stale").value
+    );
     assert!(row(0, "stale").value.contains(" old"), "{}", row(0, "stale").value);
     let figures = comparison.lanes()[1].measurements().expect("it is computed");
-    assert!(row(1, "answered").value.starts_with(&format!("{} of {}", figures.answered, figures.requested)));
+    assert!(
+        row(1, "answered")
+            .value
+            .starts_with(&format!("{} of {}", figures.answered, figures.requested))
+    );
     assert!(figures.unknown == 0 || row(1, "answered").value.contains("unknown"));
     assert!(row(0, "messages").value.ends_with(" per operation"));
-    let [median, slow] = figures.latency.map(|it| [it.p50, it.p99].map(format_span)).expect("there are replies");
-    assert_eq!(row(1, "waited").value, format!("half within {median}, 99% within {slow}"));
-    assert_eq!([0, 999, 1_000, 5_270].map(|of| format_span(Span::from_ms(of))), ["0 ms", "999 ms", "1.0 s", "5.2 s"]);
+    let [median, slow] = figures
+        .latency
+        .map(|it| [it.p50, it.p99].map(format_span))
+        .expect("there are replies");
+    assert_eq!(
+        row(1, "waited").value,
+        format!("half within {median}, 99% within {slow}")
+    );
+    assert_eq!(
+        [0, 999, 1_000, 5_270].map(|of| format_span(Span::from_ms(of))),
+        ["0 ms", "999 ms", "1.0 s", "5.2 s"]
+    );
 }
 
 /// The comparison and `kvs survey` count with the same function, so they tell the same about a partition.
@@ -116,10 +150,17 @@ fn a_comparison_and_the_survey_agree_on_who_is_served() {
         for (one, other) in surveyed.iter().zip(compared) {
             let [one, other] = [one, other].map(|share| share.per_mille().expect("there are clients"));
             // The requests are not the same. A new leader may have to be elected first.
-            assert!(one.abs_diff(other) < 300, "{}: {surveyed:?}, {compared:?}", lane.title());
+            assert!(
+                one.abs_diff(other) < 300,
+                "{}: {surveyed:?}, {compared:?}",
+                lane.title()
+            );
         }
         let rows = rows(lane.measurements().expect("it is computed"));
-        let row = rows.iter().find(|row| row.name == "served").expect("there is such a row");
+        let row = rows
+            .iter()
+            .find(|row| row.name == "served")
+            .expect("there is such a row");
         let sides = match store.name() {
             "raft" => format!("the minority side, {} on the majority side", compared[1]),
             _ => "both sides".into(),
@@ -133,8 +174,11 @@ fn a_click_on_a_chart_seeks_to_the_event_behind_the_value() {
     let comparison = computed("compare?scenario=partition&seed=1&store=replicated&store=raft");
     let figures = comparison.lanes()[1].measurements().expect("it is computed");
     let series = figures.series(Measure::Latency);
-    let (place, spike) =
-        series.iter().enumerate().max_by_key(|(_, point)| point.map(|point| point.value)).expect("one");
+    let (place, spike) = series
+        .iter()
+        .enumerate()
+        .max_by_key(|(_, point)| point.map(|point| point.value))
+        .expect("one");
     let at = seek_target(&comparison, 1, Measure::Latency, place);
     assert_eq!(Some(at), spike.map(|point| point.at));
     // The latency chart leads to the client's call.
@@ -142,7 +186,10 @@ fn a_click_on_a_chart_seeks_to_the_event_behind_the_value() {
     assert!(comparison.lanes()[1].player().recording().inputs().iter().any(is_call));
     assert_eq!(interval_at(&comparison, at), place);
     // In a gap, a click leads to the beginning of the interval.
-    let empty = series.iter().rposition(Option::is_none).expect("an interval without requests");
+    let empty = series
+        .iter()
+        .rposition(Option::is_none)
+        .expect("an interval without requests");
     let begins = Time::ZERO + comparison.interval().saturating_mul(empty as u64);
     assert_eq!(seek_target(&comparison, 1, Measure::Latency, empty), begins);
     assert_eq!(interval_at(&comparison, comparison.horizon()), 39);
@@ -153,9 +200,17 @@ fn charts_of_all_lanes_share_one_scale() {
     let comparison = computed("compare?scenario=partition&seed=1&store=replicated&store=raft");
     let greatest = |lane: usize| {
         let figures = comparison.lanes()[lane].measurements().expect("it is computed");
-        figures.series(Measure::Latency).iter().flatten().map(|point| point.value).max()
+        figures
+            .series(Measure::Latency)
+            .iter()
+            .flatten()
+            .map(|point| point.value)
+            .max()
     };
-    assert_eq!(Some(scale(Measure::Latency, comparison.lanes())), greatest(0).max(greatest(1)));
+    assert_eq!(
+        Some(scale(Measure::Latency, comparison.lanes())),
+        greatest(0).max(greatest(1))
+    );
     assert_eq!(scale(Measure::Availability, comparison.lanes()), 100);
     let point = |value| Some(Sample { value, at: Time::ZERO });
     assert_eq!(
@@ -181,9 +236,15 @@ fn a_link_restores_the_comparison() {
         crate::library().catalog(),
     )
     .expect("it is valid");
-    assert_eq!((link.scenario, link.seed, link.at), (FaultScenario::Lossy, u64::MAX, ms(1_250)));
+    assert_eq!(
+        (link.scenario, link.seed, link.at),
+        (FaultScenario::Lossy, u64::MAX, ms(1_250))
+    );
     assert_eq!((link.stores[0].servers, link.stores.len()), (5, 2));
-    assert_eq!(ComparisonLink::decode(&link.encode(), crate::library().catalog()), Ok(link));
+    assert_eq!(
+        ComparisonLink::decode(&link.encode(), crate::library().catalog()),
+        Ok(link)
+    );
     assert_eq!(
         ComparisonLink::decode("compare", crate::library().catalog()),
         Ok(ComparisonLink::with_defaults(crate::library().catalog()))
@@ -201,8 +262,16 @@ fn a_link_restores_the_comparison() {
             && !ComparisonLink::is_comparison("compared?x")
     );
     let abd = crate::library().catalog().find("abd").expect("a store").config();
-    assert_eq!(ComparisonLink::with_store(&abd, crate::library().catalog()).stores.len(), 3);
-    assert_eq!(ComparisonLink::with_store(&abd, crate::library().catalog()).stores[0], abd);
+    assert_eq!(
+        ComparisonLink::with_store(&abd, crate::library().catalog())
+            .stores
+            .len(),
+        3
+    );
+    assert_eq!(
+        ComparisonLink::with_store(&abd, crate::library().catalog()).stores[0],
+        abd
+    );
 }
 
 #[test]
@@ -211,20 +280,37 @@ fn invalid_links_are_rejected_with_a_clear_error() {
         ("compare?scenario=hail", "(hail)"),
         ("compare?store=elephant&store=raft", "(elephant)"),
         ("compare?store=raft", "names 1"),
-        ("compare?store=raft&store=raft&store=raft&store=raft&store=raft&store=raft&store=raft", "names 7"),
+        (
+            "compare?store=raft&store=raft&store=raft&store=raft&store=raft&store=raft&store=raft",
+            "names 7",
+        ),
         ("compare?seed=many", "`seed=many`"),
         ("compare?at=then", "`at=then`"),
         ("compare?replicas=3&store=raft&store=local", "`replicas=3`"),
         ("compare?store=replicated&replicas=9000&store=raft", "must be a number"),
-        ("compare?store=replicated&replicas=200&store=raft", "this link needs 200"),
-        ("compare?store=replicated&fanout=9&store=raft", "fanout (9) must not exceed"),
+        (
+            "compare?store=replicated&replicas=200&store=raft",
+            "this link needs 200",
+        ),
+        (
+            "compare?store=replicated&fanout=9&store=raft",
+            "fanout (9) must not exceed",
+        ),
         ("compare?nonsense", "`nonsense`"),
     ] {
-        let sentence = ComparisonLink::decode(fragment, crate::library().catalog()).expect_err(fragment).to_string();
-        assert!(sentence.contains(words) && sentence.contains("the default comparison"), "{sentence}");
+        let sentence = ComparisonLink::decode(fragment, crate::library().catalog())
+            .expect_err(fragment)
+            .to_string();
+        assert!(
+            sentence.contains(words) && sentence.contains("the default comparison"),
+            "{sentence}"
+        );
     }
     let long = format!("compare?{}", "store=raft&".repeat(100_000));
-    assert_eq!(ComparisonLink::decode(&long, crate::library().catalog()), Err(ComparisonError::TooLong));
+    assert_eq!(
+        ComparisonLink::decode(&long, crate::library().catalog()),
+        Err(ComparisonError::TooLong)
+    );
 }
 
 proptest! {
@@ -239,17 +325,32 @@ proptest! {
 #[test]
 fn lanes_are_named_by_their_differences() {
     let called = |fragment: &str| -> Vec<(String, String)> {
-        comparison(fragment).lanes().iter().map(|lane| (lane.title().to_owned(), lane.name().to_owned())).collect()
+        comparison(fragment)
+            .lanes()
+            .iter()
+            .map(|lane| (lane.title().to_owned(), lane.name().to_owned()))
+            .collect()
     };
     let both = |name: &str| (name.to_owned(), name.to_owned());
     let engines = called("compare?store=versioned&store=versioned&engine=flat-file&store=versioned&engine=embedded");
     let names = ["Memory", "Flat file", "Embedded database"];
-    assert_eq!(engines, names.map(|name| (format!("Versioned · {name}"), name.to_owned())));
+    assert_eq!(
+        engines,
+        names.map(|name| (format!("Versioned · {name}"), name.to_owned()))
+    );
     // Lanes of the same store are named by the options in which they differ. A store that occurs once is named with its
     // own options.
     assert_eq!(
         called("compare?store=replicated&replicas=5&store=replicated&replicas=5&loss=10%25&store=local&retries=9"),
-        ["Gossip replication · loss=0%", "Gossip replication · loss=10%", "Single server · retries=9"].map(both)
+        [
+            "Gossip replication · loss=0%",
+            "Gossip replication · loss=10%",
+            "Single server · retries=9"
+        ]
+        .map(both)
     );
-    assert_eq!(called("compare?store=local&store=raft"), ["Single server", "Raft"].map(both));
+    assert_eq!(
+        called("compare?store=local&store=raft"),
+        ["Single server", "Raft"].map(both)
+    );
 }

@@ -26,7 +26,13 @@ run 1s
 
 fn open(attributes: &[(&str, &str)]) -> GuidedPlayer {
     let start = Start::parse(attributes.iter().copied(), crate::library()).unwrap();
-    let mut run = GuidedPlayer::from_start(&Start { scene: None, ..start.clone() }, crate::library().catalog());
+    let mut run = GuidedPlayer::from_start(
+        &Start {
+            scene: None,
+            ..start.clone()
+        },
+        crate::library().catalog(),
+    );
     let _changes = run.arrive([Command::StepsBack(start.steps_back)]).unwrap();
     run.player.finish_seek();
     run
@@ -37,7 +43,10 @@ fn a_link_keeps_the_names_the_figure_and_what_is_hidden() {
     let run = open(&[("schedule", STALE_READ)]);
     let again = open(&[("run", &run.link())]);
     assert_eq!(again.player.recording(), run.player.recording());
-    assert_eq!((again.figure, again.hidden()), (Some(Figure::Time), &["R3".to_owned(), "Digest".to_owned()][..]));
+    assert_eq!(
+        (again.figure, again.hidden()),
+        (Some(Figure::Time), &["R3".to_owned(), "Digest".to_owned()][..])
+    );
 }
 
 #[test]
@@ -47,9 +56,15 @@ fn a_schedule_ends_at_the_step_that_is_shown() {
     // Some of these steps end between the events of an instant.
     for _ in 0..40 {
         let text = run.schedule(Some(Figure::Logs)).to_string();
-        assert!(!text.contains("crash") && text.contains("figure logs\nhide R3 Digest\n"), "{text}");
+        assert!(
+            !text.contains("crash") && text.contains("figure logs\nhide R3 Digest\n"),
+            "{text}"
+        );
         let outcome = parse_schedule(&text).unwrap().run(&mut ());
-        assert_eq!((outcome.end, outcome.recording.inputs().len()), (run.player.now(), run.player.inputs_done()));
+        assert_eq!(
+            (outcome.end, outcome.recording.inputs().len()),
+            (run.player.now(), run.player.inputs_done())
+        );
         let _changes = run.apply(Command::StepBack).unwrap();
     }
 }
@@ -57,15 +72,29 @@ fn a_schedule_ends_at_the_step_that_is_shown() {
 #[test]
 fn a_frame_can_show_a_schedule() {
     let start = Start::parse([("run", share::encode_schedule(STALE_READ).as_str())], crate::library()).unwrap();
-    assert_eq!(start, Start::parse([("schedule", STALE_READ)], crate::library()).unwrap());
+    assert_eq!(
+        start,
+        Start::parse([("schedule", STALE_READ)], crate::library()).unwrap()
+    );
 }
 
 #[test]
 fn a_new_name_changes_nothing_else() {
-    let mut run = open(&[("schedule", "zoo raft\nrun 2s\ndeliver AppendEntries\nfire Election S2\nrun 1s")]);
+    let mut run = open(&[(
+        "schedule",
+        "zoo raft\nrun 2s\ndeliver AppendEntries\nfire Election S2\nrun 1s",
+    )]);
     let before = run.player.recording().inputs().to_vec();
-    let _changes = run.apply(Command::SetOption { name: "names", value: "S1:Paris".into() }).unwrap();
-    assert_eq!((run.player.recording().inputs(), run.player.names().iter().next()), (&before[..], Some("Paris")));
+    let _changes = run
+        .apply(Command::SetOption {
+            name: "names",
+            value: "S1:Paris".into(),
+        })
+        .unwrap();
+    assert_eq!(
+        (run.player.recording().inputs(), run.player.names().iter().next()),
+        (&before[..], Some("Paris"))
+    );
 }
 
 #[test]
@@ -77,14 +106,20 @@ fn a_link_may_repeat_replay_any_number_of_times() {
 
 #[test]
 fn a_link_opens_the_exact_step() {
-    let mut player = Player::new(share::decode("replicated?seed=3", crate::library().catalog()).expect("a store").0);
+    let mut player = Player::new(
+        share::decode("replicated?seed=3", crate::library().catalog())
+            .expect("a store")
+            .0,
+    );
     let moves = kvs_draw::player::statements::parse_command(&player, "cut R1 | R2; put x=1; run 2s").expect("moves");
     for command in [moves, Command::Seek(Time::ZERO), Command::StepBack] {
         let _changes = player.apply(command).expect("it is done");
     }
     let run = GuidedPlayer::new(player, crate::library().catalog());
-    let (player, start) =
-        (&run.player, Start::parse([("run", &*run.link())], crate::library()).expect("it is one of ours"));
+    let (player, start) = (
+        &run.player,
+        Start::parse([("run", &*run.link())], crate::library()).expect("it is one of ours"),
+    );
     assert_eq!((start.at, start.steps_back), (Time::ZERO, 1));
     let mut again = Player::new(start.recording);
     for command in [Command::Seek(start.at), Command::StepsBack(start.steps_back)] {
@@ -95,7 +130,11 @@ fn a_link_opens_the_exact_step() {
 
 #[test]
 fn a_link_to_a_run_that_has_stopped_at_a_violation_stops_there() {
-    let mut player = Player::new(share::decode("replicated?seed=3", crate::library().catalog()).expect("a store").0);
+    let mut player = Player::new(
+        share::decode("replicated?seed=3", crate::library().catalog())
+            .expect("a store")
+            .0,
+    );
     player.set_pauses_at_violations(true);
     let moves = "cut R1 | R2 R3; C1: put x=1 -> R1; run 1s; C2: get x -> R3; run 1s";
     let moves = kvs_draw::player::statements::parse_command(&player, moves).expect("moves");
@@ -111,9 +150,10 @@ fn a_link_to_a_run_that_has_stopped_at_a_violation_stops_there() {
     let (recording, at) = share::decode(&link, crate::library().catalog()).expect("it is one of ours");
     let mut again = Player::new(recording);
     again.set_pauses_at_violations(true);
-    for command in
-        [Command::Seek(at), Command::StepsBack(share::Presentation::decode(&link).expect("valid").steps_back)]
-    {
+    for command in [
+        Command::Seek(at),
+        Command::StepsBack(share::Presentation::decode(&link).expect("valid").steps_back),
+    ] {
         let _changes = again.apply(command).expect("it is done");
     }
     assert!(again.pause_at_violation());

@@ -20,10 +20,16 @@ fn each_store_has_a_limit_unless_its_clients_send_one_request_at_a_time() {
 fn load_curve_rises_until_the_server_is_overloaded() {
     let local = crate::library().catalog().find("local").expect("a store").config();
     let mut reports = Vec::new();
-    load_curves(&[share::encode(&Recording::new(local, 1), Time::ZERO)], crate::library().catalog(), &mut |report| {
-        reports.push(report);
-    });
-    let [WorkerReport::Load(curve)] = &reports[..] else { panic!("{reports:?}") };
+    load_curves(
+        &[share::encode(&Recording::new(local, 1), Time::ZERO)],
+        crate::library().catalog(),
+        &mut |report| {
+            reports.push(report);
+        },
+    );
+    let [WorkerReport::Load(curve)] = &reports[..] else {
+        panic!("{reports:?}")
+    };
     assert_eq!((curve.limit, &*curve.limited_by), (200, "the server"));
     let (first, last) = (&curve.points[0], &curve.points[curve.points.len() - 1]);
     assert!(!first.is_overloaded() && last.is_overloaded());

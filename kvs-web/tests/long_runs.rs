@@ -28,7 +28,11 @@ fn apply(player: &mut Player, command: Command) {
 }
 
 fn traffic(player: &mut Player) {
-    let traffic = Traffic { every: Span::from_ms(250), keys: 3, reads_percent: 50 };
+    let traffic = Traffic {
+        every: Span::from_ms(250),
+        keys: 3,
+        reads_percent: 50,
+    };
     apply(player, Command::Input(Input::Traffic(Some(traffic))));
 }
 
@@ -43,9 +47,16 @@ fn check(player: &Player) {
     let mut replay = Replay::new(recording, &mut history);
     while replay.progress() < player.progress() && replay.step(recording, &mut history) {}
     for node in replay.sim().world().node_ids() {
-        assert_eq!(format!("{:?}", replay.sim().world().node(node)), format!("{:?}", player.world().node(node)));
+        assert_eq!(
+            format!("{:?}", replay.sim().world().node(node)),
+            format!("{:?}", player.world().node(node))
+        );
     }
-    for (number, operation) in player.history().numbered().filter(|(_, operation)| operation.called <= player.now()) {
+    for (number, operation) in player
+        .history()
+        .numbered()
+        .filter(|(_, operation)| operation.called <= player.now())
+    {
         assert_eq!(history.operations()[number].id, operation.id);
     }
 }
@@ -56,17 +67,30 @@ fn a_long_run_uses_little_memory_and_can_seek_anywhere() {
     const LENGTH: u64 = 900;
     let mut player = player("raft", &[("clients", "8")]);
     traffic(&mut player);
-    apply(&mut player, Command::SetSpeed(Speed::all().next_back().expect("a speed")));
+    apply(
+        &mut player,
+        Command::SetSpeed(Speed::all().next_back().expect("a speed")),
+    );
     apply(&mut player, Command::Play);
     while player.now() < seconds(LENGTH) {
         let _changes = player.advance(200.0);
     }
     apply(&mut player, Command::Pause);
     assert!(player.progress() > 150_000, "{}", player.progress());
-    assert!(player.first_entry() > 0 && player.trace().len() <= 80_000, "{}", player.trace().len());
+    assert!(
+        player.first_entry() > 0 && player.trace().len() <= 80_000,
+        "{}",
+        player.trace().len()
+    );
     assert!(player.checked_run().is_none(), "its beginning is not kept");
     let end = player.now();
-    for time in [seconds(3), seconds(LENGTH / 2), seconds(LENGTH - 1), end, seconds(LENGTH / 3)] {
+    for time in [
+        seconds(3),
+        seconds(LENGTH / 2),
+        seconds(LENGTH - 1),
+        end,
+        seconds(LENGTH / 3),
+    ] {
         apply(&mut player, Command::Seek(time));
         assert_eq!((player.now(), player.is_seeking()), (time, false));
         assert!(player.last_step().iter().all(|entry| entry.time <= time) && !player.last_step().is_empty());
@@ -109,7 +133,13 @@ fn a_long_seek_is_split_at_the_step_limit() {
 /// Cuts R1 off, puts x=1 there, and reads x from another replica.
 fn stale_read(player: &mut Player) {
     let ask = |op, server: u32| {
-        Command::Input(Input::Call { client: NodeId(3), call: Arc::new(Call { op, to: Some(NodeId(server)) }) })
+        Command::Input(Input::Call {
+            client: NodeId(3),
+            call: Arc::new(Call {
+                op,
+                to: Some(NodeId(server)),
+            }),
+        })
     };
     let links = Links::Between(vec![vec![NodeId(0)], vec![NodeId(1), NodeId(2)]]);
     let x = || Key::new("x").expect("short");
@@ -129,7 +159,10 @@ fn a_run_pauses_at_a_violation_and_can_continue_past_it() {
         changes = player.advance(100.0);
     }
     let broken = player.violation_stop().expect("something has broken").clone();
-    assert_eq!((broken.anomaly.kind, broken.anomaly.at), (AnomalyKind::WrongAnswer, player.now()));
+    assert_eq!(
+        (broken.anomaly.kind, broken.anomaly.at),
+        (AnomalyKind::WrongAnswer, player.now())
+    );
     assert!(!player.is_playing() && changes.playback);
     // The user plays on, and the run doesn't stop for the same anomaly again.
     apply(&mut player, Command::Play);
@@ -183,9 +216,18 @@ fn wait_for(player: &mut Player, events: u64) {
 fn the_page_says_at_once_what_happened_and_a_worker_adds_why() {
     let mut player = player("replicated", &[]);
     let anomaly = break_guarantee(&mut player);
-    let (partial, whole) = (AnomalyExplanation::preliminary(&player, &anomaly), explained_by_worker(&player, &anomaly));
-    assert_eq!((partial.is_partial, partial.steps.len(), &partial.fix), (true, 0, &None));
-    assert!(!whole.is_partial && !whole.steps[0].evidence.operations.is_empty(), "{whole:?}");
+    let (partial, whole) = (
+        AnomalyExplanation::preliminary(&player, &anomaly),
+        explained_by_worker(&player, &anomaly),
+    );
+    assert_eq!(
+        (partial.is_partial, partial.steps.len(), &partial.fix),
+        (true, 0, &None)
+    );
+    assert!(
+        !whole.is_partial && !whole.steps[0].evidence.operations.is_empty(),
+        "{whole:?}"
+    );
     let fix = whole.fix.expect("a run with the fix");
     let (fixed, at) = kvs_lesson::share::decode(&fix.run, crate::library().catalog()).expect("a link");
     assert_eq!(kvs_draw::player::violations(&fixed, at), []);
@@ -199,7 +241,10 @@ fn a_worker_explains_a_long_run() {
     wait_for(&mut player, 10_000);
     let anomaly = break_guarantee(&mut player);
     let partial = AnomalyExplanation::preliminary(&player, &anomaly);
-    assert!(partial.is_partial && partial.is_long && partial.legs.is_empty(), "{partial:?}");
+    assert!(
+        partial.is_partial && partial.is_long && partial.legs.is_empty(),
+        "{partial:?}"
+    );
     let whole = explained_by_worker(&player, &anomaly);
     assert!(
         whole.outcome.starts_with("C1's write of x=1 was confirmed")
@@ -215,14 +260,22 @@ fn a_run_with_random_traffic_links_to_a_small_run_that_is_explained() {
     traffic(&mut player);
     let anomaly = break_guarantee(&mut player);
     let long = explained_by_worker(&player, &anomaly);
-    assert!(long.steps.is_empty() && long.background.as_ref().is_some_and(|it| it.contains("too long")), "{long:?}");
+    assert!(
+        long.steps.is_empty() && long.background.as_ref().is_some_and(|it| it.contains("too long")),
+        "{long:?}"
+    );
     let (recording, at) =
         kvs_lesson::share::decode(&long.small_run.expect("it shrinks"), crate::library().catalog()).expect("a link");
-    let anomaly = kvs_draw::player::violations(&recording, at).pop().expect("the page stops there");
+    let anomaly = kvs_draw::player::violations(&recording, at)
+        .pop()
+        .expect("the page stops there");
     let mut small = Player::at(recording, at);
     small.finish_seek();
     let explained = explained_by_worker(&small, &anomaly);
-    assert!(explained.steps.len() > 1 && explained.small_run.is_none(), "{explained:?}");
+    assert!(
+        explained.steps.len() > 1 && explained.small_run.is_none(),
+        "{explained:?}"
+    );
 }
 
 #[test]
@@ -255,11 +308,22 @@ fn a_crash_that_destroys_the_only_copy_pauses_the_run() {
     let mut player = player("local", &[("journal", "off")]);
     player.set_pauses_at_violations(true);
     let put = KVSOperation::Put(Key::new("x").expect("short"), Value::new("1").expect("short"));
-    apply(&mut player, Command::Input(Input::Call { client: NodeId(1), call: Arc::new(Call { op: put, to: None }) }));
+    apply(
+        &mut player,
+        Command::Input(Input::Call {
+            client: NodeId(1),
+            call: Arc::new(Call { op: put, to: None }),
+        }),
+    );
     apply(&mut player, Command::Seek(seconds(1)));
-    let changes = player.apply(Command::Input(Input::Crash(NodeId(0)))).expect("it crashes");
+    let changes = player
+        .apply(Command::Input(Input::Crash(NodeId(0))))
+        .expect("it crashes");
     assert!(changes.violation);
-    assert_eq!(player.violation_stop().map(|broken| broken.anomaly.kind), Some(AnomalyKind::LostWrite));
+    assert_eq!(
+        player.violation_stop().map(|broken| broken.anomaly.kind),
+        Some(AnomalyKind::LostWrite)
+    );
 }
 
 #[test]
@@ -269,22 +333,38 @@ fn a_rewound_run_can_be_judged_wherever_it_is() {
         let mut player = player(store, &[]);
         traffic(&mut player);
         let end = 25 * 50;
-        apply(&mut player, Command::SetSpeed(Speed::all().next_back().expect("a speed")));
+        apply(
+            &mut player,
+            Command::SetSpeed(Speed::all().next_back().expect("a speed")),
+        );
         apply(&mut player, Command::Play);
         while player.now() < seconds(end) {
             let _changes = player.advance(200.0);
         }
         apply(&mut player, Command::Pause);
-        for time in [seconds(end / 2), seconds(end), seconds(end / 3), seconds(end / 2), seconds(1)] {
+        for time in [
+            seconds(end / 2),
+            seconds(end),
+            seconds(end / 3),
+            seconds(end / 2),
+            seconds(1),
+        ] {
             apply(&mut player, Command::Seek(time));
             player.finish_seek();
             // What the page asks for after a seek.
             if let Some(run) = player.checked_run() {
-                let events = run.operations().iter().filter(|operation| operation.called <= time).count();
+                let events = run
+                    .operations()
+                    .iter()
+                    .filter(|operation| operation.called <= time)
+                    .count();
                 assert_eq!(events, run.operations().len(), "{store} at {time}");
             }
             let judged = CheckResults::check_if_short(&player, &mut Judge::new(player.config()));
-            assert!(judged.is_none_or(|checked| !checked.guarantees.is_empty()), "{store} at {time}");
+            assert!(
+                judged.is_none_or(|checked| !checked.guarantees.is_empty()),
+                "{store} at {time}"
+            );
             check(&player);
         }
     }

@@ -31,14 +31,20 @@ fn the_expectations_of_each_opening_hold() {
 fn each_store_opens_with_a_caption_and_buttons_that_get_replies() {
     for store in crate::library().catalog().stores() {
         let mut run = open(store.name);
-        assert!(run.caption().is_some() && run.player.config().name() == store.name, "{store:?}");
+        assert!(
+            run.caption().is_some() && run.player.config().name() == store.name,
+            "{store:?}"
+        );
         let _changes = run.apply(Command::Input(Input::HealAll)).unwrap();
         for button in run.stage_options().buttons {
             assert_eq!(button.call.to, None, "{store:?}: an option can remove this server");
             let _changes = run.apply(Command::Input(button.input(&run.player))).unwrap();
             let _changes = run.apply(Command::Seek(run.player.now() + Span::from_secs(3))).unwrap();
             run.player.finish_seek();
-            assert!(run.player.last_operation_of(button.client).unwrap().ended.is_some(), "{store:?}: {button:?}");
+            assert!(
+                run.player.last_operation_of(button.client).unwrap().ended.is_some(),
+                "{store:?}: {button:?}"
+            );
         }
         assert_eq!(run.caption(), None, "{store:?}: the run is the reader's");
     }
@@ -47,11 +53,19 @@ fn each_store_opens_with_a_caption_and_buttons_that_get_replies() {
 #[test]
 fn a_link_keeps_the_buttons_of_the_story_also_with_other_options() {
     let mut run = open("raft");
-    let _changes = run.apply(Command::SetOption { name: "replicas", value: "5".into() }).unwrap();
+    let _changes = run
+        .apply(Command::SetOption {
+            name: "replicas",
+            value: "5".into(),
+        })
+        .unwrap();
     run.player.finish_seek();
     let linked = open(&run.link());
     let first = &linked.stage_options().buttons[0];
-    assert_eq!((first.client.0, first.call.op.to_string(), linked.caption()), (5, "put price=10".into(), None));
+    assert_eq!(
+        (first.client.0, first.call.op.to_string(), linked.caption()),
+        (5, "put price=10".into(), None)
+    );
 }
 
 #[test]
@@ -61,7 +75,9 @@ fn a_caption_stays_until_the_reader_has_done_what_it_asks_for() {
         let _changes = run.apply(Command::Input(input)).unwrap();
         assert!(run.headline().contains("Click it twice"));
     }
-    let _changes = run.apply(Command::Input(run.stage_options().buttons[1].input(&run.player))).unwrap();
+    let _changes = run
+        .apply(Command::Input(run.stage_options().buttons[1].input(&run.player)))
+        .unwrap();
     assert_eq!(run.caption(), None);
 }
 

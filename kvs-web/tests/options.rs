@@ -16,8 +16,16 @@ fn changed(schedule: &str, name: &'static str, value: &str) -> Vec<String> {
     let start = Start::parse([("schedule", schedule)], crate::library()).expect("it runs");
     let mut player = Player::at(start.recording, start.at);
     let before = outcomes(&player);
-    let _changes = player.apply(Command::SetOption { name, value: value.into() }).expect("it is valid");
-    let after = outcomes(&player).into_iter().map(|outcome| outcome.expect("it has ended").to_string()).collect();
+    let _changes = player
+        .apply(Command::SetOption {
+            name,
+            value: value.into(),
+        })
+        .expect("it is valid");
+    let after = outcomes(&player)
+        .into_iter()
+        .map(|outcome| outcome.expect("it has ended").to_string())
+        .collect();
     let _changes = player.apply(Command::Undo).expect("it can be undone");
     assert_eq!(outcomes(&player), before);
     after
@@ -27,7 +35,11 @@ fn changed(schedule: &str, name: &'static str, value: &str) -> Vec<String> {
 fn a_changed_option_repeats_the_requests_and_faults() {
     let cut = "zoo replicated\ncut R1 | R2 R3\nC1: put x=1 -> R1 expect ok\nrun 5s\nC2: get x -> R3 expect none";
     assert_eq!(changed(cut, "values", "lww"), ["ok", "none"]);
-    assert_eq!(changed(cut, "replicas", "5"), ["ok", "1"], "the write gets around the cut");
+    assert_eq!(
+        changed(cut, "replicas", "5"),
+        ["ok", "1"],
+        "the write gets around the cut"
+    );
 }
 
 #[test]

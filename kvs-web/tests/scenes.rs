@@ -9,11 +9,19 @@ use kvs_sim::{Input, Links};
 use kvs_web::model::start::Start;
 
 fn open(text: &str) -> SimulatedReader {
-    SimulatedReader::new(Start::parse([("schedule", text)], crate::library()).unwrap().scene.unwrap()).unwrap()
+    SimulatedReader::new(
+        Start::parse([("schedule", text)], crate::library())
+            .unwrap()
+            .scene
+            .unwrap(),
+    )
+    .unwrap()
 }
 
 fn check_scene(text: &str) -> Result<(), String> {
-    Review::new(text, crate::library()).and_then(|review| review.play()).map_err(|mistake| mistake.to_string())
+    Review::new(text, crate::library())
+        .and_then(|review| review.play())
+        .map_err(|mistake| mistake.to_string())
 }
 
 const QUORUMS: &str = r#"title "Quorums"
@@ -64,10 +72,16 @@ fn the_stage_is_in_front_until_its_task_is_done_unless_the_reader_chooses() {
         let reading = reader.playthrough();
         reading.front_pane(&reading.panes(Some(Figure::Time), false), chosen)
     };
-    assert_eq!([front(&reader, None), front(&reader, Some(figure))], [Pane::Stage, figure]);
+    assert_eq!(
+        [front(&reader, None), front(&reader, Some(figure))],
+        [Pane::Stage, figure]
+    );
     reader.step(SceneStep::ShowMe).unwrap();
     reader.step(SceneStep::Next).unwrap();
-    assert_eq!([front(&reader, None), front(&reader, Some(Pane::Stage))], [figure, Pane::Stage]);
+    assert_eq!(
+        [front(&reader, None), front(&reader, Some(Pane::Stage))],
+        [figure, Pane::Stage]
+    );
 }
 
 #[test]
@@ -77,10 +91,22 @@ fn the_check_finds_races_and_tasks_that_need_no_reader() {
 button put x=1 -> R1\nbutton C2: get x -> R2\ntask \"Miss it.\"\ngoal C2 none
 put x=1 -> R1\nC2: get x -> R2 expect none";
     for (text, words) in [
-        (race.to_owned(), "is a race: with two seconds between the clicks, `goal C2 none` doesn't hold"),
-        (QUORUMS.replace("button C2: get x -> R3\n", ""), "line 14 of the schedule: a reader can't click"),
-        (QUORUMS.replace("goal linearizable broken", "goal C1 ok"), "doing nothing wins"),
-        (QUORUMS.replace("goal linearizable broken", "goal C2 7"), "never meets all goals"),
+        (
+            race.to_owned(),
+            "is a race: with two seconds between the clicks, `goal C2 none` doesn't hold",
+        ),
+        (
+            QUORUMS.replace("button C2: get x -> R3\n", ""),
+            "line 14 of the schedule: a reader can't click",
+        ),
+        (
+            QUORUMS.replace("goal linearizable broken", "goal C1 ok"),
+            "doing nothing wins",
+        ),
+        (
+            QUORUMS.replace("goal linearizable broken", "goal C2 7"),
+            "never meets all goals",
+        ),
     ] {
         let problem = check_scene(&text).expect_err(words);
         assert!(problem.contains(words), "{problem}");
@@ -92,15 +118,30 @@ fn a_story_stops_before_captions_and_at_questions_and_shows_nothing_early() {
     let mut reader = open(STORY);
     assert!(reader.player.now() > Time::ZERO, "the set-up is over");
     reader.act(Input::Crash(NodeId(0))).unwrap();
-    assert_eq!((reader.watch_passages().unwrap(), reader.player.inputs_done()), (PassageState::Waiting, 2));
+    assert_eq!(
+        (reader.watch_passages().unwrap(), reader.player.inputs_done()),
+        (PassageState::Waiting, 2)
+    );
     reader.step(SceneStep::Next).unwrap();
-    assert_eq!((reader.watch_passages().unwrap(), reader.player.recording().inputs().len()), (PassageState::Asking, 4));
+    assert_eq!(
+        (
+            reader.watch_passages().unwrap(),
+            reader.player.recording().inputs().len()
+        ),
+        (PassageState::Asking, 4)
+    );
     let head = reader.playthrough().text_above();
-    assert_eq!((head.caption, head.question), (Some("Two."), Some("What does C2 read?")));
+    assert_eq!(
+        (head.caption, head.question),
+        (Some("Two."), Some("What does C2 read?"))
+    );
     reader.step(SceneStep::Next).unwrap();
     reader.step(SceneStep::Answer(0)).unwrap();
     reader.step(SceneStep::Answer(1)).unwrap();
-    assert!(!reader.playthrough().text_below().has_reasons, "the outcome plays first");
+    assert!(
+        !reader.playthrough().text_below().has_reasons,
+        "the outcome plays first"
+    );
     assert_eq!(reader.watch_passages().unwrap(), PassageState::End);
     let foot = reader.playthrough().text_below();
     assert_eq!((foot.chosen, foot.has_reasons, foot.conclusion), (Some(0), true, None));
@@ -108,7 +149,10 @@ fn a_story_stops_before_captions_and_at_questions_and_shows_nothing_early() {
     reader.act(Input::HealAll).unwrap();
     assert!(reader.player.is_playing(), "an action starts the clock");
     reader.step(SceneStep::Next).unwrap();
-    assert_eq!((reader.watch_passages().unwrap(), reader.player.config().servers), (PassageState::End, 4));
+    assert_eq!(
+        (reader.watch_passages().unwrap(), reader.player.config().servers),
+        (PassageState::End, 4)
+    );
     assert!(reader.playthrough().is_finished() && reader.playthrough().text_below().conclusion.is_some());
 }
 
@@ -116,7 +160,12 @@ fn a_story_stops_before_captions_and_at_questions_and_shows_nothing_early() {
 fn a_setting_judges_the_goals_anew_and_again_keeps_it() {
     let mut reader = open(QUORUMS);
     assert!(reader.player.is_playing() && reader.playthrough().stage_options(&reader.player).notes.len() == 1);
-    reader.act(Input::Cut(Links::Between(vec![vec![NodeId(0), NodeId(1)], vec![NodeId(2)]]))).unwrap();
+    reader
+        .act(Input::Cut(Links::Between(vec![
+            vec![NodeId(0), NodeId(1)],
+            vec![NodeId(2)],
+        ])))
+        .unwrap();
     for button in [0, 1] {
         reader.step(SceneStep::Press(button)).unwrap();
         reader.wait(5_000).unwrap();
@@ -128,7 +177,13 @@ fn a_setting_judges_the_goals_anew_and_again_keeps_it() {
         assert_eq!(reader.has_won(), has_won);
     }
     reader.step(SceneStep::Again).unwrap();
-    assert_eq!((reader.playthrough().control_position(0, &reader.player), reader.player.inputs_done()), (Some(1), 1));
+    assert_eq!(
+        (
+            reader.playthrough().control_position(0, &reader.player),
+            reader.player.inputs_done()
+        ),
+        (Some(1), 1)
+    );
     reader.step(SceneStep::ShowMe).unwrap();
     reader.watch_passages().unwrap();
     reader.wait(1_000).unwrap();
@@ -194,7 +249,10 @@ fn with_reduced_motion_each_action_takes_one_frame() {
 #[test]
 fn a_schedule_without_texts_plays_once_from_its_first_input() {
     let mut reader = open("zoo raft\nrun 2s\nput x=1 expect ok");
-    assert_eq!((reader.playthrough().state(), reader.player.now()), (PassageState::Playing, Time::from_us(2_000_000)));
+    assert_eq!(
+        (reader.playthrough().state(), reader.player.now()),
+        (PassageState::Playing, Time::from_us(2_000_000))
+    );
     assert_eq!(reader.watch_passages().unwrap(), PassageState::End);
     assert!(!reader.player.is_playing() && !reader.scene().has_stops());
 }
@@ -206,12 +264,19 @@ fn a_try_that_fails_is_told_the_first_goal_that_it_misses() {
         ("C2 none", "C2 got “1”, but the goal is a read that returns no value."),
         ("R2 down", "R2 is still running."),
         ("R1 x = 2", "R1 has `x = 1`, but the goal is `x = 2`."),
-        ("C2 ok", "C2's last request was a read, but the goal is to end with a confirmed write."),
+        (
+            "C2 ok",
+            "C2's last request was a read, but the goal is to end with a confirmed write.",
+        ),
         ("durable broken", "No confirmed write has been lost so far."),
     ] {
         let mut reader = open(&QUORUMS.replace("goal linearizable broken", &format!("goal R1 up\ngoal {goal}")));
         reader.wait(1_000).unwrap();
-        assert_eq!(reader.playthrough().text_below().miss, None, "the reader hasn't tried yet");
+        assert_eq!(
+            reader.playthrough().text_below().miss,
+            None,
+            "the reader hasn't tried yet"
+        );
         reader.step(SceneStep::Press(1)).unwrap();
         reader.wait(5_000).unwrap();
         assert_eq!(reader.playthrough().text_below().miss, Some(words));
@@ -223,12 +288,27 @@ fn a_try_that_fails_is_told_the_first_goal_that_it_misses() {
 #[test]
 fn a_setting_that_undoes_a_win_is_not_told_as_a_failure() {
     let mut reader = open(&QUORUMS.replace("goal linearizable broken", "goal C2 1"));
-    reader.act(Input::Cut(Links::Between(vec![vec![NodeId(0), NodeId(1)], vec![NodeId(2)]]))).unwrap();
+    reader
+        .act(Input::Cut(Links::Between(vec![
+            vec![NodeId(0), NodeId(1)],
+            vec![NodeId(2)],
+        ])))
+        .unwrap();
     reader.step(SceneStep::Press(1)).unwrap();
     assert!(reader.watch(5_000, &mut SimulatedReader::has_won).unwrap());
-    reader.step(SceneStep::SetControl { control: 0, position: 1 }).unwrap();
-    let has_given_up =
-        &mut |reader: &SimulatedReader| reader.playthrough().text_below().miss.is_some_and(|miss| miss.contains("got"));
+    reader
+        .step(SceneStep::SetControl {
+            control: 0,
+            position: 1,
+        })
+        .unwrap();
+    let has_given_up = &mut |reader: &SimulatedReader| {
+        reader
+            .playthrough()
+            .text_below()
+            .miss
+            .is_some_and(|miss| miss.contains("got"))
+    };
     reader.watch(60_000, has_given_up).unwrap();
     let foot = reader.playthrough().text_below();
     assert!(foot.was_won);
@@ -250,7 +330,10 @@ fn the_caption_fits_only_the_first_run_of_the_author() {
     assert!(!reader.playthrough().may_show_book_caption());
     reader.step(SceneStep::Next).unwrap();
     assert_eq!(
-        (reader.watch_passages().unwrap(), reader.playthrough().may_show_book_caption()),
+        (
+            reader.watch_passages().unwrap(),
+            reader.playthrough().may_show_book_caption()
+        ),
         (PassageState::End, false)
     );
 }
@@ -260,7 +343,12 @@ fn a_dial_follows_the_clock_that_the_reader_turns_on_the_stage() {
     let dial = "dial \"Behind\" 0 to 3 by 1: clock R2 -{}s\nsetting";
     let mut reader = open(&QUORUMS.replace("setting", dial));
     for (offset_us, position) in [(-1_000_000, 1), (-1_800_000, 2), (500_000, 0)] {
-        reader.act(Input::Clock { node: NodeId(1), offset_us }).unwrap();
+        reader
+            .act(Input::Clock {
+                node: NodeId(1),
+                offset_us,
+            })
+            .unwrap();
         assert_eq!(reader.playthrough().control_position(0, &reader.player), Some(position));
     }
 }
@@ -279,8 +367,16 @@ fn a_scene_is_solved_by_its_task_or_by_its_last_question_or_game() {
         (QUORUMS, vec![ShowMe], Success::Author),
         (questions, vec![Answer(1), Next, Answer(1)], Success::Reader),
         (questions, vec![Answer(1), Next, Answer(0)], Success::Author),
-        (games, vec![Order(ClaimNoOrder), Next, Order(ClaimNoOrder)], Success::Reader),
-        (games, vec![Order(ClaimNoOrder), Next, Order(ShowSolution)], Success::Author),
+        (
+            games,
+            vec![Order(ClaimNoOrder), Next, Order(ClaimNoOrder)],
+            Success::Reader,
+        ),
+        (
+            games,
+            vec![Order(ClaimNoOrder), Next, Order(ShowSolution)],
+            Success::Author,
+        ),
     ] {
         let mut reader = open(text);
         for step in steps {

@@ -33,17 +33,31 @@ fn page_and_schedule_give_the_same_verdict_for_a_quiet_store() {
         assert_eq!(outcome.failure, None, "{text}");
 
         let mut player = Player::new(Recording::new(schedule.config.clone(), 1));
-        let _changes = player.apply(Command::Load(Box::new(outcome.recording.clone()), outcome.end)).expect("it loads");
+        let _changes = player
+            .apply(Command::Load(Box::new(outcome.recording.clone()), outcome.end))
+            .expect("it loads");
         let at_once = CheckResults::check_if_short(&player, &mut Judge::new(player.config())).expect("it is short");
-        assert_eq!(at_once.get(guarantee).expect("it is judged").holds, Some(holds), "{text}");
+        assert_eq!(
+            at_once.get(guarantee).expect("it is judged").holds,
+            Some(holds),
+            "{text}"
+        );
 
         let run = share::encode(&outcome.recording, outcome.end);
-        let check = CheckJob { run, events: u32::MAX, retries: 0 };
+        let check = CheckJob {
+            run,
+            events: u32::MAX,
+            retries: 0,
+        };
         let WorkerReport::Checked(checked) = IncrementalChecker::check(&mut None, &check, crate::library().catalog())
         else {
             panic!("{text}")
         };
-        assert_eq!(checked.get(guarantee).expect("it is judged").holds, Some(holds), "{text}");
+        assert_eq!(
+            checked.get(guarantee).expect("it is judged").holds,
+            Some(holds),
+            "{text}"
+        );
     }
 }
 
@@ -69,11 +83,18 @@ fn a_search_can_break_a_guarantee_that_the_store_does_not_give() {
         order.execute(crate::library(), &mut |report| last = Some(report));
         last.expect("a report")
     };
-    let JobReport::NoViolation(20, said) = last(&order(None, 20)) else { panic!("it keeps what it claims") };
-    assert!(said.contains("Checked: Durable") && !said.contains("Linearizable"), "{said}");
+    let JobReport::NoViolation(20, said) = last(&order(None, 20)) else {
+        panic!("it keeps what it claims")
+    };
+    assert!(
+        said.contains("Checked: Durable") && !said.contains("Linearizable"),
+        "{said}"
+    );
 
     let goal = Guarantee::Linearizability;
-    let JobReport::Found(found) = last(&order(Some(goal), 200)) else { panic!("local reads can be stale") };
+    let JobReport::Found(found) = last(&order(Some(goal), 200)) else {
+        panic!("local reads can be stale")
+    };
     assert_eq!(found.name, "Linearizable");
     let (recording, at) = share::decode(&found.run, crate::library().catalog()).expect("it is one of ours");
     assert!(first_violation_of(goal, &recording, at).is_some(), "{found:?}");

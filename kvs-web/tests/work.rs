@@ -11,7 +11,11 @@ use kvs_sim::check::Judgment;
 use kvs_sim::explore::first_violation;
 
 fn run(name: &str, options: &[(&str, &str)]) -> String {
-    let mut config = crate::library().catalog().find(name).expect("it is in the catalog").config();
+    let mut config = crate::library()
+        .catalog()
+        .find(name)
+        .expect("it is in the catalog")
+        .config();
     for (name, value) in options {
         config.set(name, value).unwrap_or_else(|error| panic!("{error}"));
     }
@@ -26,7 +30,10 @@ fn reports(order: &SearchJob) -> Vec<JobReport> {
 
 #[test]
 fn a_search_reports_its_progress_and_the_smallest_run_it_found() {
-    let run = run("local", &[("dedupe", "off"), ("duplication", "25%"), ("journal", "off")]);
+    let run = run(
+        "local",
+        &[("dedupe", "off"), ("duplication", "25%"), ("journal", "off")],
+    );
     for watches_inside in [true, false] {
         let mut reports = reports(&SearchJob {
             run: run.clone(),
@@ -39,12 +46,25 @@ fn a_search_reports_its_progress_and_the_smallest_run_it_found() {
             code: None,
             lab: None,
         });
-        let Some(JobReport::Found(found)) = reports.pop() else { panic!("nothing was found") };
-        let searching = reports.iter().filter(|report| matches!(report, JobReport::Searching(_))).count();
+        let Some(JobReport::Found(found)) = reports.pop() else {
+            panic!("nothing was found")
+        };
+        let searching = reports
+            .iter()
+            .filter(|report| matches!(report, JobReport::Searching(_)))
+            .count();
         assert_eq!(searching, found.runs as usize);
-        let JobReport::Shrinking { inputs: before, .. } = reports[searching] else { panic!("it isn't shrunk") };
+        let JobReport::Shrinking { inputs: before, .. } = reports[searching] else {
+            panic!("it isn't shrunk")
+        };
         assert!(
-            found.replay(crate::library().catalog()).expect("it is one of ours").0.inputs().len() < before,
+            found
+                .replay(crate::library().catalog())
+                .expect("it is one of ours")
+                .0
+                .inputs()
+                .len()
+                < before,
             "{found:?}"
         );
 
@@ -73,7 +93,9 @@ fn the_replay_of_a_found_run_pauses_where_it_breaks_the_guarantee() {
             code: None,
             lab: None,
         };
-        let Some(JobReport::Found(found)) = reports(&order).pop() else { panic!("nothing was found") };
+        let Some(JobReport::Found(found)) = reports(&order).pop() else {
+            panic!("nothing was found")
+        };
         let (recording, before) = found.replay(crate::library().catalog()).expect("it is one of ours");
         // The player doesn't look for lost deletes, or for replicas that stay apart.
         if found.headline.contains("a deleted value is back") || found.name == "Eventually consistent" {

@@ -27,8 +27,13 @@ use kvs_web::model::zoo::parts::{StoreType, TypeSlot};
 use kvs_web::model::zoo::stats::RequestStats;
 use kvs_web::model::zoo::{PRESETS, agreement};
 
-const SLOTS: [TypeSlot; 5] =
-    [TypeSlot::Values, TypeSlot::Shards, TypeSlot::Storage, TypeSlot::Router, TypeSlot::Replicas];
+const SLOTS: [TypeSlot; 5] = [
+    TypeSlot::Values,
+    TypeSlot::Shards,
+    TypeSlot::Storage,
+    TypeSlot::Router,
+    TypeSlot::Replicas,
+];
 /// The stores of the seeds.
 const SEEDS: [&str; 9] = [
     "local",
@@ -57,7 +62,9 @@ struct Page(GuidedPlayer);
 
 impl Page {
     fn open(fragment: &str) -> Self {
-        let Ok(PageRoute::Run(start)) = PageRoute::parse(fragment, library()) else { panic!("{fragment} is no run") };
+        let Ok(PageRoute::Run(start)) = PageRoute::parse(fragment, library()) else {
+            panic!("{fragment} is no run")
+        };
         Self::visit(&start)
     }
 
@@ -89,7 +96,9 @@ impl Page {
         let button = &self.0.stage_options().buttons[index];
         self.act(button.input(&self.0.player));
         let ended = &self.0.player.last_operation_of(button.client).unwrap().ended;
-        ended.as_ref().map_or_else(|| "waits".into(), |ended| ended.outcome.to_string())
+        ended
+            .as_ref()
+            .map_or_else(|| "waits".into(), |ended| ended.outcome.to_string())
     }
 
     /// Presses a button, and watches its request as a reader does. Returns each line that is shown above the stage.
@@ -112,7 +121,11 @@ impl Page {
 
     fn holds(&self, guarantee: Guarantee) -> Option<bool> {
         let player = &self.0.player;
-        CheckResults::check_if_short(player, &mut Judge::new(player.config())).unwrap().get(guarantee).unwrap().holds
+        CheckResults::check_if_short(player, &mut Judge::new(player.config()))
+            .unwrap()
+            .get(guarantee)
+            .unwrap()
+            .holds
     }
 }
 
@@ -162,21 +175,37 @@ fn all_types() -> BTreeMap<String, ClusterConfig> {
 #[test]
 fn each_type_takes_over_the_story_answers_its_buttons_and_has_a_link() {
     let all = all_types();
-    assert!(all.len() > 50 && all.contains_key("Causal, 2 shards, Gossip, Proxy"), "{:?}", all.keys());
+    assert!(
+        all.len() > 50 && all.contains_key("Causal, 2 shards, Gossip, Proxy"),
+        "{:?}",
+        all.keys()
+    );
     for (name, store) in all {
         let mut page = Page::open("zoo");
         page.apply(Command::Compose(Box::new(store)));
         assert_eq!(page.numbers().requests, 2, "{name}");
-        assert!(page.0.player.world().cuts().next().is_some(), "{name}: the wall is gone");
+        assert!(
+            page.0.player.world().cuts().next().is_some(),
+            "{name}: the wall is gone"
+        );
         page.act(Input::HealAll);
         let before = page.numbers().answered;
         let replies = [0, 1, 2, 3].map(|button| page.press(button));
         assert_eq!(page.numbers().answered, before + 4, "{name}: {replies:?}");
-        assert!(["tea", "rice", "6"].iter().any(|cart| replies[BOB_READS].contains(cart)), "{name}: {replies:?}");
+        assert!(
+            ["tea", "rice", "6"]
+                .iter()
+                .any(|cart| replies[BOB_READS].contains(cart)),
+            "{name}: {replies:?}"
+        );
         assert_eq!(page.0.player.anomaly(), None, "{name}");
 
         let linked = Page::open(&page.0.link());
-        assert!(linked.0.player.recording() == page.0.player.recording(), "{name}: {}", page.0.link());
+        assert!(
+            linked.0.player.recording() == page.0.player.recording(),
+            "{name}: {}",
+            page.0.link()
+        );
         assert_eq!(linked.0.stage_options(), page.0.stage_options(), "{name}");
     }
 }
@@ -185,7 +214,11 @@ fn each_type_takes_over_the_story_answers_its_buttons_and_has_a_link() {
 #[ignore = "slow: the second tier runs it"]
 fn each_type_keeps_its_own_guarantees_in_a_short_search() {
     for (name, store) in all_types() {
-        let search = Search { runs: 4, shrinks: false, ..Search::new(store, None.into(), &[]) };
+        let search = Search {
+            runs: 4,
+            shrinks: false,
+            ..Search::new(store, None.into(), &[])
+        };
         match search.run(&mut |_| true) {
             SearchVerdict::Passed(_) => {}
             SearchVerdict::Failed { counterexample, .. } => panic!("{name}: {}", counterexample.describe()),
@@ -199,7 +232,11 @@ fn the_presets_have_the_types_of_the_original_zoo() {
     let types = PRESETS.map(|(name, _)| {
         let page = Page::open(name);
         SLOTS
-            .map(|slot| StoreType::from_config(page.0.player.config(), library().catalog()).unwrap().name(slot))
+            .map(|slot| {
+                StoreType::from_config(page.0.player.config(), library().catalog())
+                    .unwrap()
+                    .name(slot)
+            })
             .join(", ")
     });
     let expected = [
@@ -231,19 +268,35 @@ fn a_part_that_does_not_fit_says_why() {
 #[test]
 fn healing_merges_the_cart_as_its_values_say() {
     for (parts, merged) in [
-        (&[][..], "`cart` is eggs and milk. They keep concurrent writes as **siblings**."),
+        (
+            &[][..],
+            "`cart` is eggs and milk. They keep concurrent writes as **siblings**.",
+        ),
         (&["LastWriteWins"], "`cart` is eggs."),
         (&["SetUnion<Value>"], "`set` is eggs and milk."),
         (&["UpDownCounter"], "`counter` is 3."),
-        (&["UpDownCounter", "Local", "Gossip", "5", "3 shards", "LastWriteWins"], "`cart` is eggs."),
+        (
+            &["UpDownCounter", "Local", "Gossip", "5", "3 shards", "LastWriteWins"],
+            "`cart` is eggs.",
+        ),
     ] {
         let mut page = Page::open("zoo");
         parts.iter().for_each(|part| page.choose(part));
-        assert!(agreement(&page.0.player).unwrap().starts_with("The replicas differ"), "{parts:?}");
+        assert!(
+            agreement(&page.0.player).unwrap().starts_with("The replicas differ"),
+            "{parts:?}"
+        );
         page.act(Input::HealAll);
         page.press(BOB_READS);
-        assert_eq!(agreement(&page.0.player).unwrap(), format!("The replicas agree that {merged}"));
-        assert_eq!((page.0.player.anomaly(), page.numbers().stale_reads), (None, 0), "{parts:?}");
+        assert_eq!(
+            agreement(&page.0.player).unwrap(),
+            format!("The replicas agree that {merged}")
+        );
+        assert_eq!(
+            (page.0.player.anomaly(), page.numbers().stale_reads),
+            (None, 0),
+            "{parts:?}"
+        );
     }
 }
 
@@ -252,12 +305,27 @@ fn the_gray_numbers_are_those_of_the_same_clicks_in_the_store_before() {
     let (mut gossip, mut raft) = (Page::open("zoo"), Page::open("zoo"));
     raft.choose("Raft");
     assert_eq!([gossip.press(ALICE_READS), raft.press(ALICE_READS)], ["milk", "milk"]);
-    assert_eq!(raft.0.previous_store.as_mut().unwrap().stats(&raft.0.player), Some(gossip.numbers()));
+    assert_eq!(
+        raft.0.previous_store.as_mut().unwrap().stats(&raft.0.player),
+        Some(gossip.numbers())
+    );
     for (page, answered, stale_reads) in [(&gossip, 3, 1), (&raft, 2, 0)] {
-        assert_eq!(page.numbers(), RequestStats { requests: 3, answered, reads: 1, stale_reads, ..page.numbers() });
+        assert_eq!(
+            page.numbers(),
+            RequestStats {
+                requests: 3,
+                answered,
+                reads: 1,
+                stale_reads,
+                ..page.numbers()
+            }
+        );
         assert_eq!(page.holds(Guarantee::Linearizability), Some(stale_reads == 0));
     }
-    assert!((40..=120).contains(&gossip.numbers().write_ms.unwrap()), "two messages of 20 to 60 ms each");
+    assert!(
+        (40..=120).contains(&gossip.numbers().write_ms.unwrap()),
+        "two messages of 20 to 60 ms each"
+    );
 }
 
 #[test]
@@ -271,10 +339,19 @@ fn only_a_broken_guarantee_of_the_store_is_red_and_pauses_the_run() {
         ("replicated values=causal wait-for-causes=off", roaming, true),
     ] {
         let start = Start::parse([("schedule", &*format!("zoo {store}\n{story}"))], library()).unwrap();
-        let mut page = Page::visit(&Start { autoplay: true, at: Time::ZERO, scene: None, ..start });
+        let mut page = Page::visit(&Start {
+            autoplay: true,
+            at: Time::ZERO,
+            scene: None,
+            ..start
+        });
         let player = &mut page.0.player;
         let has_paused = player.advance_by(Span::from_secs(5), || true).violation;
-        assert_eq!((has_paused, player.anomaly().is_some()), (is_wrong, is_wrong), "{store}: {story}");
+        assert_eq!(
+            (has_paused, player.anomaly().is_some()),
+            (is_wrong, is_wrong),
+            "{store}: {story}"
+        );
         let _changes = page.0.step(GuideStep::ReturnToAnomaly).unwrap();
         assert!(page.0.explanation.is_some(), "{store}: {story}");
     }
@@ -285,19 +362,38 @@ fn show_me_plays_a_run_without_each_guarantee_that_gossip_lacks_and_returns() {
     let mut page = Page::open("zoo");
     let own = page.0.player.recording().clone();
     let lacks = lacking(&own.config);
-    assert_eq!(lacks, [Guarantee::Linearizability, Guarantee::CausalConsistency, Guarantee::Durability]);
+    assert_eq!(
+        lacks,
+        [
+            Guarantee::Linearizability,
+            Guarantee::CausalConsistency,
+            Guarantee::Durability
+        ]
+    );
     for guarantee in lacks {
         let mut last = None;
         search_against(guarantee, &own.config).execute(library(), &mut |report| last = Some(report));
-        let Some(JobReport::Found(found)) = last else { panic!("{guarantee:?}: {last:?}") };
+        let Some(JobReport::Found(found)) = last else {
+            panic!("{guarantee:?}: {last:?}")
+        };
         let _changes = page.0.step(GuideStep::ShowExample(found)).unwrap();
         assert!(page.0.player.config().servers > 1, "{guarantee:?}");
         assert_ne!(page.holds(guarantee), Some(false));
         while page.0.player.is_playing() {
             let _changes = page.0.advance(250.0, || true).unwrap();
         }
-        assert_eq!((page.holds(guarantee), page.0.player.anomaly()), (Some(false), None), "{guarantee:?}");
-        let crashes = page.0.player.recording().inputs().iter().any(|(_, input)| matches!(input, Input::Crash(_)));
+        assert_eq!(
+            (page.holds(guarantee), page.0.player.anomaly()),
+            (Some(false), None),
+            "{guarantee:?}"
+        );
+        let crashes = page
+            .0
+            .player
+            .recording()
+            .inputs()
+            .iter()
+            .any(|(_, input)| matches!(input, Input::Crash(_)));
         assert_eq!(crashes, guarantee == Guarantee::Durability);
         assert!(page.0.caption().unwrap().contains(guarantee.title()));
     }
@@ -332,7 +428,11 @@ fn each_lack_of_a_preset_has_a_written_run_in_the_same_store() {
 #[test]
 fn a_store_that_keeps_a_guarantee_has_no_written_run_against_it() {
     let raft = library().catalog().get("raft").config();
-    for guarantee in [Guarantee::Linearizability, Guarantee::CausalConsistency, Guarantee::Durability] {
+    for guarantee in [
+        Guarantee::Linearizability,
+        Guarantee::CausalConsistency,
+        Guarantee::Durability,
+    ] {
         assert_eq!(written_example(guarantee, &raft, library()), None);
     }
 }
@@ -344,7 +444,11 @@ fn a_put_in_each_store_of_the_seeds_is_told_step_by_step() {
         let mut page = Page::open(store);
         page.act(Input::HealAll);
         let lines = page.follow(ALICE_PUTS);
-        assert_eq!(lines.len(), page.0.player.followed().unwrap().path.steps.len() + 1, "{store}: {lines:?}");
+        assert_eq!(
+            lines.len(),
+            page.0.player.followed().unwrap().path.steps.len() + 1,
+            "{store}: {lines:?}"
+        );
         let reason = &page.0.player.followed().unwrap().path.reason;
         writeln!(told, "{store}\n  {}\n  {reason}", lines.join("\n  ")).unwrap();
     }
@@ -358,7 +462,11 @@ fn a_put_is_followed_through_a_file_of_an_author() {
     let mut page = Page::visit(&start);
     page.follow(ALICE_PUTS);
     let path = page.0.player.followed().unwrap().path;
-    let receivers: Vec<&str> = path.steps.iter().map(|step| page.0.player.names().name(step.to)).collect();
+    let receivers: Vec<&str> = path
+        .steps
+        .iter()
+        .map(|step| page.0.player.names().name(step.to))
+        .collect();
     // The tail has sent her last reply, so Alice asks it first, and is redirected to the head.
     assert_eq!(receivers, ["Tokyo", "Alice", "Berlin", "Tokyo", "Alice"]);
 }
@@ -375,8 +483,13 @@ fn next_and_back_go_one_hop_and_pause_at_its_end() {
         assert_eq!(page.0.player.now(), followed.step().unwrap().end);
         followed.position
     };
-    let commands =
-        [Command::StepForward, Command::StepForward, Command::StepBack, Command::StepBack, Command::StepBack];
+    let commands = [
+        Command::StepForward,
+        Command::StepForward,
+        Command::StepBack,
+        Command::StepBack,
+        Command::StepBack,
+    ];
     assert_eq!(commands.map(&mut go), [1, 2, 1, 0, 0]);
 }
 
@@ -396,18 +509,27 @@ fn a_swap_says_what_has_come_out_differently() {
     page.act(Input::HealAll);
     page.choose("LastWriteWins");
     let lost = "**Alice's confirmed milk lost to Bob's eggs.** With `Siblings`, it was kept.";
-    assert_eq!(page.0.headline(), format!("{lost} In a new cluster, a put still waits for 2 messages."));
+    assert_eq!(
+        page.0.headline(),
+        format!("{lost} In a new cluster, a put still waits for 2 messages.")
+    );
 
     let mut page = Page::open("zoo");
     page.choose("LastWriteWins");
-    assert!(!page.0.headline().contains("lost"), "the wall still keeps the milk alive");
+    assert!(
+        !page.0.headline().contains("lost"),
+        "the wall still keeps the milk alive"
+    );
     page.act(Input::HealAll);
     assert_eq!(page.0.headline(), lost);
 
     let mut page = Page::open("zoo");
     page.choose("Raft");
     let headline = page.0.headline();
-    assert!(headline.starts_with("Bob's `put cart=eggs` now gets no reply. With `Gossip`, it got"), "{headline}");
+    assert!(
+        headline.starts_with("Bob's `put cart=eggs` now gets no reply. With `Gossip`, it got"),
+        "{headline}"
+    );
 
     // Only in Paxos does Bob's put go through after the wall is gone. It replaces the milk, as it should.
     page.act(Input::HealAll);
@@ -418,7 +540,12 @@ fn a_swap_says_what_has_come_out_differently() {
 #[test]
 fn the_price_of_coordination_is_that_of_the_textbooks() {
     let costs = RequestCost::measure_well_known(RequestKind::Put, library().catalog());
-    let of = |title| costs.iter().find(|(each, _)| *each == title).map(|(_, cost)| (cost.messages, cost.spreads_later));
+    let of = |title| {
+        costs
+            .iter()
+            .find(|(each, _)| *each == title)
+            .map(|(_, cost)| (cost.messages, cost.spreads_later))
+    };
     assert_eq!(of("Local"), Some((2, false)));
     assert_eq!(of("Replicated"), Some((2, true)));
     assert_eq!(of("Sharded, proxy"), Some((4, false)));
@@ -429,7 +556,12 @@ fn the_price_of_coordination_is_that_of_the_textbooks() {
 #[test]
 fn a_new_shard_takes_some_keys_and_later_ones_have_not_moved() {
     let mut page = Page::open("sharded");
-    let join = page.0.player.sim().membership_change(&[page.0.player.names().node("Oslo").unwrap()], true).unwrap();
+    let join = page
+        .0
+        .player
+        .sim()
+        .membership_change(&[page.0.player.names().node("Oslo").unwrap()], true)
+        .unwrap();
     page.act(join);
     let told =
         "The store now has 4 shards. That moves **2 of 5 keys**: `name` and `pin`. The others stay where they are.";
@@ -452,7 +584,9 @@ fn paxos_in_three_shards_has_nine_servers() {
 fn a_run_without_messages_rests() {
     let mut page = Page::open("local");
     assert!(page.0.rest_ms().is_some_and(|ms| ms > 1_000.0));
-    page.apply(Command::Input(page.0.stage_options().buttons[ALICE_PUTS].input(&page.0.player)));
+    page.apply(Command::Input(
+        page.0.stage_options().buttons[ALICE_PUTS].input(&page.0.player),
+    ));
     assert_eq!(page.0.rest_ms(), None);
 }
 
@@ -462,12 +596,23 @@ fn one_stroke_cuts_off_a_site_of_all_shards() {
         let mut page = Page::open("sharded-replicated");
         parts.iter().for_each(|part| page.choose(part));
         let (player, direction) = (&page.0.player, page.0.stage_options());
-        let wall = player.recording().inputs().iter().map(|(_, input)| input).find(|it| matches!(it, Input::Cut(_)));
+        let wall = player
+            .recording()
+            .inputs()
+            .iter()
+            .map(|(_, input)| input)
+            .find(|it| matches!(it, Input::Cut(_)));
         for (width, height) in [(940.0, 440.0), (370.0, 420.0)] {
             let stage = Stage::new(player, &direction, width, height);
-            let upwards = |x| Segment { from: Point { x, y: height }, to: Point { x, y: 0.0 } };
+            let upwards = |x| Segment {
+                from: Point { x, y: height },
+                to: Point { x, y: 0.0 },
+            };
             let mut strokes = (50..100).map(|percent| upwards(width * f64::from(percent) / 100.0));
-            assert!(strokes.any(|stroke| stage.partition_by(stroke).last() == wall), "{parts:?} at {width}");
+            assert!(
+                strokes.any(|stroke| stage.partition_by(stroke).last() == wall),
+                "{parts:?} at {width}"
+            );
         }
     }
 }
@@ -491,7 +636,10 @@ fn no_value_reaches_a_replica_without_words_on_its_message() {
     page.apply(Command::Input(Input::HealAll));
     let values = |page: &Page| -> Vec<Vec<String>> {
         let world = page.0.player.world();
-        world.node_ids().filter_map(|node| Some(world.node(node).as_server()?.lines())).collect()
+        world
+            .node_ids()
+            .filter_map(|node| Some(world.node(node).as_server()?.lines()))
+            .collect()
     };
     let mut arrivals = 0;
     for _ in 0..200 {
@@ -517,6 +665,12 @@ fn no_value_reaches_a_replica_without_words_on_its_message() {
 fn the_figure_says_who_has_sent_a_write_and_who_holds_it_back() {
     let page = Page::open("sharded-causal");
     let figure = figure::draw(page.0.shown_figure(), &page.0.player, &FigureOptions::new(600.0, 400.0)).into_svg();
-    assert!(figure.contains(">from BerlinB<") && figure.contains(">holds it back<"), "{figure}");
-    assert!(!figure.contains("from BerlinA") && !figure.contains("from LimaA"), "{figure}");
+    assert!(
+        figure.contains(">from BerlinB<") && figure.contains(">holds it back<"),
+        "{figure}"
+    );
+    assert!(
+        !figure.contains("from BerlinA") && !figure.contains("from LimaA"),
+        "{figure}"
+    );
 }

@@ -42,7 +42,7 @@ fn run() -> Result<(), Box<dyn Error>> {
         } else if argument.starts_with('-') {
             let fix = format!("cargo install --force wasm-bindgen-cli@{VERSION}");
             return Err(
-                format!("this small build lacks the option `{argument}`; `{fix}` installs the whole one").into()
+                format!("this small build lacks the option `{argument}`; `{fix}` installs the whole one").into(),
             );
         } else {
             bindgen.input_path(&argument);

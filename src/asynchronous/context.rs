@@ -84,7 +84,10 @@ impl<P: AsyncProcess<M>, M: StateMachine> AsyncContext<P, M> {
     /// may also duplicate the call. Then it is handled twice, and the first reply that arrives counts.
     pub async fn call(&self, to: NodeId, call: P::Call) -> P::Reply {
         let (number, reply) = self.state().calls.register();
-        let id = CallId { incarnation: self.incarnation(), number };
+        let id = CallId {
+            incarnation: self.incarnation(),
+            number,
+        };
         self.defer(move |cx| cx.send(to, Message::Call(Some(id), call)));
         reply.await
     }
@@ -136,7 +139,13 @@ impl<P: AsyncProcess<M>, M: StateMachine> AsyncContext<P, M> {
         let me = cx.me();
         let incarnation = cx.incarnation();
         let state = Mutex::new(ContextState {
-            random: Stream::new(cx.random_below(u32::MAX).into(), StreamPurpose::Node { node: me.0, incarnation }),
+            random: Stream::new(
+                cx.random_below(u32::MAX).into(),
+                StreamPurpose::Node {
+                    node: me.0,
+                    incarnation,
+                },
+            ),
             wall_clock: cx.wall_clock(),
             calls: Waiters::new(),
             syncs: Waiters::new(),
@@ -209,7 +218,10 @@ struct Waiters<T> {
 
 impl<T> Waiters<T> {
     fn new() -> Self {
-        Self { last_number: 0, waiting: BTreeMap::new() }
+        Self {
+            last_number: 0,
+            waiting: BTreeMap::new(),
+        }
     }
 
     /// Returns a new number, and a future that ends when that number is [woken](Self::wake).

@@ -57,9 +57,18 @@ impl SteppedRuntime {
 
         let clock_moved = notify_when_clock_moves(&mut builder);
         let has_started_thread = detect_new_threads(&mut builder);
-        let runtime = builder.build().unwrap_or_else(|error| fail(format!("it can't start its runtime: {error}")));
+        let runtime = builder
+            .build()
+            .unwrap_or_else(|error| fail(format!("it can't start its runtime: {error}")));
         let gap_max = whole_milliseconds(tick) + TICK_TOLERANCE;
-        Self { runtime, started: now, uptime: Duration::ZERO, gap_max, clock_moved, has_started_thread }
+        Self {
+            runtime,
+            started: now,
+            uptime: Duration::ZERO,
+            gap_max,
+            clock_moved,
+            has_started_thread,
+        }
     }
 
     /// Moves the clock from timer to timer until `now`, and then calls `event`, which may spawn a task. At each stop,
@@ -135,7 +144,14 @@ async fn fire_timers_in_order(duration: Duration, clock_moved: &Notify) {
     loop {
         // Wait until the time is up, or until the clock stops at an earlier timer.
         let mut moved = pin!(clock_moved.notified());
-        poll_fn(|cx| if end.as_mut().poll(cx).is_ready() { Poll::Ready(()) } else { moved.as_mut().poll(cx) }).await;
+        poll_fn(|cx| {
+            if end.as_mut().poll(cx).is_ready() {
+                Poll::Ready(())
+            } else {
+                moved.as_mut().poll(cx)
+            }
+        })
+        .await;
         if end.is_elapsed() {
             return;
         }

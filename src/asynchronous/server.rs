@@ -79,7 +79,11 @@ impl<P: AsyncProcess<M>, M: StateMachine> Process<M> for Tokio<P, M> {
 
     fn boot(cx: &mut Context<'_, Self, M>) -> Self {
         let runtime = SteppedRuntime::new(cx.now(), cx.random_below(u32::MAX), P::TICK);
-        let mut server = Self { process: Arc::default(), context: AsyncContext::new(cx), runtime };
+        let mut server = Self {
+            process: Arc::default(),
+            context: AsyncContext::new(cx),
+            runtime,
+        };
 
         let (process, context) = server.handles();
         cx.set_timer(Timer::Tick, P::TICK);
@@ -94,7 +98,10 @@ impl<P: AsyncProcess<M>, M: StateMachine> Process<M> for Tokio<P, M> {
 
     fn on_request(&mut self, request: Request<M::Command>, cx: &mut Context<'_, Self, M>) {
         let (process, context) = self.handles();
-        self.spawn(cx, async move { process.wait().await.on_request(request, &context).await });
+        self.spawn(
+            cx,
+            async move { process.wait().await.on_request(request, &context).await },
+        );
     }
 
     fn on_message(&mut self, from: NodeId, message: Self::Message, cx: &mut Context<'_, Self, M>) {
@@ -121,7 +128,10 @@ impl<P: AsyncProcess<M>, M: StateMachine> Process<M> for Tokio<P, M> {
             }
             Timer::Synced(number) => self.spawn(cx, async move { context.on_synced(number) }),
             Timer::Action(action) => {
-                self.spawn(cx, async move { process.wait().await.on_action(action, &context).await });
+                self.spawn(
+                    cx,
+                    async move { process.wait().await.on_action(action, &context).await },
+                );
             }
         }
     }

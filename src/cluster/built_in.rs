@@ -41,7 +41,10 @@ impl Cluster<KVStoreSMR> {
     }
 
     fn state_machine(&self, server: NodeId) -> Result<&KVStoreSMR, Error> {
-        let machine = self.running_node(server)?.as_server().and_then(|server| server.storage().machine());
+        let machine = self
+            .running_node(server)?
+            .as_server()
+            .and_then(|server| server.storage().machine());
         machine.ok_or_else(|| Error::Invalid(format!("{} is no replica", self.name(server))))
     }
 
@@ -51,7 +54,11 @@ impl Cluster<KVStoreSMR> {
 
     /// Returns the notifications that a client has received since the last call.
     fn take_notices(&mut self, client: NodeId) -> Vec<Notice> {
-        self.notices.0.extract_if(.., |(node, _)| *node == client).map(|(_, notice)| notice).collect()
+        self.notices
+            .0
+            .extract_if(.., |(node, _)| *node == client)
+            .map(|(_, notice)| notice)
+            .collect()
     }
 }
 
@@ -83,8 +90,15 @@ impl<V: Crdt> Client<'_, V> {
     ///
     /// Returns [`Error::Unavailable`] if no reply comes. See also the errors of [any request](Client#errors).
     pub fn value(&mut self, key: &str) -> Result<Option<V>, Error> {
-        let data = Encoded { bytes: [].into(), text: "read".into() };
-        let read = CustomOp { key: Key::new(key)?, is_write: false, data };
+        let data = Encoded {
+            bytes: [].into(),
+            text: "read".into(),
+        };
+        let read = CustomOp {
+            key: Key::new(key)?,
+            is_write: false,
+            data,
+        };
         self.send(Op::Custom(read.into()), |answer| match answer {
             Answer::Custom(value) => Some(Some(decode(&value.bytes))),
             // A missing key is answered like a plain get.
@@ -205,8 +219,15 @@ impl Client<'_, KVStoreSMR> {
     /// [`at`](Self::at) names no server, or if eight other clients were used before.
     pub fn subscribe(&mut self, prefix: &str) -> Result<(), Error> {
         let server = self.target()?.unwrap_or_else(|| self.cluster.first_server());
-        let watch = Watch { server, prefix: Key::new(prefix)?, is_on: true };
-        self.cluster.act(Input::Watch { client: self.node.clone()?, watch: watch.into() })
+        let watch = Watch {
+            server,
+            prefix: Key::new(prefix)?,
+            is_on: true,
+        };
+        self.cluster.act(Input::Watch {
+            client: self.node.clone()?,
+            watch: watch.into(),
+        })
     }
 
     /// Returns the notifications that have arrived since the last call, in order. No time passes.
@@ -229,10 +250,13 @@ impl Client<'_, Versioned> {
     /// [`Error::Unknown`] if the client can't tell whether the write took effect. See also the errors of
     /// [any request](Client#errors).
     pub fn put(&mut self, key: &str, value: &str, expected: Version) -> Result<Version, Error> {
-        self.send(Op::PutIf(Key::new(key)?, Value::new(value)?, expected), |answer| match answer {
-            Answer::PutAt(version) => Some(*version),
-            _ => None,
-        })
+        self.send(
+            Op::PutIf(Key::new(key)?, Value::new(value)?, expected),
+            |answer| match answer {
+                Answer::PutAt(version) => Some(*version),
+                _ => None,
+            },
+        )
     }
 
     /// Returns the value of a key with its version; None if it has none.

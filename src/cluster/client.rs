@@ -35,18 +35,27 @@ pub struct Client<'a, V, P = ()> {
 
 impl<'a, V, P> Client<'a, V, P> {
     pub(crate) fn new(cluster: &'a mut Cluster<V, P>, node: Result<NodeId, Error>) -> Self {
-        Self { cluster, node, server: None }
+        Self {
+            cluster,
+            node,
+            server: None,
+        }
     }
 
     /// Sends the requests to this server, not to the one that the router chooses.
     #[must_use]
     pub fn at(self, server: NodeId) -> Self {
-        Self { server: Some(server), ..self }
+        Self {
+            server: Some(server),
+            ..self
+        }
     }
 
     /// Returns the server that was chosen with [`at`](Self::at), or an error if it doesn't exist.
     pub(super) fn target(&self) -> Result<Option<NodeId>, Error> {
-        self.server.map(|server| self.cluster.check_server_id(server)).transpose()
+        self.server
+            .map(|server| self.cluster.check_server_id(server))
+            .transpose()
     }
 
     /// Sends a request, and waits for the answer. `extract` takes the result out of the answer, or returns `None` if
@@ -89,8 +98,14 @@ impl<M: StateMachine, P> Client<'_, M, P> {
     /// Returns [`Error::Invalid`] if the command's key is too long, if [`at`](Self::at) names no server, or if eight
     /// other clients were used before.
     pub fn start(&mut self, command: M::Command) -> Result<(), Error> {
-        let call = Call { op: to_op::<M>(command)?, to: self.target()? };
-        self.cluster.act(Input::Call { client: self.node.clone()?, call: call.into() })
+        let call = Call {
+            op: to_op::<M>(command)?,
+            to: self.target()?,
+        };
+        self.cluster.act(Input::Call {
+            client: self.node.clone()?,
+            call: call.into(),
+        })
     }
 }
 

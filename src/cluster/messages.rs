@@ -39,23 +39,37 @@ pub struct Messages<'a, V, P = ()> {
 
 impl<'a, V, P> Messages<'a, V, P> {
     pub(super) fn new(cluster: &'a mut Cluster<V, P>) -> Self {
-        Self { cluster, from: None, to: None, kind: None }
+        Self {
+            cluster,
+            from: None,
+            to: None,
+            kind: None,
+        }
     }
 
     /// Selects only the messages that this server sends.
     pub fn from(self, server: NodeId) -> Self {
-        Self { from: Some(server), ..self }
+        Self {
+            from: Some(server),
+            ..self
+        }
     }
 
     /// Selects only the messages for this server.
     pub fn to(self, server: NodeId) -> Self {
-        Self { to: Some(server), ..self }
+        Self {
+            to: Some(server),
+            ..self
+        }
     }
 
     /// Selects only the messages of this [kind](crate::status::Label::kind), which by default is the name of their
     /// variant.
     pub fn kind(self, kind: &str) -> Self {
-        Self { kind: Some(kind.into()), ..self }
+        Self {
+            kind: Some(kind.into()),
+            ..self
+        }
     }
 
     /// Holds the selected messages: those in flight now, and those sent until the same selection is
@@ -93,7 +107,10 @@ impl<'a, V, P> Messages<'a, V, P> {
     /// Returns [`Error::Invalid`] if [`from`](Self::from) or [`to`](Self::to) names no server, or if no such message is
     /// in flight or held.
     pub fn drop(self) -> Result<(), Error> {
-        self.cluster.act(Input::Message { id: self.oldest()?, fate: Fate::Drop })
+        self.cluster.act(Input::Message {
+            id: self.oldest()?,
+            fate: Fate::Drop,
+        })
     }
 
     /// Duplicates the oldest selected message that is in flight or held. While messages are held, the copy is held,
@@ -104,7 +121,10 @@ impl<'a, V, P> Messages<'a, V, P> {
     /// Returns [`Error::Invalid`] if [`from`](Self::from) or [`to`](Self::to) names no server, or if no such message is
     /// in flight or held.
     pub fn repeat(self) -> Result<(), Error> {
-        self.cluster.act(Input::Message { id: self.oldest()?, fate: Fate::Duplicate })
+        self.cluster.act(Input::Message {
+            id: self.oldest()?,
+            fate: Fate::Duplicate,
+        })
     }
 
     /// Delivers the oldest selected message that is in flight or held, at once.
@@ -114,7 +134,10 @@ impl<'a, V, P> Messages<'a, V, P> {
     /// Returns [`Error::Invalid`] if [`from`](Self::from) or [`to`](Self::to) names no server, or if no such message is
     /// in flight or held. Returns [`Error::Failed`] if the receiver panics or breaks an invariant.
     pub fn deliver(self) -> Result<(), Error> {
-        self.cluster.act(Input::Message { id: self.oldest()?, fate: Fate::Deliver })
+        self.cluster.act(Input::Message {
+            id: self.oldest()?,
+            fate: Fate::Deliver,
+        })
     }
 
     /// Describes the selected messages that are in flight or held, oldest first.
@@ -142,7 +165,10 @@ impl<'a, V, P> Messages<'a, V, P> {
     fn pattern(&self) -> Result<Pattern, Error> {
         Ok(Pattern {
             kind: self.kind.as_deref().map(Into::into),
-            from: self.from.map(|server| self.cluster.check_server_id(server)).transpose()?,
+            from: self
+                .from
+                .map(|server| self.cluster.check_server_id(server))
+                .transpose()?,
             to: self.to.map(|server| self.cluster.check_server_id(server)).transpose()?,
         })
     }
@@ -152,7 +178,9 @@ impl<'a, V, P> Messages<'a, V, P> {
         let found = self.pattern()?.find(self.cluster.runner.world());
         match found.into_iter().find(|(_, status)| *status != MessageStatus::Parked) {
             Some((id, _)) => Ok(id),
-            None => Err(Error::invalid("no such message is in flight: `hold` it before it is sent")),
+            None => Err(Error::invalid(
+                "no such message is in flight: `hold` it before it is sent",
+            )),
         }
     }
 }

@@ -91,7 +91,15 @@ impl<V, P> Cluster<V, P> {
         let runner = with_watchdog(seed.0, || Runner::new(Recording::new(config, seed.0), &mut checks));
 
         let notices = NoticeLog::default();
-        let mut cluster = Self { store, runner, checks, names, clients: Vec::new(), notices, types: PhantomData };
+        let mut cluster = Self {
+            store,
+            runner,
+            checks,
+            names,
+            clients: Vec::new(),
+            notices,
+            types: PhantomData,
+        };
         with_watchdog(seed.0, || cluster.check_step())?;
         Ok(cluster)
     }
@@ -99,7 +107,10 @@ impl<V, P> Cluster<V, P> {
     /// Stops checking laws and invariants, so that a run can go on until a mistake reaches a client.
     #[must_use]
     pub fn without_invariants(self) -> Self {
-        Self { checks: RunCheck::new(CheckTarget::Assertions, self.runner.config()), ..self }
+        Self {
+            checks: RunCheck::new(CheckTarget::Assertions, self.runner.config()),
+            ..self
+        }
     }
 
     /// Returns the client with this name. Choose any names, up to eight. Reports call the clients `C1`, `C2`, … in the
@@ -131,8 +142,14 @@ impl<V, P> Cluster<V, P> {
         some: impl IntoIterator<Item = NodeId>,
         others: impl IntoIterator<Item = NodeId>,
     ) -> Result<(), Error> {
-        let some = some.into_iter().map(|server| self.check_server_id(server)).collect::<Result<_, _>>()?;
-        let others = others.into_iter().map(|server| self.check_server_id(server)).collect::<Result<_, _>>()?;
+        let some = some
+            .into_iter()
+            .map(|server| self.check_server_id(server))
+            .collect::<Result<_, _>>()?;
+        let others = others
+            .into_iter()
+            .map(|server| self.check_server_id(server))
+            .collect::<Result<_, _>>()?;
         self.act(Input::Cut(Links::Between(vec![some, others])))
     }
 
@@ -177,7 +194,10 @@ impl<V, P> Cluster<V, P> {
     /// Returns [`Error::Invalid`] if there is no such server, or if it has no such timer or action now. Returns
     /// [`Error::Failed`] if your code panics or breaks its laws or invariants.
     pub fn fire(&mut self, server: NodeId, timer: &str) -> Result<(), Error> {
-        self.act(Input::Fire { node: self.check_server_id(server)?, timer: timer.into() })
+        self.act(Input::Fire {
+            node: self.check_server_id(server)?,
+            timer: timer.into(),
+        })
     }
 
     /// Crashes a server. It loses its memory, and the writes that are not on its disk yet.
@@ -224,7 +244,11 @@ impl<V, P> Cluster<V, P> {
     /// Returns [`Error::Invalid`] if there is no such server, or if the store has fixed shards or members.
     pub fn join(&mut self, server: NodeId) -> Result<(), Error> {
         let server = self.check_server_id(server)?;
-        let input = self.runner.sim().membership_change(&[server], true).map_err(Error::invalid)?;
+        let input = self
+            .runner
+            .sim()
+            .membership_change(&[server], true)
+            .map_err(Error::invalid)?;
         self.act(input)
     }
 
@@ -236,7 +260,11 @@ impl<V, P> Cluster<V, P> {
     /// Returns [`Error::Invalid`] if the store has fixed shards or members, or if no server would be left.
     pub fn leave(&mut self, server: NodeId) -> Result<(), Error> {
         let server = self.check_server_id(server)?;
-        let input = self.runner.sim().membership_change(&[server], false).map_err(Error::invalid)?;
+        let input = self
+            .runner
+            .sim()
+            .membership_change(&[server], false)
+            .map_err(Error::invalid)?;
         self.act(input)
     }
 
@@ -274,9 +302,15 @@ impl<V, P> Cluster<V, P> {
             }
         }
 
-        self.checks.judge(&self.runner).map_err(|violation| self.failure(violation))?;
+        self.checks
+            .judge(&self.runner)
+            .map_err(|violation| self.failure(violation))?;
         let distinct_states = count_distinct_states(self.runner.world());
-        if distinct_states <= 1 { Ok(()) } else { Err(Error::Diverged) }
+        if distinct_states <= 1 {
+            Ok(())
+        } else {
+            Err(Error::Diverged)
+        }
     }
 
     /// Checks a guarantee on all that has happened so far. [`Hunt::check`](crate::Hunt::check) lists the guarantees.
@@ -300,7 +334,9 @@ impl<V, P> Cluster<V, P> {
         if let Err(why) = check_determinism(self.runner.recording(), self.runner.now()) {
             // A replay would differ from what happened, so judge the original run. A violation there is more useful to
             // report than the nondeterminism.
-            checks.judge(&self.runner).map_err(|violation| self.failure(violation))?;
+            checks
+                .judge(&self.runner)
+                .map_err(|violation| self.failure(violation))?;
             return Err(Error::invalid(why));
         }
         if let Some(mut counterexample) = replay_checked(&mut checks, self.runner.recording(), self.runner.now()) {
@@ -309,8 +345,16 @@ impl<V, P> Cluster<V, P> {
         }
 
         // Finding no violation only counts as a pass if the check was conclusive.
-        if !self.runner.history().operations().iter().any(kvs_sim::Operation::is_answered) {
-            return Err(Error::invalid("no request was answered, so there is nothing to check: send some first"));
+        if !self
+            .runner
+            .history()
+            .operations()
+            .iter()
+            .any(kvs_sim::Operation::is_answered)
+        {
+            return Err(Error::invalid(
+                "no request was answered, so there is nothing to check: send some first",
+            ));
         }
         if checks.is_undecided() {
             return Err(Error::Invalid(format!(
@@ -322,7 +366,9 @@ impl<V, P> Cluster<V, P> {
 
     /// Returns an [`Error::Failed`] that describes the run so far, for a check of your own that has failed.
     pub fn fail(&self, reason: impl Into<String>) -> Error {
-        with_watchdog(self.seed(), || self.failure(Violation::user_written("expectation", reason.into())))
+        with_watchdog(self.seed(), || {
+            self.failure(Violation::user_written("expectation", reason.into()))
+        })
     }
 
     /// Returns the simulated time since the start.
@@ -341,7 +387,10 @@ impl<V, P> Cluster<V, P> {
     ///
     /// Returns [`Error::Invalid`] if there is no such server.
     pub fn node(&self, name: &str) -> Result<NodeId, Error> {
-        let node = self.names.node(name).filter(|node| self.runner.config().is_server(*node));
+        let node = self
+            .names
+            .node(name)
+            .filter(|node| self.runner.config().is_server(*node));
         node.ok_or_else(|| {
             let names: Vec<_> = self.servers().into_iter().map(|server| self.name(server)).collect();
             Error::Invalid(format!("there is no server {name}, only {}", names.join(", ")))
@@ -360,7 +409,9 @@ impl<V, P> Cluster<V, P> {
     ///
     /// Returns [`Error::Invalid`] if there is no such server.
     pub fn contents(&self, server: NodeId) -> Result<Vec<String>, Error> {
-        with_watchdog(self.seed(), || Ok(contents(self.runner.world(), self.check_server_id(server)?)))
+        with_watchdog(self.seed(), || {
+            Ok(contents(self.runner.world(), self.check_server_id(server)?))
+        })
     }
 
     /// Returns the ID unchanged, or an error if there is no such server.
@@ -368,7 +419,10 @@ impl<V, P> Cluster<V, P> {
         let servers = self.runner.config().servers;
         if server.0 >= servers {
             let last = servers - 1;
-            return Err(Error::Invalid(format!("there is no server NodeId({}): the last is NodeId({last})", server.0)));
+            return Err(Error::Invalid(format!(
+                "there is no server NodeId({}): the last is NodeId({last})",
+                server.0
+            )));
         }
         Ok(server)
     }
@@ -384,7 +438,10 @@ impl<V, P> Cluster<V, P> {
     /// Sends a client's request, and runs the simulation until the reply arrives or the client gives up.
     pub(crate) fn call(&mut self, client: NodeId, call: Call) -> Result<Answer, Error> {
         let index = self.runner.history().operations().len();
-        self.act(Input::Call { client, call: call.into() })?;
+        self.act(Input::Call {
+            client,
+            call: call.into(),
+        })?;
         with_watchdog(self.seed(), || self.run_until_answer(index))
     }
 
@@ -408,7 +465,9 @@ impl<V, P> Cluster<V, P> {
     /// Applies an input, such as a request or a fault, and checks the resulting state.
     pub(crate) fn act(&mut self, input: Input) -> Result<(), Error> {
         with_watchdog(self.seed(), || {
-            self.runner.act(input, &mut (&mut self.checks, &mut self.notices)).map_err(Error::invalid)?;
+            self.runner
+                .act(input, &mut (&mut self.checks, &mut self.notices))
+                .map_err(Error::invalid)?;
             self.check_step()
         })
     }
@@ -433,7 +492,9 @@ impl<V, P> Cluster<V, P> {
     }
 
     fn check_step(&mut self) -> Result<(), Error> {
-        self.checks.after_step(&self.runner).map_err(|violation| self.failure(violation))
+        self.checks
+            .after_step(&self.runner)
+            .map_err(|violation| self.failure(violation))
     }
 
     /// Reports a violation, with the steps of the run if it can be replayed.
@@ -464,7 +525,11 @@ struct NoticeLog(Vec<(NodeId, Notice)>);
 
 impl Observer for NoticeLog {
     fn on_event(&mut self, _now: Time, event: WorldEvent<'_>) {
-        if let WorldEvent::ToOutside { node, message: Message::Noticed(noticed) } = event {
+        if let WorldEvent::ToOutside {
+            node,
+            message: Message::Noticed(noticed),
+        } = event
+        {
             self.0.push((node, noticed.notice.clone()));
         }
     }

@@ -46,19 +46,37 @@ pub fn check_engine<S: Storage>(
         let mut store = open(&mut files, Incarnation::counted(incarnation))
             .map_err(|fault| Error::Invalid(format!("the store doesn't open: {fault}")))?;
         let all = KeyRange::all();
-        check_equal("a scan after opening the store", &store.scan(&files, &all), &Ok(model.scan(&all)))?;
+        check_equal(
+            "a scan after opening the store",
+            &store.scan(&files, &all),
+            &Ok(model.scan(&all)),
+        )?;
 
         for _ in 0..ROUNDS_PER_INCARNATION {
-            let random = &mut Random { source: &mut source, number: 0 };
+            let random = &mut Random {
+                source: &mut source,
+                number: 0,
+            };
 
             let batch = random_batch(&model, random)?;
-            check_equal(&format!("{batch:?}"), &store.batch(&mut files, &batch), &model.batch(&batch))?;
+            check_equal(
+                &format!("{batch:?}"),
+                &store.batch(&mut files, &batch),
+                &model.batch(&batch),
+            )?;
 
             let key = Key::new(random.pick(&TEXTS))?;
             check_equal(&format!("get({key})"), &store.get(&files, &key), &Ok(model.get(&key)))?;
 
-            let range = KeyRange { from: random_bound(random)?, to: random_bound(random)? };
-            check_equal(&format!("a scan of {range:?}"), &store.scan(&files, &range), &Ok(model.scan(&range)))?;
+            let range = KeyRange {
+                from: random_bound(random)?,
+                to: random_bound(random)?,
+            };
+            check_equal(
+                &format!("a scan of {range:?}"),
+                &store.scan(&files, &range),
+                &Ok(model.scan(&range)),
+            )?;
         }
     }
     Ok(())
@@ -77,7 +95,11 @@ impl EngineModel {
     }
 
     fn scan(&self, range: &KeyRange) -> Vec<(Key, Versioned)> {
-        self.entries.clone().into_iter().filter(|(key, _)| range.contains(key)).collect()
+        self.entries
+            .clone()
+            .into_iter()
+            .filter(|(key, _)| range.contains(key))
+            .collect()
     }
 
     fn batch(&mut self, batch: &Batch) -> Result<Vec<Version>, StorageError> {
@@ -97,7 +119,9 @@ impl EngineModel {
 
 fn random_batch(model: &EngineModel, random: &mut Random<'_>) -> Result<Batch, Error> {
     let length = 1 + random.below(BATCH_LENGTH_MAX);
-    let changes = (0..length).map(|_| random_change(model, random)).collect::<Result<_, _>>()?;
+    let changes = (0..length)
+        .map(|_| random_change(model, random))
+        .collect::<Result<_, _>>()?;
     Ok(Batch { changes })
 }
 
@@ -106,16 +130,28 @@ fn random_change(model: &EngineModel, random: &mut Random<'_>) -> Result<Change,
     let value = Value::new(random.pick(&TEXTS))?;
     // The first batch must succeed, so that the store has its generation in its files when it is opened again.
     if model.entries.is_empty() {
-        return Ok(Change::Put { key, value, expected: ExpectedVersion::Any });
+        return Ok(Change::Put {
+            key,
+            value,
+            expected: ExpectedVersion::Any,
+        });
     }
 
     // Half of the changes are conditional. Most of these expect the right version, as one mismatch fails the batch.
     let current = model.entries.get(&key).map_or(Version::ABSENT, |entry| entry.version);
     let versions = [current, current, current, current.next(), Version::ABSENT];
-    let expected = if random.below(2) == 0 { ExpectedVersion::Any } else { random.pick(&versions).into() };
+    let expected = if random.below(2) == 0 {
+        ExpectedVersion::Any
+    } else {
+        random.pick(&versions).into()
+    };
 
     let is_delete = random.below(4) == 0;
-    Ok(if is_delete { Change::Delete { key, expected } } else { Change::Put { key, value, expected } })
+    Ok(if is_delete {
+        Change::Delete { key, expected }
+    } else {
+        Change::Put { key, value, expected }
+    })
 }
 
 fn random_bound(random: &mut Random<'_>) -> Result<Bound<Key>, Error> {

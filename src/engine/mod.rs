@@ -117,7 +117,10 @@ impl<E: Engine> Backend<Versioned> for OnDisk<E> {
         let mut store = FlatFile.erase();
         let engine: CustomPart<dyn CustomEngine> = CustomPart(Arc::new(EngineOpener::<E>(PhantomData)));
         let flat_file = store.config.protocol.downcast_ref().cloned().unwrap_or_default();
-        store.config.protocol = AnyProtocol::new(ConditionalPuts { engine: Some(engine), ..flat_file });
+        store.config.protocol = AnyProtocol::new(ConditionalPuts {
+            engine: Some(engine),
+            ..flat_file
+        });
         store.config.custom.has_own_storage = true;
         store
     }

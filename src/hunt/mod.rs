@@ -105,23 +105,47 @@ impl Hunt {
     /// Sets the number of runs. The default is 500, which finds most mistakes. A rare race can take thousands, so try
     /// 10,000 once before you trust a protocol.
     pub fn runs(self, runs: u32) -> Self {
-        Self { limits: Limits { runs: Some(runs), ..self.limits }, ..self }
+        Self {
+            limits: Limits {
+                runs: Some(runs),
+                ..self.limits
+            },
+            ..self
+        }
     }
 
     /// Searches for this much real time. With [`runs`](Self::runs), the search ends at the first of the two limits.
     pub fn time(self, time: Duration) -> Self {
-        Self { limits: Limits { time: Some(time), ..self.limits }, ..self }
+        Self {
+            limits: Limits {
+                time: Some(time),
+                ..self.limits
+            },
+            ..self
+        }
     }
 
     /// Sets the number of threads. The default, or 0, is one for each core. With 1, all runs are on the calling thread,
     /// which a library with global state may need.
     pub fn threads(self, threads: usize) -> Self {
-        Self { limits: Limits { threads: NonZeroUsize::new(threads), ..self.limits }, ..self }
+        Self {
+            limits: Limits {
+                threads: NonZeroUsize::new(threads),
+                ..self.limits
+            },
+            ..self
+        }
     }
 
     /// Sets the seed of the first run. Later runs use the following numbers. The default is 1.
     pub fn seed(self, seed: Seed) -> Self {
-        Self { limits: Limits { seed: Some(seed.0), ..self.limits }, ..self }
+        Self {
+            limits: Limits {
+                seed: Some(seed.0),
+                ..self.limits
+            },
+            ..self
+        }
     }
 
     /// Sets about how many requests a run has. The default is 20. Runs with few faults have up to three times as many.
@@ -156,19 +180,28 @@ impl Hunt {
 
     /// Leaves out the check of progress, for example because the store's timeouts are shorter than its latency.
     pub fn without_progress(self) -> Self {
-        Self { checks_progress: false, ..self }
+        Self {
+            checks_progress: false,
+            ..self
+        }
     }
 
     /// Leaves out laws and invariants, to see how a mistake reaches a client.
     pub fn without_invariants(self) -> Self {
-        Self { checks_invariants: false, ..self }
+        Self {
+            checks_invariants: false,
+            ..self
+        }
     }
 
     /// Uses the store's own option values in all runs, even for options that are
     /// [marked](kvs_process::options::OptionSpec::varied) to be varied. To keep just one option fixed, set it
     /// explicitly.
     pub fn without_varied_options(self) -> Self {
-        Self { varies_options: false, ..self }
+        Self {
+            varies_options: false,
+            ..self
+        }
     }
 
     /// Checks the run that a [`Failure`](crate::Failure) has saved, in place of random ones. That makes a regression
@@ -181,7 +214,10 @@ impl Hunt {
     /// event differs from the saved ones, the same requests and faults are also tried with 300 seeds. The
     /// [`Summary`] says whether the run was replayed exactly.
     pub fn replay(self, saved: &str) -> Self {
-        Self { saved: Some(saved.into()), ..self }
+        Self {
+            saved: Some(saved.into()),
+            ..self
+        }
     }
 
     /// Runs the search, and checks all that the store states: its [guarantees](crate::Servers::claiming), its laws and
@@ -248,7 +284,10 @@ impl Hunt {
     fn effective_limits(&self) -> Result<Limits, Error> {
         let limits = Limits::from_environment().map_err(Error::invalid)?.or(self.limits);
         // The environment can't override the thread count: code that asks for one thread may not work on several.
-        Ok(Limits { threads: self.limits.threads.or(limits.threads), ..limits })
+        Ok(Limits {
+            threads: self.limits.threads.or(limits.threads),
+            ..limits
+        })
     }
 
     fn build_search(&self, target: CheckTarget) -> Result<Search, Error> {
@@ -263,10 +302,16 @@ impl Hunt {
 
         let hunt = &mut search.settings;
         for &(fault, is_on) in &self.faults {
-            hunt.faults = if is_on { hunt.faults.with(&[fault]) } else { hunt.faults.without(&[fault]) };
+            hunt.faults = if is_on {
+                hunt.faults.with(&[fault])
+            } else {
+                hunt.faults.without(&[fault])
+            };
         }
         if let Some(fault) = hunt.faults.iter().find(|fault| !Faults::INJECTABLE.contains(*fault)) {
-            return Err(Error::Invalid(format!("a search can't inject `Fault::{fault:?}`: leave it out")));
+            return Err(Error::Invalid(format!(
+                "a search can't inject `Fault::{fault:?}`: leave it out"
+            )));
         }
 
         hunt.workload.moves = self.requests.saturating_mul(STEPS_PER_REQUEST);
@@ -286,7 +331,13 @@ impl Hunt {
         if !summary.guarantees.is_empty() && summary.answered == 0 {
             // Even a correct store may be unable to answer under the saved faults. But a store that never answers must
             // not pass, and a few random runs show the difference.
-            self.check_random_runs(search, Limits { runs: Some(RUNS_AFTER_UNANSWERED_REPLAY), ..self.limits })?;
+            self.check_random_runs(
+                search,
+                Limits {
+                    runs: Some(RUNS_AFTER_UNANSWERED_REPLAY),
+                    ..self.limits
+                },
+            )?;
         }
         Ok(summary)
     }
@@ -295,24 +346,31 @@ impl Hunt {
         let mut shrinking_since = None;
         let mut has_warned = false;
         let verdict = search.run_on_threads(limits, &mut |progress| {
-            let SearchProgress::Shrinking { seed, found, .. } = progress else { return };
+            let SearchProgress::Shrinking { seed, found, .. } = progress else {
+                return;
+            };
             let started = shrinking_since.get_or_insert_with(Instant::now);
             if !has_warned && started.elapsed() >= SHRINKING_NOTICE_DELAY {
                 has_warned = true;
                 let name = found.violation.name();
                 let reason = found.summary();
-                warn(&format!("The run with seed {seed} fails ({name}): {reason}\nLooking for a smaller run…"));
+                warn(&format!(
+                    "The run with seed {seed} fails ({name}): {reason}\nLooking for a smaller run…"
+                ));
             }
         });
 
         match verdict {
             SearchVerdict::Passed(summary) => Ok(*summary),
-            SearchVerdict::Failed { counterexample, seed, nondeterminism: Some(why), .. } => {
-                Err(report::unrepeatable_run(&counterexample, Seed(seed), &why))
-            }
-            SearchVerdict::Failed { counterexample, seed, .. } => {
-                Err(report::shrunk_run(&counterexample, Seed(seed), search, &self.store))
-            }
+            SearchVerdict::Failed {
+                counterexample,
+                seed,
+                nondeterminism: Some(why),
+                ..
+            } => Err(report::unrepeatable_run(&counterexample, Seed(seed), &why)),
+            SearchVerdict::Failed {
+                counterexample, seed, ..
+            } => Err(report::shrunk_run(&counterexample, Seed(seed), search, &self.store)),
             SearchVerdict::Invalid(why) => Err(Error::Invalid(why)),
         }
     }

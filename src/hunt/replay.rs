@@ -70,7 +70,11 @@ fn check_run(
         return Err(report::failed_run(&stall, StoryForm::Recorded, store));
     }
 
-    tally.add(&Runner::until(recording.clone(), until), &checks, &search.settings.guarantees());
+    tally.add(
+        &Runner::until(recording.clone(), until),
+        &checks,
+        &search.settings.guarantees(),
+    );
     Ok(())
 }
 

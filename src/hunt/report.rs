@@ -29,7 +29,11 @@ pub(crate) enum StoryForm {
 
 impl StoryForm {
     pub(super) fn for_search(search: &Search) -> Self {
-        if search.allows_moves() { Self::Moves } else { Self::Recorded }
+        if search.allows_moves() {
+            Self::Moves
+        } else {
+            Self::Recorded
+        }
     }
 }
 
@@ -89,7 +93,12 @@ fn failure_with_steps(
     let files =
         write_files(&file_stem(store, seed), &contents).map_err(|error| format!("can't write to {FOLDER}: {error}"));
 
-    let paragraphs: Vec<String> = report.story.iter().map(Story::to_string).chain(report.conclusion).collect();
+    let paragraphs: Vec<String> = report
+        .story
+        .iter()
+        .map(Story::to_string)
+        .chain(report.conclusion)
+        .collect();
     Failure {
         name: found.violation.name(),
         reason: report.verdict,
@@ -172,7 +181,10 @@ fn test_name() -> Option<String> {
     // The test harness names each thread after its test.
     let thread = thread::current();
     let test = thread.name().filter(|name| *name != "main")?;
-    Some(test.replace("::", "-").replace(|c: char| !c.is_alphanumeric() && c != '-', "_"))
+    Some(
+        test.replace("::", "-")
+            .replace(|c: char| !c.is_alphanumeric() && c != '-', "_"),
+    )
 }
 
 /// Writes a file for each extension that has a text, and returns the paths.

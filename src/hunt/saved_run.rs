@@ -53,7 +53,12 @@ impl SavedRun {
         let inputs: Vec<(Moment, Input)> = lines.map(serde_json::from_str).collect::<Result<_, _>>()?;
         let mut recording = Recording::new(config, head.seed);
         recording.swap_tail(0, inputs);
-        Ok(Self { recording, until: head.until, script: tail.script, trace_hash: tail.trace })
+        Ok(Self {
+            recording,
+            until: head.until,
+            script: tail.script,
+            trace_hash: tail.trace,
+        })
     }
 
     /// Returns whether the recording still produces the events that it did when it was saved.
@@ -66,10 +71,20 @@ impl SavedRun {
 pub(super) fn to_text(counterexample: &Counterexample, config: &ClusterConfig) -> serde_json::Result<String> {
     let recording = &counterexample.recording;
     let until = counterexample.at;
-    let options =
-        recording.config.changes_since(config).map(|(option, value)| (option.name.into(), value.to_string())).collect();
-    let head = Head { seed: recording.seed, until, options };
-    let tail = Tail { trace: trace_hash(recording, until), script: PacedScript::new(recording, until) };
+    let options = recording
+        .config
+        .changes_since(config)
+        .map(|(option, value)| (option.name.into(), value.to_string()))
+        .collect();
+    let head = Head {
+        seed: recording.seed,
+        until,
+        options,
+    };
+    let tail = Tail {
+        trace: trace_hash(recording, until),
+        script: PacedScript::new(recording, until),
+    };
 
     let mut lines = vec![serde_json::to_string(&head)?];
     for input in recording.inputs() {

@@ -77,7 +77,9 @@ pub(crate) fn set_specification<M: StateMachine>(mut store: ErasedStore) -> Eras
     // If the commands are the standard key-value operations, the built-in workload and checkers already cover them.
     if !takes_operations::<M>() {
         store.config.custom.specification =
-            Some(specification(random_request::<M>, Guarantee::Linearizability, || Box::new(OneCopyCheck::<M>::new())));
+            Some(specification(random_request::<M>, Guarantee::Linearizability, || {
+                Box::new(OneCopyCheck::<M>::new())
+            }));
     }
     store
 }

@@ -19,7 +19,10 @@ use kvs_sim::{HistoryEvent, Runner};
 use crate::data::{decode, to_bytes};
 
 /// The search gets fewer steps than usual, because each step has to decode and encode the machine's state.
-const BUDGET: Budget = Budget { steps: 10_000, ..Budget::LIVE };
+const BUDGET: Budget = Budget {
+    steps: 10_000,
+    ..Budget::LIVE
+};
 
 /// Checks that one copy of a machine could have given all responses.
 pub(super) struct OneCopyCheck<M: StateMachine> {
@@ -47,7 +50,9 @@ impl<M: StateMachine> OneCopyCheck<M> {
     fn feed(&mut self, event: HistoryEvent, runner: &Runner) {
         let (HistoryEvent::Called(index) | HistoryEvent::Returned(index)) = event;
         let operation = &runner.history().operations()[index];
-        let KVSOperation::Custom(op) = operation.op() else { return };
+        let KVSOperation::Custom(op) = operation.op() else {
+            return;
+        };
         let command = op.data.bytes.clone();
         let is_read = !op.is_write;
 
@@ -64,7 +69,14 @@ impl<M: StateMachine> OneCopyCheck<M> {
         match &ended.outcome {
             Outcome::Ok(KVSResponse::Custom(response)) => {
                 let response = response.bytes.clone();
-                self.search.returned(number, MachineCall::Answered { command, is_read, response });
+                self.search.returned(
+                    number,
+                    MachineCall::Answered {
+                        command,
+                        is_read,
+                        response,
+                    },
+                );
             }
             Outcome::Ok(_) | Outcome::Unavailable => self.search.returned(number, MachineCall::Refused),
             Outcome::MaybeClosed => self.search.returned_unknown(number),
@@ -108,7 +120,11 @@ enum MachineCall {
     /// The command has no response yet, and may never get one.
     Open { command: Arc<[u8]>, is_read: bool },
     /// The client has received this response.
-    Answered { command: Arc<[u8]>, is_read: bool, response: Arc<[u8]> },
+    Answered {
+        command: Arc<[u8]>,
+        is_read: bool,
+        response: Arc<[u8]>,
+    },
     /// The command had no effect.
     Refused,
 }
@@ -134,7 +150,11 @@ impl<M: StateMachine> Model for MachineModel<M> {
             return None;
         }
 
-        if self.is_read(call) { Some(state.clone()) } else { Some(to_bytes(&machine).into()) }
+        if self.is_read(call) {
+            Some(state.clone())
+        } else {
+            Some(to_bytes(&machine).into())
+        }
     }
 
     fn is_read(&self, call: &MachineCall) -> bool {

@@ -29,7 +29,11 @@ pub(crate) fn add_to<M: StateMachine>(mut store: ErasedStore) -> ErasedStore {
     } else if machine.get::<KeyValue>().is_some() {
         store.config = ValueKind::KeyValue.apply_to(store.config);
     } else {
-        let initial = if takes_operations::<M>() { machine } else { MachineState::new(PerKey::<M>::default()) };
+        let initial = if takes_operations::<M>() {
+            machine
+        } else {
+            MachineState::new(PerKey::<M>::default())
+        };
         store.config = store.config.with_values(InitialState::Machine(initial));
         store.config.custom.has_own_storage = true;
     }
@@ -46,7 +50,9 @@ impl<M: StateMachine> StateMachine for PerKey<M> {
 
     fn apply_command(&mut self, op: &Op) -> Answer {
         let Op::Custom(op) = op else { return Answer::UNSUPPORTED };
-        let Some(command) = op.data.to() else { return Answer::UNSUPPORTED };
+        let Some(command) = op.data.to() else {
+            return Answer::UNSUPPORTED;
+        };
 
         let before = self.0.get(&op.key).cloned().unwrap_or_default();
         let (after, response) = apply_checked(&*before, &command);
@@ -87,12 +93,17 @@ fn apply_checked<M: StateMachine>(before: &M, command: &M::Command) -> (M, M::Re
 
     let restored: M = decode(&to_bytes(&after));
     if restored != after {
-        fail(format!("the state doesn't survive serialization:\n  before: {after:?}\n  after:  {restored:?}"));
+        fail(format!(
+            "the state doesn't survive serialization:\n  before: {after:?}\n  after:  {restored:?}"
+        ));
     }
 
     let details = || format!("\n  before:  {before:?}\n  command: {command:?}\n  after:   {after:?}");
     if M::is_read(command) && after != *before {
-        fail(format!("`is_read` is true for a command that changes the state{}", details()));
+        fail(format!(
+            "`is_read` is true for a command that changes the state{}",
+            details()
+        ));
     }
     if let Err(why) = after.invariant() {
         fail(format!("the invariant is broken: {why}{}", details()));

@@ -43,11 +43,24 @@ impl Process for Hasty {
 fn panic_in_drop_is_told_with_the_first_panic_and_the_seed() {
     if env::var_os(IS_CHILD).is_some() {
         let store = Servers::<Hasty>::new(3);
-        hunt(&store).seed(Seed(17)).runs(1).check(Guarantee::Linearizability).unwrap();
+        hunt(&store)
+            .seed(Seed(17))
+            .runs(1)
+            .check(Guarantee::Linearizability)
+            .unwrap();
     }
-    let child = Command::new(env::current_exe().unwrap()).arg("panic_in_drop").env(IS_CHILD, "1").output().unwrap();
+    let child = Command::new(env::current_exe().unwrap())
+        .arg("panic_in_drop")
+        .env(IS_CHILD, "1")
+        .output()
+        .unwrap();
     let errors = String::from_utf8_lossy(&child.stderr);
-    for words in ["seed 17", "aborts.rs:", "one request is too many", "a request was left half done"] {
+    for words in [
+        "seed 17",
+        "aborts.rs:",
+        "one request is too many",
+        "a request was left half done",
+    ] {
         assert!(errors.contains(words), "{errors}");
     }
 }
@@ -57,7 +70,9 @@ static BUG: LazyLock<String> = LazyLock::new(|| env::var(IS_CHILD).unwrap_or_def
 
 /// Goes wrong if the bug is in this place.
 fn reach(place: &str) {
-    let Some(bug) = BUG.strip_suffix(place).and_then(|rest| rest.strip_suffix(" in ")) else { return };
+    let Some(bug) = BUG.strip_suffix(place).and_then(|rest| rest.strip_suffix(" in ")) else {
+        return;
+    };
     let _as_in_eprintln = io::stderr().lock();
     let mut memory = Vec::new();
     match bug {
@@ -148,7 +163,11 @@ fn assert_ends(seconds: &str, code: fn(), bugs: &[(&str, &[&str])]) {
     let check = |bug: &str, texts: &[&str]| {
         let mut command = Command::new(env::current_exe().unwrap());
         command.args([test.name().unwrap(), "--exact", "--include-ignored"]);
-        let child = command.env(IS_CHILD, bug).env("KVS_HANG_SECONDS", seconds).output().unwrap();
+        let child = command
+            .env(IS_CHILD, bug)
+            .env("KVS_HANG_SECONDS", seconds)
+            .output()
+            .unwrap();
         let errors = String::from_utf8_lossy(&child.stderr);
         println!("{bug}: {errors}");
         assert_eq!(child.status.success(), texts.is_empty(), "{bug}");
@@ -162,7 +181,14 @@ fn assert_ends(seconds: &str, code: fn(), bugs: &[(&str, &[&str])]) {
 }
 
 fn hunt_on_two_threads() {
-    let search = || hunt(&stuck()).seed(Seed(17)).runs(1).without_faults().check_assertions().unwrap();
+    let search = || {
+        hunt(&stuck())
+            .seed(Seed(17))
+            .runs(1)
+            .without_faults()
+            .check_assertions()
+            .unwrap()
+    };
     thread::scope(|scope| {
         scope.spawn(search);
         search();
@@ -173,11 +199,20 @@ fn hunt_on_two_threads() {
 #[ignore = "slow: the second tier runs it"]
 fn code_that_hangs_ends_the_process_with_one_message() {
     let bugs: &[(_, &[_])] = &[
-        ("blocks in boot", &["The step in which S2 boots has not returned for 1s in the run with seed 17"]),
+        (
+            "blocks in boot",
+            &["The step in which S2 boots has not returned for 1s in the run with seed 17"],
+        ),
         ("blocks in on_request", &["S2 handles a request", "seed 17", "`put"]),
         ("blocks in on_timer", &["S2 handles a timer", "seed 17", "`Alarm`"]),
-        ("blocks in on_message", &["S1 handles a message from S2", "seed 17", "`Ping`"]),
-        ("blocks in invariant", &["an invariant or a `status` has not returned", "seed 17"]),
+        (
+            "blocks in on_message",
+            &["S1 handles a message from S2", "seed 17", "`Ping`"],
+        ),
+        (
+            "blocks in invariant",
+            &["an invariant or a `status` has not returned", "seed 17"],
+        ),
         ("blocks in status", &["has not returned", "seed 17"]),
         ("blocks in Drop", &["outside of any step has not returned", "seed 17"]),
         ("blocks in Debug", &["has not returned", "seed 17"]),
@@ -189,14 +224,21 @@ fn code_that_hangs_ends_the_process_with_one_message() {
 #[cfg(target_os = "linux")]
 #[ignore = "slow: the second tier runs it"]
 fn loop_that_allocates_ends_before_its_time_is_up() {
-    assert_ends("600", hunt_on_two_threads, &[("allocates in boot", &["S2 boots has allocated 2 GiB"])]);
+    assert_ends(
+        "600",
+        hunt_on_two_threads,
+        &[("allocates in boot", &["S2 boots has allocated 2 GiB"])],
+    );
 }
 
 #[test]
 fn clusters_and_direct_calls_are_watched() {
     let code = || {
         kvs_zoo::watch("the exam", || reach("test"));
-        Cluster::new(&stuck(), Seed(5)).unwrap().run_for(Duration::from_secs(1)).unwrap();
+        Cluster::new(&stuck(), Seed(5))
+            .unwrap()
+            .run_for(Duration::from_secs(1))
+            .unwrap();
     };
     let bugs: &[(_, &[_])] = &[
         ("blocks in test", &["Your code has not returned for 1s, in the exam"]),
@@ -207,7 +249,11 @@ fn clusters_and_direct_calls_are_watched() {
 
 #[test]
 fn limit_of_zero_lets_a_step_take_its_time() {
-    assert_ends("0", || drop(Cluster::new(&stuck(), Seed(1))), &[("dawdles in boot", &[])]);
+    assert_ends(
+        "0",
+        || drop(Cluster::new(&stuck(), Seed(1))),
+        &[("dawdles in boot", &[])],
+    );
 }
 
 #[test]

@@ -19,7 +19,12 @@ fn invalid<T>(result: Result<T, Error>) -> String {
 fn servers_have_the_names_that_the_docs_list() {
     fn names<V>(backend: impl Backend<V>) -> String {
         let cluster = Cluster::new(&KVSServer::new(backend, Sticky), Seed(1)).unwrap();
-        cluster.servers().into_iter().map(|server| cluster.name(server)).collect::<Vec<_>>().join(" ")
+        cluster
+            .servers()
+            .into_iter()
+            .map(|server| cluster.name(server))
+            .collect::<Vec<_>>()
+            .join(" ")
     }
     assert_eq!(names(Local), "S1");
     assert_eq!(names::<Siblings>(Gossip::default()), "R1 R2 R3");
@@ -30,7 +35,10 @@ fn servers_have_the_names_that_the_docs_list() {
     assert_eq!(names(Abd), "R1 R2 R3");
     assert_eq!(names(FlatFile), "S1");
     assert_eq!(names(Sharded::new(2, Local)), "S1 S2 S3");
-    assert_eq!(names::<KeyValue>(Sharded::new(2, Raft)), "A1 A2 A3 B1 B2 B3 CR1 CR2 CR3");
+    assert_eq!(
+        names::<KeyValue>(Sharded::new(2, Raft)),
+        "A1 A2 A3 B1 B2 B3 CR1 CR2 CR3"
+    );
 }
 
 #[test]
@@ -44,7 +52,10 @@ fn gossip_with_a_journal_survives_crashes() {
 fn only_causal_gossip_is_causal() {
     let check = |gossip| {
         let store = KVSServer::<Siblings, _, _>::new(gossip, RoundRobin);
-        hunt(&store).runs(40).without(Fault::Crash).check(Guarantee::CausalConsistency)
+        hunt(&store)
+            .runs(40)
+            .without(Fault::Crash)
+            .check(Guarantee::CausalConsistency)
     };
     fails(check(Gossip::default()), "", 3);
     passes(check(Gossip::causal()));
@@ -70,7 +81,10 @@ fn mistakes_get_a_sentence() {
     assert_eq!(invalid(cluster.restart(NodeId(0))), "the server is already up");
     assert!(invalid(cluster.client("Alice").get(&"x".repeat(65))).starts_with("a key has at most 64 characters"));
     (2..=8).for_each(|number| cluster.client(&format!("client {number}")).put("x", "1").unwrap());
-    assert_eq!(invalid(cluster.client("Zoe").get("x")), "Zoe is one client too many: a cluster has 8");
+    assert_eq!(
+        invalid(cluster.client("Zoe").get("x")),
+        "Zoe is one client too many: a cluster has 8"
+    );
 }
 
 #[test]
@@ -82,7 +96,13 @@ fn cluster_reports_divergence_and_stale_reads() {
     assert_eq!(cluster.settle(), Err(Error::Diverged));
     assert_eq!(cluster.check(Guarantee::Linearizability), Ok(()));
     assert_eq!(cluster.client("Bob").get("x"), Ok(None));
-    assert!(cluster.check(Guarantee::Linearizability).unwrap_err().failure().is_some());
+    assert!(
+        cluster
+            .check(Guarantee::Linearizability)
+            .unwrap_err()
+            .failure()
+            .is_some()
+    );
 }
 
 #[test]
@@ -91,7 +111,9 @@ fn failure_of_a_built_in_store_is_a_schedule_that_breaks_the_guarantee() {
     let store = KVSServer::<KeyValue, _, _>::new(Raft, RoundRobin).local_reads();
     let failure = fails(hunt(&store).check(Guarantee::Linearizability), "", 6);
     let report = failure.to_string();
-    let file = report.split([' ', '`']).find(|word| word.ends_with(&format!("KeyValue-Raft-{}.kvs", failure.seed().0)));
+    let file = report
+        .split([' ', '`'])
+        .find(|word| word.ends_with(&format!("KeyValue-Raft-{}.kvs", failure.seed().0)));
     let text = std::fs::read_to_string(file.unwrap()).unwrap();
     assert!(text.contains("linearizable"), "{text}");
     assert_eq!(
@@ -103,7 +125,10 @@ fn failure_of_a_built_in_store_is_a_schedule_that_breaks_the_guarantee() {
         None
     );
 
-    let again = hunt(&store).seed(failure.seed()).runs(1).check(Guarantee::Linearizability);
+    let again = hunt(&store)
+        .seed(failure.seed())
+        .runs(1)
+        .check(Guarantee::Linearizability);
     assert_eq!(again.unwrap_err().failure(), Some(&failure));
 }
 
@@ -116,9 +141,18 @@ fn router_must_choose_a_server_of_the_key() {
         }
     }
     let whole = KVSServer::<Siblings, _, _>::new(Gossip::default(), First);
-    passes(hunt(&whole).runs(20).without(Fault::Crash).check(Guarantee::MonotonicReads));
+    passes(
+        hunt(&whole)
+            .runs(20)
+            .without(Fault::Crash)
+            .check(Guarantee::MonotonicReads),
+    );
     let sharded = KVSServer::<KeyValue, _, _>::new(Sharded::new(12, Local), First);
-    fails(hunt(&sharded).without_faults().check(Guarantee::Linearizability), "the router chose S1, which is not", 1);
+    fails(
+        hunt(&sharded).without_faults().check(Guarantee::Linearizability),
+        "the router chose S1, which is not",
+        1,
+    );
 }
 
 #[test]
@@ -137,14 +171,35 @@ fn shards_and_routers_work_or_are_refused() {
         (refusal::<Siblings>(Sharded::new(3, gossip), Proxy), ""),
         (refusal::<Causal>(Sharded::new(3, gossip), Proxy), ""),
         (refusal::<Siblings>(gossip, Proxy), "routing=proxy needs shards:"),
-        (refusal::<KeyValue>(Sharded::new(2, Raft), Proxy), "routing=proxy needs shards of one server or"),
-        (refusal(Sharded::new(2, Abd), Proxy), "routing=proxy needs shards of one server or"),
-        (refusal::<Siblings>(Sharded::new(2, gossip), Leader), "routing=leader needs"),
+        (
+            refusal::<KeyValue>(Sharded::new(2, Raft), Proxy),
+            "routing=proxy needs shards of one server or",
+        ),
+        (
+            refusal(Sharded::new(2, Abd), Proxy),
+            "routing=proxy needs shards of one server or",
+        ),
+        (
+            refusal::<Siblings>(Sharded::new(2, gossip), Leader),
+            "routing=leader needs",
+        ),
         (refusal(Sharded::new(0, Local), Proxy), "a store has 1 to 12 shards"),
-        (refusal::<Siblings>(Sharded::new(2, Sharded::new(3, gossip)), Sticky), "shards don't nest"),
-        (refusal::<KeyValue>(Sharded::new(2, Sharded::new(3, Raft)), Leader), "shards don't nest"),
-        (refusal(Sharded::new(1, Sharded::new(1, Sharded::new(1, Local))), Proxy), "shards don't nest"),
+        (
+            refusal::<Siblings>(Sharded::new(2, Sharded::new(3, gossip)), Sticky),
+            "shards don't nest",
+        ),
+        (
+            refusal::<KeyValue>(Sharded::new(2, Sharded::new(3, Raft)), Leader),
+            "shards don't nest",
+        ),
+        (
+            refusal(Sharded::new(1, Sharded::new(1, Sharded::new(1, Local))), Proxy),
+            "shards don't nest",
+        ),
     ] {
-        assert!(why.starts_with(expected) && why.is_empty() == expected.is_empty(), "`{why}`, not `{expected}`");
+        assert!(
+            why.starts_with(expected) && why.is_empty() == expected.is_empty(),
+            "`{why}`, not `{expected}`"
+        );
     }
 }

@@ -65,7 +65,10 @@ impl<const BUG: u8> Process for Scripted<BUG> {
 
     fn boot(cx: &mut Context<'_, Self>) -> Self {
         cx.set_timer((), Duration::from_secs(1));
-        Self { me: cx.me().0, seconds: 0 }
+        Self {
+            me: cx.me().0,
+            seconds: 0,
+        }
     }
 
     fn on_request(&mut self, _: Request, _: &mut Context<'_, Self>) {}
@@ -95,13 +98,23 @@ impl<const BUG: u8> Process for Scripted<BUG> {
             (1, 2.., _) => (true, 2, &[1, 1, 2], 1),
             _ => (false, 1, &[], 0),
         };
-        let role = if leads { ServerRole::Leader } else { ServerRole::Follower };
+        let role = if leads {
+            ServerRole::Leader
+        } else {
+            ServerRole::Follower
+        };
         let log = log.iter().map(|term| LogEntry::no_op().in_term(*term));
         let mut status = ServerStatus::new(role).in_term(term).with_log(log, applied);
         if BUG == BALLOT_WITHOUT {
-            status.term = Some(Term::Ballot(kvs_zoo::status::Ballot { num: term, proposer_id: self.me }));
+            status.term = Some(Term::Ballot(kvs_zoo::status::Ballot {
+                num: term,
+                proposer_id: self.me,
+            }));
         }
-        ServerStatus { may_diverge: BUG == MAY_DIVERGE, ..status }
+        ServerStatus {
+            may_diverge: BUG == MAY_DIVERGE,
+            ..status
+        }
     }
 }
 
@@ -112,23 +125,46 @@ fn violation<const BUG: u8>() -> String {
         faults: kvs_process::store::Faults::NONE,
         ..kvs_sim::explore::RandomRuns::new(store)
     };
-    hunt.run(1).map(|found| format!("{}: {}", found.violation.name(), found.summary())).unwrap_or_default()
+    hunt.run(1)
+        .map(|found| format!("{}: {}", found.violation.name(), found.summary()))
+        .unwrap_or_default()
 }
 
 #[test]
 fn each_standard_invariant_can_fail() {
     let incomplete = "leader completeness: S2 leads term 2 without entry 2 (no-op, of term 1), which S1 has committed";
     for (found, expected) in [
-        (violation::<TWO_LEADERS>(), "election safety: S2 leads term 1, and so does S1"),
-        (violation::<OTHER_ENTRY>(), "state machine safety: S2 commits entry 2 (no-op, of term 2), but S1 has"),
-        (violation::<TAKES_BACK>(), "commits stay: S1 takes back its commit of entry 2"),
+        (
+            violation::<TWO_LEADERS>(),
+            "election safety: S2 leads term 1, and so does S1",
+        ),
+        (
+            violation::<OTHER_ENTRY>(),
+            "state machine safety: S2 commits entry 2 (no-op, of term 2), but S1 has",
+        ),
+        (
+            violation::<TAKES_BACK>(),
+            "commits stay: S1 takes back its commit of entry 2",
+        ),
         (violation::<DROPS_ENTRY>(), "commits stay: S1 has dropped entry 2"),
         (violation::<LEADS_WITHOUT>(), incomplete),
         (violation::<LEADS_BEFORE_COMMIT>(), incomplete),
-        (violation::<OTHER_COMMAND>(), "state machine safety: S2 commits entry 2 (Some(2)), but S"),
-        (violation::<OTHER_MEMBERS>(), "state machine safety: S2 commits entry 3 (members S1 + members S1 S2), but S"),
-        (violation::<RANKED_WITHOUT>(), "leader completeness: S2 leads term 1.2 without entry 1 (no-op, of term 1.1)"),
-        (violation::<RANKED_OTHER_ENTRY>(), "state machine safety: S2 commits entry 1 (no-op, of term 1.2), but S1"),
+        (
+            violation::<OTHER_COMMAND>(),
+            "state machine safety: S2 commits entry 2 (Some(2)), but S",
+        ),
+        (
+            violation::<OTHER_MEMBERS>(),
+            "state machine safety: S2 commits entry 3 (members S1 + members S1 S2), but S",
+        ),
+        (
+            violation::<RANKED_WITHOUT>(),
+            "leader completeness: S2 leads term 1.2 without entry 1 (no-op, of term 1.1)",
+        ),
+        (
+            violation::<RANKED_OTHER_ENTRY>(),
+            "state machine safety: S2 commits entry 1 (no-op, of term 1.2), but S1",
+        ),
     ] {
         assert!(found.starts_with(expected), "{found}");
     }
@@ -136,7 +172,14 @@ fn each_standard_invariant_can_fail() {
 
 #[test]
 fn standard_invariants_ask_for_no_more_than_a_protocol_promises() {
-    assert_eq!([violation::<RIGHT>(), violation::<BALLOT_WITHOUT>(), violation::<MAY_DIVERGE>()], ["", "", ""]);
+    assert_eq!(
+        [
+            violation::<RIGHT>(),
+            violation::<BALLOT_WITHOUT>(),
+            violation::<MAY_DIVERGE>()
+        ],
+        ["", "", ""]
+    );
     assert_eq!([violation::<COMPACTS>(), violation::<RANKED>()], ["", ""]);
 }
 
@@ -174,8 +217,11 @@ impl Process for Compacting {
 #[test]
 fn a_search_triggers_the_actions_of_a_process() {
     let store = Servers::<Compacting>::new(1);
-    let failure =
-        fails(hunt(&store).without_faults().runs(10).check(Guarantee::Linearizability), "not linearizable", 3);
+    let failure = fails(
+        hunt(&store).without_faults().runs(10).check(Guarantee::Linearizability),
+        "not linearizable",
+        3,
+    );
     assert!(failure.to_string().contains("Compact"), "{failure}");
 }
 
@@ -230,11 +276,24 @@ impl Process for Eventful {
 #[test]
 fn a_pass_says_what_has_happened_in_its_runs() {
     let store = Servers::<Eventful>::new(1);
-    let summary = hunt(&store).without_faults().runs(2).check_invariants().unwrap().to_string();
+    let summary = hunt(&store)
+        .without_faults()
+        .runs(2)
+        .check_invariants()
+        .unwrap()
+        .to_string();
     let expected = "the runs had 6 elections and 4 dropped entries\n  rules that never applied: unused\n";
     assert!(summary.contains(expected), "{summary}");
 
     let store = Servers::<Compacting>::new(1);
-    let coverage = hunt(&store).without_faults().runs(10).check_assertions().unwrap().coverage;
-    assert!(coverage.actions() > Some(0) && coverage.elections().is_none(), "{coverage:?}");
+    let coverage = hunt(&store)
+        .without_faults()
+        .runs(10)
+        .check_assertions()
+        .unwrap()
+        .coverage;
+    assert!(
+        coverage.actions() > Some(0) && coverage.elections().is_none(),
+        "{coverage:?}"
+    );
 }

@@ -22,8 +22,20 @@ struct File<const BUG: u8>(FlatFileStorage);
 
 impl<const BUG: u8> Engine for File<BUG> {
     fn open(files: &mut dyn Files, incarnation: Incarnation) -> Result<Self, StorageFault> {
-        let mode = if BUG == NO_SYNC { FlatFileMode::RewriteInPlace } else { FlatFileMode::AtomicReplace };
-        FlatFileStorage::open(FlatFileOptions { mode, ..Default::default() }, files, incarnation).map(Self)
+        let mode = if BUG == NO_SYNC {
+            FlatFileMode::RewriteInPlace
+        } else {
+            FlatFileMode::AtomicReplace
+        };
+        FlatFileStorage::open(
+            FlatFileOptions {
+                mode,
+                ..Default::default()
+            },
+            files,
+            incarnation,
+        )
+        .map(Self)
     }
 }
 
@@ -33,21 +45,35 @@ impl<const BUG: u8> Storage for File<BUG> {
     }
 
     fn scan(&self, files: &dyn Files, range: &KeyRange) -> Result<Vec<(Key, Versioned)>, StorageError> {
-        self.0.scan(files, &if BUG == IGNORES_RANGES { KeyRange::all() } else { range.clone() })
+        self.0.scan(
+            files,
+            &if BUG == IGNORES_RANGES {
+                KeyRange::all()
+            } else {
+                range.clone()
+            },
+        )
     }
 
     fn batch(&mut self, files: &mut dyn Files, batch: &Batch) -> Result<Vec<Version>, StorageError> {
         if BUG != NOT_ATOMIC {
             return self.0.batch(files, batch);
         }
-        batch.changes.iter().map(|change| Ok(self.0.batch(files, &change.clone().into())?[0])).collect()
+        batch
+            .changes
+            .iter()
+            .map(|change| Ok(self.0.batch(files, &change.clone().into())?[0]))
+            .collect()
     }
 }
 
 #[test]
 fn built_in_engines_keep_the_contract() {
     assert_eq!(check_engine(File::<RIGHT>::open), Ok(()));
-    assert_eq!(check_engine(|files, it| EmbeddedDbStorage::open(EmbeddedDbOptions::SMALL, files, it)), Ok(()));
+    assert_eq!(
+        check_engine(|files, it| EmbeddedDbStorage::open(EmbeddedDbOptions::SMALL, files, it)),
+        Ok(())
+    );
 }
 
 #[test]
@@ -66,5 +92,9 @@ fn crashes_find_a_missing_sync() {
     }
     passes(check::<RIGHT>(Guarantee::Durability));
     passes(check::<RIGHT>(Guarantee::Linearizability));
-    fails(check::<NO_SYNC>(Guarantee::Durability), "is confirmed, but not on disk", 1);
+    fails(
+        check::<NO_SYNC>(Guarantee::Durability),
+        "is confirmed, but not on disk",
+        1,
+    );
 }

@@ -8,7 +8,9 @@ fn output_of(example: &str) -> String {
     // This program is in `deps`, beside `examples`.
     let deps = std::env::current_exe().unwrap().with_file_name("");
     let program = deps.with_file_name("examples").join(format!("{example}{EXE_SUFFIX}"));
-    let output = Command::new(program).output().expect("the example is built: run `cargo build --examples`");
+    let output = Command::new(program)
+        .output()
+        .expect("the example is built: run `cargo build --examples`");
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
     String::from_utf8(output.stdout).unwrap().replace('\\', "/")
 }
@@ -27,12 +29,29 @@ macro_rules! snapshots {
 #[test]
 #[ignore = "slow to compile: the second tier runs it"]
 fn the_examples_with_a_bug_find_it() {
-    for (example, words) in
-        [("cart", "the cart has lost"), ("my_lattice", "is not commutative"), ("my_protocol", "not linearizable")]
-    {
+    for (example, words) in [
+        ("cart", "the cart has lost"),
+        ("my_lattice", "is not commutative"),
+        ("my_protocol", "not linearizable"),
+    ] {
         assert!(output_of(example).contains(words), "{example}");
     }
 }
 
-snapshots!(local, replicated, sharded, sharded_replicated, linearizable, smr, versioned);
-snapshots!(cart, my_lattice, my_state_machine, my_engine, my_protocol, my_token_ring);
+snapshots!(
+    local,
+    replicated,
+    sharded,
+    sharded_replicated,
+    linearizable,
+    smr,
+    versioned
+);
+snapshots!(
+    cart,
+    my_lattice,
+    my_state_machine,
+    my_engine,
+    my_protocol,
+    my_token_ring
+);

@@ -41,7 +41,12 @@ impl<const BUG: u8> Process for Library<BUG> {
         }
         let storage = cx.shared_disk();
         let (data, seen) = storage.load().unwrap().unwrap_or_default();
-        Self { data, storage, seen, draws: Vec::new() }
+        Self {
+            data,
+            storage,
+            seen,
+            draws: Vec::new(),
+        }
     }
 
     fn on_request(&mut self, request: Request, cx: &mut Context<'_, Self>) {
@@ -69,7 +74,11 @@ fn a_process_needs_neither_clone_nor_serde_and_can_keep_its_disk() {
     passes(hunt(&library::<RIGHT>()).runs(60).check(Guarantee::Linearizability));
     let reordered = library::<RIGHT>().option("crash-fate", "reordered");
     passes(hunt(&reordered).runs(60).check(Guarantee::Linearizability));
-    fails(hunt(&library::<NO_SYNC>()).check(Guarantee::Linearizability), "not linearizable", 4);
+    fails(
+        hunt(&library::<NO_SYNC>()).check(Guarantee::Linearizability),
+        "not linearizable",
+        4,
+    );
 }
 
 #[test]
@@ -141,8 +150,14 @@ fn a_copy_of_a_world_repeats_the_steps_of_such_a_process() {
 
 #[test]
 fn a_process_that_is_not_deterministic_gets_one_sentence() {
-    let error = hunt(&library::<OWN_RANDOMNESS>()).check(Guarantee::Linearizability).unwrap_err().to_string();
-    assert!(error.starts_with("your code isn't deterministic (S1 times out") && !error.contains('\n'), "{error}");
+    let error = hunt(&library::<OWN_RANDOMNESS>())
+        .check(Guarantee::Linearizability)
+        .unwrap_err()
+        .to_string();
+    assert!(
+        error.starts_with("your code isn't deterministic (S1 times out") && !error.contains('\n'),
+        "{error}"
+    );
     let mut cluster = Cluster::new(&library::<OWN_RANDOMNESS>(), Seed(1)).unwrap();
     cluster.run_for(Duration::from_secs(60)).unwrap();
     let error = cluster.check(Guarantee::Linearizability).unwrap_err().to_string();
@@ -172,14 +187,25 @@ fn invariants_are_checked_without_a_guarantee() {
 
     impl<const LIMIT: u32> Mute<LIMIT> {
         fn invariant(servers: &[&Self]) -> Result<(), String> {
-            if servers.iter().all(|server| server.0 < LIMIT) { Ok(()) } else { Err("too many".into()) }
+            if servers.iter().all(|server| server.0 < LIMIT) {
+                Ok(())
+            } else {
+                Err("too many".into())
+            }
         }
     }
 
     fn check<const LIMIT: u32>() -> Result<Summary, Error> {
-        hunt(&Servers::<Mute<LIMIT>>::minimal(3).invariant("limit", Mute::invariant)).runs(5).check_invariants()
+        hunt(&Servers::<Mute<LIMIT>>::minimal(3).invariant("limit", Mute::invariant))
+            .runs(5)
+            .check_invariants()
     }
-    assert!(check::<1_000>().unwrap().to_string().contains("checked: invariants\n  3 servers"));
+    assert!(
+        check::<1_000>()
+            .unwrap()
+            .to_string()
+            .contains("checked: invariants\n  3 servers")
+    );
     fails(check::<2>(), "too many", 2);
 }
 
@@ -189,7 +215,10 @@ fn a_cluster_holds_drops_and_repeats_messages() {
     assert!(cluster.messages().drop().is_err() && cluster.leader().is_none());
     cluster.messages().to(NodeId(0)).kind("Forward").hold().unwrap();
     for value in ["1", "2"] {
-        assert_eq!(cluster.client("Alice").at(NodeId(1)).put("x", value), Err(Error::Unknown));
+        assert_eq!(
+            cluster.client("Alice").at(NodeId(1)).put("x", value),
+            Err(Error::Unknown)
+        );
     }
     cluster.messages().from(NodeId(1)).drop().unwrap();
     cluster.messages().from(NodeId(1)).repeat().unwrap();
@@ -224,7 +253,11 @@ impl<const SORTS: bool> Crdt for List<SORTS> {
 
     fn reading(&self) -> Option<String> {
         let sorted: BTreeSet<_> = self.0.iter().collect();
-        Some(if SORTS { format!("{sorted:?}") } else { format!("reads {:?}", self.0) })
+        Some(if SORTS {
+            format!("{sorted:?}")
+        } else {
+            format!("reads {:?}", self.0)
+        })
     }
 }
 
@@ -232,7 +265,9 @@ impl<const SORTS: bool> Crdt for List<SORTS> {
 #[ignore = "slow: the second tier runs it"]
 fn a_crdt_is_compared_by_what_it_reads() {
     fn check<const SORTS: bool>() -> Result<Summary, Error> {
-        hunt(&KVSServer::<List<SORTS>, _, _>::new(Gossip::default(), Sticky)).runs(10).check(Guarantee::Convergence)
+        hunt(&KVSServer::<List<SORTS>, _, _>::new(Gossip::default(), Sticky))
+            .runs(10)
+            .check(Guarantee::Convergence)
     }
     passes(check::<true>());
     fails(check::<false>(), "= reads [", 2);

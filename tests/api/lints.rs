@@ -28,8 +28,17 @@ fn clippy_refuses_what_the_simulator_does_not_control() {
     let body = FORBIDDEN.map(|code| format!("_ = {code};\n")).concat();
     fs::write(folder.join("store.rs"), format!("fn main() {{ {body} }}")).unwrap();
     let output = Command::new("clippy-driver")
-        .args(["store.rs", "--edition=2024", "--emit=metadata", "--error-format=short", "-Dwarnings"])
-        .env("CLIPPY_CONF_DIR", concat!(env!("CARGO_MANIFEST_DIR"), "/examples/lints"))
+        .args([
+            "store.rs",
+            "--edition=2024",
+            "--emit=metadata",
+            "--error-format=short",
+            "-Dwarnings",
+        ])
+        .env(
+            "CLIPPY_CONF_DIR",
+            concat!(env!("CARGO_MANIFEST_DIR"), "/examples/lints"),
+        )
         .current_dir(folder)
         .output()
         .unwrap();

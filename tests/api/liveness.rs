@@ -31,7 +31,11 @@ impl<const BUG: u8> Process for Elector<BUG> {
         if BUG != NEVER_STARTS && (BUG != IS_SILENT_AFTER_RESTART || cx.incarnation() == 0) {
             cx.set_timer((), INTERVAL);
         }
-        Self { me: cx.me(), silence: BTreeMap::new(), ticks: 0 }
+        Self {
+            me: cx.me(),
+            silence: BTreeMap::new(),
+            ticks: 0,
+        }
     }
 
     fn on_message(&mut self, from: NodeId, (): (), _: &mut Context<'_, Self>) {
@@ -50,7 +54,11 @@ impl<const BUG: u8> Process for Elector<BUG> {
 }
 
 fn one_leader<const BUG: u8>(servers: &[&Elector<BUG>]) -> Result<(), String> {
-    match servers.iter().filter(|server| server.silence.keys().all(|other| server.me < *other)).count() {
+    match servers
+        .iter()
+        .filter(|server| server.silence.keys().all(|other| server.me < *other))
+        .count()
+    {
         1 => Ok(()),
         leaders => Err(format!("{leaders} servers lead")),
     }
@@ -66,8 +74,14 @@ fn search<const BUG: u8>(servers: &Servers<Elector<BUG>>) -> Hunt {
 
 #[test]
 fn an_election_passes_without_a_request() {
-    let summary = search(&election::<RIGHT>().surviving(Survives::AllBut(1))).check_all().unwrap();
-    assert_eq!((summary.requests, summary.with_progress, summary.served_without), (0, 30, Some(2)), "{summary}");
+    let summary = search(&election::<RIGHT>().surviving(Survives::AllBut(1)))
+        .check_all()
+        .unwrap();
+    assert_eq!(
+        (summary.requests, summary.with_progress, summary.served_without),
+        (0, 30, Some(2)),
+        "{summary}"
+    );
 }
 
 #[test]
@@ -79,14 +93,21 @@ fn servers_stay_down_only_if_the_protocol_survives_that() {
 
 #[test]
 fn a_condition_must_stay_true() {
-    let report = fails(search(&election::<SUSPECTS_TOO_SOON>()).check_all(), "never stays true for 5s", 0).to_string();
+    let report = fails(
+        search(&election::<SUSPECTS_TOO_SOON>()).check_all(),
+        "never stays true for 5s",
+        0,
+    )
+    .to_string();
     // The run goes on until a server has forgotten the first heartbeats, which left after six ticks.
     assert!(report.contains("silence: {}, ticks: 10"), "{report}");
 }
 
 #[test]
 fn servers_that_never_talk_do_not_pass() {
-    let mute = Servers::<Elector<NEVER_STARTS>>::new(3).without_clients().invariant("test", |_| Ok(()));
+    let mute = Servers::<Elector<NEVER_STARTS>>::new(3)
+        .without_clients()
+        .invariant("test", |_| Ok(()));
     let error = search(&mute).check_all().unwrap_err().to_string();
     assert!(error.starts_with("no server ever got a message"), "{error}");
 }
@@ -94,7 +115,9 @@ fn servers_that_never_talk_do_not_pass() {
 #[test]
 fn a_stall_of_clients_that_were_not_meant_names_the_fix() {
     fails(
-        search(&Servers::new(3).eventually(one_leader::<RIGHT>)).runs(1).check_all(),
+        search(&Servers::new(3).eventually(one_leader::<RIGHT>))
+            .runs(1)
+            .check_all(),
         "`Servers::without_clients()`",
         1,
     );
@@ -104,11 +127,27 @@ fn a_stall_of_clients_that_were_not_meant_names_the_fix() {
 fn a_stall_names_the_silent_server_and_can_be_saved() {
     let wrong = search(&election::<IS_SILENT_AFTER_RESTART>());
     let failure = fails(wrong.check_all(), "Nothing comes back from S1", 2);
-    fails(wrong.replay(failure.saved_run().unwrap()).check_all(), "2 servers lead", 2);
+    fails(
+        wrong.replay(failure.saved_run().unwrap()).check_all(),
+        "2 servers lead",
+        2,
+    );
 }
 
 #[test]
 fn each_condition_counts() {
-    fails(search(&election::<RIGHT>().eventually(|_| Err("never".into()))).runs(1).check_all(), "never", 0);
-    fails(search(&election::<RIGHT>().eventually(|_| panic!("oops"))).runs(1).check_all(), "oops", usize::MAX);
+    fails(
+        search(&election::<RIGHT>().eventually(|_| Err("never".into())))
+            .runs(1)
+            .check_all(),
+        "never",
+        0,
+    );
+    fails(
+        search(&election::<RIGHT>().eventually(|_| panic!("oops")))
+            .runs(1)
+            .check_all(),
+        "oops",
+        usize::MAX,
+    );
 }

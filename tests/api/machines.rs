@@ -50,7 +50,10 @@ impl<const BUG: u8> StateMachine for Queue<BUG> {
 
     fn random_command(random: &mut Random<'_>) -> (char, Command) {
         let push = Command::Push(random.unique());
-        (random.pick(&['a', 'b']), random.pick(&[push.clone(), push, Command::Pop, Command::Peek]))
+        (
+            random.pick(&['a', 'b']),
+            random.pick(&[push.clone(), push, Command::Pop, Command::Peek]),
+        )
     }
 
     fn is_read((_, command): &(char, Command)) -> bool {
@@ -63,7 +66,9 @@ impl<const BUG: u8> StateMachine for Queue<BUG> {
 }
 
 fn check<M: StateMachine>(backend: impl Backend<M>, runs: u32) -> Result<Summary, Error> {
-    hunt(&KVSServer::new(backend, Sticky)).runs(runs).check(Guarantee::Linearizability)
+    hunt(&KVSServer::new(backend, Sticky))
+        .runs(runs)
+        .check(Guarantee::Linearizability)
 }
 
 #[test]
@@ -119,17 +124,34 @@ fn machine_is_its_own_model() {
 #[test]
 #[ignore = "slow: the second tier runs it"]
 fn mistakes_of_machines_are_found() {
-    fails(check::<Queue<PANICS>>(Raft, 10), "removal index (is 0) should be < len (is 0)", 1);
-    fails(check::<Queue<FORGETS>>(Rabia, 10), "the state doesn't survive serialization", 3);
+    fails(
+        check::<Queue<PANICS>>(Raft, 10),
+        "removal index (is 0) should be < len (is 0)",
+        1,
+    );
+    fails(
+        check::<Queue<FORGETS>>(Rabia, 10),
+        "the state doesn't survive serialization",
+        3,
+    );
     fails(check::<Queue<USES_A_GLOBAL>>(MultiPaxos, 10), "not deterministic", 1);
-    fails(check::<Queue<READ_WRITES>>(Raft, 10), "`is_read` is true for a command that changes the state", 2);
+    fails(
+        check::<Queue<READ_WRITES>>(Raft, 10),
+        "`is_read` is true for a command that changes the state",
+        2,
+    );
 }
 
 #[test]
 fn panic_fails_the_call_of_a_cluster() {
     let mut cluster = Cluster::new(&KVSServer::<Queue<PANICS>, _, _>::new(Raft, Leader), Seed(1)).unwrap();
     let error = cluster.client("Alice").call(('a', Command::Pop)).unwrap_err();
-    assert!(error.failure().is_some_and(|failure| failure.reason().contains("panicked at")), "{error}");
+    assert!(
+        error
+            .failure()
+            .is_some_and(|failure| failure.reason().contains("panicked at")),
+        "{error}"
+    );
 }
 
 /// A machine that takes the operations of the built-in stores, as `KeyValue` does.

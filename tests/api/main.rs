@@ -35,7 +35,10 @@ use kvs_zoo::{Failure, Summary};
 fn fails(result: Result<Summary, Error>, reason: &str, inputs_max: usize) -> Failure {
     let error = result.expect_err("the bug is found");
     let failure = error.failure().unwrap_or_else(|| panic!("{error}"));
-    assert!(failure.reason().contains(reason) && failure.inputs() <= inputs_max, "{failure}");
+    assert!(
+        failure.reason().contains(reason) && failure.inputs() <= inputs_max,
+        "{failure}"
+    );
     failure.clone()
 }
 
@@ -44,5 +47,8 @@ fn fails(result: Result<Summary, Error>, reason: &str, inputs_max: usize) -> Fai
 fn passes(result: Result<Summary, Error>) {
     let summary = result.unwrap();
     let undecided: u32 = summary.undecided.values().sum();
-    assert!(summary.answered * 3 > summary.requests && undecided * 3 <= summary.runs, "{summary}");
+    assert!(
+        summary.answered * 3 > summary.requests && undecided * 3 <= summary.runs,
+        "{summary}"
+    );
 }

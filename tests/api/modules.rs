@@ -23,7 +23,10 @@ fn no_modules_depend_on_each_other_in_a_cycle() {
     let metadata: serde_json::Value = serde_json::from_slice(&metadata.stdout).unwrap();
     let packages = metadata["packages"].as_array().unwrap();
     let mut found = Vec::new();
-    for target in packages.iter().flat_map(|package| package["targets"].as_array().unwrap()) {
+    for target in packages
+        .iter()
+        .flat_map(|package| package["targets"].as_array().unwrap())
+    {
         if !["test", "example", "bench"].contains(&target["kind"][0].as_str().unwrap()) {
             let root = Path::new(target["src_path"].as_str().unwrap());
             let mut krate = Crate::new(target["name"].as_str().unwrap(), root.parent().unwrap());
@@ -31,20 +34,39 @@ fn no_modules_depend_on_each_other_in_a_cycle() {
             found.extend(krate.cycles());
         }
     }
-    assert!(found.is_empty(), "these modules depend on each other in a cycle:\n{}", found.join("\n"));
+    assert!(
+        found.is_empty(),
+        "these modules depend on each other in a cycle:\n{}",
+        found.join("\n")
+    );
 }
 
 #[test]
 fn crates_side_by_side_know_nothing_of_each_other() {
     let built_with = |package: &str| {
-        let arguments = ["tree", "--offline", "--edges=normal,build", "--prefix=none", "--package", package];
+        let arguments = [
+            "tree",
+            "--offline",
+            "--edges=normal,build",
+            "--prefix=none",
+            "--package",
+            package,
+        ];
         let tree = Command::new(env!("CARGO")).args(arguments).output().unwrap();
         String::from_utf8(tree.stdout).unwrap()
     };
-    let strangers = [("kvs-draw", "kvs-core"), ("kvs-core", "kvs-sim"), ("kvs-cli", "kvs-web"), ("kvs-web", "kvs-cli")];
+    let strangers = [
+        ("kvs-draw", "kvs-core"),
+        ("kvs-core", "kvs-sim"),
+        ("kvs-cli", "kvs-web"),
+        ("kvs-web", "kvs-cli"),
+    ];
     for (package, unknown) in strangers {
         let crates = built_with(package);
-        assert!(crates.contains("kvs-process") && !crates.contains(unknown), "{package} is built with:\n{crates}");
+        assert!(
+            crates.contains("kvs-process") && !crates.contains(unknown),
+            "{package} is built with:\n{crates}"
+        );
     }
 }
 
@@ -80,7 +102,11 @@ struct Crate {
 
 impl Crate {
     fn new(name: &str, folder: &Path) -> Self {
-        Self { folder: folder.into(), here: vec![name.into()], ..Self::default() }
+        Self {
+            folder: folder.into(),
+            here: vec![name.into()],
+            ..Self::default()
+        }
     }
 
     fn read(&mut self, file: &Path) {
@@ -106,7 +132,9 @@ impl Crate {
     /// Returns the module in which the search for what `module` calls `path` ends. It follows imports, so that is the
     /// module with the definition, or with the import from another crate.
     fn resolve(&self, module: &[String], path: &[String]) -> Names {
-        let Some((first, rest)) = path.split_first() else { return module.to_vec() };
+        let Some((first, rest)) = path.split_first() else {
+            return module.to_vec();
+        };
         let inner = joined(module, first);
         match (first.as_str(), self.imports.get(&inner)) {
             ("crate", _) => self.resolve(&module[..1], rest),
@@ -122,9 +150,16 @@ impl Crate {
     fn cycles(&self) -> Vec<String> {
         let edge =
             |(from, path): &(Names, Names)| Some((from.get(1)?.clone(), self.resolve(from, path).get(1)?.clone()));
-        let edges = self.paths.iter().filter_map(edge).filter(|(from, to)| from != to).collect::<BTreeSet<_>>();
+        let edges = self
+            .paths
+            .iter()
+            .filter_map(edge)
+            .filter(|(from, to)| from != to)
+            .collect::<BTreeSet<_>>();
         let in_cycle = edges.iter().filter(|(from, to)| reaches(&edges, to, from));
-        in_cycle.map(|(from, to)| format!("{}: {from} -> {to}", self.here[0])).collect()
+        in_cycle
+            .map(|(from, to)| format!("{}: {from} -> {to}", self.here[0]))
+            .collect()
     }
 }
 
@@ -138,9 +173,12 @@ impl Visit<'_> for Crate {
         self.modules.insert(self.here.clone());
         let given = module.attrs.iter().find(|attribute| attribute.path().is_ident("path"));
         let path = match given.map(|attribute| &attribute.meta) {
-            Some(Meta::NameValue(MetaNameValue { value: Expr::Lit(ExprLit { lit: Lit::Str(path), .. }), .. })) => {
-                self.file.with_file_name(path.value())
-            }
+            Some(Meta::NameValue(MetaNameValue {
+                value: Expr::Lit(ExprLit {
+                    lit: Lit::Str(path), ..
+                }),
+                ..
+            })) => self.file.with_file_name(path.value()),
             _ => self.folder.join(module.ident.to_string()),
         };
         let outer = std::mem::replace(&mut self.folder, path.clone());
@@ -158,7 +196,10 @@ impl Visit<'_> for Crate {
     }
 
     fn visit_path(&mut self, path: &syn::Path) {
-        self.paths.insert((self.here.clone(), path.segments.iter().map(|part| part.ident.to_string()).collect()));
+        self.paths.insert((
+            self.here.clone(),
+            path.segments.iter().map(|part| part.ident.to_string()).collect(),
+        ));
         visit::visit_path(self, path);
     }
 

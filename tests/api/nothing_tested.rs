@@ -46,7 +46,10 @@ fn a_store_that_never_returns_a_value_does_not_pass() {
         miser::<REFUSES>().check(Guarantee::Linearizability),
         miser::<IGNORES>().check(Guarantee::Linearizability),
     ] {
-        assert_eq!(result.unwrap_err().to_string(), "no read returned a value in any run, so nothing was tested");
+        assert_eq!(
+            result.unwrap_err().to_string(),
+            "no read returned a value in any run, so nothing was tested"
+        );
     }
 }
 
@@ -59,8 +62,16 @@ fn a_process_without_invariant_and_status_has_only_its_assertions() {
 
 #[test]
 fn the_report_has_each_note_of_its_run_once() {
-    let report = miser::<FORGETS>().check(Guarantee::Linearizability).unwrap_err().to_string();
+    let report = miser::<FORGETS>()
+        .check(Guarantee::Linearizability)
+        .unwrap_err()
+        .to_string();
     let (_, notes) = report.split_once("Your notes in this run:\n").unwrap();
-    let [put, get, "", ..] = notes.lines().collect::<Vec<_>>()[..] else { panic!("{report}") };
-    assert!(put.starts_with("  S1: got put") && get.starts_with("  S1: got get"), "{report}");
+    let [put, get, "", ..] = notes.lines().collect::<Vec<_>>()[..] else {
+        panic!("{report}")
+    };
+    assert!(
+        put.starts_with("  S1: got put") && get.starts_with("  S1: got get"),
+        "{report}"
+    );
 }

@@ -69,13 +69,22 @@ type Cx<'a> = Context<'a, Paxos, Owner>;
 
 impl Paxos {
     fn save(&self, cx: &mut Cx<'_>) {
-        let counter = if cx.rule(Rule::SaveBallots, self.counter > 0) { self.counter } else { 0 };
+        let counter = if cx.rule(Rule::SaveBallots, self.counter > 0) {
+            self.counter
+        } else {
+            0
+        };
         cx.save(&(&self.slots, counter));
     }
 
     fn on_vote(&mut self, from: NodeId, (name, ballot, step): (u32, Ballot, Step), cx: &mut Cx<'_>) {
         let is_for = |round: &&mut Round| round.ballot == ballot && round.is_accepting == (step == Step::Accepted);
-        let Some(round) = self.rounds.get_mut(&name).filter(is_for).filter(|it| !it.voters.contains(&from)) else {
+        let Some(round) = self
+            .rounds
+            .get_mut(&name)
+            .filter(is_for)
+            .filter(|it| !it.voters.contains(&from))
+        else {
             return;
         };
         round.voters.push(from);
@@ -93,7 +102,10 @@ impl Paxos {
             self.rounds.remove(&name);
         } else {
             (round.is_accepting, round.voters) = (true, Vec::new());
-            cx.servers().iter().copied().for_each(|to| cx.send(to, (name, ballot, Step::Accept(round.value))));
+            cx.servers()
+                .iter()
+                .copied()
+                .for_each(|to| cx.send(to, (name, ballot, Step::Accept(round.value))));
         }
     }
 }
@@ -106,10 +118,21 @@ impl Process<Owner> for Paxos {
 
     fn boot(cx: &mut Cx<'_>) -> Self {
         let (slots, counter) = cx.load().unwrap_or_default();
-        Self { slots, counter, rounds: BTreeMap::new(), chosen: BTreeMap::new() }
+        Self {
+            slots,
+            counter,
+            rounds: BTreeMap::new(),
+            chosen: BTreeMap::new(),
+        }
     }
 
-    fn on_request(&mut self, Request { id, op: (name, value), .. }: Request<(u32, u32)>, cx: &mut Cx<'_>) {
+    fn on_request(
+        &mut self,
+        Request {
+            id, op: (name, value), ..
+        }: Request<(u32, u32)>,
+        cx: &mut Cx<'_>,
+    ) {
         if let Some(owner) = self.chosen.get(&name) {
             return cx.reply(id, *owner);
         }
@@ -117,17 +140,32 @@ impl Process<Owner> for Paxos {
             return round.waiting.push(id);
         }
         let (ballot, voters, waiting) = ((0, cx.me()), Vec::new(), vec![id]);
-        self.rounds.insert(name, Round { ballot, value, newest: None, is_accepting: false, voters, waiting });
+        self.rounds.insert(
+            name,
+            Round {
+                ballot,
+                value,
+                newest: None,
+                is_accepting: false,
+                voters,
+                waiting,
+            },
+        );
         self.on_timer(name, cx);
     }
 
     fn on_timer(&mut self, name: u32, cx: &mut Cx<'_>) {
-        let Some(round) = self.rounds.get_mut(&name) else { return };
+        let Some(round) = self.rounds.get_mut(&name) else {
+            return;
+        };
         self.counter += 1;
         let ballot = (self.counter, cx.me());
         (round.ballot, round.newest, round.is_accepting, round.voters) = (ballot, None, false, Vec::new());
         self.save(cx);
-        cx.servers().iter().copied().for_each(|to| cx.durably().send(to, (name, ballot, Step::Prepare)));
+        cx.servers()
+            .iter()
+            .copied()
+            .for_each(|to| cx.durably().send(to, (name, ballot, Step::Prepare)));
         let wait = 350 + cx.random_below(300);
         cx.set_timer(name, Duration::from_millis(wait.into()));
     }
@@ -167,7 +205,11 @@ fn right_paxos_passes() {
 fn the_usual_hunt_finds_what_a_restart_forgets_in_a_contested_round() {
     for rule in ["save-promises", "save-ballots"] {
         let result = hunt(&paxos().option(rule, "off")).check(Guarantee::Linearizability);
-        assert!(result.as_ref().is_err_and(|error| error.to_string().contains(&format!("`{rule}`"))));
+        assert!(
+            result
+                .as_ref()
+                .is_err_and(|error| error.to_string().contains(&format!("`{rule}`")))
+        );
         fails(result, "not linearizable", 20);
     }
 }

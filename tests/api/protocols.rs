@@ -45,7 +45,11 @@ impl<M: StateMachine, const BUG: u8> Process<M> for Central<M, BUG> {
         }
         let leads = cx.me() == NodeId(0) && (BUG != RETIRES || saved.is_none());
         let (machine, last) = saved.unwrap_or_default();
-        Self { machine, last: if BUG == FORGETS_IDS { BTreeMap::new() } else { last }, leads }
+        Self {
+            machine,
+            last: if BUG == FORGETS_IDS { BTreeMap::new() } else { last },
+            leads,
+        }
     }
 
     fn on_request(&mut self, request: Request<M::Command>, cx: &mut Context<'_, Self, M>) {
@@ -55,7 +59,11 @@ impl<M: StateMachine, const BUG: u8> Process<M> for Central<M, BUG> {
             return cx.broadcast(request);
         }
         if !self.leads {
-            return if cx.me() == NodeId(0) { cx.refuse(id) } else { cx.send(NodeId(0), request) };
+            return if cx.me() == NodeId(0) {
+                cx.refuse(id)
+            } else {
+                cx.send(NodeId(0), request)
+            };
         }
         if BUG == SILENT || (BUG != NO_DEDUPE && self.last.get(&id.client.node) >= Some(&id)) {
             return;
@@ -64,7 +72,11 @@ impl<M: StateMachine, const BUG: u8> Process<M> for Central<M, BUG> {
         let response = self.machine.apply_command(&command);
         cx.save(&(&self.machine, &self.last));
         let is_early = BUG == NO_SYNC || (BUG == READS_EARLY && M::is_read(&command));
-        if is_early { cx.reply(id, response) } else { cx.durably().reply(id, response) }
+        if is_early {
+            cx.reply(id, response)
+        } else {
+            cx.durably().reply(id, response)
+        }
     }
 
     fn on_message(&mut self, _from: NodeId, request: Self::Message, cx: &mut Context<'_, Self, M>) {
@@ -78,7 +90,11 @@ impl<M: StateMachine, const BUG: u8> Process<M> for Central<M, BUG> {
 
 impl<M: StateMachine, const BUG: u8> Central<M, BUG> {
     fn invariant(servers: &[&Self]) -> Result<(), String> {
-        if servers.iter().filter(|server| server.leads).count() > 1 { Err("two leaders".into()) } else { Ok(()) }
+        if servers.iter().filter(|server| server.leads).count() > 1 {
+            Err("two leaders".into())
+        } else {
+            Ok(())
+        }
     }
 }
 
@@ -98,7 +114,11 @@ fn check<const BUG: u8>() -> Result<Summary, Error> {
 fn right_protocol_passes() {
     passes(surviving::<KeyValue, RIGHT>(Survives::TransientFaults).check(Guarantee::Linearizability));
     passes(central::<KeyValue, RIGHT>().runs(50).check(Guarantee::Convergence));
-    passes(surviving::<Queue<ONE>, RIGHT>(Survives::TransientFaults).runs(50).check(Guarantee::Linearizability));
+    passes(
+        surviving::<Queue<ONE>, RIGHT>(Survives::TransientFaults)
+            .runs(50)
+            .check(Guarantee::Linearizability),
+    );
     let torn = Servers::<Central<KeyValue, RIGHT>>::new(3).option("crash-fate", "torn");
     passes(hunt(&torn).runs(100).check(Guarantee::Linearizability));
 }
@@ -108,15 +128,27 @@ fn right_protocol_passes() {
 fn request_reaches_a_server_at_most_once_even_across_crashes() {
     let alone = Servers::<Central<Queue<ONE>, NO_DEDUPE>, _>::new(1);
     passes(hunt(&alone).runs(200).check(Guarantee::Linearizability));
-    fails(hunt(&alone.option("retries", 3)).check(Guarantee::Linearizability), "not linearizable", 5);
+    fails(
+        hunt(&alone.option("retries", 3)).check(Guarantee::Linearizability),
+        "not linearizable",
+        5,
+    );
 }
 
 #[test]
 fn mistakes_of_protocols_are_found() {
     fails(check::<NO_SYNC>(), "not linearizable", 4);
-    fails(central::<Queue<ONE>, NO_DEDUPE>().check(Guarantee::Linearizability), "not linearizable", 5);
+    fails(
+        central::<Queue<ONE>, NO_DEDUPE>().check(Guarantee::Linearizability),
+        "not linearizable",
+        5,
+    );
     fails(check::<FRAGILE_BOOT>(), "S1: panicked at tests", 3);
-    fails(check::<TWO_LEADERS>(), "the invariant \"one leader\" is broken: two leaders", 1);
+    fails(
+        check::<TWO_LEADERS>(),
+        "the invariant \"one leader\" is broken: two leaders",
+        1,
+    );
     let retires = surviving::<KeyValue, RETIRES>(Survives::TransientFaults);
     fails(retires.check(Guarantee::Linearizability), "All servers are up", 4);
 }
@@ -126,9 +158,18 @@ fn a_store_on_one_server_does_not_survive_a_minority() {
     let hunt = surviving::<KeyValue, RIGHT>(Survives::AnyMinority).runs(20);
     let cut = hunt.clone().without(Fault::Crash).check(Guarantee::Linearizability);
     fails(cut, "S1 is cut off, but S2 and S3 should be enough", 2);
-    let stall = fails(hunt.clone().without(Fault::Partition).check(Guarantee::Linearizability), "S1 is down", 2);
+    let stall = fails(
+        hunt.clone().without(Fault::Partition).check(Guarantee::Linearizability),
+        "S1 is down",
+        2,
+    );
     insta::assert_snapshot!(stall.reason());
-    fails(hunt.replay(stall.saved_run().unwrap()).check(Guarantee::Linearizability), "S1 is down", 3);
+    fails(
+        hunt.replay(stall.saved_run().unwrap())
+            .check(Guarantee::Linearizability),
+        "S1 is down",
+        3,
+    );
 }
 
 #[test]
@@ -138,7 +179,10 @@ fn a_pass_says_which_progress_was_checked() {
         (central::<KeyValue, RIGHT>(), "not tested: progress"),
         (minority.clone().without_progress(), "not tested: progress"),
         (minority.without_faults(), "progress with all servers up"),
-        (hunt(&KVSServer::<KeyValue, _, _>::new(Raft, Leader).replicas(5)), "progress with 2 servers lost"),
+        (
+            hunt(&KVSServer::<KeyValue, _, _>::new(Raft, Leader).replicas(5)),
+            "progress with 2 servers lost",
+        ),
     ] {
         let summary = hunt.runs(10).check(Guarantee::Linearizability).unwrap().to_string();
         assert!(summary.contains(words), "{summary}");
@@ -150,22 +194,38 @@ fn the_search_of_the_command_and_the_page_finds_a_stall_that_is_no_list_of_moves
     let servers = Servers::<Central<KeyValue, RIGHT>>::new(3).surviving(Survives::AnyMinority);
     let hunt = explore::RandomRuns::new(ClusterConfig::try_from(servers).unwrap());
     let stall = explore::shrink(&(1..=20).find_map(|seed| hunt.run(seed)).unwrap(), &mut |_| true);
-    assert_eq!((stall.violation.name(), stall.recording.inputs().len()), ("Progress", 2));
+    assert_eq!(
+        (stall.violation.name(), stall.recording.inputs().len()),
+        ("Progress", 2)
+    );
     assert!(kvs_sim::moves::reduce(&stall).is_none());
 }
 
 #[test]
 fn invariants_add_up_and_a_failure_names_the_one_that_breaks() {
     let broken = |first: usize, second: usize| {
-        let at_least = |least| move |up: &[&_]| if up.len() >= least { Ok(()) } else { Err("too few are up".into()) };
+        let at_least = |least| {
+            move |up: &[&_]| {
+                if up.len() >= least {
+                    Ok(())
+                } else {
+                    Err("too few are up".into())
+                }
+            }
+        };
         let store = Servers::<Central<KeyValue, RIGHT>>::new(3)
             .invariant("first", at_least(first))
             .invariant("second", at_least(second));
         let mut cluster = Cluster::new(&store, Seed(1)).unwrap();
-        let result = cluster.crash(NodeId(2)).and_then(|()| cluster.run_for(Duration::from_secs(1)));
+        let result = cluster
+            .crash(NodeId(2))
+            .and_then(|()| cluster.run_for(Duration::from_secs(1)));
         result.err().map(|error| error.failure().unwrap().name())
     };
-    assert_eq!([broken(3, 0), broken(0, 3), broken(2, 2)], [Some("first"), Some("second"), None]);
+    assert_eq!(
+        [broken(3, 0), broken(0, 3), broken(2, 2)],
+        [Some("first"), Some("second"), None]
+    );
 }
 
 #[test]
@@ -174,7 +234,9 @@ fn the_search_of_the_command_and_the_page_checks_the_invariant_of_a_process() {
         let servers = Servers::<Central<KeyValue, BUG>>::new(3).invariant("one leader", Central::invariant);
         let store = ClusterConfig::try_from(servers).unwrap();
         let hunt = explore::RandomRuns::new(store);
-        (1..=5).find_map(|seed| hunt.run(seed)).map(|counterexample| counterexample.violation.name())
+        (1..=5)
+            .find_map(|seed| hunt.run(seed))
+            .map(|counterexample| counterexample.violation.name())
     }
     assert_eq!(violation::<TWO_LEADERS>(), Some("one leader"));
     assert_ne!(violation::<RIGHT>(), Some("one leader"));
@@ -185,7 +247,9 @@ fn the_search_of_the_command_and_the_page_checks_the_invariant_of_a_process() {
 fn a_restart_right_after_a_reply_shows_what_a_single_server_forgets() {
     fn check<const BUG: u8>() -> Result<Summary, Error> {
         let store = Servers::<Central<KeyValue, BUG>>::new(1).invariant("one leader", Central::invariant);
-        hunt(&store.option("retries", 3).option("retry-after", "300ms")).runs(200).check(Guarantee::Linearizability)
+        hunt(&store.option("retries", 3).option("retry-after", "300ms"))
+            .runs(200)
+            .check(Guarantee::Linearizability)
     }
     passes(check::<RIGHT>());
     fails(check::<READS_EARLY>(), "not linearizable", 8);
@@ -195,8 +259,18 @@ fn a_restart_right_after_a_reply_shows_what_a_single_server_forgets() {
 #[test]
 #[ignore = "slow: the second tier runs it"]
 fn silent_and_endless_protocols_do_not_pass() {
-    assert_eq!(check::<SILENT>(), Err(Error::Invalid("no read was answered in any run, so nothing was tested".into())));
-    let once = |hunt: Hunt| hunt.runs(1).requests(3).without_faults().check(Guarantee::Linearizability);
+    assert_eq!(
+        check::<SILENT>(),
+        Err(Error::Invalid(
+            "no read was answered in any run, so nothing was tested".into()
+        ))
+    );
+    let once = |hunt: Hunt| {
+        hunt.runs(1)
+            .requests(3)
+            .without_faults()
+            .check(Guarantee::Linearizability)
+    };
     fails(once(central::<KeyValue, BUSY>()), "is the delay of S1's timer", 0);
     fails(once(central::<KeyValue, ECHOES>()), "messages are in flight", 1);
 }
@@ -241,7 +315,10 @@ fn a_short_pause_excuses_no_flood() {
     cluster.pause(NodeId(0)).unwrap();
     cluster.resume(NodeId(0)).unwrap();
     let error = cluster.client("Alice").put("x", "1").unwrap_err();
-    assert!(error.to_string().contains("more than 2000 messages are in flight"), "{error}");
+    assert!(
+        error.to_string().contains("more than 2000 messages are in flight"),
+        "{error}"
+    );
 }
 
 /// The write with the latest timestamp wins. Servers send a write once, or all their data again and again.
@@ -269,14 +346,19 @@ impl<const REPEATS: bool> Process for Spreading<REPEATS> {
             cx.set_timer("never", Duration::from_millis(100));
             cx.cancel_timer("never");
         }
-        Self { data: BTreeMap::new(), rounds: 0 }
+        Self {
+            data: BTreeMap::new(),
+            rounds: 0,
+        }
     }
 
     fn on_request(&mut self, Request { id, op, .. }: Request, cx: &mut Context<'_, Self>) {
         match op {
             KVSOperation::Get(key) => cx.reply(id, KVSResponse::found(self.data.get(&key).map(|it| it.1.clone()))),
             KVSOperation::Put(key, value) => {
-                let message = Spread::Data { entries: [(key, (cx.wall_clock(), value))].into() };
+                let message = Spread::Data {
+                    entries: [(key, (cx.wall_clock(), value))].into(),
+                };
                 self.on_message(cx.me(), message.clone(), cx);
                 cx.broadcast(message);
                 cx.reply(id, KVSResponse::PutOk);
@@ -297,8 +379,14 @@ impl<const REPEATS: bool> Process for Spreading<REPEATS> {
 
     fn on_timer(&mut self, timer: &'static str, cx: &mut Context<'_, Self>) {
         assert_eq!(timer, "round");
-        cx.broadcast(Spread::Data { entries: self.data.clone() });
-        cx.broadcast(if self.rounds == 0 { Spread::Hello } else { Spread::Round(self.rounds) });
+        cx.broadcast(Spread::Data {
+            entries: self.data.clone(),
+        });
+        cx.broadcast(if self.rounds == 0 {
+            Spread::Hello
+        } else {
+            Spread::Round(self.rounds)
+        });
         cx.set_timer(timer, Duration::from_millis(500));
     }
 }
@@ -306,7 +394,9 @@ impl<const REPEATS: bool> Process for Spreading<REPEATS> {
 #[test]
 fn convergence_of_a_protocol_is_checked_by_reads() {
     fn check<const REPEATS: bool>() -> Result<Summary, Error> {
-        hunt(&Servers::<Spreading<REPEATS>>::new(3)).runs(40).check(Guarantee::Convergence)
+        hunt(&Servers::<Spreading<REPEATS>>::new(3))
+            .runs(40)
+            .check(Guarantee::Convergence)
     }
     passes(check::<true>());
     fails(check::<false>(), "not eventually consistent", 5);

@@ -36,7 +36,10 @@ fn search<const GREETINGS: u32, const REPLIES: bool>() -> Hunt {
 }
 
 fn saved_run(first_seed: u64) -> String {
-    let error = search::<0, true>().seed(Seed(first_seed)).check(Guarantee::Linearizability).unwrap_err();
+    let error = search::<0, true>()
+        .seed(Seed(first_seed))
+        .check(Guarantee::Linearizability)
+        .unwrap_err();
     error.failure().unwrap().saved_run().unwrap().into()
 }
 
@@ -53,6 +56,8 @@ fn harmless_messages_do_not_hide_the_bug() {
 
 #[test]
 fn store_that_answers_nothing_does_not_pass() {
-    let result = search::<0, false>().replay(&saved_run(1)).check(Guarantee::Linearizability);
+    let result = search::<0, false>()
+        .replay(&saved_run(1))
+        .check(Guarantee::Linearizability);
     assert!(result.unwrap_err().to_string().contains("nothing was tested"));
 }

@@ -33,15 +33,27 @@ fn data_keeps_its_words_and_a_panic_is_no_crash() {
     cluster.client("Alice").call(r#"n0 " n1 \"#.into()).unwrap();
     let error = cluster.client("Alice").call("bad".into()).unwrap_err();
     let state = r#"Words([("n0 \" n1 \\", S2)])"#;
-    assert!(error.failure().unwrap().reason().ends_with(&format!("state:   {state}\n  command: \"bad\"")), "{error}");
+    assert!(
+        error
+            .failure()
+            .unwrap()
+            .reason()
+            .ends_with(&format!("state:   {state}\n  command: \"bad\"")),
+        "{error}"
+    );
     let report = error.to_string();
     assert!(report.contains(r#"sends `"n0 \" n1 \\" on key n2` to S"#), "{report}");
-    assert!(report.contains(" fails after ") && !report.contains("crashe"), "{report}");
+    assert!(
+        report.contains(" fails after ") && !report.contains("crashe"),
+        "{report}"
+    );
 }
 
 #[test]
 fn a_crash_says_which_write_it_has_undone() {
-    let store = KVSServer::<KeyValue, _, _>::new(Local, Sticky).journal().option("sync-before-reply", "off");
+    let store = KVSServer::<KeyValue, _, _>::new(Local, Sticky)
+        .journal()
+        .option("sync-before-reply", "off");
     let mut cluster = Cluster::new(&store, Seed(1)).unwrap().without_invariants();
     cluster.client("Alice").put("n0", "n1").unwrap();
     for _ in 0..2 {
@@ -50,8 +62,15 @@ fn a_crash_says_which_write_it_has_undone() {
     }
     assert_eq!(cluster.client("Alice").get("n0"), Ok(None));
     let report = cluster.check(Guarantee::Linearizability).unwrap_err().to_string();
-    assert!(report.contains("C1 sends `put n0=n1` to S1") && report.matches("crashes").count() == 2, "{report}");
-    assert_eq!(report.matches("S1 crashes before its write from ").count(), 1, "{report}");
+    assert!(
+        report.contains("C1 sends `put n0=n1` to S1") && report.matches("crashes").count() == 2,
+        "{report}"
+    );
+    assert_eq!(
+        report.matches("S1 crashes before its write from ").count(),
+        1,
+        "{report}"
+    );
 }
 
 #[test]
@@ -59,7 +78,13 @@ fn settings_without_effect_are_errors_that_say_what_to_do() {
     let store = KVSServer::<KeyValue, _, _>::new(Raft, Leader);
     let error = |hunt: Hunt| hunt.runs(1).check(Guarantee::Linearizability).unwrap_err().to_string();
     assert!(error(hunt(&store).without_faults().with(Fault::Tie)).contains("can't inject `Fault::Tie`"));
-    assert!(hunt(&store).without(Fault::Loss).runs(1).check(Guarantee::Linearizability).is_ok());
+    assert!(
+        hunt(&store)
+            .without(Fault::Loss)
+            .runs(1)
+            .check(Guarantee::Linearizability)
+            .is_ok()
+    );
     let unknown = error(hunt(&store.option("timeout", "1s")));
     assert!(
         unknown.starts_with("this store has no option `timeout`") && unknown.contains(" election-timeout,"),
@@ -71,23 +96,52 @@ fn settings_without_effect_are_errors_that_say_what_to_do() {
 fn a_saved_run_fails_in_the_same_way_until_the_bug_is_fixed() {
     let story = |error: &Error| {
         let report = error.to_string();
-        report.lines().filter(|line| line.starts_with(' ')).map(String::from).collect::<Vec<_>>()
+        report
+            .lines()
+            .filter(|line| line.starts_with(' '))
+            .map(String::from)
+            .collect::<Vec<_>>()
     };
     let right = KVSServer::<KeyValue, _, _>::new(Local, Sticky).journal();
     let wrong = right.clone().option("sync-before-reply", "off");
-    let found = hunt(&wrong).without_invariants().check(Guarantee::Linearizability).unwrap_err();
+    let found = hunt(&wrong)
+        .without_invariants()
+        .check(Guarantee::Linearizability)
+        .unwrap_err();
     let report = found.to_string();
     let saved = std::fs::read_to_string(report.split(' ').find(|word| word.ends_with(".run")).unwrap()).unwrap();
     assert_eq!(found.failure().unwrap().saved_run(), Some(&*saved));
 
-    let check = |store, saved| hunt(store).without_invariants().replay(saved).check(Guarantee::Linearizability);
+    let check = |store, saved| {
+        hunt(store)
+            .without_invariants()
+            .replay(saved)
+            .check(Guarantee::Linearizability)
+    };
     assert_eq!(story(&check(&wrong, &saved).unwrap_err()), story(&found));
     let passed = check(&right, &saved).unwrap();
     assert_eq!((passed.runs, passed.replayed), (301, Some(kvs_zoo::Replayed::Nearby)));
-    assert!(passed.to_string().starts_with("the run no longer happens as it was saved"), "{passed}");
-    let weaker = hunt(&wrong).without_invariants().replay(&saved).check_assertions().unwrap();
-    assert_eq!((weaker.runs, weaker.requests, weaker.replayed), (1, 2, Some(kvs_zoo::Replayed::AsSaved)));
-    assert!(check(&right, "put x=1").unwrap_err().to_string().starts_with("this is no saved run"));
+    assert!(
+        passed
+            .to_string()
+            .starts_with("the run no longer happens as it was saved"),
+        "{passed}"
+    );
+    let weaker = hunt(&wrong)
+        .without_invariants()
+        .replay(&saved)
+        .check_assertions()
+        .unwrap();
+    assert_eq!(
+        (weaker.runs, weaker.requests, weaker.replayed),
+        (1, 2, Some(kvs_zoo::Replayed::AsSaved))
+    );
+    assert!(
+        check(&right, "put x=1")
+            .unwrap_err()
+            .to_string()
+            .starts_with("this is no saved run")
+    );
 }
 
 #[test]
@@ -99,11 +153,17 @@ fn a_failure_is_one_page_with_pictures_of_each_step() {
     assert_eq!(cluster.client("Bob").at(NodeId(2)).get("x"), Ok(None));
     let report = cluster.check(Guarantee::Linearizability).unwrap_err().to_string();
     let page = std::fs::read_to_string(report.split(' ').find(|word| word.ends_with(".html")).unwrap()).unwrap();
-    let is_step =
-        |line: &&str| line.trim_start().split_once(". ").is_some_and(|(number, _)| number.parse::<u32>().is_ok());
+    let is_step = |line: &&str| {
+        line.trim_start()
+            .split_once(". ")
+            .is_some_and(|(number, _)| number.parse::<u32>().is_ok())
+    };
     let steps = report.lines().filter(is_step).count();
     assert!(steps >= 3, "{report}");
-    assert_eq!(["</li>", "<section>", "<svg"].map(|tag| page.matches(tag).count()), [steps, steps, 2 * steps]);
+    assert_eq!(
+        ["</li>", "<section>", "<svg"].map(|tag| page.matches(tag).count()),
+        [steps, steps, 2 * steps]
+    );
     assert!(page.contains("x=&quot;&lt;b>{steps}") && !page.contains("<b>") && !page.contains(" src="));
 }
 
@@ -159,19 +219,35 @@ impl<const SHOWS_FIELD: bool> Process for Rounds<SHOWS_FIELD> {
 
     fn on_timer(&mut self, _: Tick, cx: &mut Context<'_, Self>) {
         cx.set_timer(Tick, Span::from_ms(100));
-        if cx.servers().len() == 1 { self.end_round() } else { cx.broadcast(Beat::Ping(self.round)) }
+        if cx.servers().len() == 1 {
+            self.end_round()
+        } else {
+            cx.broadcast(Beat::Ping(self.round))
+        }
     }
 
     fn status(&self) -> ServerStatus<'_> {
-        ServerStatus::default()
-            .with_fields(|| SHOWS_FIELD.then(|| Field::text("round", Some(self.round))).into_iter().collect())
+        ServerStatus::default().with_fields(|| {
+            SHOWS_FIELD
+                .then(|| Field::text("round", Some(self.round)))
+                .into_iter()
+                .collect()
+        })
     }
 }
 
 /// Checks that a report has these words, wherever its lines break.
 #[track_caller]
 fn assert_tells(error: &Error, words: &str) {
-    assert!(error.to_string().split_whitespace().collect::<Vec<_>>().join(" ").contains(words), "{error}");
+    assert!(
+        error
+            .to_string()
+            .split_whitespace()
+            .collect::<Vec<_>>()
+            .join(" ")
+            .contains(words),
+        "{error}"
+    );
 }
 
 #[test]
@@ -182,8 +258,14 @@ fn moves_that_repeat_are_counted() {
         "1-9. S1 fires its Tick timer 9 times, and now has `round: 9`. 10. S1 fires its Tick timer, and",
     );
     let heartbeats = hunt(&Rounds::<false>::store(2)).check_invariants().unwrap_err();
-    assert_tells(&heartbeats, "1-29. S1 gets `Pong` from S2 (9 times), and now has `round: 9`.");
-    assert_tells(&heartbeats, "S2 gets `Ping` from S1 (10 times), and replies with `Pong(9)`. 30. S1 gets `Pong(9)`");
+    assert_tells(
+        &heartbeats,
+        "1-29. S1 gets `Pong` from S2 (9 times), and now has `round: 9`.",
+    );
+    assert_tells(
+        &heartbeats,
+        "S2 gets `Ping` from S1 (10 times), and replies with `Pong(9)`. 30. S1 gets `Pong(9)`",
+    );
 }
 
 #[test]
@@ -197,7 +279,12 @@ fn events_that_repeat_in_real_time_are_counted() {
         cluster.client("Alice").get("x").unwrap_err();
     }
     let error = cluster.run_for(Duration::from_secs(2)).unwrap_err();
-    for words in ["S1 crashes (4 times)", "`get x` to S1 (3 times)", "refuses `get x` (3 times)", "= 9 (9 changes)"] {
+    for words in [
+        "S1 crashes (4 times)",
+        "`get x` to S1 (3 times)",
+        "refuses `get x` (3 times)",
+        "= 9 (9 changes)",
+    ] {
         assert_tells(&error, words);
     }
 }

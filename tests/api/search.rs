@@ -97,7 +97,10 @@ fn any_number_of_threads_gives_the_same_verdict() {
     let search = hunt(&alone(servers::<RIGHT>())).runs(60);
     let verdicts = |threads| {
         let search = search.clone().threads(threads);
-        (search.check_all().unwrap(), search.check(Guarantee::Linearizability).unwrap_err())
+        (
+            search.check_all().unwrap(),
+            search.check(Guarantee::Linearizability).unwrap_err(),
+        )
     };
     assert_eq!(verdicts(1), verdicts(7));
 }
@@ -119,11 +122,21 @@ fn a_long_run_reaches_the_compaction() {
 
 #[test]
 fn a_pass_names_what_was_not_tested() {
-    let untested = |summary: Summary| summary.untested.into_iter().map(|untested| untested.what).collect::<Vec<_>>();
+    let untested = |summary: Summary| {
+        summary
+            .untested
+            .into_iter()
+            .map(|untested| untested.what)
+            .collect::<Vec<_>>()
+    };
     let summary = hunt(&alone(servers::<IGNORES_DELETES>())).runs(30).check_all().unwrap();
     assert!(summary.to_string().contains("with_deletes()"), "{summary}");
     assert_eq!(untested(summary), ["progress", "deletes", "retries"]);
-    fails(hunt(&alone(servers::<IGNORES_DELETES>().with_deletes())).check_all(), "not linearizable", 3);
+    fails(
+        hunt(&alone(servers::<IGNORES_DELETES>().with_deletes())).check_all(),
+        "not linearizable",
+        3,
+    );
 
     let complete = alone(servers::<RIGHT>().with_deletes().surviving(Survives::TransientFaults)).retries(3);
     assert_eq!(untested(hunt(&complete).runs(30).check_all().unwrap()), [""; 0]);
@@ -132,9 +145,14 @@ fn a_pass_names_what_was_not_tested() {
 #[test]
 fn a_retry_must_be_answered() {
     fn check<const BUG: u8>() -> Result<Summary, Error> {
-        hunt(&alone(servers::<BUG>().surviving(Survives::TransientFaults)).retries(1)).runs(5).check_all()
+        hunt(&alone(servers::<BUG>().surviving(Survives::TransientFaults)).retries(1))
+            .runs(5)
+            .check_all()
     }
-    for (result, request) in [(check::<IGNORES_RETRIES>(), "`get"), (check::<IGNORES_RETRIES_OF_WRITES>(), "`put")] {
+    for (result, request) in [
+        (check::<IGNORES_RETRIES>(), "`get"),
+        (check::<IGNORES_RETRIES_OF_WRITES>(), "`put"),
+    ] {
         let failure = fails(result, "no retry succeeds", 6);
         assert!(failure.reason().contains(&format!("C1's {request}")), "{failure}");
     }
@@ -143,7 +161,11 @@ fn a_retry_must_be_answered() {
 #[test]
 fn a_timer_that_keeps_the_run_busy_is_named() {
     fails(hunt(&alone(servers::<SPINS>())).check_all(), "S1's timer `Poll`", 0);
-    fails(hunt(&alone(servers::<SPINS_AFTER_RESTART>())).check_all(), "S1's timer `Poll`", 2);
+    fails(
+        hunt(&alone(servers::<SPINS_AFTER_RESTART>())).check_all(),
+        "S1's timer `Poll`",
+        2,
+    );
 }
 
 #[test]
@@ -152,18 +174,36 @@ fn a_failure_that_does_not_repeat_is_still_reported() {
     let mut cluster = Cluster::new(&store, Seed(1)).unwrap();
     cluster.client("Alice").at(NodeId(0)).put("x", "1").unwrap();
     cluster.client("Bob").at(NodeId(1)).get("x").unwrap();
-    for error in [hunt(&store).check_all().unwrap_err(), cluster.check(Guarantee::Linearizability).unwrap_err()] {
+    for error in [
+        hunt(&store).check_all().unwrap_err(),
+        cluster.check(Guarantee::Linearizability).unwrap_err(),
+    ] {
         let report = error.failure().unwrap_or_else(|| panic!("{error}")).to_string();
-        let (failure, cause) = report.split_once("isn't deterministic").unwrap_or_else(|| panic!("{report}"));
-        assert!(failure.starts_with("not linearizable") && failure.contains("sends `get"), "{report}");
-        assert!(cause.contains("in two replays") && cause.contains("`HashSet`"), "{report}");
+        let (failure, cause) = report
+            .split_once("isn't deterministic")
+            .unwrap_or_else(|| panic!("{report}"));
+        assert!(
+            failure.starts_with("not linearizable") && failure.contains("sends `get"),
+            "{report}"
+        );
+        assert!(
+            cause.contains("in two replays") && cause.contains("`HashSet`"),
+            "{report}"
+        );
     }
 }
 
 #[test]
 fn invariants_that_never_apply_do_not_pass() {
-    let error = hunt(&alone(servers::<NEVER_COMMITS>())).runs(5).without_faults().check_invariants().unwrap_err();
+    let error = hunt(&alone(servers::<NEVER_COMMITS>()))
+        .runs(5)
+        .without_faults()
+        .check_invariants()
+        .unwrap_err();
     assert!(error.to_string().starts_with("no entry was ever committed"), "{error}");
-    let error = hunt(&alone(servers::<NEVER_ELECTS>())).runs(5).check_invariants().unwrap_err();
+    let error = hunt(&alone(servers::<NEVER_ELECTS>()))
+        .runs(5)
+        .check_invariants()
+        .unwrap_err();
     assert!(error.to_string().starts_with("no server ever led"), "{error}");
 }

@@ -53,7 +53,11 @@ impl Process for Ordered {
     fn on_request(&mut self, Request { id, op, .. }: Request, cx: &mut Context<'_, Self>) {
         self.sent += 1;
         cx.broadcast(self.sent);
-        if cx.me() == NodeId(0) { cx.reply(id, self.data.apply_command(&op)) } else { cx.refuse(id) }
+        if cx.me() == NodeId(0) {
+            cx.reply(id, self.data.apply_command(&op))
+        } else {
+            cx.refuse(id)
+        }
     }
 
     fn on_message(&mut self, from: NodeId, number: u32, _: &mut Context<'_, Self>) {
@@ -79,7 +83,9 @@ const SETTINGS: [(&str, &str); 13] = [
 ];
 
 fn check_orders<V>(backend: impl Backend<V>) {
-    check_orders_of(&KVSServer::new(backend, RoundRobin), |store, name, value| store.option(name, value));
+    check_orders_of(&KVSServer::new(backend, RoundRobin), |store, name, value| {
+        store.option(name, value)
+    });
 }
 
 fn check_orders_of<S: Clone + Debug>(plain: &S, set: impl Fn(S, &str, &str) -> S)
@@ -87,14 +93,22 @@ where
     ClusterConfig: TryFrom<S>,
 {
     let build = |settings: &[(&str, &str)]| {
-        let store = settings.iter().fold(plain.clone(), |store, (name, value)| set(store, name, value));
-        ClusterConfig::try_from(store).ok().map(|store| ClusterConfig { custom: Default::default(), ..store })
+        let store = settings
+            .iter()
+            .fold(plain.clone(), |store, (name, value)| set(store, name, value));
+        ClusterConfig::try_from(store).ok().map(|store| ClusterConfig {
+            custom: Default::default(),
+            ..store
+        })
     };
     let routing = build(&[]).unwrap().routing;
     for a in SETTINGS {
         for b in SETTINGS {
             let Some(store) = build(&[a, b]) else { continue };
-            assert!(build(&[b, a]).is_none_or(|reversed| reversed == store), "{plain:?}: {a:?}, {b:?}");
+            assert!(
+                build(&[b, a]).is_none_or(|reversed| reversed == store),
+                "{plain:?}: {a:?}, {b:?}"
+            );
             assert_eq!(store.routing, routing, "{plain:?}: {a:?}, {b:?}");
         }
     }
@@ -103,7 +117,9 @@ where
 #[test]
 #[ignore = "slow: the second tier runs it"]
 fn any_order_of_settings_gives_the_same_store_or_an_error() {
-    check_orders_of(&Servers::<Eager>::new(3).routing(RoundRobin), |store, name, value| store.option(name, value));
+    check_orders_of(&Servers::<Eager>::new(3).routing(RoundRobin), |store, name, value| {
+        store.option(name, value)
+    });
     check_orders(Local);
     check_orders(FlatFile);
     check_orders(Abd);
@@ -124,13 +140,26 @@ fn process_keeps_its_servers_whatever_else_is_set() {
     for (name, value) in &SETTINGS[1..7] {
         for (store, servers) in [(new(), 3), (new().replicas(5), 5)] {
             let store = store.option(name, value);
-            assert_eq!(Cluster::new(&store, Seed(1)).unwrap().servers().len(), servers, "{store:?}");
+            assert_eq!(
+                Cluster::new(&store, Seed(1)).unwrap().servers().len(),
+                servers,
+                "{store:?}"
+            );
         }
     }
-    let store = new().replicas(3).latency(Duration::from_millis(5), Duration::from_millis(50));
-    fails(hunt(&store).without(Fault::Crash).check(Guarantee::Linearizability), "not linearizable", 6);
+    let store = new()
+        .replicas(3)
+        .latency(Duration::from_millis(5), Duration::from_millis(50));
+    fails(
+        hunt(&store).without(Fault::Crash).check(Guarantee::Linearizability),
+        "not linearizable",
+        6,
+    );
     let twice = Cluster::new(&new().retries(3).retries(5), Seed(1)).err().unwrap();
-    assert_eq!(twice.to_string(), "`retries` is given twice, as 3 and as 5: leave one out");
+    assert_eq!(
+        twice.to_string(),
+        "`retries` is given twice, as 3 and as 5: leave one out"
+    );
 }
 
 #[test]
@@ -142,7 +171,9 @@ fn summary_names_what_was_tested() {
         said(few.clone()).contains("Linearizable, invariants, progress with all servers up\n  5 servers; faults: none")
     );
     assert!(
-        said(few.runs(20).with(Fault::Resharding).with(Fault::Pause)).lines().any(|it| it.ends_with("faults: pause"))
+        said(few.runs(20).with(Fault::Resharding).with(Fault::Pause))
+            .lines()
+            .any(|it| it.ends_with("faults: pause"))
     );
 }
 
@@ -154,7 +185,10 @@ fn pass_that_has_tested_nothing_is_an_error() {
         hunt(&store).requests(0).check(Guarantee::Linearizability).map(drop),
         Cluster::new(&store, Seed(1)).unwrap().check(Guarantee::Linearizability),
     ] {
-        assert!(matches!(&result, Err(Error::Invalid(why)) if why.contains("nothing")), "{result:?}");
+        assert!(
+            matches!(&result, Err(Error::Invalid(why)) if why.contains("nothing")),
+            "{result:?}"
+        );
     }
 }
 
@@ -162,7 +196,11 @@ fn pass_that_has_tested_nothing_is_an_error() {
 fn no_fault_lets_a_message_overtake_on_a_fifo_link() {
     let store = Servers::<Ordered>::new(3);
     let check = |store| {
-        hunt(&store).runs(200).without(Fault::Crash).without(Fault::EarlyTimer).check(Guarantee::Linearizability)
+        hunt(&store)
+            .runs(200)
+            .without(Fault::Crash)
+            .without(Fault::EarlyTimer)
+            .check(Guarantee::Linearizability)
     };
     fails(check(store.clone()), "arrives after", 6);
     check(store.option("fifo", "on")).unwrap();

@@ -40,24 +40,37 @@ impl<const SAVES: bool> Process for First<SAVES> {
 /// Returns the keys among [`KEYS`] that a server's contents mention.
 fn keys_at<V, P>(cluster: &Cluster<V, P>, server: &str) -> Vec<&'static str> {
     let contents = cluster.contents(cluster.node(server).unwrap()).unwrap().join(" ");
-    KEYS.into_iter().filter(|key| contents.contains(&format!("value-of-{key}"))).collect()
+    KEYS.into_iter()
+        .filter(|key| contents.contains(&format!("value-of-{key}")))
+        .collect()
 }
 
 #[test]
 fn each_key_of_a_fixed_shard_is_in_that_shard_only_wherever_the_client_asks() {
     fn check(store: &impl Testable<Values = KeyValue>) {
         let mut cluster = Cluster::new(store, Seed(1)).unwrap();
-        let names: Vec<_> = cluster.servers().into_iter().map(|server| cluster.name(server)).collect();
+        let names: Vec<_> = cluster
+            .servers()
+            .into_iter()
+            .map(|server| cluster.name(server))
+            .collect();
         assert_eq!(names, ["A1", "A2", "A3", "B1", "B2", "B3"]);
         for key in KEYS {
-            cluster.client("Alice").at(NodeId(0)).put(key, &format!("value-of-{key}")).unwrap();
+            cluster
+                .client("Alice")
+                .at(NodeId(0))
+                .put(key, &format!("value-of-{key}"))
+                .unwrap();
         }
         cluster.settle().unwrap();
         let (at_a, at_b) = (keys_at(&cluster, "A1"), keys_at(&cluster, "B1"));
         assert!(!at_a.is_empty() && !at_b.is_empty(), "{at_a:?}, {at_b:?}");
         assert_eq!(at_a.len() + at_b.len(), KEYS.len(), "{at_a:?}, {at_b:?}");
         for key in KEYS {
-            assert_eq!(cluster.client("Bob").at(NodeId(3)).get(key), Ok(Some(format!("value-of-{key}"))));
+            assert_eq!(
+                cluster.client("Bob").at(NodeId(3)).get(key),
+                Ok(Some(format!("value-of-{key}")))
+            );
         }
         assert!(matches!(cluster.leave(NodeId(0)), Err(Error::Invalid(_))));
     }
@@ -103,16 +116,33 @@ fn shards_of_the_causal_store_join_and_leave() {
 fn named_store_has_the_options_that_were_set_as_its_defaults() {
     let server = KVSServer::new(Sharded::new(2, Abd), Sticky).replicas(5);
     let config = server.clone().into_store(StoreInfo::named("big-abd")).unwrap().config();
-    assert_eq!((config.name(), config.servers, config.changes().count()), ("big-abd", 10, 0));
-    assert!(matches!(server.into_store(StoreInfo::named("Big ABD")), Err(Error::Invalid(_))));
+    assert_eq!(
+        (config.name(), config.servers, config.changes().count()),
+        ("big-abd", 10, 0)
+    );
+    assert!(matches!(
+        server.into_store(StoreInfo::named("Big ABD")),
+        Err(Error::Invalid(_))
+    ));
 }
 
 #[test]
 fn a_site_serves_its_clients_alone_only_if_it_checks_dependencies() {
     let store = KVSServer::<Causal, _, _>::new(Sharded::new(3, Gossip::default()), Sticky).option("spares", 0);
     // The invariant would find the mistake before a client notices it.
-    let search = |store| hunt(&store).runs(40).without_faults().with(Fault::Partition).without_invariants().check_all();
+    let search = |store| {
+        hunt(&store)
+            .runs(40)
+            .without_faults()
+            .with(Fault::Partition)
+            .without_invariants()
+            .check_all()
+    };
     let summary = search(store.clone()).unwrap();
-    assert_eq!((summary.with_progress, summary.served_without), (40, Some(6)), "{summary}");
+    assert_eq!(
+        (summary.with_progress, summary.served_without),
+        (40, Some(6)),
+        "{summary}"
+    );
     fails(search(store.option("check-dependencies", "off")), "are cut off, but", 8);
 }

@@ -36,7 +36,10 @@ fn keys_are_listed_counted_and_cleared() -> Result<(), Error> {
         let mut alice = cluster.client("Alice");
         alice.put("b", "1")?;
         alice.put("a", "2")?;
-        assert_eq!((alice.exists("a")?, alice.exists("c")?, alice.size()?), (true, false, 2));
+        assert_eq!(
+            (alice.exists("a")?, alice.exists("c")?, alice.size()?),
+            (true, false, 2)
+        );
         assert_eq!(alice.list_keys()?, ["a", "b"]);
         alice.clear()?;
         assert_eq!((alice.exists("a")?, alice.size()?), (false, 0));
@@ -49,9 +52,15 @@ fn batch_deletes_atomically() -> Result<(), Error> {
     for (mut cluster, _) in clusters() {
         let mut alice = cluster.client("Alice");
         alice.put("old", "1")?;
-        let refused = alice.batch([BatchOperation::Delete(key("old")), BatchOperation::Put(key(""), value("no key"))]);
+        let refused = alice.batch([
+            BatchOperation::Delete(key("old")),
+            BatchOperation::Put(key(""), value("no key")),
+        ]);
         assert_eq!(refused, Err(Error::Refused(KVStoreError::InvalidKey)));
-        assert_eq!(alice.batch([BatchOperation::Get(key("old"))])?, [BatchResult::success(value("1"))]);
+        assert_eq!(
+            alice.batch([BatchOperation::Get(key("old"))])?,
+            [BatchResult::success(value("1"))]
+        );
         let results = alice.batch([
             BatchOperation::Put(key("new"), value("1")),
             BatchOperation::Delete(key("old")),
@@ -69,7 +78,9 @@ fn values_expire_and_subscribers_get_typed_changes() -> Result<(), Error> {
         let replica = cluster.node(replica)?;
         cluster.client("Bob").at(replica).subscribe("user:")?;
         cluster.settle()?;
-        cluster.client("Alice").put_for("user:1", "guest", Duration::from_secs(20))?;
+        cluster
+            .client("Alice")
+            .put_for("user:1", "guest", Duration::from_secs(20))?;
         cluster.run_for(Duration::from_secs(30))?;
         cluster.client("Alice").put("motd", "hello")?;
         cluster.client("Alice").clear()?;
@@ -81,8 +92,21 @@ fn values_expire_and_subscribers_get_typed_changes() -> Result<(), Error> {
             }
         }
         let expected = [
-            (Cause::Client, ChangeNotification::KeySet { key: key("user:1"), value: value("guest"), old_value: None }),
-            (Cause::Ttl, ChangeNotification::KeyDeleted { key: key("user:1"), old_value: value("guest") }),
+            (
+                Cause::Client,
+                ChangeNotification::KeySet {
+                    key: key("user:1"),
+                    value: value("guest"),
+                    old_value: None,
+                },
+            ),
+            (
+                Cause::Ttl,
+                ChangeNotification::KeyDeleted {
+                    key: key("user:1"),
+                    old_value: value("guest"),
+                },
+            ),
             (Cause::Client, ChangeNotification::StoreCleared { key_count: 1 }),
         ];
         assert_eq!(changes, expected, "{:?}", cluster.servers());
@@ -93,7 +117,9 @@ fn values_expire_and_subscribers_get_typed_changes() -> Result<(), Error> {
 #[test]
 fn subscribers_hear_of_a_write_when_all_servers_have_it() -> Result<(), Error> {
     fn check(backend: impl Backend<KVStoreSMR>, subscribed: &str) -> Result<(), Error> {
-        let store = KVSServer::new(backend, Sticky).option("backups", 2).option("retries", 0);
+        let store = KVSServer::new(backend, Sticky)
+            .option("backups", 2)
+            .option("retries", 0);
         let mut cluster = Cluster::new(&store, Seed(1))?;
         let subscribed = cluster.node(subscribed)?;
         cluster.client("Bob").at(subscribed).subscribe("")?;
@@ -105,7 +131,10 @@ fn subscribers_hear_of_a_write_when_all_servers_have_it() -> Result<(), Error> {
         assert_eq!(cluster.client("Bob").notifications()?, [], "{subscribed}");
         cluster.heal()?;
         cluster.run_for(Duration::from_secs(2))?;
-        assert!(matches!(cluster.client("Bob").notifications()?[..], [Notice::Queued(Queued::Change(_))]));
+        assert!(matches!(
+            cluster.client("Bob").notifications()?[..],
+            [Notice::Queued(Queued::Change(_))]
+        ));
         Ok(())
     }
     check(PrimaryBackup, "S2")?;
@@ -159,14 +188,27 @@ fn replicas_count_their_commands() -> Result<(), Error> {
     assert_eq!((alice.get("x")?.as_deref(), alice.get("y")?), (Some("1"), None));
     assert!(alice.put("", "no key").is_err());
     cluster.settle()?;
-    assert_eq!(cluster.metrics(NodeId(2))?, Metrics { done: 3, refused: 1, hits: 1, misses: 1, ..Metrics::default() });
+    assert_eq!(
+        cluster.metrics(NodeId(2))?,
+        Metrics {
+            done: 3,
+            refused: 1,
+            hits: 1,
+            misses: 1,
+            ..Metrics::default()
+        }
+    );
     Ok(())
 }
 
 #[test]
 fn it_is_linearizable_on_every_protocol() {
     fn check(backend: impl Backend<KVStoreSMR>) {
-        passes(hunt(&KVSServer::new(backend, Sticky)).runs(15).check(Guarantee::Linearizability));
+        passes(
+            hunt(&KVSServer::new(backend, Sticky))
+                .runs(15)
+                .check(Guarantee::Linearizability),
+        );
     }
     check(Raft);
     check(MultiPaxos);

@@ -55,7 +55,11 @@ impl<const BUG: u8> Crdt for Counter<BUG> {
     }
 
     fn invariant(&self) -> Result<(), String> {
-        if BUG == LIMITED && self.0.len() > 2 { Err("three counts".into()) } else { Ok(()) }
+        if BUG == LIMITED && self.0.len() > 2 {
+            Err("three counts".into())
+        } else {
+            Ok(())
+        }
     }
 
     fn check_updates(&self, amounts: &[u32]) -> Result<(), String> {
@@ -72,12 +76,22 @@ fn check<V: Crdt>() -> Result<Summary, Error> {
 #[ignore = "slow: the second tier runs it"]
 fn right_value_passes_with_every_kind_of_gossip() {
     fn check(store: &KVSServer<Counter<RIGHT>, impl Backend<Counter<RIGHT>>, impl Routing>) {
-        passes(hunt(store).runs(30).with(Fault::Wipe).with(Fault::Roaming).check(Guarantee::Convergence));
+        passes(
+            hunt(store)
+                .runs(30)
+                .with(Fault::Wipe)
+                .with(Fault::Roaming)
+                .check(Guarantee::Convergence),
+        );
     }
     check(&KVSServer::new(Gossip::default(), Sticky));
     check(&KVSServer::new(Gossip::default(), RoundRobin).journal());
     check(&KVSServer::new(Gossip::causal(), RoundRobin));
-    check(&KVSServer::new(Sharded::new(2, Gossip::default()), Sticky).replicas(2).journal());
+    check(
+        &KVSServer::new(Sharded::new(2, Gossip::default()), Sticky)
+            .replicas(2)
+            .journal(),
+    );
 }
 
 #[test]
@@ -85,12 +99,20 @@ fn each_broken_law_is_named() {
     fails(check::<Counter<ADDS>>(), "merge is not idempotent", 1);
     fails(check::<Counter<OVERWRITES>>(), "merge is not commutative", 2);
     fails(check::<Counter<MISREPORTS>>(), "returns true, but has not changed", 1);
-    fails(check::<Counter<SHRINKS>>(), "is undone by a merge with the old value", 2);
+    fails(
+        check::<Counter<SHRINKS>>(),
+        "is undone by a merge with the old value",
+        2,
+    );
 }
 
 #[test]
 fn users_checks_and_panics_are_failures() {
-    fails(check::<Counter<SHARES_A_COUNT>>(), "replicas agree on a wrong value: another sum", 2);
+    fails(
+        check::<Counter<SHARES_A_COUNT>>(),
+        "replicas agree on a wrong value: another sum",
+        2,
+    );
     fails(check::<Counter<LIMITED>>(), "the invariant is broken: three counts", 4);
     fails(check::<Counter<PANICS>>(), "panicked at tests", 2);
 }
@@ -175,7 +197,16 @@ fn the_built_in_counter_goes_through_the_same_door() {
     cluster.client("Alice").at(NodeId(0)).update("likes", 5).unwrap();
     cluster.client("Bob").at(NodeId(1)).update("likes", -2).unwrap();
     cluster.settle().unwrap();
-    assert_eq!(cluster.client("Bob").at(NodeId(2)).value("likes").unwrap().unwrap().sum(), 3);
+    assert_eq!(
+        cluster
+            .client("Bob")
+            .at(NodeId(2))
+            .value("likes")
+            .unwrap()
+            .unwrap()
+            .sum(),
+        3
+    );
 }
 
 #[test]

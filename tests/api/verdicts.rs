@@ -62,16 +62,30 @@ impl<const BUG: u8> Process for Memory<BUG> {
 }
 
 fn until_a_crash<const BUG: u8>(guarantee: Guarantee) -> Servers<Memory<BUG>> {
-    Servers::new(1).with_deletes().claiming(Claim::new(guarantee, &[Fault::Crash]))
+    Servers::new(1)
+        .with_deletes()
+        .claiming(Claim::new(guarantee, &[Fault::Crash]))
 }
 
 #[test]
 fn runs_in_which_a_fault_ends_the_claim_are_few_and_do_not_count() {
-    let summary = hunt(&until_a_crash::<RIGHT>(Guarantee::Linearizability)).runs(100).check_all().unwrap();
-    assert!((1..25).contains(&summary.unclaimed) && summary.runs + summary.unclaimed == 100, "{summary}");
+    let summary = hunt(&until_a_crash::<RIGHT>(Guarantee::Linearizability))
+        .runs(100)
+        .check_all()
+        .unwrap();
+    assert!(
+        (1..25).contains(&summary.unclaimed) && summary.runs + summary.unclaimed == 100,
+        "{summary}"
+    );
     let text = summary.to_string();
-    assert!(text.starts_with(&format!("no failure in {} runs", summary.runs)), "{text}");
-    assert!(text.contains(&format!("not counted: {} runs in which a fault", summary.unclaimed)), "{text}");
+    assert!(
+        text.starts_with(&format!("no failure in {} runs", summary.runs)),
+        "{text}"
+    );
+    assert!(
+        text.contains(&format!("not counted: {} runs in which a fault", summary.unclaimed)),
+        "{text}"
+    );
     assert_eq!(summary.warning(), None);
 }
 
@@ -84,9 +98,19 @@ fn a_crash_does_not_excuse_the_loss_of_a_later_write() {
 #[test]
 fn shrinking_keeps_the_panic_that_the_run_had() {
     let store = until_a_crash::<HAS_TWO_PANICS>(Guarantee::Linearizability);
-    let reason = |seed| hunt(&store).seed(Seed(seed)).runs(1).check_all().err().map(|error| error.to_string());
+    let reason = |seed| {
+        hunt(&store)
+            .seed(Seed(seed))
+            .runs(1)
+            .check_all()
+            .err()
+            .map(|error| error.to_string())
+    };
     // Without its first requests, such a run often begins with a read, and has the other panic.
-    let with_four_writes = (1..30).filter_map(reason).filter(|reason| reason.contains("too many writes")).count();
+    let with_four_writes = (1..30)
+        .filter_map(reason)
+        .filter(|reason| reason.contains("too many writes"))
+        .count();
     assert!(with_four_writes >= 10, "{with_four_writes}");
 }
 
@@ -94,7 +118,12 @@ fn shrinking_keeps_the_panic_that_the_run_had() {
 fn a_pass_says_that_requests_fail_without_any_fault() {
     let store = until_a_crash::<ANSWERS_ONE_WRITE>(Guarantee::Linearizability);
     let summary = hunt(&store).without_faults().runs(20).check_all().unwrap();
-    assert!(summary.to_string().contains("got no reply in the runs without any fault"), "{summary}");
+    assert!(
+        summary
+            .to_string()
+            .contains("got no reply in the runs without any fault"),
+        "{summary}"
+    );
 }
 
 #[test]
@@ -108,7 +137,11 @@ fn each_kind_of_request_must_be_served() {
 fn the_messages_of_a_request_must_come_to_an_end() {
     let store = until_a_crash::<PASSES_DELETES_AROUND>(Guarantee::Linearizability);
     let store = store.surviving(Survives::TransientFaults);
-    fails(hunt(&store).runs(3).check_all(), "the network never goes quiet after `delete k1`", 1);
+    fails(
+        hunt(&store).runs(3).check_all(),
+        "the network never goes quiet after `delete k1`",
+        1,
+    );
 }
 
 #[test]
@@ -147,7 +180,10 @@ impl Process for Forgetful {
             KVSOperation::Put(key, value) => (key, Some(value), KVSResponse::PutOk),
             KVSOperation::Delete(key) => (key, None, KVSResponse::DeleteOk),
             KVSOperation::Get(key) => {
-                return cx.reply(id, KVSResponse::found(self.entries.get(&key).and_then(|(_, value)| value.clone())));
+                return cx.reply(
+                    id,
+                    KVSResponse::found(self.entries.get(&key).and_then(|(_, value)| value.clone())),
+                );
             }
             _ => return cx.refuse(id),
         };

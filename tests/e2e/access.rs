@@ -25,8 +25,13 @@ fn findings(page: &Page) -> Vec<String> {
                  return true";
     page.script(began);
     page.until("axe-core is done", "return window.found !== null");
-    let Value::Array(found) = page.script("return window.found") else { panic!("axe-core said nothing") };
-    found.iter().map(|each| each.as_str().unwrap_or_default().to_owned()).collect()
+    let Value::Array(found) = page.script("return window.found") else {
+        panic!("axe-core said nothing")
+    };
+    found
+        .iter()
+        .map(|each| each.as_str().unwrap_or_default().to_owned())
+        .collect()
 }
 
 pub(crate) fn assert_clean(page: &Page, screen: &str) {
@@ -36,7 +41,10 @@ pub(crate) fn assert_clean(page: &Page, screen: &str) {
 
 /// Sends a put and executes three events, so that the picture has messages in flight.
 fn in_trouble(page: &Page) {
-    page.until("the run is shown", "return document.querySelector('[data-testid=open-requests]') !== null");
+    page.until(
+        "the run is shown",
+        "return document.querySelector('[data-testid=open-requests]') !== null",
+    );
     page.open_drawers();
     // The user's own store begins with a challenge that has another request.
     page.click("[data-testid=put], [data-testid=send-value]");
@@ -49,7 +57,9 @@ fn in_trouble(page: &Page) {
 fn axe_finds_nothing_serious_on_any_store() {
     let page = read(WIDE, "replicated");
     let stores = "return [...document.querySelectorAll('[data-store]')].map((it) => it.dataset.store)";
-    let Value::Array(stores) = page.script(stores) else { panic!("there are stores") };
+    let Value::Array(stores) = page.script(stores) else {
+        panic!("there are stores")
+    };
     assert!(stores.len() >= 11, "every store can be chosen: {stores:?}");
     for store in stores.iter().filter_map(Value::as_str) {
         page.script(&format!("document.querySelector('[data-store={store}]').click()"));
@@ -145,9 +155,15 @@ fn key_events_are_announced_and_the_whole_log_is_printed() {
     pause(&page);
 
     let log = page.text("[data-testid=log]");
-    assert!(log.contains("Alice calls put x=1.") && !log.contains("receives"), "{log}");
+    assert!(
+        log.contains("Alice calls put x=1.") && !log.contains("receives"),
+        "{log}"
+    );
     page.choose("[data-testid=log-filter]", "Every message");
-    page.until("every message", "return document.querySelector('[data-testid=log]').innerText.includes('receives')");
+    page.until(
+        "every message",
+        "return document.querySelector('[data-testid=log]').innerText.includes('receives')",
+    );
 
     page.on_paper(true);
     let height = "const list = document.querySelector('[data-testid=log]'); return list.scrollHeight <= \
@@ -178,7 +194,10 @@ fn the_layout_does_not_shift_while_a_page_loads() {
         ("", "document.querySelector('.stores .chip') !== null"),
         ("replicated", "document.querySelector('[data-node]') !== null"),
         ("raft", "document.querySelector('[data-node]') !== null"),
-        ("compare", "document.querySelector('[data-testid=compare]')?.dataset.ready === 'true'"),
+        (
+            "compare",
+            "document.querySelector('[data-testid=compare]')?.dataset.ready === 'true'",
+        ),
     ];
     for screen in [WIDE, NARROW] {
         let page = browse(screen);
@@ -187,7 +206,11 @@ fn the_layout_does_not_shift_while_a_page_loads() {
             page.go(&format!("{}#{fragment}", site()));
             page.until("the page is there", &format!("return {is_there}"));
             let (jumped, elements) = jumped(&page);
-            assert!(jumped < 0.01, "#{fragment} at {} pixels: {jumped}: {elements}", screen.width);
+            assert!(
+                jumped < 0.01,
+                "#{fragment} at {} pixels: {jumped}: {elements}",
+                screen.width
+            );
         }
     }
 }

@@ -5,11 +5,17 @@ use crate::harness::{NARROW, Page, WIDE, read_empty};
 use crate::now_us;
 
 fn is_explained(page: &Page) {
-    page.until("it is explained", "return document.querySelector('[data-testid=anomaly]') !== null");
+    page.until(
+        "it is explained",
+        "return document.querySelector('[data-testid=anomaly]') !== null",
+    );
 }
 
 fn is_over(page: &Page) {
-    page.until("nothing is explained", "return document.querySelector('[data-testid=anomaly]') === null");
+    page.until(
+        "nothing is explained",
+        "return document.querySelector('[data-testid=anomaly]') === null",
+    );
 }
 
 /// Collects the heights that the explanation has while it is shown.
@@ -43,12 +49,18 @@ fn smoke_an_allowed_stale_read_is_explained_on_request_and_can_be_replayed() {
 
     let is_complete = "return document.querySelector('[data-testid=compare-fix]') !== null";
     page.until("the fix is known", is_complete);
-    page.until("the missing message is drawn", "return document.querySelectorAll('.spotlit .leg').length === 3");
+    page.until(
+        "the missing message is drawn",
+        "return document.querySelectorAll('.spotlit .leg').length === 3",
+    );
     assert!(page.text("[data-testid=prevention]").contains("prevent"));
     assert_eq!(page.script("return window.heights.size"), 1, "nothing moves meanwhile");
     page.choose("[data-testid=choose-figure]", "time");
     page.script("document.querySelector('[data-testid=reasons] li').focus(); return true");
-    page.until("the evidence is marked", "return document.querySelector('[data-pointed]') !== null");
+    page.until(
+        "the evidence is marked",
+        "return document.querySelector('[data-pointed]') !== null",
+    );
 
     let at = now_us(&page);
     page.click("[data-testid=rewind]");
@@ -65,7 +77,10 @@ fn smoke_an_allowed_stale_read_is_explained_on_request_and_can_be_replayed() {
     page.script("document.querySelector('[data-testid=go-on]').click(); return true");
     is_over(&page);
     assert_eq!(page.script(top), before, "the picture stays where it is");
-    page.until("time passes", &format!("return Number(document.querySelector('[data-testid=now]').dataset.us) > {at}"));
+    page.until(
+        "time passes",
+        &format!("return Number(document.querySelector('[data-testid=now]').dataset.us) > {at}"),
+    );
 }
 
 #[test]
@@ -83,7 +98,13 @@ fn pausing_at_violations_can_be_turned_off() {
     page.open_empty(WEAK);
     page.click("[data-link=Berlin-Tokyo]");
     read_stale(&page);
-    page.until("the answer is there", "return document.querySelectorAll('[data-testid=answers] li').length === 2");
-    page.until("time passes", "return Number(document.querySelector('[data-testid=now]').dataset.us) > 250000");
+    page.until(
+        "the answer is there",
+        "return document.querySelectorAll('[data-testid=answers] li').length === 2",
+    );
+    page.until(
+        "time passes",
+        "return Number(document.querySelector('[data-testid=now]').dataset.us) > 250000",
+    );
     is_over(&page);
 }

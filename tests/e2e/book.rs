@@ -17,12 +17,17 @@ fn pages() -> Vec<String> {
 }
 
 fn chapters() -> Vec<String> {
-    pages().into_iter().filter(|page| !page.contains('/') && page != "index.html").collect()
+    pages()
+        .into_iter()
+        .filter(|page| !page.contains('/') && page != "index.html")
+        .collect()
 }
 
 fn is_later_part(page: &str) -> bool {
     let link = format!("({})", page.replace(".html", ".md"));
-    SUMMARY.lines().any(|line| line.starts_with(' ') && line.ends_with(&link))
+    SUMMARY
+        .lines()
+        .any(|line| line.starts_with(' ') && line.ends_with(&link))
 }
 
 fn html(page: &str) -> String {
@@ -31,7 +36,10 @@ fn html(page: &str) -> String {
 
 fn open(page: &Page, file: &str) {
     page.go(&format!("{}book/{file}", site()));
-    page.until("the element is defined", "return customElements.get('kvs-zoo') !== undefined");
+    page.until(
+        "the element is defined",
+        "return customElements.get('kvs-zoo') !== undefined",
+    );
 }
 
 #[test]
@@ -64,7 +72,10 @@ fn each_link_leads_to_a_heading_or_to_a_run() {
         serde_json::from_value(page.script(&links)).expect("two lists");
     assert_eq!(broken, [""; 0]);
     let (templates, routes): (Vec<_>, Vec<_>) = routes.into_iter().partition(|it| it.starts_with("workshop"));
-    for route in routes.iter().filter(|route| !["", "zoo"].contains(&route.as_str()) && !route.starts_with("compare")) {
+    for route in routes
+        .iter()
+        .filter(|route| !["", "zoo"].contains(&route.as_str()) && !route.starts_with("compare"))
+    {
         let run = format!(
             "return import('../kvs-zoo.js').then(({{ playground }}) => playground())
                  .then((module) => new module.Run({{ run: {} }}).now >= 0)",
@@ -86,7 +97,10 @@ fn the_readers_place_is_kept_after_a_reload_and_after_back() {
     let has_live_scene = "document.querySelector('kvs-zoo[data-live]') !== null";
     open(&page, "raft-log.html");
     let scroll = format!("scrollBy(0, {heading}.getBoundingClientRect().top - 200)");
-    page.until("a scene near the heading runs", &format!("{scroll}; return {has_live_scene}"));
+    page.until(
+        "a scene near the heading runs",
+        &format!("{scroll}; return {has_live_scene}"),
+    );
     page.script(&scroll);
     page.reload();
     let is_back = format!("return {has_live_scene} && {is_in_place}");
@@ -112,7 +126,10 @@ fn a_caption_appears_when_the_task_is_done() {
 #[test]
 fn the_page_for_missing_files_needs_no_other_file() {
     for page in [html("404.html"), html("../404.html")] {
-        assert!(page.contains("<style>") && !page.contains("stylesheet") && !page.contains(" src="), "{page}");
+        assert!(
+            page.contains("<style>") && !page.contains("stylesheet") && !page.contains(" src="),
+            "{page}"
+        );
     }
 }
 
@@ -129,7 +146,11 @@ fn each_listing_has_code() {
     for chapter in chapters() {
         // mdBook includes nothing for an anchor that doesn't exist, and says nothing.
         let html = html(&chapter);
-        let listings: Vec<_> = html.split("<pre").skip(1).filter_map(|rest| rest.split_once("</code>")).collect();
+        let listings: Vec<_> = html
+            .split("<pre")
+            .skip(1)
+            .filter_map(|rest| rest.split_once("</code>"))
+            .collect();
         let is_empty =
             |(listing, _): &(&str, &str)| listing.splitn(3, '>').nth(2).is_none_or(|it| it.trim().is_empty());
         assert!(!listings.is_empty() && !listings.iter().any(is_empty), "{chapter}");
@@ -177,7 +198,11 @@ fn check_scenes(check: &'static str, selection: &str, size: (u32, u32)) {
         findings.extend(found);
     }
     assert!(checked > 0, "no scene matches `{selection}`");
-    assert!(findings.is_empty(), "in {checked} scenes at {size:?}:\n{}", findings.join("\n"));
+    assert!(
+        findings.is_empty(),
+        "in {checked} scenes at {size:?}:\n{}",
+        findings.join("\n")
+    );
 }
 
 #[test]
@@ -204,7 +229,11 @@ fn every_stop_of_every_scene_fits_a_phone_with_all_its_labels() {
 #[test]
 fn the_failures_of_holes_and_searches_fit_both_screens() {
     for size in SCREENS {
-        check_scenes("fail", "paxos/which_value,raft/two_votes,disk/comes_back,quorums/all_rules", size);
+        check_scenes(
+            "fail",
+            "paxos/which_value,raft/two_votes,disk/comes_back,quorums/all_rules",
+            size,
+        );
     }
 }
 
@@ -223,7 +252,11 @@ fn every_chapter_has_a_live_cluster_within_two_screens_which_rests_out_of_sight(
                 return box.scrollWidth <= box.clientWidth";
             let (screens, in_sight, out_of_sight): (f64, bool, bool) =
                 serde_json::from_value(page.script("return reader.first()")).expect("three values");
-            assert_eq!((in_sight, out_of_sight), (true, false), "whether {chapter} asks for frames");
+            assert_eq!(
+                (in_sight, out_of_sight),
+                (true, false),
+                "whether {chapter} asks for frames"
+            );
             assert_eq!(page.script(fits), true, "{chapter} is too wide");
             if screens > 2.0 {
                 findings.push(format!("{chapter} after {screens:.1} screens"));
@@ -242,7 +275,11 @@ fn a_chapter_is_accessible_and_prints_a_picture_of_each_scene() {
     assert_clean(&page, "a chapter");
     let pictures = "return [...new Set([...document.querySelectorAll('kvs-zoo:not(details *)')]
         .map((it) => it.querySelector(':scope > img').checkVisibility()))]";
-    assert_eq!(page.script(pictures), json!([false]), "they would give away the answers");
+    assert_eq!(
+        page.script(pictures),
+        json!([false]),
+        "they would give away the answers"
+    );
     page.on_paper(true);
     assert_eq!(page.script(pictures), json!([true]));
     assert_eq!(look(&page, "first", "find('.scene').checkVisibility()"), false);
@@ -259,9 +296,10 @@ fn go_to_scene(page: &Page, name: &str) {
 fn while_the_program_loads_a_scene_shows_its_task_and_its_first_picture_and_no_answer() {
     let page = browse(NARROW);
     page.prepare_pages("WebAssembly.instantiateStreaming = () => new Promise(() => {})");
-    for (chapter, name, task) in
-        [("raft-log.html", "long_log", "Make the store lose"), ("merge.html", "swap", "Get both replicas")]
-    {
+    for (chapter, name, task) in [
+        ("raft-log.html", "long_log", "Make the store lose"),
+        ("merge.html", "swap", "Get both replicas"),
+    ] {
         open(&page, chapter);
         go_to_scene(&page, name);
         until(
@@ -270,7 +308,14 @@ fn while_the_program_loads_a_scene_shows_its_task_and_its_first_picture_and_no_a
             "it has a picture",
             "find('.first-picture svg')?.textContent.includes('Berlin') === true",
         );
-        assert_eq!(look(&page, "scene", &format!("find('.first-task').textContent.includes('{task}')")), true);
+        assert_eq!(
+            look(
+                &page,
+                "scene",
+                &format!("find('.first-task').textContent.includes('{task}')")
+            ),
+            true
+        );
         let shows_ending = "[...it.children].some((child) => child.checkVisibility({ visibilityProperty: true }))";
         assert_eq!(look(&page, "scene", shows_ending), false, "{name}");
         assert_eq!(look(&page, "scene", "run === undefined"), true);
@@ -287,10 +332,22 @@ fn a_report_goes_to_the_owners_address_with_the_code_and_a_run_that_replays() {
          window.open = (address) => { window.report = new URL(address).searchParams; return null }",
     );
     go_to_scene(&page, "two_votes");
-    until(&page, "scene", "it has the link", "find('[data-testid=report]') !== null");
+    until(
+        &page,
+        "scene",
+        "it has the link",
+        "find('[data-testid=report]') !== null",
+    );
     let leaders_in_report = || {
-        look(&page, "scene", "(window.report = undefined, find('[data-testid=report]').click())");
-        page.until("the report is open", "return window.report?.get('body').includes('raft.html#answer=') === true");
+        look(
+            &page,
+            "scene",
+            "(window.report = undefined, find('[data-testid=report]').click())",
+        );
+        page.until(
+            "the report is open",
+            "return window.report?.get('body').includes('raft.html#answer=') === true",
+        );
         page.script(
             "return import('../kvs-zoo.js').then(({ playground }) => playground()).then(({ Run }) => {
                  const [, run] = /^Run: (.*)/m.exec(report.get('body'));

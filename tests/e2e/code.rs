@@ -7,7 +7,10 @@ use crate::harness::{Page, WIDE, browse, site};
 
 /// Waits until the marked line contains a text.
 fn marks(page: &Page, text: &str) {
-    let script = format!("return document.querySelector('.marked')?.textContent.includes({})", json!(text));
+    let script = format!(
+        "return document.querySelector('.marked')?.textContent.includes({})",
+        json!(text)
+    );
     page.until(&format!("`{text}` is marked"), &script);
 }
 
@@ -30,7 +33,10 @@ fn a_click_on_a_message_shows_its_line_and_a_rule_that_is_off_has_one() {
     page.click("kvs-code .rules button");
     marks(&page, "Rule::VoteOnce");
     page.click(".code .close");
-    page.until("the figure is back", "return document.querySelector('.own').clientHeight > 100");
+    page.until(
+        "the figure is back",
+        "return document.querySelector('.own').clientHeight > 100",
+    );
 }
 
 #[test]
@@ -42,7 +48,12 @@ fn the_code_of_an_element_follows_its_run() {
     page.script(add);
     alive(&page, "coded");
     page.script("document.getElementById('coded').run.input('add milk -> Berlin; run 3s')");
-    until(&page, "coded", "the merge is marked", "find('.marked')?.textContent.includes('store.merge(')");
+    until(
+        &page,
+        "coded",
+        "the merge is marked",
+        "find('.marked')?.textContent.includes('store.merge(')",
+    );
 }
 
 #[test]

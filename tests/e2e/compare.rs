@@ -14,7 +14,10 @@ fn all_now_us(page: &Page) -> u64 {
 fn stores_are_compared_under_the_same_faults_and_charts_seek() {
     let page = read(WIDE, "compare?scenario=partition&seed=1&store=replicated&store=raft");
     page.until("both runs are computed", READY);
-    page.until("they play", "return document.querySelector('[data-testid=all-now]').dataset.us > 0");
+    page.until(
+        "they play",
+        "return document.querySelector('[data-testid=all-now]').dataset.us > 0",
+    );
     page.click("[data-testid=all-play]");
     let figure = |lane: &str, name: &str| page.text(&format!("[data-lane='{lane}'] [data-figure={name}] dd"));
     assert_eq!(figure("Raft", "linearizable"), "✓ yes");
@@ -28,21 +31,34 @@ fn stores_are_compared_under_the_same_faults_and_charts_seek() {
     assert!((9_500_000..10_500_000).contains(&now), "{now}");
     let bar = page.script("return Number(document.querySelector('[data-testid=all-seek]').value)");
     assert_eq!(bar.as_u64(), Some(now));
-    page.until("the address follows", "return /&at=(9.[5-9]|10.[0-4])/.test(location.hash)");
+    page.until(
+        "the address follows",
+        "return /&at=(9.[5-9]|10.[0-4])/.test(location.hash)",
+    );
 
     // With the keyboard, a user can select an interval, hear its value and go there.
     page.script("document.querySelector('[data-chart=staleness] [data-strip=\"0\"]').focus()");
     page.press(key::HOME);
     let says = "return document.activeElement.getAttribute('aria-valuetext')";
-    assert!(page.script(says).as_str().is_some_and(|says| says.starts_with("0 ms: ")));
+    assert!(
+        page.script(says)
+            .as_str()
+            .is_some_and(|says| says.starts_with("0 ms: "))
+    );
     page.press(key::ENTER);
     assert_eq!(all_now_us(&page), 0);
 
     page.choose("[data-testid=add-store]", "local");
-    page.until("there are three", "return document.querySelectorAll('[data-lane]').length === 3");
+    page.until(
+        "there are three",
+        "return document.querySelectorAll('[data-lane]').length === 3",
+    );
     page.until("the new run is computed, too", READY);
     page.click("[data-lane='Gossip replication'] [data-testid=remove-lane]");
-    page.until("there are two", "return document.querySelectorAll('[data-lane]').length === 2");
+    page.until(
+        "there are two",
+        "return document.querySelectorAll('[data-lane]').length === 2",
+    );
     page.click("[data-testid=scenario-calm]");
     page.until(
         "the address follows",

@@ -50,7 +50,10 @@ fn after_a_panic_a_link_opens_the_same_run() {
     assert!(page.text("[data-testid=crash]").contains("has crashed"));
     let report = report(&page);
     assert!(report.contains("panicked at") && report.contains(&address), "{report}");
-    assert_eq!(page.script("return document.getElementById('kvs-zoo-page').inert"), json!(true));
+    assert_eq!(
+        page.script("return document.getElementById('kvs-zoo-page').inert"),
+        json!(true)
+    );
 
     page.click("[data-testid=crash-again]");
     let is_new = "return document.querySelector('[data-testid=crash]') === null && \
@@ -58,7 +61,10 @@ fn after_a_panic_a_link_opens_the_same_run() {
     page.until("the page is loaded again", is_new);
     assert_eq!((now_us(&page), page.script(shown)), (700_000, before));
     page.click("[data-menu='1']");
-    page.until("it works", "return document.querySelector('[data-testid=popover]') !== null");
+    page.until(
+        "it works",
+        "return document.querySelector('[data-testid=popover]') !== null",
+    );
 }
 
 #[test]
@@ -68,7 +74,12 @@ fn after_a_panic_each_embedded_run_has_a_link() {
     alive(&page, "first");
     page.script("document.getElementById('first').run.input('put k=x -> Berlin; run 1s'); return true");
     let link = "decodeURIComponent(find('[data-testid=open-page]').href).split('#')[1]";
-    until(&page, "first", "the link follows", &format!("{link} === decodeURIComponent(run.link)"));
+    until(
+        &page,
+        "first",
+        "the link follows",
+        &format!("{link} === decodeURIComponent(run.link)"),
+    );
     let run = look(&page, "first", "run.link");
 
     page.script(INTERFERE);
@@ -76,12 +87,28 @@ fn after_a_panic_each_embedded_run_has_a_link() {
         "document.getElementById('first').shadowRoot.querySelector('[data-node=Bob]').dispatchEvent(new \
                  MouseEvent('click', { bubbles: true, composed: true })); return true",
     );
-    until(&page, "first", "the user is told", "find('[data-testid=crash]') !== null");
+    until(
+        &page,
+        "first",
+        "the user is told",
+        "find('[data-testid=crash]') !== null",
+    );
     let again = "decodeURIComponent(find('[data-testid=crash-again]').href).split('#')[1]";
     let run = run.as_str().expect("a link").to_owned();
-    assert_eq!(look(&page, "first", &format!("{again} === decodeURIComponent({run:?})")), json!(true));
-    assert_eq!(look(&page, "first", "run === undefined"), json!(true), "scripts can't use it either");
-    assert_eq!(page.script("return window.violations"), json!([]), "nothing that a strict page forbids");
+    assert_eq!(
+        look(&page, "first", &format!("{again} === decodeURIComponent({run:?})")),
+        json!(true)
+    );
+    assert_eq!(
+        look(&page, "first", "run === undefined"),
+        json!(true),
+        "scripts can't use it either"
+    );
+    assert_eq!(
+        page.script("return window.violations"),
+        json!([]),
+        "nothing that a strict page forbids"
+    );
 }
 
 #[test]

@@ -42,7 +42,12 @@ fn smoke_the_tag_of_the_readme_shows_its_scene() {
     let page = browse(WIDE);
     page.go(&format!("{}{}", site(), &README_PAGE[1..]));
     page.script("document.querySelector('kvs-zoo').id = 'readme'; return true");
-    until(&page, "readme", "the scene is loaded", "run?.state().store === 'small-quorums'");
+    until(
+        &page,
+        "readme",
+        "the scene is loaded",
+        "run?.state().store === 'small-quorums'",
+    );
     alive(&page, "readme");
 }
 
@@ -55,9 +60,19 @@ fn one_tag_is_the_whole_zoo_also_on_a_strict_page() {
     page.script("scrollTo(0, 0)");
     alive(&page, "zoo");
     let caption = |words: &str| format!("find('[data-testid=caption]').textContent.includes('{words}')");
-    until(&page, "zoo", "it tells its story", &caption("The proxy hashes each key"));
+    until(
+        &page,
+        "zoo",
+        "it tells its story",
+        &caption("The proxy hashes each key"),
+    );
     look(&page, "zoo", "find('[data-store=replicated]').click()");
-    until(&page, "zoo", "another preset is open", &caption("Both sides have accepted a write"));
+    until(
+        &page,
+        "zoo",
+        "another preset is open",
+        &caption("Both sides have accepted a write"),
+    );
     look(&page, "zoo", "find('[data-part=Raft]').click()");
     until(&page, "zoo", "the swap is told", &caption("now gets no reply"));
     assert_eq!(page.script("return location.hash"), json!(""));
@@ -68,7 +83,11 @@ fn elements_on_a_strict_page_share_one_program_and_load_lazily() {
     let page = browse(WIDE);
     chapter(&page);
     alive(&page, "second");
-    assert_eq!(look(&page, "far", "run === undefined"), json!(true), "it was not scrolled into view");
+    assert_eq!(
+        look(&page, "far", "run === undefined"),
+        json!(true),
+        "it was not scrolled into view"
+    );
     // The Wasm file is fetched only once.
     let twice = "const names = performance.getEntriesByType('resource').map(({ name }) => name)
         .filter((name) => name.endsWith('.wasm'));
@@ -88,21 +107,33 @@ fn elements_on_a_strict_page_share_one_program_and_load_lazily() {
     assert_eq!(page.script(twice), json!([]), "all share it");
     assert_eq!(page.script(fetched), before, "a further one costs nothing");
     assert_eq!(look(&page, "far", "run.state().store"), json!("raft"));
-    assert_eq!(look(&page, "second", "run.state().nodes.length"), json!(6), "three replicas and three clients");
+    assert_eq!(
+        look(&page, "second", "run.state().nodes.length"),
+        json!(6),
+        "three replicas and three clients"
+    );
     assert!(
         look(&page, "second", "find('[data-testid=scene-head]').innerText")
             .as_str()
             .expect("text")
             .contains("Three replicas each keep a copy")
     );
-    assert_eq!(page.script("return window.violations"), json!([]), "nothing that a strict page forbids");
+    assert_eq!(
+        page.script("return window.violations"),
+        json!([]),
+        "nothing that a strict page forbids"
+    );
 }
 
 #[test]
 fn playback_is_suspended_outside_the_viewport() {
     let page = browse(WIDE);
     chapter(&page);
-    assert_eq!(look(&page, "first", "run.isPlaying"), json!(false), "nothing moves unasked");
+    assert_eq!(
+        look(&page, "first", "run.isPlaying"),
+        json!(false),
+        "nothing moves unasked"
+    );
     page.script("document.getElementById('far').scrollIntoView(); return true");
     alive(&page, "far");
     until(&page, "far", "time passes", "run.isPlaying && run.now > 0");
@@ -131,14 +162,24 @@ fn a_still_picture_is_shown_until_the_program_replaces_it_in_place() {
     })()";
     let page = browse(WIDE);
     chapter(&page);
-    until(&page, "far", "the picture is shown", "find('.still .node')?.checkVisibility() === true");
+    until(
+        &page,
+        "far",
+        "the picture is shown",
+        "find('.still .node')?.checkVisibility() === true",
+    );
     assert_eq!(look(&page, "far", "run === undefined"), json!(true));
     let before = look(&page, "far", measures);
     page.script("document.getElementById('far').scrollIntoView(); return true");
     alive(&page, "far");
     let after = look(&page, "far", measures);
     let numbers = |value: &Value| -> Vec<f64> {
-        value.as_array().expect("a list").iter().map(|number| number.as_f64().expect("a number")).collect()
+        value
+            .as_array()
+            .expect("a list")
+            .iter()
+            .map(|number| number.as_f64().expect("a number"))
+            .collect()
     };
     let (before, after) = (numbers(&before), numbers(&after));
     let is_same =
@@ -148,14 +189,26 @@ fn a_still_picture_is_shown_until_the_program_replaces_it_in_place() {
     // Without the program, the picture stays.
     let folder = releases::folder("no_program");
     releases::release(b'a', &folder);
-    let program = std::fs::read_dir(&folder).expect("the build").map(|file| file.expect("a file").path());
+    let program = std::fs::read_dir(&folder)
+        .expect("the build")
+        .map(|file| file.expect("a file").path());
     for file in program.filter(|file| file.extension().is_some_and(|ending| ending == "wasm")) {
         std::fs::remove_file(file).expect("it is removed");
     }
     let poor = Site::open(folder);
     page.go(&format!("{}a/chapter/chapter.html", poor.address));
-    until(&page, "first", "an error is shown", "find('[data-testid=trouble]')?.hidden === false");
-    until(&page, "far", "the picture is shown", "find('.still .node')?.checkVisibility() === true");
+    until(
+        &page,
+        "first",
+        "an error is shown",
+        "find('[data-testid=trouble]')?.hidden === false",
+    );
+    until(
+        &page,
+        "far",
+        "the picture is shown",
+        "find('.still .node')?.checkVisibility() === true",
+    );
 }
 
 #[test]
@@ -169,12 +222,20 @@ fn a_scene_reserves_about_its_height_before_it_is_loaded_in_chromium() {
             let tag = format!("<kvs-zoo id={name}{width} src={name}.kvs></kvs-zoo>");
             page.script(&format!("far.insertAdjacentHTML('beforebegin', '{tag}')"));
             let id = &format!("{name}{width}");
-            until(&page, id, "the frame is shown", "find('.still > .stage').offsetHeight > 400");
+            until(
+                &page,
+                id,
+                "the frame is shown",
+                "find('.still > .stage').offsetHeight > 400",
+            );
             let reserved = look(&page, id, "it.offsetHeight").as_f64().expect("a height");
             look(&page, id, "it.load().then(() => true)");
             alive(&page, id);
             let needed = look(&page, id, "it.offsetHeight").as_f64().expect("a height");
-            assert!((reserved - needed).abs() < 60.0, "{id} reserves {reserved} pixels and needs {needed}");
+            assert!(
+                (reserved - needed).abs() < 60.0,
+                "{id} reserves {reserved} pixels and needs {needed}"
+            );
         }
     }
 }
@@ -189,7 +250,11 @@ fn clicks_and_keys_work_while_the_page_is_busy() {
     let page = browse(WIDE);
     chapter(&page);
     let arrow = send("[data-testid=step]", "KeyboardEvent", "keydown", "ArrowRight");
-    assert_eq!(look(&page, "first", &arrow), false, "the browser doesn't act on the key");
+    assert_eq!(
+        look(&page, "first", &arrow),
+        false,
+        "the browser doesn't act on the key"
+    );
     assert_eq!(page.script("return window.turned"), 0, "nor does the book");
 
     let tag = "<kvs-zoo id=puzzle src=/book/scenes/raft/late_append.kvs></kvs-zoo>";
@@ -198,7 +263,12 @@ fn clicks_and_keys_work_while_the_page_is_busy() {
     until(&page, "puzzle", "it takes moves", read_on);
     for (moves, kind, name) in [(1, "MouseEvent", "click"), (2, "KeyboardEvent", "keydown")] {
         look(&page, "puzzle", &send("[data-offer]", kind, name, "Enter"));
-        until(&page, "puzzle", name, &format!("find('.board-moves ol').children.length === {moves}"));
+        until(
+            &page,
+            "puzzle",
+            name,
+            &format!("find('.board-moves ol').children.length === {moves}"),
+        );
     }
 }
 
@@ -207,14 +277,25 @@ fn an_element_and_its_page_do_not_affect_each_other() {
     let page = browse(WIDE);
     chapter(&page);
     let size = "parseFloat(getComputedStyle(find('[data-testid=step]')).fontSize)";
-    assert!(look(&page, "first", size).as_f64().expect("a size") < 20.0, "the book's styles stay outside");
+    assert!(
+        look(&page, "first", size).as_f64().expect("a size") < 20.0,
+        "the book's styles stay outside"
+    );
     let inherited = "['.stage', '.transport'].map(find).filter((part) => part !== null).every((part) => {
         const { letterSpacing, textTransform, textAlign } = getComputedStyle(part);
         return letterSpacing === 'normal' && textTransform === 'none' && textAlign === 'start';
     })";
-    assert_eq!(look(&page, "first", inherited), json!(true), "it inherits nothing from the book's text");
+    assert_eq!(
+        look(&page, "first", inherited),
+        json!(true),
+        "it inherits nothing from the book's text"
+    );
     let color = "getComputedStyle(it.querySelector('p')).color === getComputedStyle(document.body).color";
-    assert_eq!(look(&page, "first", color), json!(true), "the text between the tags is the book's");
+    assert_eq!(
+        look(&page, "first", color),
+        json!(true),
+        "the text between the tags is the book's"
+    );
     look(&page, "first", "find('[data-testid=step]').focus()");
     let before = look(&page, "first", "run.now");
     page.press(key::RIGHT);
@@ -240,7 +321,12 @@ fn an_invalid_attribute_shows_an_error_and_the_fallback_content() {
     let page = browse(WIDE);
     chapter(&page);
     page.script("document.getElementById('wrong').scrollIntoView(); return true");
-    until(&page, "wrong", "it is said", "find('[data-testid=trouble]').innerText.includes('no store `elephant`')");
+    until(
+        &page,
+        "wrong",
+        "it is said",
+        "find('[data-testid=trouble]').innerText.includes('no store `elephant`')",
+    );
     let shown = "it.querySelector('p').checkVisibility()";
     assert_eq!(look(&page, "wrong", shown), json!(true), "what is left of it");
     assert_eq!(look(&page, "first", shown), json!(false), "it is alive instead");
@@ -248,10 +334,21 @@ fn an_invalid_attribute_shows_an_error_and_the_fallback_content() {
     look(&page, "first", "it.style.minHeight = '3000px'");
     if has_devtools() {
         page.on_paper(true);
-        assert_eq!(look(&page, "first", "it.offsetHeight < 1000"), json!(true), "no gap on paper");
-        assert_eq!(look(&page, "first", &format!("[{shown}, find('.stage').checkVisibility()]")), json!([true, false]));
+        assert_eq!(
+            look(&page, "first", "it.offsetHeight < 1000"),
+            json!(true),
+            "no gap on paper"
+        );
+        assert_eq!(
+            look(&page, "first", &format!("[{shown}, find('.stage').checkVisibility()]")),
+            json!([true, false])
+        );
         let live = "['.scene .stage', '.scene-verbs'].map((part) => find(part).checkVisibility())";
-        assert_eq!(look(&page, "second", live), json!([true, false]), "a picture without buttons");
+        assert_eq!(
+            look(&page, "second", live),
+            json!([true, false]),
+            "a picture without buttons"
+        );
         page.on_paper(false);
     }
     assert_eq!(look(&page, "first", shown), json!(false));
@@ -263,12 +360,20 @@ fn an_invalid_attribute_shows_an_error_and_the_fallback_content() {
     page.until("the text reports it", reports);
     page.script("document.getElementById('wrong').setAttribute('store', 'local'); return true");
     alive(&page, "wrong");
-    assert_eq!(look(&page, "wrong", "find('[data-testid=trouble]').hidden"), json!(true));
+    assert_eq!(
+        look(&page, "wrong", "find('[data-testid=trouble]').hidden"),
+        json!(true)
+    );
     let theme = "const it = document.createElement('kvs-zoo');
          Object.assign(it, { id: 'sepia', store: 'local', theme: 'sepia' });
          document.body.append(it); it.load().catch(() => {}); return true";
     page.script(theme);
-    until(&page, "sepia", "the theme is rejected", "find('[data-testid=trouble]').innerText.includes('not `sepia`')");
+    until(
+        &page,
+        "sepia",
+        "the theme is rejected",
+        "find('[data-testid=trouble]').innerText.includes('not `sepia`')",
+    );
     look(&page, "sepia", "it.theme = 'dark'");
     alive(&page, "sepia");
 }
@@ -278,9 +383,18 @@ fn text_can_highlight_nodes_and_control_the_element() {
     let page = browse(WIDE);
     chapter(&page);
     let words = "document.getElementById('light')";
-    page.script(&format!("{words}.dispatchEvent(new PointerEvent('pointerover', {{ bubbles: true }})); return true"));
-    until(&page, "first", "Tokyo is lit", "find('.node.lit')?.dataset.node === 'Tokyo'");
-    page.script(&format!("{words}.dispatchEvent(new PointerEvent('pointerout', {{ bubbles: true }})); return true"));
+    page.script(&format!(
+        "{words}.dispatchEvent(new PointerEvent('pointerover', {{ bubbles: true }})); return true"
+    ));
+    until(
+        &page,
+        "first",
+        "Tokyo is lit",
+        "find('.node.lit')?.dataset.node === 'Tokyo'",
+    );
+    page.script(&format!(
+        "{words}.dispatchEvent(new PointerEvent('pointerout', {{ bubbles: true }})); return true"
+    ));
     until(&page, "first", "nothing is", "find('.lit') === null");
 
     // Controls in the text before the first playground refer to the first one.
@@ -290,7 +404,12 @@ fn text_can_highlight_nodes_and_control_the_element() {
     page.press(key::ENTER);
     until(&page, "first", "two seconds have passed", "run.now === 2000");
     page.click("#named");
-    until(&page, "second", "Berlin of the second is down", "run.state().nodes[0].isUp === false");
+    until(
+        &page,
+        "second",
+        "Berlin of the second is down",
+        "run.state().nodes[0].isUp === false",
+    );
     assert_eq!(look(&page, "first", "run.state().nodes[0].isUp"), json!(true));
     page.click("#nonsense");
     page.until(
@@ -307,13 +426,28 @@ fn a_scene_goes_on_after_its_element_was_moved_and_ends_with_another_run() {
     look(&page, "second", "it.scrollIntoView()");
     alive(&page, "second");
     let phase = "find('[data-testid=scene]')?.dataset.phase";
-    until(&page, "second", "the question is shown", &format!("{phase} === 'asking'"));
+    until(
+        &page,
+        "second",
+        "the question is shown",
+        &format!("{phase} === 'asking'"),
+    );
     look(&page, "second", "find('[data-testid=scene-answer]').click()");
     until(&page, "second", "the outcome has played", &format!("{phase} === 'end'"));
     look(&page, "second", "it.parentElement.append(it)");
-    until(&page, "second", "the reasons are still shown", "find('[data-testid=scene-reasons]') !== null");
+    until(
+        &page,
+        "second",
+        "the reasons are still shown",
+        "find('[data-testid=scene-reasons]') !== null",
+    );
     look(&page, "second", &format!("run.load({{ schedule: {} }})", json!(STORY)));
-    until(&page, "second", "the scene begins again", &format!("{phase} === 'playing'"));
+    until(
+        &page,
+        "second",
+        "the scene begins again",
+        &format!("{phase} === 'playing'"),
+    );
     look(&page, "second", "run.load({ store: 'replicated' })");
     until(&page, "second", "the scene is gone", &format!("{phase} === undefined"));
 }
@@ -353,7 +487,10 @@ fn a_frame_fits_its_content_and_ignores_forged_sizes() {
     page.script("window.forge('https://elsewhere.example'); return true");
     assert_eq!(page.script(&fits), json!(true), "from elsewhere it does not count");
     page.script("window.forge(location.origin); return true");
-    assert_eq!(page.script("return document.getElementById('frame').style.height"), json!("999px"));
+    assert_eq!(
+        page.script("return document.getElementById('frame').style.height"),
+        json!("999px")
+    );
     let stranger = "return document.getElementById('stranger').style.height === '4000px'";
     page.until("the other one has what it asked for, within reason", stranger);
 }
@@ -382,8 +519,17 @@ fn the_embed_code_of_a_moment_works_in_a_chapter() {
     alive(&page, "pasted");
     assert_eq!(look(&page, "pasted", &run_of("run.link")), link);
     // A whole link replaces the other attributes.
-    look(&page, "pasted", "[it.store = 'raft', it.seed = 9, it.run = 'https://example.org/kvs/#local?seed=3']");
-    until(&page, "pasted", "the linked run is shown", "run.state().store === 'local' && run.state().seed === '3'");
+    look(
+        &page,
+        "pasted",
+        "[it.store = 'raft', it.seed = 9, it.run = 'https://example.org/kvs/#local?seed=3']",
+    );
+    until(
+        &page,
+        "pasted",
+        "the linked run is shown",
+        "run.state().store === 'local' && run.state().seed === '3'",
+    );
 }
 
 #[test]
@@ -405,15 +551,28 @@ fn a_figure_has_no_controls_and_explains_a_stale_read() {
     let fits = "((picture, caption) => it.clientHeight === 450 && picture.height > 100 && picture.bottom <= caption.top
          && caption.bottom <= it.getBoundingClientRect().bottom + 1)(
          find('.stage').getBoundingClientRect(), it.querySelector('p').getBoundingClientRect())";
-    assert_eq!(look(&page, "figure", fits), json!(true), "the picture and its caption share the height");
+    assert_eq!(
+        look(&page, "figure", fits),
+        json!(true),
+        "the picture and its caption share the height"
+    );
 }
 
 #[test]
 fn a_script_can_give_an_element_a_task_and_do_it() {
     let page = browse(WIDE);
     chapter(&page);
-    look(&page, "first", &format!("[it.store = it.seed = null, it.schedule = {}]", json!(TASK)));
-    until(&page, "first", "the task is shown", "find('[data-phase=turn]') !== null");
+    look(
+        &page,
+        "first",
+        &format!("[it.store = it.seed = null, it.schedule = {}]", json!(TASK)),
+    );
+    until(
+        &page,
+        "first",
+        "the task is shown",
+        "find('[data-phase=turn]') !== null",
+    );
     let solution = "isolate Berlin; put x=2 -> Berlin expect ok; Bob: get x -> Tokyo expect 1";
     look(&page, "first", &format!("run.input('{solution}')"));
     until(&page, "first", "it is won", "find('[data-success=reader]') !== null");
@@ -428,7 +587,11 @@ fn an_element_shows_the_figure_that_it_names() {
     let is_shown = "find('[data-figure=logs] svg')?.checkVisibility() && !find('.stage').checkVisibility()";
     until(&page, "first", "the logs replace the network", is_shown);
     assert_eq!(look(&page, "first", "it.offsetHeight"), height);
-    assert_eq!(page.script("return window.violations"), json!([]), "nothing that a strict page forbids");
+    assert_eq!(
+        page.script("return window.violations"),
+        json!([]),
+        "nothing that a strict page forbids"
+    );
 }
 
 #[test]
@@ -437,14 +600,23 @@ fn the_page_and_an_element_work_offline_after_the_first_visit() {
     let own = Site::open(built());
     page.go(&own.address);
     page.until("it is shown", "return document.querySelector('[data-node]') !== null");
-    page.until("all of it is kept", "return navigator.serviceWorker.controller !== null");
+    page.until(
+        "all of it is kept",
+        "return navigator.serviceWorker.controller !== null",
+    );
     // The script of the code is kept only once a reader has needed it.
     let show_code = || {
         page.go("about:blank");
         page.go(&format!("{}#raft?seed=2", own.address));
-        page.until("a run is shown", "return document.querySelector('[data-node=Berlin]') !== null");
+        page.until(
+            "a run is shown",
+            "return document.querySelector('[data-node=Berlin]') !== null",
+        );
         page.click("[data-testid=open-code]");
-        page.until("its code is shown", "return document.querySelector('kvs-code .source') !== null");
+        page.until(
+            "its code is shown",
+            "return document.querySelector('kvs-code .source') !== null",
+        );
     };
     show_code();
     own.close();
@@ -459,7 +631,10 @@ fn the_page_and_an_element_work_offline_after_the_first_visit() {
 #[test]
 fn elements_work_in_an_mdbook_and_in_print() {
     let folder = std::env::var("KVS_ZOO_BOOK").expect("KVS_ZOO_BOOK names the book; `scripts/test e2e` builds it");
-    assert!(std::path::Path::new(&folder).join("print.html").exists(), "the book was not built");
+    assert!(
+        std::path::Path::new(&folder).join("print.html").exists(),
+        "the book was not built"
+    );
     let page = browse(WIDE);
     page.go(&format!("{}other/copies.html", site()));
     page.script("document.getElementById('stale').scrollIntoView(); return true");
@@ -469,7 +644,10 @@ fn elements_work_in_an_mdbook_and_in_print() {
     look(&page, "stale", "find('[data-testid=step]').focus()");
     page.press(key::RIGHT);
     until(&page, "stale", "an arrow is a step", "run.now > 0");
-    assert!(page.address().ends_with("/other/copies.html"), "and the book's page is the same");
+    assert!(
+        page.address().ends_with("/other/copies.html"),
+        "and the book's page is the same"
+    );
     page.go(&format!("{}other/deeper/leader.html", site()));
     alive(&page, "leader");
     // Its schedule is in a file, with a path from the top folder of the book.
@@ -484,12 +662,22 @@ fn elements_work_in_an_mdbook_and_in_print() {
         return;
     }
     page.go(&format!("{}other/print.html", site()));
-    page.until("all chapters are there", "return document.querySelectorAll('kvs-zoo').length === 7");
-    page.until("the element is defined", "return customElements.get('kvs-zoo') !== undefined");
+    page.until(
+        "all chapters are there",
+        "return document.querySelectorAll('kvs-zoo').length === 7",
+    );
+    page.until(
+        "the element is defined",
+        "return customElements.get('kvs-zoo') !== undefined",
+    );
     page.script(load);
     alive(&page, "crash");
     let text = "return document.querySelector('#stale img') !== null && document.querySelector('#stale em') !== null";
-    assert_eq!(page.script(text), json!(true), "what is between the tags was read as Markdown");
+    assert_eq!(
+        page.script(text),
+        json!(true),
+        "what is between the tags was read as Markdown"
+    );
 }
 
 #[test]
@@ -497,7 +685,12 @@ fn an_authors_own_store_has_a_hole_and_no_link_brings_code_for_it() {
     let page = browse(WIDE);
     page.go(&format!("{}other/own/store.html", site()));
     page.script("document.querySelector('kvs-zoo').id = 'hole'; return true");
-    until(&page, "hole", "the puzzle is drawn", "run !== undefined && find('.bench-scene svg') !== null");
+    until(
+        &page,
+        "hole",
+        "the puzzle is drawn",
+        "run !== undefined && find('.bench-scene svg') !== null",
+    );
     for (button, result) in [
         ("fix-it", "[data-testid=show-attack]"),
         ("show-attack", "[data-verdict=fails]"),
@@ -510,12 +703,22 @@ fn an_authors_own_store_has_a_hole_and_no_link_brings_code_for_it() {
     look(&page, "finished", "it.scrollIntoView()");
     alive(&page, "finished");
     look(&page, "finished", "run.input('put x=1 expect ok')");
-    until(&page, "finished", "her line is marked", "/PutOk/.test(find('.marked')?.textContent)");
+    until(
+        &page,
+        "finished",
+        "her line is marked",
+        "/PutOk/.test(find('.marked')?.textContent)",
+    );
     assert_eq!(look(&page, "finished", "find('[data-testid=open-page]')"), Value::Null);
 
     page.go(&format!("{}other/kvs/embed.html?schedule=zoo+own/chain.rs", site()));
     page.script("document.querySelector('kvs-zoo').id = 'frame'; return true");
-    until(&page, "frame", "it refuses", "/files of this site/.test(it.shadowRoot?.textContent)");
+    until(
+        &page,
+        "frame",
+        "it refuses",
+        "/files of this site/.test(it.shadowRoot?.textContent)",
+    );
 }
 
 #[test]
@@ -544,13 +747,21 @@ fn elements_and_text_that_a_framework_adds_later_work() {
          text.id = 'text'; text.dataset.kvsDo = 'put x=1 -> Berlin'; text.append('Write');
          document.body.prepend(text); return true";
     page.script(write);
-    page.until("it is a button", "return document.getElementById('text').getAttribute('role') === 'button'");
+    page.until(
+        "it is a button",
+        "return document.getElementById('text').getAttribute('role') === 'button'",
+    );
     page.script("document.getElementById('text').focus(); return true");
     page.press(key::ENTER);
     until(&page, "late", "the write is sent once", "run.history().length === 1");
 
     look(&page, "late", "[it.run = null, it.src = 'story.kvs']");
-    until(&page, "late", "the scene replaces the run", "find('[data-testid=scene]') !== null");
+    until(
+        &page,
+        "late",
+        "the scene replaces the run",
+        "find('[data-testid=scene]') !== null",
+    );
 }
 
 #[test]
@@ -572,10 +783,16 @@ fn a_click_on_a_text_does_not_scroll_it_away() {
 #[test]
 fn the_address_of_a_frame_cannot_run_a_script() {
     let page = browse(WIDE);
-    page.go(&format!("{}embed.html?store=local&onclick=alert(1)&utm_source=x", site()));
+    page.go(&format!(
+        "{}embed.html?store=local&onclick=alert(1)&utm_source=x",
+        site()
+    ));
     let is_alive = "return document.querySelector('kvs-zoo')?.shadowRoot?.querySelector('[data-node]') != null";
     page.until("the store is shown", is_alive);
-    assert_eq!(page.script("return document.querySelector('kvs-zoo').onclick"), Value::Null);
+    assert_eq!(
+        page.script("return document.querySelector('kvs-zoo').onclick"),
+        Value::Null
+    );
 }
 
 #[test]
@@ -604,7 +821,10 @@ fn elements_work_in_docusaurus_after_client_side_navigation() {
     until(&page, "stale", "both links are cut", "run.state().cuts.length === 4");
     page.script("window.isSamePage = true; return true");
     page.click("main a[href$='/leader']");
-    page.until("the next page is shown", "return document.getElementById('leader') !== null");
+    page.until(
+        "the next page is shown",
+        "return document.getElementById('leader') !== null",
+    );
     alive(&page, "leader");
     let is_up = "run.state().nodes.find(({ name }) => name === 'Tokyo').isUp";
     look(&page, "leader", "run.seek(0)");
@@ -621,11 +841,21 @@ fn docusaurus_has_the_zoo_and_scenes_from_blocks() {
     let page = browse(WIDE);
     page.go(&format!("{}other/zoo/", site()));
     alive(&page, "zoo");
-    until(&page, "zoo", "a request is followed", "find('[data-testid=caption]').textContent.startsWith('Step')");
+    until(
+        &page,
+        "zoo",
+        "a request is followed",
+        "find('[data-testid=caption]').textContent.startsWith('Step')",
+    );
     page.script("document.querySelectorAll('kvs-zoo[schedule]').forEach((it, i) => (it.id = `block${i}`)); return 1");
     for (id, store) in [("block0", "replicated"), ("block1", "copies.rs")] {
         look(&page, id, "it.scrollIntoView()");
-        until(&page, id, "the scene is loaded", &format!("run?.state().store === '{store}'"));
+        until(
+            &page,
+            id,
+            "the scene is loaded",
+            &format!("run?.state().store === '{store}'"),
+        );
         assert_eq!(look(&page, id, "it.querySelector('img').naturalWidth"), json!(720));
     }
 }

@@ -13,7 +13,10 @@ const STORES: u32 = 13;
 fn home(page: &Page) {
     page.go("about:blank");
     page.go(site());
-    page.until("the stores are shown", "return document.querySelector('.stores .chip') !== null");
+    page.until(
+        "the stores are shown",
+        "return document.querySelector('.stores .chip') !== null",
+    );
 }
 
 /// Opens a browser at the front page.
@@ -29,8 +32,14 @@ fn the_chart_opens_a_store_and_back_returns() {
     let has_all = format!("return document.querySelectorAll('.stores .chip').length === {STORES}");
     assert_eq!(page.script(&has_all), true);
     page.click(".stores [data-store=raft]");
-    page.until("the store is there", "return document.querySelector('.lab [data-node]') !== null");
-    assert_eq!(page.script("return document.querySelector('[data-shown]').dataset.shown"), "raft");
+    page.until(
+        "the store is there",
+        "return document.querySelector('.lab [data-node]') !== null",
+    );
+    assert_eq!(
+        page.script("return document.querySelector('[data-shown]').dataset.shown"),
+        "raft"
+    );
     assert_eq!(page.script("return document.title"), "Raft – KVS Zoo");
     page.click("[data-testid=home]");
     page.until("home again", &has_all);
@@ -81,7 +90,10 @@ fn the_dare_can_be_restarted_after_a_fresh_read_and_rests_out_of_sight() {
 fn one_click_opens_the_first_chapter() {
     let page = at_home(WIDE);
     page.click("[data-testid=start]");
-    page.until("the chapter is there", "return document.querySelector('main kvs-zoo') !== null");
+    page.until(
+        "the chapter is there",
+        "return document.querySelector('main kvs-zoo') !== null",
+    );
     assert_eq!(page.text("main h1"), "One server");
 }
 
@@ -92,7 +104,10 @@ fn the_front_page_fits_the_screen() {
         let fits = "return document.documentElement.scrollWidth <= innerWidth";
         assert_eq!(page.script(fits), true, "the front page is too wide");
         let height = page.script("return document.documentElement.scrollHeight");
-        assert!(screen.width < 900 || height.as_u64().expect("a number") <= 2 * 768, "{height} pixels high");
+        assert!(
+            screen.width < 900 || height.as_u64().expect("a number") <= 2 * 768,
+            "{height} pixels high"
+        );
     }
 }
 
@@ -104,6 +119,12 @@ fn without_webassembly_the_page_still_has_something_to_read() {
     let says = "return document.getElementById('loading').textContent.includes('WebAssembly is blocked')";
     page.until("the user learns why nothing runs", says);
     let text = page.text("main");
-    assert!(text.contains("Three servers keep copies") && text.contains("Raft from scratch"), "{text}");
-    assert_eq!(page.script("return document.querySelectorAll('main [data-node]').length"), json!(5));
+    assert!(
+        text.contains("Three servers keep copies") && text.contains("Raft from scratch"),
+        "{text}"
+    );
+    assert_eq!(
+        page.script("return document.querySelectorAll('main [data-node]').length"),
+        json!(5)
+    );
 }

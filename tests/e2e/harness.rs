@@ -30,13 +30,25 @@ pub(crate) struct Screen {
 }
 
 /// A desktop.
-pub(crate) const WIDE: Screen = Screen { width: 1280, height: 900, is_still: false };
+pub(crate) const WIDE: Screen = Screen {
+    width: 1280,
+    height: 900,
+    is_still: false,
+};
 
 /// A window in which the page is about 1366 × 768 pixels: the browser's own bars take the rest.
-pub(crate) const LAPTOP: Screen = Screen { width: 1366, height: 910, ..WIDE };
+pub(crate) const LAPTOP: Screen = Screen {
+    width: 1366,
+    height: 910,
+    ..WIDE
+};
 
 /// A small phone.
-pub(crate) const NARROW: Screen = Screen { width: 360, height: 740, is_still: false };
+pub(crate) const NARROW: Screen = Screen {
+    width: 360,
+    height: 740,
+    is_still: false,
+};
 
 /// A page in a browser. Dropping it closes the browser.
 pub(crate) struct Page {
@@ -81,7 +93,11 @@ fn is_firefox() -> bool {
 }
 
 fn firefox(screen: Screen) -> Value {
-    let args = ["-headless".into(), format!("-width={}", screen.width), format!("-height={}", screen.height)];
+    let args = [
+        "-headless".into(),
+        format!("-width={}", screen.width),
+        format!("-height={}", screen.height),
+    ];
     // A page that is kept for the Back button would count as an open page, and keep its release.
     let preferences =
         json!({ "ui.prefersReducedMotion": i32::from(screen.is_still), "browser.sessionhistory.max_total_viewers": 0 });
@@ -90,8 +106,19 @@ fn firefox(screen: Screen) -> Value {
 
 fn chromium(screen: Screen) -> Value {
     let size = format!("--window-size={},{}", screen.width, screen.height);
-    let mut args = vec!["--headless=new", "--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage", &size];
-    args.extend(["--disable-background-networking", "--disable-component-update", "--disable-sync", "--no-first-run"]);
+    let mut args = vec![
+        "--headless=new",
+        "--no-sandbox",
+        "--disable-gpu",
+        "--disable-dev-shm-usage",
+        &size,
+    ];
+    args.extend([
+        "--disable-background-networking",
+        "--disable-component-update",
+        "--disable-sync",
+        "--no-first-run",
+    ]);
     if screen.is_still {
         args.push("--force-prefers-reduced-motion");
     }
@@ -129,7 +156,10 @@ impl Site {
                 thread::spawn(move || answer(&dist, &stream));
             }
         });
-        Self { address: format!("http://{address}/"), is_gone }
+        Self {
+            address: format!("http://{address}/"),
+            is_gone,
+        }
     }
 
     /// Stops answering requests.
@@ -142,7 +172,10 @@ impl Site {
 pub(crate) fn built() -> PathBuf {
     let usual = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../dist");
     let dist = std::env::var_os("KVS_ZOO_DIST").map_or(usual, PathBuf::from);
-    assert!(dist.join("index.html").exists(), "there is no built page; `scripts/test e2e` builds one");
+    assert!(
+        dist.join("index.html").exists(),
+        "there is no built page; `scripts/test e2e` builds one"
+    );
     dist
 }
 
@@ -158,13 +191,20 @@ const NO_WASM: &str = "script-src 'self'";
 /// `KVS_ZOO_BOOK`. All other paths are in the built page.
 fn find(dist: &Path, path: &str) -> (PathBuf, Option<&'static str>) {
     let file = |folder: PathBuf, path: &str| {
-        let path = if path.is_empty() || path.ends_with('/') { format!("{path}index.html") } else { path.to_owned() };
+        let path = if path.is_empty() || path.ends_with('/') {
+            format!("{path}index.html")
+        } else {
+            path.to_owned()
+        };
         folder.join(path)
     };
     if let Some(page) = path.strip_prefix("/a/chapter/") {
         return match page.strip_prefix("kvs/") {
             Some(path) => (file(dist.into(), path), Some(STRICT)),
-            None => (file(Path::new(env!("CARGO_MANIFEST_DIR")).join("pages"), page), Some(STRICT)),
+            None => (
+                file(Path::new(env!("CARGO_MANIFEST_DIR")).join("pages"), page),
+                Some(STRICT),
+            ),
         };
     }
     if let Some(path) = path.strip_prefix("/no-wasm/") {
@@ -180,16 +220,26 @@ fn find(dist: &Path, path: &str) -> (PathBuf, Option<&'static str>) {
 pub(crate) const README_PAGE: &str = "/a/chapter/readme.html";
 
 fn readme_page() -> String {
-    let (_, rest) = include_str!("../../README.md").split_once("```html").expect("the README has a tag");
+    let (_, rest) = include_str!("../../README.md")
+        .split_once("```html")
+        .expect("the README has a tag");
     format!("<!doctype html>{}", rest.split_once("```").expect("its block ends").0)
 }
 
 /// Answers one request for a file.
 fn answer(dist: &Path, mut stream: &TcpStream) -> std::io::Result<()> {
-    let head = BufReader::new(stream).lines().take_while(|line| line.as_ref().is_ok_and(|line| !line.is_empty()));
+    let head = BufReader::new(stream)
+        .lines()
+        .take_while(|line| line.as_ref().is_ok_and(|line| !line.is_empty()));
     let head = head.collect::<std::io::Result<Vec<String>>>()?;
     let request = head.first().map(String::as_str).unwrap_or_default();
-    let path = request.split(' ').nth(1).unwrap_or_default().split(['?', '#']).next().unwrap_or_default();
+    let path = request
+        .split(' ')
+        .nth(1)
+        .unwrap_or_default()
+        .split(['?', '#'])
+        .next()
+        .unwrap_or_default();
     let (file, policy) = find(dist, path);
     let kind = match file.extension().and_then(std::ffi::OsStr::to_str) {
         Some("html") => "text/html; charset=utf-8",
@@ -200,16 +250,26 @@ fn answer(dist: &Path, mut stream: &TcpStream) -> std::io::Result<()> {
         _ => "application/octet-stream",
     };
     let policy = policy.map_or_else(String::new, |policy| format!("Content-Security-Policy: {policy}\r\n"));
-    let content = if path == README_PAGE { Ok(readme_page().into_bytes()) } else { std::fs::read(file) };
+    let content = if path == README_PAGE {
+        Ok(readme_page().into_bytes())
+    } else {
+        std::fs::read(file)
+    };
     let (status, body) = content.map_or(("404 Not Found", Vec::new()), |body| ("200 OK", body));
     let tag = {
         let mut hasher = DefaultHasher::new();
         body.hash(&mut hasher);
         format!("\"{:x}\"", hasher.finish())
     };
-    let is_known = head.iter().any(|line| line.to_lowercase() == format!("if-none-match: {tag}"));
+    let is_known = head
+        .iter()
+        .any(|line| line.to_lowercase() == format!("if-none-match: {tag}"));
     let status = if is_known { "304 Not Modified" } else { status };
-    let cached = if status.starts_with("404") { "no-store" } else { "max-age=31536000" };
+    let cached = if status.starts_with("404") {
+        "no-store"
+    } else {
+        "max-age=31536000"
+    };
     write!(
         stream,
         "HTTP/1.1 {status}\r\n{policy}Content-Type: {kind}\r\nContent-Length: {}\r\nCache-Control: {cached}\r\nETag: \
@@ -260,7 +320,10 @@ impl Page {
         // Changing only the fragment wouldn't reload the page.
         self.go("about:blank");
         self.go(&format!("{}#{fragment}", site()));
-        self.until("the cluster is shown", "return document.querySelector('[data-node], .figure-box svg') !== null");
+        self.until(
+            "the cluster is shown",
+            "return document.querySelector('[data-node], .figure-box svg') !== null",
+        );
     }
 
     /// Opens the drawers that show a run's requests, state and events, and its figure, if the page has them.
@@ -275,7 +338,10 @@ impl Page {
             if (closed[0]?.dataset.testid === 'open-share') pause?.click();
             return closed.length === 0";
         if self.script(open) == Value::Bool(false) {
-            self.until("the drawers are open", "return document.activeElement.matches('[data-drawer=requests]')");
+            self.until(
+                "the drawers are open",
+                "return document.activeElement.matches('[data-drawer=requests]')",
+            );
         }
     }
 
@@ -343,7 +409,8 @@ impl Page {
 
     /// Sends a command of Chrome's developer tools.
     fn devtools(&self, command: &str, parameters: &Value) {
-        self.session.post("goog/cdp/execute", &json!({ "cmd": command, "params": parameters }));
+        self.session
+            .post("goog/cdp/execute", &json!({ "cmd": command, "params": parameters }));
     }
 
     /// Presses a key in the focused element.
@@ -365,7 +432,8 @@ impl Page {
 
     /// Runs a script in the page.
     pub(crate) fn script(&self, script: &str) -> Value {
-        self.session.post("execute/sync", &json!({ "script": script, "args": [] }))
+        self.session
+            .post("execute/sync", &json!({ "script": script, "args": [] }))
     }
 
     /// Waits until a script returns true.
@@ -379,13 +447,19 @@ impl Page {
 
     /// Waits until the page has an element.
     pub(crate) fn shows(&self, selector: &str) {
-        self.until(selector, &format!("return document.querySelector({}) !== null", json!(selector)));
+        self.until(
+            selector,
+            &format!("return document.querySelector({}) !== null", json!(selector)),
+        );
     }
 
     /// Waits until the text of an element contains some words.
     pub(crate) fn says(&self, selector: &str, words: &str) {
         let text = format!("document.querySelector({})?.textContent", json!(selector));
-        self.until(&format!("{selector} says `{words}`"), &format!("return {text}.includes({})", json!(words)));
+        self.until(
+            &format!("{selector} says `{words}`"),
+            &format!("return {text}.includes({})", json!(words)),
+        );
     }
 
     /// Starts a search for a wrong reply, and waits until a script returns true. The search begins with the same seed
@@ -406,7 +480,10 @@ impl Page {
                 last = now;
                 since = Instant::now();
             }
-            assert!(since.elapsed() < TIMEOUT, "no progress for {TIMEOUT:?}, waiting until {what}: {last}");
+            assert!(
+                since.elapsed() < TIMEOUT,
+                "no progress for {TIMEOUT:?}, waiting until {what}: {last}"
+            );
             thread::sleep(POLL);
         }
     }
@@ -423,7 +500,10 @@ impl Page {
         // Open the menu that contains the element, and scroll to it.
         let show = "element.closest('[popover]:not(:popover-open)')?.showPopover(); element.scrollIntoView({ block: \
                     'center' })";
-        self.script(&format!("const element = document.querySelector({}); {show}", json!(selector)));
+        self.script(&format!(
+            "const element = document.querySelector({}); {show}",
+            json!(selector)
+        ));
         // Firefox can't scroll to a part of a picture, and to Chromium a horizontal link has no height. So their
         // `click` refuses.
         if is_firefox() || selector.starts_with("[data-link") {
@@ -483,6 +563,10 @@ impl Page {
 
     /// The current address.
     pub(crate) fn address(&self) -> String {
-        self.session.get("url").as_str().expect("the page has an address").to_owned()
+        self.session
+            .get("url")
+            .as_str()
+            .expect("the page has an address")
+            .to_owned()
     }
 }

@@ -9,7 +9,10 @@ use crate::{now_us, open_scene, pause};
 
 /// Focuses a control and presses Enter.
 fn enter(page: &Page, selector: &str) {
-    page.until(selector, &format!("return document.querySelector({}) !== null", json!(selector)));
+    page.until(
+        selector,
+        &format!("return document.querySelector({}) !== null", json!(selector)),
+    );
     page.script(&format!("document.querySelector({}).focus()", json!(selector)));
     page.press(key::ENTER);
 }
@@ -73,7 +76,10 @@ fn a_task_is_done_and_a_question_is_answered_by_keys() {
     page.script("document.querySelector('[data-node=Berlin]').focus()");
     page.press(key::RIGHT);
     has_focus(&page, "[aria-label*='arrow keys'] > [data-menu='0']");
-    assert_eq!(page.script("return document.querySelector('.stage-keys').checkVisibility()"), true);
+    assert_eq!(
+        page.script("return document.querySelector('.stage-keys').checkVisibility()"),
+        true
+    );
     page.press(key::LEFT);
     has_focus(&page, "[data-node=Berlin]");
     page.press(key::DOWN);
@@ -105,7 +111,10 @@ fn arrows_open_lists_and_move_sliders_and_letters_act_only_in_the_picture() {
     assert_eq!(page.script(can_undo), json!(true), "a letter on a link changes nothing");
     page.script("document.querySelector('[data-node=Berlin]').focus()");
     page.press('u');
-    page.until("in the picture, it undoes the request", "return document.querySelector('[data-testid=undo]').disabled");
+    page.until(
+        "in the picture, it undoes the request",
+        "return document.querySelector('[data-testid=undo]').disabled",
+    );
 
     enter(&page, "[data-testid=put]");
     for _ in 0..8 {

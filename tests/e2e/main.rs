@@ -102,7 +102,9 @@ fn now_us(page: &Page) -> u64 {
 
 /// A server's value for a key, as shown in the table.
 fn held(page: &Page, key: &str, server: &str) -> String {
-    page.text(&format!("[data-testid=holdings] tr[data-key='{key}'] td[data-server={server}]"))
+    page.text(&format!(
+        "[data-testid=holdings] tr[data-key='{key}'] td[data-server={server}]"
+    ))
 }
 
 /// The outcome of the newest operation.
@@ -115,7 +117,10 @@ fn smoke_a_partition_causes_a_stale_read_and_replicas_agree_after_healing() {
     let page = read_empty(WIDE, "replicated?seed=1");
     page.click("[data-link=Berlin-Tokyo]");
     page.click("[data-link=Berlin-Lima]");
-    page.until("both links are cut", "return document.querySelectorAll('.link.cut').length === 2");
+    page.until(
+        "both links are cut",
+        "return document.querySelectorAll('.link.cut').length === 2",
+    );
     page.fill("[data-testid=key]", "color");
     page.fill("[data-testid=value]", "red");
     page.click("[data-testid=put]");
@@ -125,14 +130,23 @@ fn smoke_a_partition_causes_a_stale_read_and_replicas_agree_after_healing() {
     page.click("[data-testid=get-Lima]");
     seek(&page, 3_000_000);
     assert_eq!(answer(&page), "none", "the other side has not received it");
-    assert_eq!((held(&page, "color", "Berlin"), held(&page, "color", "Lima")), ("red".into(), "none".into()));
-    assert_eq!(page.script("return document.querySelector('[data-testid=holdings]').dataset.agree"), "false");
+    assert_eq!(
+        (held(&page, "color", "Berlin"), held(&page, "color", "Lima")),
+        ("red".into(), "none".into())
+    );
+    assert_eq!(
+        page.script("return document.querySelector('[data-testid=holdings]').dataset.agree"),
+        "false"
+    );
 
     page.click("[data-link=Berlin-Tokyo]");
     page.click("[data-link=Berlin-Lima]");
     seek(&page, 20_000_000);
     assert_eq!(held(&page, "color", "Lima"), "red");
-    assert_eq!(page.script("return document.querySelector('[data-testid=holdings]').dataset.agree"), "true");
+    assert_eq!(
+        page.script("return document.querySelector('[data-testid=holdings]').dataset.agree"),
+        "true"
+    );
     page.click("[data-testid=get-Lima]");
     seek(&page, 21_000_000);
     assert_eq!(answer(&page), "red");
@@ -190,9 +204,15 @@ fn a_damaged_link_shows_an_error_and_the_default_run() {
     page.visit("replicated?v=1&seed=5&run=AQIDBA&sum=zzzz");
     let notice = page.text("[data-testid=notice] span");
     assert!(notice.contains("This link is damaged"), "{notice}");
-    assert_eq!(page.script("return document.querySelectorAll('.node.server').length"), 3);
+    assert_eq!(
+        page.script("return document.querySelectorAll('.node.server').length"),
+        3
+    );
     page.click("[data-testid=notice] button");
-    page.until("the sentence is gone", "return document.querySelector('[data-testid=notice]') === null");
+    page.until(
+        "the sentence is gone",
+        "return document.querySelector('[data-testid=notice]') === null",
+    );
 }
 
 #[test]
@@ -204,12 +224,18 @@ fn a_message_in_flight_can_be_held_and_dropped() {
     page.click("[data-testid=hold]");
     page.until("it is held", "return document.querySelector('.message.held') !== null");
     seek(&page, 250_000);
-    assert_eq!(page.script("return document.querySelectorAll('.message.held').length"), 1);
+    assert_eq!(
+        page.script("return document.querySelectorAll('.message.held').length"),
+        1
+    );
     page.click("[data-message]");
     page.click("[data-testid=drop]");
     page.until("it is gone", "return document.querySelector('[data-message]') === null");
     let log = page.text("[data-testid=log]");
-    assert!(log.contains("Request from Alice to Berlin is lost: it was dropped"), "{log}");
+    assert!(
+        log.contains("Request from Alice to Berlin is lost: it was dropped"),
+        "{log}"
+    );
     // The client retries automatically.
     seek(&page, 900_000);
     assert_eq!(answer(&page), "ok");
@@ -249,20 +275,36 @@ fn smoke_the_page_can_be_operated_by_keyboard() {
         "the link is cut",
         "return document.querySelector('[data-link=Berlin-Tokyo]').getAttribute('aria-pressed') === 'true'",
     );
-    assert_eq!(page.script("return document.activeElement.dataset.link"), "Berlin-Tokyo", "the focus stays");
+    assert_eq!(
+        page.script("return document.activeElement.dataset.link"),
+        "Berlin-Tokyo",
+        "the focus stays"
+    );
     page.script(&press("2", "document.body"));
     page.script(&press("c", "document.body"));
-    page.until("Tokyo is down", "return document.querySelector('[data-node=Tokyo]').classList.contains('down')");
+    page.until(
+        "Tokyo is down",
+        "return document.querySelector('[data-node=Tokyo]').classList.contains('down')",
+    );
     page.script(&press("u", "document.body"));
-    page.until("undone", "return document.querySelector('[data-node=Tokyo]').classList.contains('up')");
+    page.until(
+        "undone",
+        "return document.querySelector('[data-node=Tokyo]').classList.contains('up')",
+    );
     let before = now_us(&page);
     page.script(&press(".", "document.body"));
     let now = "Number(document.querySelector('[data-testid=now]').dataset.us)";
     page.until("a step", &format!("return {now} > {before}"));
     page.script(&press("?", "document.body"));
-    page.until("the help opens", "return document.querySelector('[data-testid=help]') !== null");
+    page.until(
+        "the help opens",
+        "return document.querySelector('[data-testid=help]') !== null",
+    );
     page.script(&press("Escape", "document.body"));
-    page.until("and closes", "return document.querySelector('[data-testid=help]') === null");
+    page.until(
+        "and closes",
+        "return document.querySelector('[data-testid=help]') === null",
+    );
 }
 
 #[test]
@@ -273,15 +315,24 @@ fn invalid_options_show_an_error_at_the_field() {
         "const field = document.getElementById('option-replicas'); field.value = '9000';
                  field.dispatchEvent(new Event('change', { bubbles: true })); return true",
     );
-    page.until("a sentence", "return document.querySelector('.options .trouble') !== null");
+    page.until(
+        "a sentence",
+        "return document.querySelector('.options .trouble') !== null",
+    );
     let sentence = page.text(".options .trouble");
     assert!(sentence.contains("must be a number from 1 to 1000"), "{sentence}");
-    assert_eq!(page.script("return document.querySelectorAll('.node.server').length"), 3);
+    assert_eq!(
+        page.script("return document.querySelectorAll('.node.server').length"),
+        3
+    );
     page.script(
         "const field = document.getElementById('option-replicas'); field.value = '5';
                  field.dispatchEvent(new Event('change', { bubbles: true })); return true",
     );
-    page.until("five replicas", "return document.querySelectorAll('.node.server').length === 5");
+    page.until(
+        "five replicas",
+        "return document.querySelectorAll('.node.server').length === 5",
+    );
     page.choose("#option-values", "lww");
     page.until("the address has it", "return location.hash.includes('values=lww')");
 }
@@ -306,10 +357,19 @@ fn special_characters_in_keys_and_values_are_escaped() {
     }
     let long = "x".repeat(65);
     page.fill("[data-testid=key]", &long);
-    page.until("it is refused", "return document.querySelector('.operations .trouble') !== null");
+    page.until(
+        "it is refused",
+        "return document.querySelector('.operations .trouble') !== null",
+    );
     let sentence = page.text(".operations .trouble");
-    assert!(sentence.contains("A key has at most 64 characters, but this one has 65."), "{sentence}");
-    assert_eq!(page.script("return document.querySelector('[data-testid=put]').disabled"), Value::Bool(true));
+    assert!(
+        sentence.contains("A key has at most 64 characters, but this one has 65."),
+        "{sentence}"
+    );
+    assert_eq!(
+        page.script("return document.querySelector('[data-testid=put]').disabled"),
+        Value::Bool(true)
+    );
 }
 
 #[test]
@@ -317,9 +377,16 @@ fn a_schedule_opens_as_a_scene_with_an_address_unless_it_fails() {
     let page = read_empty(WIDE, "replicated");
     run_schedule(&page, "put alpha=a3 -> Berlin expect ok\nget alpha -> Berlin expect a4");
     page.says("[data-testid=schedule-verdict].trouble", "line 2");
-    assert_eq!(held(&page, "alpha", "Berlin"), "a3", "the run up to the failure is shown");
+    assert_eq!(
+        held(&page, "alpha", "Berlin"),
+        "a3",
+        "the run up to the failure is shown"
+    );
     run_schedule(&page, "put k=x -> Berlin\nfrob");
-    page.says("[data-testid=schedule-verdict].trouble", "line 2, column 1: expected a statement");
+    page.says(
+        "[data-testid=schedule-verdict].trouble",
+        "line 2, column 1: expected a statement",
+    );
     assert_eq!(held(&page, "alpha", "Berlin"), "a3", "the run is untouched");
 
     run_schedule(&page, "title \"My own\"\nput alpha=a5 -> Berlin expect ok");
@@ -340,14 +407,20 @@ fn stores_and_dialogs_fit_a_narrow_screen() {
         page.choose("[data-testid=choose-figure]", "ring");
         page.click("[data-testid=fill]");
         let overflow = page.script("return document.documentElement.scrollWidth - innerWidth");
-        assert!(overflow.as_i64().expect("a number") <= 0, "{store}: {overflow} pixels too wide");
+        assert!(
+            overflow.as_i64().expect("a number") <= 0,
+            "{store}: {overflow} pixels too wide"
+        );
     }
     page.open_empty("replicated");
     page.click("[data-testid=put]");
     for open in ["open-options", "open-schedule", "open-help"] {
         page.click(&format!("[data-testid={open}]"));
         let overflow = page.script("return document.documentElement.scrollWidth - innerWidth");
-        assert!(overflow.as_i64().expect("a number") <= 0, "{open}: {overflow} pixels too wide");
+        assert!(
+            overflow.as_i64().expect("a number") <= 0,
+            "{open}: {overflow} pixels too wide"
+        );
     }
     let small = page.script(
         "return [...document.querySelectorAll('button, select, input')].filter(e => e.offsetParent)

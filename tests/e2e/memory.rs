@@ -14,7 +14,9 @@ fn address(file: &str) -> String {
 
 /// Scrolls to a scene, whose name becomes its ID.
 fn reach(page: &Page, scene: &str) {
-    page.script(&format!("document.querySelector('[src$=\"/{scene}.kvs\"]').id = '{scene}'"));
+    page.script(&format!(
+        "document.querySelector('[src$=\"/{scene}.kvs\"]').id = '{scene}'"
+    ));
     // The page holds its place after a reload, until the reader acts.
     page.script("dispatchEvent(new Event('wheel'))");
     until(page, scene, "the scene runs", "it.scrollIntoView(), run !== undefined");
@@ -25,9 +27,17 @@ fn play(page: &Page, scene: &str, labels: &[&str]) {
     reach(page, scene);
     for label in labels {
         let buttons = "[...it.shadowRoot.querySelectorAll('button:enabled, [role=button]')]";
-        let button = format!("{buttons}.find((button) => button.textContent.trim() === {})", json!(label));
+        let button = format!(
+            "{buttons}.find((button) => button.textContent.trim() === {})",
+            json!(label)
+        );
         let click = "new MouseEvent('click', { bubbles: true, composed: true })";
-        until(page, scene, label, &format!("{button}?.dispatchEvent({click}) !== undefined"));
+        until(
+            page,
+            scene,
+            label,
+            &format!("{button}?.dispatchEvent({click}) !== undefined"),
+        );
     }
 }
 
@@ -67,7 +77,11 @@ fn the_wins_of_two_tabs_add_up_and_the_front_page_leads_back() {
     play(&page, "filters", &["rum"]);
     page.says(".sidebar .active", "2 of 10 solved");
     // The browser reports the scrolling with its next frame.
-    look(&page, "filters", "it.scrollIntoView(), new Promise(requestAnimationFrame)");
+    look(
+        &page,
+        "filters",
+        "it.scrollIntoView(), new Promise(requestAnimationFrame)",
+    );
 
     page.go(site());
     page.says("[data-testid=front] .tracks [href$='disk.html']", "2 of 10 solved");
@@ -75,14 +89,22 @@ fn the_wins_of_two_tabs_add_up_and_the_front_page_leads_back() {
     let top = "document.querySelector('[src$=\"/filters.kvs\"][data-live]')?.getBoundingClientRect().top";
     page.until("the last scene is in sight", &format!("return Math.abs({top}) < 200"));
     assert_eq!(mark_with_answer(&page, "everywhere"), "✓ Solved");
-    assert_eq!(page.script("return document.querySelectorAll('.answer[open]').length"), 3);
+    assert_eq!(
+        page.script("return document.querySelectorAll('.answer[open]').length"),
+        3
+    );
 }
 
 #[test]
 fn a_hole_is_solved_by_a_right_suggestion_and_not_by_a_wrong_one_or_by_the_books_answer() {
     let page = browse(LAPTOP);
     for (file, scene, wrong, right) in [
-        ("one-server.html", "who_waits", "the reply to each write", "the reply to each request"),
+        (
+            "one-server.html",
+            "who_waits",
+            "the reply to each write",
+            "the reply to each request",
+        ),
         ("merge.html", "swap", "keep mine", "add them up"),
     ] {
         page.go(&address(file));
@@ -90,7 +112,12 @@ fn a_hole_is_solved_by_a_right_suggestion_and_not_by_a_wrong_one_or_by_the_books
         until(&page, scene, "it fails", "find('[data-verdict=fails]') !== null");
         assert_eq!(look(&page, scene, "it.nextElementSibling.open"), false);
         play(&page, scene, &["Show suggestions", "Show the book's answer"]);
-        until(&page, scene, "it passes", "find('[data-verdict=alike], [data-verdict=passes]') !== null");
+        until(
+            &page,
+            scene,
+            "it passes",
+            "find('[data-verdict=alike], [data-verdict=passes]') !== null",
+        );
         assert_eq!(mark_with_answer(&page, scene), Value::Null);
         play(&page, scene, &["Show suggestions", right]);
         until(&page, scene, "it is solved", "'solved' in it.dataset");
@@ -133,7 +160,10 @@ fn an_exported_file_undoes_starting_over_and_no_import_loses_anything() {
     page.script(&format!("localStorage.clear(); Object.assign(localStorage, {all})"));
     page.script("URL.createObjectURL = (blob) => { window.exported = blob; return 'javascript:' }");
     page.click("[name=export]");
-    for (answer, left) in [(false, &all), (true, &json!({ "kvs-zoo/file/7": "old", "other": "site" }))] {
+    for (answer, left) in [
+        (false, &all),
+        (true, &json!({ "kvs-zoo/file/7": "old", "other": "site" })),
+    ] {
         page.script(&format!("window.confirm = () => {answer}"));
         page.click("[name=start-over]");
         assert_eq!(saved(&page), *left);
@@ -186,14 +216,23 @@ fn with_a_damaged_full_or_blocked_storage_a_win_still_opens_its_answer() {
 
 fn frame_says(page: &Page, scene: &str, words: &str) {
     let texts = "[it, it.shadowRoot.querySelector('kvs-editor')].map((part) => part?.shadowRoot?.textContent)";
-    until(page, scene, words, &format!("{texts}.join().includes({})", json!(words)));
+    until(
+        page,
+        scene,
+        words,
+        &format!("{texts}.join().includes({})", json!(words)),
+    );
 }
 
 #[test]
 fn a_rule_carries_over_and_the_ending_names_one_that_fails() {
     let page = browse(LAPTOP);
     page.go(&address("raft.html"));
-    play(&page, "two_votes", &["Fix it", "Show suggestions", "refuse if I have backed a rival"]);
+    play(
+        &page,
+        "two_votes",
+        &["Fix it", "Show suggestions", "refuse if I have backed a rival"],
+    );
     frame_says(&page, "two_votes", "This is now rule 2 of your program.");
     page.go(&address("raft-log.html"));
     reach(&page, "long_log");
@@ -201,13 +240,30 @@ fn a_rule_carries_over_and_the_ending_names_one_that_fails() {
 
     // Rule 2 in the place of rule 9 is a mistake that its own hole would have caught.
     let rule = |scene| format!("localStorage['kvs-zoo/hole/small-raft/{scene}/rule']");
-    page.script(&format!("{} = {}", rule("a-long-log-and-a-short-one"), rule("a-friendly-voter")));
+    page.script(&format!(
+        "{} = {}",
+        rule("a-long-log-and-a-short-one"),
+        rule("a-friendly-voter")
+    ));
     page.go(&address("raft-repair.html"));
-    play(&page, "your_raft", &["Test it", "Open rule 9", "Show suggestions", "compare last terms, then lengths"]);
+    play(
+        &page,
+        "your_raft",
+        &[
+            "Test it",
+            "Open rule 9",
+            "Show suggestions",
+            "compare last terms, then lengths",
+        ],
+    );
     frame_says(&page, "your_raft", "attacks. You have filled 2 of 8 holes");
 
     // The frames of one page tell each other.
-    play(&page, "figure_8", &["Fix it", "Show suggestions", "commit if they end in my term"]);
+    play(
+        &page,
+        "figure_8",
+        &["Fix it", "Show suggestions", "commit if they end in my term"],
+    );
     frame_says(&page, "figure_8", "This is now rule 13");
     reach(&page, "your_raft");
     frame_says(&page, "your_raft", "You have filled 3 of 8 holes");

@@ -22,13 +22,19 @@ fn press_by_keys(page: &Page, name: &str) {
 fn smoke_a_puzzle_is_won_with_the_keyboard_and_its_rule_repels_the_attack() {
     let page = browse(STILL);
     open_scene(&page, WHO_MAY_LEAD);
-    for name in
-        ["Next", "Next", "Tokyo: time out", "Deliver “AskVote” from Tokyo, term 2 to Lima, and bring the answer back"]
-    {
+    for name in [
+        "Next",
+        "Next",
+        "Tokyo: time out",
+        "Deliver “AskVote” from Tokyo, term 2 to Lima, and bring the answer back",
+    ] {
         press_by_keys(&page, name);
     }
     page.says("[data-testid=scene-head]", "You did it.");
-    page.says("[data-testid=board-status]", "move 2: Lima voted for a candidate whose log was behind.");
+    page.says(
+        "[data-testid=board-status]",
+        "move 2: Lima voted for a candidate whose log was behind.",
+    );
     page.says(".board-people", "read nothing");
     let animation = "return getComputedStyle(document.querySelector('.f-fresh')).animationName";
     assert_eq!(page.script(animation), "none", "with reduced motion");

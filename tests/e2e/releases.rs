@@ -9,12 +9,22 @@ use crate::harness::{Page, Site, WIDE, browse, built};
 /// Releases the built page into a folder as `RELEASING.md` says: over the last release, of which nothing is deleted.
 /// The checksums in all names begin with `release`, a hexadecimal digit, as if all contents had changed.
 pub(crate) fn release(release: u8, folder: &Path) {
-    let files = std::fs::read_dir(built()).expect("the build").map(|file| file.expect("a file"));
+    let files = std::fs::read_dir(built())
+        .expect("the build")
+        .map(|file| file.expect("a file"));
     let files: Vec<(String, Vec<u8>)> = files
         .filter(|file| file.file_name() != "book")
-        .map(|file| (file.file_name().into_string().expect("a name"), std::fs::read(file.path()).expect("a file")))
+        .map(|file| {
+            (
+                file.file_name().into_string().expect("a name"),
+                std::fs::read(file.path()).expect("a file"),
+            )
+        })
         .collect();
-    let sums: Vec<String> = files.iter().filter_map(|(name, _)| checksum(name).map(str::to_owned)).collect();
+    let sums: Vec<String> = files
+        .iter()
+        .filter_map(|(name, _)| checksum(name).map(str::to_owned))
+        .collect();
     let rename = |mut text: Vec<u8>| {
         for place in 1..text.len() {
             if text[place - 1] == b'-' && sums.iter().any(|sum| text[place..].starts_with(sum.as_bytes())) {
@@ -49,7 +59,10 @@ const FETCHED: &str = ".performance.getEntriesByType('resource')
     .map(({ name }) => /-([ab])[0-9a-f]{7,}[._]/.exec(name)?.[1]).filter((it, place, all) => it && all.indexOf(it) === place).join()";
 
 fn fetched(page: &Page) -> String {
-    page.script(&format!("return window{FETCHED}")).as_str().expect("text").to_owned()
+    page.script(&format!("return window{FETCHED}"))
+        .as_str()
+        .expect("text")
+        .to_owned()
 }
 
 /// Leaves the page and returns, each time after a longer pause. Returns whether the cache then has only release `b`.
@@ -83,8 +96,17 @@ fn a_chapter_opened_before_a_release_keeps_working() {
     // Another element, a scene, and a worker, which starts when there is much to check.
     page.script("document.getElementById('far').scrollIntoView(); return true");
     alive(&page, "far");
-    look(&page, "far", "[it.store = null, it.autoplay = false, it.src = 'story.kvs']");
-    until(&page, "far", "the scene is shown", "find('[data-testid=scene]') !== null");
+    look(
+        &page,
+        "far",
+        "[it.store = null, it.autoplay = false, it.src = 'story.kvs']",
+    );
+    until(
+        &page,
+        "far",
+        "the scene is shown",
+        "find('[data-testid=scene]') !== null",
+    );
     look(&page, "first", "run.input('put x=1 -> Berlin; run 10ms\\n'.repeat(20))");
     look(&page, "first", "find('.more:last-of-type').open = true");
     let is_checked =
@@ -116,7 +138,10 @@ fn the_page_never_mixes_two_releases() {
     let is_shown = "return document.querySelector('[data-node]') !== null";
     page.go(&format!("{}#replicated", own.address));
     page.until("the page is shown", is_shown);
-    page.until("its files are kept", "return navigator.serviceWorker.controller !== null");
+    page.until(
+        "its files are kept",
+        "return navigator.serviceWorker.controller !== null",
+    );
     release(b'b', &folder);
 
     // The front page fetches its texts.
@@ -138,6 +163,9 @@ fn the_page_never_mixes_two_releases() {
     page.go(&format!("{}#raft", own.address));
     page.until("the page opens without a network", is_shown);
     page.click("[data-testid=to-workshop]");
-    page.until("the editor is there, too", "return customElements.get('kvs-editor') !== undefined");
+    page.until(
+        "the editor is there, too",
+        "return customElements.get('kvs-editor') !== undefined",
+    );
     assert_eq!(fetched(&page), "b");
 }

@@ -28,7 +28,11 @@ fn smoke_a_question_is_answered_and_its_run_is_taken_over() {
     phase(&page, "asking");
     page.says("[data-testid=scene-head]", "What does he get?");
     page.drag(&[page.middle("[data-node=Lima]")]);
-    assert_eq!(page.text(".node.down"), "", "the stage takes no faults during a question");
+    assert_eq!(
+        page.text(".node.down"),
+        "",
+        "the stage takes no faults during a question"
+    );
 
     page.click("[data-testid=scene-answer]");
     page.says("[data-testid=scene-reasons] .no", "Only Berlin has it.");
@@ -90,7 +94,10 @@ fn with_reduced_motion_scenes_and_stores_go_in_steps() {
 
 #[test]
 fn on_a_small_phone_nothing_covers_the_answers_of_a_question() {
-    let page = browse(Screen { is_still: true, ..NARROW });
+    let page = browse(Screen {
+        is_still: true,
+        ..NARROW
+    });
     open_scene(&page, STORY);
     phase(&page, "asking");
     for (width, height) in [(360, 600), (360, 400), (740, 360)] {
@@ -157,8 +164,14 @@ fn points_are_put_in_order_by_mouse_finger_and_keys() {
     let ([left, _], [right, y]) = (page.middle(write), page.middle(read));
     page.drag(&[[right, y], [left - 40.0, y]]);
     let [moved, _] = page.middle(read);
-    assert!(left < moved && moved < right, "it stops at the end of its bar: {left} {moved} {right}");
-    page.says("[data-testid=order-state]", "Bob got nothing, but at that point x holds 1.");
+    assert!(
+        left < moved && moved < right,
+        "it stops at the end of its bar: {left} {moved} {right}"
+    );
+    page.says(
+        "[data-testid=order-state]",
+        "Bob got nothing, but at that point x holds 1.",
+    );
     crate::access::assert_clean(&page, "a game");
     page.click("[data-testid=order-deny]");
     page.says(verdict, "The checker agrees");
@@ -196,6 +209,9 @@ fn a_task_in_which_nothing_moves_requests_no_frames_until_the_reader_acts() {
     open_scene(&page, TASK);
     phase(&page, "turn");
     page.script("lastRequest = performance.now()");
-    page.until("a second passes without a frame", "return performance.now() - lastRequest > 1000");
+    page.until(
+        "a second passes without a frame",
+        "return performance.now() - lastRequest > 1000",
+    );
     solve(&page);
 }

@@ -21,11 +21,17 @@ fn a_question_a_term_or_an_abbreviation_finds_its_section_first() {
     page.go(&format!("{}book/reference/cli.html", site()));
     for (query, section) in [
         ("how does consistent hashing work", "shards.html#consistent-hashing"),
-        ("difference between linearizable and serializable", "consistency.html#isnt-that-serializability"),
+        (
+            "difference between linearizable and serializable",
+            "consistency.html#isnt-that-serializability",
+        ),
         ("why did my read return old data", "copies.html#replication-lag"),
         ("2PC", "two-phase-commit.html"),
         ("embed in my blog", "reference/embedding.html"),
-        ("test my own raft implementation", "reference/api.html#your-own-protocol"),
+        (
+            "test my own raft implementation",
+            "reference/api.html#your-own-protocol",
+        ),
         ("CAP", "copies.html#the-cap-theorem"),
         ("fsync", "one-server.html#durability"),
         ("vector clock", "time.html#vector-clocks"),

@@ -16,8 +16,15 @@ fn a_joining_server_takes_over_about_a_quarter_of_the_keys() {
     page.click("[data-testid=join-S4]");
     seek(&page, 16_000_000);
     let said = moves(&page);
-    let moved: u32 = said.split(' ').nth(3).and_then(|word| word.parse().ok()).expect("a number");
-    assert!(said.starts_with("Shard map 2: ") && (15..=45).contains(&moved), "{said}");
+    let moved: u32 = said
+        .split(' ')
+        .nth(3)
+        .and_then(|word| word.parse().ok())
+        .expect("a number");
+    assert!(
+        said.starts_with("Shard map 2: ") && (15..=45).contains(&moved),
+        "{said}"
+    );
     // Each key is a line of length 0.
     let marked = "return [...document.querySelectorAll('.own .f-moved')]
         .reduce((sum, dots) => sum + (dots.getAttribute('d') ?? '').split('h0').length - 1, 0)";
@@ -29,7 +36,11 @@ fn a_joining_server_takes_over_about_a_quarter_of_the_keys() {
     assert_eq!(page.text("[data-testid=membership]"), "Leave");
     page.click("[data-testid=membership]");
     seek(&page, 20_000_000);
-    assert!(moves(&page).starts_with(&format!("Shard map 3: {moved} of 120")), "{}", moves(&page));
+    assert!(
+        moves(&page).starts_with(&format!("Shard map 3: {moved} of 120")),
+        "{}",
+        moves(&page)
+    );
 
     // The address contains the whole run.
     page.until("the address follows", "return location.hash.includes('at=20s')");

@@ -45,11 +45,20 @@ fn share_saves_the_moment_as_svg_and_as_png() {
         return [name, blob.type, image.width, image.height === 2 * height, colors.size > 50]";
     let page = browse(WIDE);
     open_run(&page, "zoo local\nput x=early expect ok\nat 2s\nput x=late expect ok");
-    assert_eq!(saved(&page, "save-svg", svg), json!(["run.svg", "svg", true, false, true]));
+    assert_eq!(
+        saved(&page, "save-svg", svg),
+        json!(["run.svg", "svg", true, false, true])
+    );
     seek(&page, 1_000_000);
     page.choose("[data-testid=share-pictures]", "figure");
-    assert_eq!(saved(&page, "save-svg", svg), json!(["run.svg", "svg", false, true, false]));
-    assert_eq!(saved(&page, "save-png", png), json!(["run.png", "image/png", 1440, true, true]));
+    assert_eq!(
+        saved(&page, "save-svg", svg),
+        json!(["run.svg", "svg", false, true, false])
+    );
+    assert_eq!(
+        saved(&page, "save-png", png),
+        json!(["run.png", "image/png", 1440, true, true])
+    );
 }
 
 #[test]
@@ -57,10 +66,16 @@ fn embed_gives_the_tag_of_the_zoo_and_a_picture_of_the_path() {
     let page = browse(WIDE);
     page.visit("primary-backup");
     page.click("[data-testid=open-embed]");
-    page.says("[data-testid=zoo-tag]", r#"<kvs-zoo preset="primary-backup"></kvs-zoo>"#);
+    page.says(
+        "[data-testid=zoo-tag]",
+        r#"<kvs-zoo preset="primary-backup"></kvs-zoo>"#,
+    );
     let svg = "const text = await blob.text();
         return [name, text.includes('1. Alice sends put cart=milk'), text.includes('Where the time goes')]";
     assert_eq!(saved(&page, "save-path", svg), json!(["request.svg", true, true]));
     page.click("[data-button='1']");
-    page.says("[data-testid=zoo-tag]", r#"preset="primary-backup" run="primary-backup?"#);
+    page.says(
+        "[data-testid=zoo-tag]",
+        r#"preset="primary-backup" run="primary-backup?"#,
+    );
 }

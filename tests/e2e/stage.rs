@@ -13,7 +13,9 @@ fn cut_links(page: &Page) -> serde_json::Value {
 fn across(page: &Page, links: [&str; 2]) -> Vec<[f64; 2]> {
     let from = page.middle(&format!("[data-link={}]", links[0]));
     let to = page.middle(&format!("[data-link={}]", links[1]));
-    [-0.3, 0.1, 0.5, 1.3].map(|part| [0, 1].map(|axis| from[axis] + part * (to[axis] - from[axis]))).into()
+    [-0.3, 0.1, 0.5, 1.3]
+        .map(|part| [0, 1].map(|axis| from[axis] + part * (to[axis] - from[axis])))
+        .into()
 }
 
 #[test]
@@ -23,7 +25,11 @@ fn smoke_a_stroke_draws_a_partition_and_a_click_on_its_wall_heals_it() {
     page.shows("[data-wall]");
     assert_eq!(cut_links(&page), json!(["Berlin-Tokyo", "Berlin-Lima"]));
     page.drag(&across(&page, ["Berlin-Tokyo", "Tokyo-Lima"]));
-    assert_eq!(cut_links(&page), json!(["Berlin-Tokyo", "Tokyo-Lima"]), "it replaces the first one");
+    assert_eq!(
+        cut_links(&page),
+        json!(["Berlin-Tokyo", "Tokyo-Lima"]),
+        "it replaces the first one"
+    );
     page.click("[data-wall]");
     assert_eq!(cut_links(&page), json!([]));
 }
@@ -43,7 +49,10 @@ fn a_finger_draws_a_partition_sideways_and_scrolls_upwards() {
 #[test]
 fn a_finger_draws_a_steep_partition_where_a_task_needs_one() {
     let page = browse(NARROW);
-    open_scene(&page, "zoo replicated replicas=2\ntask \"Cut it.\"\ngoal Berlin down\ncut Berlin | Tokyo");
+    open_scene(
+        &page,
+        "zoo replicated replicas=2\ntask \"Cut it.\"\ngoal Berlin down\ncut Berlin | Tokyo",
+    );
     page.shows("[data-stroke] [data-link=Berlin-Tokyo]");
     let [x, y] = page.middle("[data-link=Berlin-Tokyo]");
     page.swipe(&[[x, y + 45.0], [x, y + 15.0], [x, y - 15.0], [x, y - 45.0]]);
@@ -67,7 +76,10 @@ fn time_waits_while_a_menu_is_open() {
 #[test]
 fn the_hand_of_a_clock_can_be_turned_and_clicked() {
     let page = browse(WIDE);
-    open_scene(&page, "zoo replicated\nshow clocks\ntask \"Turn it.\"\ngoal Berlin down\ncrash Berlin");
+    open_scene(
+        &page,
+        "zoo replicated\nshow clocks\ntask \"Turn it.\"\ngoal Berlin down\ncrash Berlin",
+    );
     // A full turn is four seconds.
     let [x, y] = page.middle("[data-clock='1']");
     page.drag(&[[x, y - 8.0], [x - 30.0, y - 30.0], [x - 50.0, y]]);

@@ -9,7 +9,9 @@ fn verdict(page: &Page, guarantee: &str) -> String {
 }
 
 fn count(page: &Page, selector: &str) -> u64 {
-    page.script(&format!("return document.querySelectorAll({selector:?}).length")).as_u64().expect("a number")
+    page.script(&format!("return document.querySelectorAll({selector:?}).length"))
+        .as_u64()
+        .expect("a number")
 }
 
 /// Breaks a guarantee by hand: after a partition, replicas can't synchronize because anti-entropy and rumors are off.
@@ -20,16 +22,25 @@ fn a_broken_guarantee_highlights_the_operations_that_prove_it() {
     let schedule = "zoo replicated anti-entropy=off rumors=off\ncut Berlin | Tokyo Lima\nAlice: put k=one -> Berlin\n\
                     Bob: put k=two -> Tokyo\nrun 1s\nheal\nrun 60s\n";
     open_run(&page, schedule);
-    page.until("it is broken", "return document.querySelector('[data-verdict=breach]') !== null");
+    page.until(
+        "it is broken",
+        "return document.querySelector('[data-verdict=breach]') !== null",
+    );
     assert_eq!(verdict(&page, "Eventually consistent"), "breach");
     assert!(page.text("[data-testid=breaches]").contains("broken."));
     page.click("[data-guarantee='Eventually consistent'] button");
     let pointed = "[...document.querySelectorAll('.own [data-pointed]')].map((it) => it.dataset.operation)";
-    page.until("both are marked", &format!("return [...new Set({pointed})].sort().join() === '0,1'"));
+    page.until(
+        "both are marked",
+        &format!("return [...new Set({pointed})].sort().join() === '0,1'"),
+    );
 
     // Before the violation, the verdict is different.
     seek(&page, 500_000);
-    page.until("it is not broken yet", "return document.querySelector('[data-verdict=breach]') === null");
+    page.until(
+        "it is not broken yet",
+        "return document.querySelector('[data-verdict=breach]') === null",
+    );
 }
 
 #[test]
@@ -60,7 +71,10 @@ fn the_space_time_diagram_goes_to_a_moment() {
         for (const [type, part] of [['pointerdown', 0.9], ['pointermove', 0.4]])
             diagram.dispatchEvent(new PointerEvent(type, { bubbles: true, clientX: left + part * width }))";
     page.script(drag);
-    page.until("it is earlier", "return Number(document.querySelector('[data-testid=now]').dataset.us) < 1000000");
+    page.until(
+        "it is earlier",
+        "return Number(document.querySelector('[data-testid=now]').dataset.us) < 1000000",
+    );
 }
 
 #[test]
@@ -72,7 +86,10 @@ fn smoke_a_search_finds_a_run_that_can_be_replayed() {
     page.search_until("something is found", found);
     page.click("[data-testid=watch]");
     page.resume_time();
-    page.until("it is broken", "return document.querySelector('[data-verdict=breach]') !== null");
+    page.until(
+        "it is broken",
+        "return document.querySelector('[data-verdict=breach]') !== null",
+    );
     // The run found may violate more than one guarantee.
     assert_eq!(count(&page, ".verdict .trouble"), 1);
 }
@@ -101,9 +118,15 @@ fn the_search_checks_another_guarantee_only_if_the_reader_names_it() {
     let goal = "document.querySelector('[data-testid=search-goal]')";
     page.until("it looks for its own", &format!("return {goal}?.value === ''"));
     let change = "dispatchEvent(new Event('change', { bubbles: true }))";
-    page.until("it is named", &format!("{goal}.value = 'linearizable'; return {goal}.{change}"));
+    page.until(
+        "it is named",
+        &format!("{goal}.value = 'linearizable'; return {goal}.{change}"),
+    );
     page.click("[data-testid=search]");
-    page.until("something is found", "return document.querySelector('[data-testid=found]') !== null");
+    page.until(
+        "something is found",
+        "return document.querySelector('[data-testid=found]') !== null",
+    );
     assert!(page.text("[data-testid=found]").starts_with("Linearizable: broken."));
     page.shows("[data-testid=found] .board svg");
 }
@@ -123,7 +146,10 @@ fn a_background_worker_ends_with_the_page_of_the_run_that_it_judges() {
     page.click("[data-testid=traffic]");
     page.choose("[data-testid=speed]", "10×");
     page.until("a worker judges the run", "return window.started === 1");
-    page.until("it has the compiled program", "return window.first instanceof WebAssembly.Module");
+    page.until(
+        "it has the compiled program",
+        "return window.first instanceof WebAssembly.Module",
+    );
     page.click("[data-testid=home]");
     page.until("it has ended", "return window.ended === 1");
 }
@@ -139,5 +165,8 @@ fn a_run_is_exported() {
                  window.files.push(t)); return '#'; }",
     );
     page.click("[data-testid=export-jepsen]");
-    page.until("the history has the put", "return window.files.some((text) => text.includes(':f :put'))");
+    page.until(
+        "the history has the put",
+        "return window.files.some((text) => text.includes(':f :put'))",
+    );
 }

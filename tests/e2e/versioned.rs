@@ -25,7 +25,10 @@ fn figure_says(page: &Page, words: &str) {
 
 #[test]
 fn unsynced_data_is_shown_and_lost_in_a_power_cut() {
-    let page = read_empty(WIDE, "versioned?engine=flat-file&flat-file=rewrite-in-place&write-back=10s");
+    let page = read_empty(
+        WIDE,
+        "versioned?engine=flat-file&flat-file=rewrite-in-place&write-back=10s",
+    );
     page.click("[data-testid=put]");
     seek(&page, 200_000);
     assert!(answer(&page).starts_with("ok"), "{}", answer(&page));
@@ -51,17 +54,26 @@ fn sliders_set_the_packet_loss_and_the_clerk_explains_its_retries() {
     page.click("[data-testid=put]");
     seek(&page, 350_000);
     let thought = page.text("[data-testid=under-way] [data-testid=thought]");
-    assert!(thought.contains("I can't tell whether my first request arrived"), "{thought}");
+    assert!(
+        thought.contains("I can't tell whether my first request arrived"),
+        "{thought}"
+    );
     slide(&page, "loss-replies", 0);
     seek(&page, 1_000_000);
     assert!(answer(&page).starts_with("unknown, but final"), "{}", answer(&page));
     let thought = page.text("[data-testid=answers] li:first-child [data-testid=thought]");
-    assert!(thought.contains("Either my first request or another client did that"), "{thought}");
+    assert!(
+        thought.contains("Either my first request or another client did that"),
+        "{thought}"
+    );
     slide(&page, "loss-requests", 100);
     page.click("[data-testid=get]");
     seek(&page, 1_010_000);
     let thought = page.text("[data-testid=under-way] [data-testid=thought]");
-    assert!(thought.contains("I dropped this request before sending it"), "{thought}");
+    assert!(
+        thought.contains("I dropped this request before sending it"),
+        "{thought}"
+    );
 
     // The address contains the whole run.
     page.until("the address follows", "return location.hash.includes('at=1.01s')");

@@ -37,12 +37,20 @@ impl Session {
     pub(crate) fn start(program: &str, capabilities: &Value) -> Self {
         let driver = Driver::start(program);
         // The body of a reply with an error status says what is wrong.
-        let agent = Agent::config_builder().http_status_as_error(false).proxy(None).build().new_agent();
+        let agent = Agent::config_builder()
+            .http_status_as_error(false)
+            .proxy(None)
+            .build()
+            .new_agent();
         let sessions = format!("http://127.0.0.1:{}/session", driver.port);
         let request = json!({ "capabilities": { "alwaysMatch": capabilities } });
         let session = value_of("start the browser", agent.post(&sessions).send(request.to_string()));
         let id = session["sessionId"].as_str().expect("a new session has an ID");
-        Self { agent, url: format!("{sessions}/{id}"), _driver: driver }
+        Self {
+            agent,
+            url: format!("{sessions}/{id}"),
+            _driver: driver,
+        }
     }
 
     /// Sends a command without parameters, such as `url`. Panics if it fails.
@@ -52,14 +60,20 @@ impl Session {
 
     /// Sends a command with parameters. Panics if it fails.
     pub(crate) fn post(&self, command: &str, parameters: &Value) -> Value {
-        let reply = self.agent.post(format!("{}/{command}", self.url)).send(parameters.to_string());
+        let reply = self
+            .agent
+            .post(format!("{}/{command}", self.url))
+            .send(parameters.to_string());
         value_of(&format!("{command} {parameters}"), reply)
     }
 
     /// Returns the start of the commands for the first element that a selector matches. Panics if there is none.
     pub(crate) fn element(&self, selector: &str) -> String {
         let element = self.post("element", &json!({ "using": "css selector", "value": selector }));
-        format!("element/{}", element[ELEMENT_ID].as_str().expect("an element has an ID"))
+        format!(
+            "element/{}",
+            element[ELEMENT_ID].as_str().expect("an element has an ID")
+        )
     }
 }
 
@@ -89,16 +103,26 @@ impl Driver {
     fn start(program: &str) -> Self {
         // Chromedriver takes a port that is free in IPv6, and ends if another program has the same one in IPv4.
         const ATTEMPTS: usize = 5;
-        (0..ATTEMPTS).find_map(|_| Self::try_start(program)).unwrap_or_else(|| panic!("{program} finds no free port"))
+        (0..ATTEMPTS)
+            .find_map(|_| Self::try_start(program))
+            .unwrap_or_else(|| panic!("{program} finds no free port"))
     }
 
     /// Returns None if the server ends without naming its port.
     fn try_start(program: &str) -> Option<Self> {
-        let process = Command::new(program).arg("--port=0").stdout(Stdio::piped()).stderr(Stdio::null()).spawn();
+        let process = Command::new(program)
+            .arg("--port=0")
+            .stdout(Stdio::piped())
+            .stderr(Stdio::null())
+            .spawn();
         let mut process =
             process.unwrap_or_else(|error| panic!("{program} does not start ({error}); scripts/setup installs it"));
         let mut output = BufReader::new(process.stdout.take().expect("its output is piped"));
-        let Some(port) = (&mut output).lines().map_while(Result::ok).find_map(|line| port_in(&line)) else {
+        let Some(port) = (&mut output)
+            .lines()
+            .map_while(Result::ok)
+            .find_map(|line| port_in(&line))
+        else {
             process.wait().expect("the driver has ended");
             return None;
         };
@@ -116,6 +140,8 @@ impl Drop for Driver {
 
 /// Reads the line with which chromedriver or geckodriver says that it listens.
 fn port_in(line: &str) -> Option<u16> {
-    let (_, port) = line.split_once("successfully on port ").or_else(|| line.split_once("Listening on 127.0.0.1:"))?;
+    let (_, port) = line
+        .split_once("successfully on port ")
+        .or_else(|| line.split_once("Listening on 127.0.0.1:"))?;
     port.trim_end_matches('.').parse().ok()
 }

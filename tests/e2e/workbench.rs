@@ -20,7 +20,10 @@ impl Page {
     /// Waits until some parts of the editor have these words.
     pub(crate) fn editor_says(&self, selector: &str, words: &str) {
         let parts = format!("[...{EDITOR}?.querySelectorAll({}) ?? []]", json!(selector));
-        let has_words = format!("return {parts}.some((part) => part.textContent.includes({}))", json!(words));
+        let has_words = format!(
+            "return {parts}.some((part) => part.textContent.includes({}))",
+            json!(words)
+        );
         self.until(&format!("{selector} of the editor says `{words}`"), &has_words);
     }
 
@@ -41,7 +44,10 @@ impl Page {
 
     pub(crate) fn verdict_is(&self, kind: &str) {
         self.shows(&format!("[data-verdict={kind}]:not(.stale)"));
-        self.until("the run is small", "return !document.querySelector('[data-verdict]').innerText.includes('…')");
+        self.until(
+            "the run is small",
+            "return !document.querySelector('[data-verdict]').innerText.includes('…')",
+        );
     }
 
     pub(crate) fn copy_link(&self) -> String {
@@ -66,15 +72,32 @@ fn with_keys_alone_a_rule_is_typed_refuted_and_stepped_through() {
     page.write("if theirs.length < self.end().length { return; }");
     page.press_with_control(key::ENTER);
     page.verdict_is("fails");
-    page.says("[data-testid=verdict]", "Lima sends Vote to Berlin. With the book's rule, it sends nothing");
+    page.says(
+        "[data-testid=verdict]",
+        "Lima sends Vote to Berlin. With the book's rule, it sends nothing",
+    );
     page.editor_says(".hole .condition", "1 < 1 is false");
     page.shows(".bench-picture circle.f-bad");
-    assert_eq!(page.script("return document.querySelector('.workbench').offsetHeight <= 710"), true);
-    assert_eq!(page.script(&format!("return /cx.rule|has_voted/.test({EDITOR}.textContent)")), false);
+    assert_eq!(
+        page.script("return document.querySelector('.workbench').offsetHeight <= 710"),
+        true
+    );
+    assert_eq!(
+        page.script(&format!("return /cx.rule|has_voted/.test({EDITOR}.textContent)")),
+        false
+    );
     assert_clean(&page, "a workbench with a failure");
 
     // Past the three buttons below the code, and then from the start to the first request for a vote.
-    for key in [key::TAB, key::TAB, key::TAB, key::TAB, key::HOME, key::RIGHT, key::RIGHT] {
+    for key in [
+        key::TAB,
+        key::TAB,
+        key::TAB,
+        key::TAB,
+        key::HOME,
+        key::RIGHT,
+        key::RIGHT,
+    ] {
         page.press(key);
     }
     page.editor_says(".hole .condition", "0 < 0 is false");
@@ -90,7 +113,10 @@ fn on_a_phone_suggestions_are_tried_and_the_whole_search_is_on_offer() {
     page.says("[data-testid=verdict]", "can still be on its way");
     page.click("[data-testid=run-tab]");
     page.says(".bench-picture", "Server");
-    assert_eq!(page.script("return document.documentElement.scrollWidth <= innerWidth"), true);
+    assert_eq!(
+        page.script("return document.documentElement.scrollWidth <= innerWidth"),
+        true
+    );
 
     for button in ["code-tab", "suggestions", "show-code"] {
         page.click(&format!("[data-testid={button}]"));
@@ -107,12 +133,18 @@ fn a_rule_that_only_differs_is_not_called_wrong_and_is_kept_only_if_the_reader_c
     open_scene(&page, TWO_VOTES);
     page.write("if self.saved.voted_for != None { return; }");
     page.click("[data-testid=test-code]");
-    page.until("some runs have passed", "return document.querySelector('progress')?.value > 10");
+    page.until(
+        "some runs have passed",
+        "return document.querySelector('progress')?.value > 10",
+    );
     page.says("[data-verdict=differs]", "No failure found so far");
     page.shows(".bench-picture circle.f-now");
     page.says("[data-testid=fate]", "Different code can still be right");
     page.click("[data-testid=accept-rule]");
-    page.until("the choice is made", "return !document.querySelector('[data-testid=accept-rule]')");
+    page.until(
+        "the choice is made",
+        "return !document.querySelector('[data-testid=accept-rule]')",
+    );
 }
 
 #[test]
@@ -124,7 +156,10 @@ fn starting_over_outlasts_a_reload_and_loses_no_text() {
     page.click("[data-testid=reset-code]");
     page.reload();
     page.editor_says(".hole", "");
-    assert_eq!(page.script(&format!("return {EDITOR}.textContent.includes('let mine')")), false);
+    assert_eq!(
+        page.script(&format!("return {EDITOR}.textContent.includes('let mine')")),
+        false
+    );
     page.click("[data-testid=fix-it]");
     page.click("[data-testid=more]");
     page.says(".bench-drawer", "let mine = 2;");
@@ -134,7 +169,11 @@ fn starting_over_outlasts_a_reload_and_loses_no_text() {
 fn no_tab_link_or_suggestion_costs_the_reader_a_text_or_a_win() {
     let page = browse(LAPTOP);
     open_scene(&page, TWO_VOTES);
-    for target in ["[data-testid=scene-next]", "[data-offer][aria-label^='Tokyo: time']", EXCHANGE] {
+    for target in [
+        "[data-testid=scene-next]",
+        "[data-offer][aria-label^='Tokyo: time']",
+        EXCHANGE,
+    ] {
         page.click(target);
     }
     page.says("[data-testid=scene-done]", "You did it");
@@ -157,7 +196,10 @@ fn no_tab_link_or_suggestion_costs_the_reader_a_text_or_a_win() {
     page.write("let link = 4;");
     page.reload();
     page.click("[data-testid=more]");
-    page.says(".bench-drawer", "let link = 4; let suggestion = 3; let mine = 2; let friend = 1;");
+    page.says(
+        ".bench-drawer",
+        "let link = 4; let suggestion = 3; let mine = 2; let friend = 1;",
+    );
 
     // In a chapter, the link needs no schedule.
     let (_, answer) = link.split_once('&').expect("a schedule and an answer");
@@ -204,7 +246,10 @@ fn a_replica_climbs_out_of_the_green_region_which_follows_the_typed_question() {
     page.write("cart.milk == 2");
     page.until("four carts have two bottles", &green(4));
     page.press_with_control(key::ENTER);
-    page.says("[data-verdict=fails]", "Now that its value is 3 milk, it retracts its answer");
+    page.says(
+        "[data-verdict=fails]",
+        "Now that its value is 3 milk, it retracts its answer",
+    );
     page.write("cart.milk >= 2");
     page.press_with_control(key::ENTER);
     page.verdict_is("passes");
@@ -250,11 +295,23 @@ fn on_a_phone_a_skipped_attack_is_offered_and_its_failure_comes_into_view() {
     page.script("document.body.style.paddingBottom = '100vh'; scrollTo(0, 400)");
     page.script("document.querySelector('[data-testid=suggestion]').click()");
     page.verdict_is("fails");
-    for part in ["[data-verdict]", "[data-figure=names] text", "[data-figure=cards] text", "circle.f-thick.f-bad"] {
+    for part in [
+        "[data-verdict]",
+        "[data-figure=names] text",
+        "[data-figure=cards] text",
+        "circle.f-thick.f-bad",
+    ] {
         page.until(&format!("{part} is in view"), &is_in_view(part));
     }
-    let cards = page.script("return document.querySelector('[data-figure=cards]').textContent").to_string();
-    assert!(["tea", "milk", "Alice", "A dashed entry"].iter().all(|words| cards.contains(words)), "{cards}");
+    let cards = page
+        .script("return document.querySelector('[data-figure=cards]').textContent")
+        .to_string();
+    assert!(
+        ["tea", "milk", "Alice", "A dashed entry"]
+            .iter()
+            .all(|words| cards.contains(words)),
+        "{cards}"
+    );
 }
 
 #[test]

@@ -17,7 +17,9 @@ impl Page {
         self.script(&format!("{content}.focus()"));
         self.press_with_control('a');
         let input = json!({ "inputType": "insertText", "data": text });
-        self.script(&format!("{content}.dispatchEvent(new InputEvent('beforeinput', {input}))"));
+        self.script(&format!(
+            "{content}.dispatchEvent(new InputEvent('beforeinput', {input}))"
+        ));
     }
 }
 
@@ -41,7 +43,10 @@ fn the_first_store_is_broken_by_hand_and_by_the_search() {
     page.says("[data-testid=verdict]", "Random run");
     page.shows(".bench-picture circle.f-bad");
     page.editor_says(".values", "");
-    assert_eq!(page.script("return document.documentElement.scrollHeight <= innerHeight"), true);
+    assert_eq!(
+        page.script("return document.documentElement.scrollHeight <= innerHeight"),
+        true
+    );
 }
 
 #[test]
@@ -97,6 +102,9 @@ fn on_a_phone_a_failed_test_of_a_lab_opens_with_its_demand() {
     page.says(".bench-picture", "Berlin");
     page.click("[data-testid=to-parts]");
     page.shows("[data-testid=parts] .failed");
-    assert_eq!(page.script("return document.documentElement.scrollWidth <= innerWidth"), true);
+    assert_eq!(
+        page.script("return document.documentElement.scrollWidth <= innerWidth"),
+        true
+    );
     assert_clean(&page, "a lab");
 }

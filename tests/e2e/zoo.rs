@@ -54,7 +54,11 @@ fn a_client_in_the_picture_sends_a_request_and_the_run_plays() {
             const isInSight = document.elementFromPoint(x + width / 2, y + height / 2) === put;
             put.click();
             return isInSight";
-        assert_eq!(page.script(put), true, "the button and the picture are in sight together");
+        assert_eq!(
+            page.script(put),
+            true,
+            "the button and the picture are in sight together"
+        );
         page.says(".verdict", "Bob: put x=red → ok");
         let values = "return ['[data-node=Tokyo]', '.own .figure-box']
             .every((part) => document.querySelector(part).textContent.includes('red'))";
@@ -125,7 +129,10 @@ fn smoke_a_put_is_followed_step_by_step() {
     let page = browse(LAPTOP);
     page.visit("sharded");
     page.click("[data-button='0']");
-    page.says("[data-testid=caption]", "Step 1 of 4. Alice sends put cart=tea to Proxy.");
+    page.says(
+        "[data-testid=caption]",
+        "Step 1 of 4. Alice sends put cart=tea to Proxy.",
+    );
     page.click("[data-testid=hops] li:nth-child(2) button");
     page.says("[data-testid=caption]", "because cart hashes to its shard");
     page.shows("[data-testid=play][aria-label^=Play]");

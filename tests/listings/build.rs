@@ -7,6 +7,7 @@ extern crate alloc;
 // A dependency on their crates would compile all stores a second time.
 #[path = "../../book/code/src/programs.rs"]
 #[allow(unreachable_pub, dead_code, reason = "it is public in its own crate")]
+#[rustfmt::skip] // It is formatted with the settings of the book.
 mod programs;
 #[path = "../../kvs-interpreter/src/switches.rs"]
 #[allow(unreachable_pub, reason = "it is public in its own crate")]
@@ -25,8 +26,18 @@ use syn::{BinOp, Expr, ImplItemFn, ItemConst, Stmt, parse_quote};
 use self::switches::without_switches;
 
 const SOURCES: &str = "../../book/code/src";
-const LISTINGS: [&str; 10] =
-    ["copies", "database", "lsm", "one_server", "paxos", "quorums", "raft", "shards", "time", "two_phase"];
+const LISTINGS: [&str; 10] = [
+    "copies",
+    "database",
+    "lsm",
+    "one_server",
+    "paxos",
+    "quorums",
+    "raft",
+    "shards",
+    "time",
+    "two_phase",
+];
 /// The functions that the search or a check calls. A text doesn't change them.
 const COMPILED: [&str; 5] = ["actions", "invariant", "author_had_seen", "follows_own", "serves"];
 
@@ -40,8 +51,10 @@ fn main() -> Result<(), Box<dyn Error>> {
             let file = file?;
             fs::copy(file.path(), copy.join(file.file_name()))?;
         }
-        let (mut file, mut mutants) =
-            (syn::parse_file(&fs::read_to_string(folder.with_extension("rs"))?)?, Mutants(vec![]));
+        let (mut file, mut mutants) = (
+            syn::parse_file(&fs::read_to_string(folder.with_extension("rs"))?)?,
+            Mutants(vec![]),
+        );
         mutants.visit_file_mut(&mut file);
         fs::write(copy.join("mod.rs"), file.to_token_stream().to_string())?;
 
@@ -99,7 +112,11 @@ impl VisitMut for Mutants {
         let original = statement.clone();
         visit_mut::visit_stmt_mut(self, statement);
         if let Stmt::Expr(original @ (Expr::Call(_) | Expr::MethodCall(_) | Expr::Assign(_)), Some(_)) = &original {
-            let schema = self.add(original, &parse_quote!(if false { #original; }), &parse_quote!({ #statement }));
+            let schema = self.add(
+                original,
+                &parse_quote!(if false { #original; }),
+                &parse_quote!({ #statement }),
+            );
             *statement = parse_quote!(#schema;);
         }
     }

@@ -26,8 +26,13 @@ include!(concat!(env!("OUT_DIR"), "/schemata.rs"));
 
 /// Returns the hash of all events of a random run, and what it breaks.
 fn run(config: &ClusterConfig, seed: u64) -> (u64, Option<Violation>) {
-    let (hunt, mut hash) =
-        (RandomRuns { checks_invariants: true, ..RandomRuns::new(config.clone()) }, TraceHash::default());
+    let (hunt, mut hash) = (
+        RandomRuns {
+            checks_invariants: true,
+            ..RandomRuns::new(config.clone())
+        },
+        TraceHash::default(),
+    );
     let violation = RandomRun::new(&hunt, seed, &mut hash).play_fault_phase().err();
     (hash.digest(), violation)
 }
@@ -40,7 +45,9 @@ fn edited(name: &str, edit: impl FnOnce(&mut String)) -> ClusterConfig {
     let store = kvs_book::library().catalog().get(name).config();
     let mut text = listing(&store).unwrap().text.to_owned();
     edit(&mut text);
-    Program::new(listing(&store).unwrap(), &text, &[]).unwrap().install(&store)
+    Program::new(listing(&store).unwrap(), &text, &[])
+        .unwrap()
+        .install(&store)
 }
 
 /// Returns the line that the sentence about a trap names.
@@ -55,7 +62,12 @@ fn panic_of(violation: Option<&Violation>) -> Option<&str> {
 
 #[test]
 fn each_listing_runs_as_it_does_compiled_also_with_each_rule_off() {
-    let stores = kvs_book::library().catalog().stores().iter().map(Store::config).collect::<Vec<_>>();
+    let stores = kvs_book::library()
+        .catalog()
+        .stores()
+        .iter()
+        .map(Store::config)
+        .collect::<Vec<_>>();
     let editable: Vec<_> = stores.iter().filter(|store| listing(store).is_some()).collect();
     assert_eq!(editable.len(), 12);
     for store in editable {
@@ -63,7 +75,13 @@ fn each_listing_runs_as_it_does_compiled_also_with_each_rule_off() {
         for seed in 0..12 {
             assert_same(&run(&text, seed), &run(store, seed), store.name());
         }
-        for (rule, seed) in store.protocol.specs().iter().filter(|option| option.mark.is_some()).zip(12..) {
+        for (rule, seed) in store
+            .protocol
+            .specs()
+            .iter()
+            .filter(|option| option.mark.is_some())
+            .zip(12..)
+        {
             let [one, other] = [text.clone(), store.clone()].map(|mut store| {
                 store.set(rule.name, "off").unwrap();
                 run(&store, seed)
@@ -114,7 +132,12 @@ fn raft_with(changes: &[(&str, &str)]) -> ClusterConfig {
 #[test]
 fn a_step_that_would_panic_or_hang_fails_the_run_at_its_line() {
     const LINE: &str = "cx.set_timer(Timer::Heartbeat, HEARTBEAT);";
-    let line = include_str!("../../book/code/src/raft.rs").split(LINE).next().unwrap().lines().count();
+    let line = include_str!("../../book/code/src/raft.rs")
+        .split(LINE)
+        .next()
+        .unwrap()
+        .lines()
+        .count();
     for (code, words) in [
         ("let _ = self.committed - 1;", "0 - 1 overflows `usize`"),
         ("let _ = self.saved.log[99].term;", "the index 99 is out of bounds"),
@@ -129,13 +152,23 @@ fn a_step_that_would_panic_or_hang_fails_the_run_at_its_line() {
         assert_eq!(line_in(sentence), u32::try_from(line).ok(), "{sentence}");
     }
     // A random run may end after a number of events. One that has to reach an instant would never end.
-    for change in
-        [(LINE, "cx.set_timer(Timer::Heartbeat, Span::ZERO);"), ("self.try_commit(length, cx);", "self.replicate(cx);")]
-    {
-        let counterexample =
-            first_violation(&Recording::new(raft_with(&[change]), 1), Time::from_us(10_000_000), true).unwrap();
+    for change in [
+        (LINE, "cx.set_timer(Timer::Heartbeat, Span::ZERO);"),
+        ("self.try_commit(length, cx);", "self.replicate(cx);"),
+    ] {
+        let counterexample = first_violation(
+            &Recording::new(raft_with(&[change]), 1),
+            Time::from_us(10_000_000),
+            true,
+        )
+        .unwrap();
         let what = counterexample.summary();
-        assert!(["timer `Heartbeat`", "messages are in flight", "floods"].iter().any(|it| what.contains(it)), "{what}");
+        assert!(
+            ["timer `Heartbeat`", "messages are in flight", "floods"]
+                .iter()
+                .any(|it| what.contains(it)),
+            "{what}"
+        );
     }
 }
 
@@ -144,19 +177,37 @@ fn new_fields_and_messages_leave_the_checks_in_force() {
     let mut store = raft_with(&[
         ("struct Saved {", "struct Saved { voters: Vec<NodeId>,"),
         ("pub enum Message {", "pub enum Message { Thanks,"),
-        ("Message::Vote => ", "Message::Thanks => self.saved.voters.push(from), Message::Vote => "),
-        ("votes.insert(voter);", "votes.insert(voter); cx.send(voter, (0, Message::Thanks));"),
+        (
+            "Message::Vote => ",
+            "Message::Thanks => self.saved.voters.push(from), Message::Vote => ",
+        ),
+        (
+            "votes.insert(voter);",
+            "votes.insert(voter); cx.send(voter, (0, Message::Thanks));",
+        ),
     ]);
     assert!((0..5).all(|seed| run(&store, seed).1.is_none()));
     store.set("majority-elects", "off").unwrap();
-    assert!((0..100).any(|seed| run(&store, seed).1.is_some_and(|violation| violation.name() == "election safety")));
+    assert!((0..100).any(|seed| {
+        run(&store, seed)
+            .1
+            .is_some_and(|violation| violation.name() == "election safety")
+    }));
 }
 
 #[test]
 fn a_text_cannot_hide_from_the_checks() {
     for (old, new, words) in [
-        ("show::status(self)", "ServerStatus::default()", "describes or checks a server"),
-        ("voted_for: Option<NodeId>,", "vote: Option<NodeId>,", "read `voted_for`"),
+        (
+            "show::status(self)",
+            "ServerStatus::default()",
+            "describes or checks a server",
+        ),
+        (
+            "voted_for: Option<NodeId>,",
+            "vote: Option<NodeId>,",
+            "read `voted_for`",
+        ),
         ("enum Role {", "enum Role { Secret,", "a new variant"),
     ] {
         let raft = listing(&raft_with(&[])).unwrap();
@@ -168,13 +219,23 @@ fn a_text_cannot_hide_from_the_checks() {
 #[test]
 fn a_stray_sign_in_the_process_is_an_error_and_no_endless_loop() {
     let raft = listing(&raft_with(&[])).unwrap();
-    assert!(raft.check(&raft.text.replace("show::timer(timer)\n    }", "show::timer(timer)\n    }\n/ stray")).is_err());
+    assert!(
+        raft.check(
+            &raft
+                .text
+                .replace("show::timer(timer)\n    }", "show::timer(timer)\n    }\n/ stray")
+        )
+        .is_err()
+    );
 }
 
 #[test]
 fn a_listing_with_a_piece_cut_out_is_checked_without_a_panic() {
     let raft = listing(&raft_with(&[])).unwrap();
-    for (start, length) in (0..raft.text.len() - 30).step_by(41).zip([1, 2, 5, 30].into_iter().cycle()) {
+    for (start, length) in (0..raft.text.len() - 30)
+        .step_by(41)
+        .zip([1, 2, 5, 30].into_iter().cycle())
+    {
         let text = [&raft.text[..start], &raft.text[start + length..]].concat();
         if let Err(error) = raft.check(&text) {
             assert!((1..=text.lines().count()).contains(&(error.line as usize)), "{error}");

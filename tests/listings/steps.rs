@@ -23,13 +23,19 @@ impl Edit {
     fn new(config: &str, old: &str, own: &str, changes: &[(&str, &str)]) -> Self {
         let config = kvs_book::library().catalog().get(config).config();
         let listing = listing(&config).unwrap();
-        let text = changes.iter().fold(listing.text.to_owned(), |text, (old, new)| text.replacen(old, new, 1));
+        let text = changes
+            .iter()
+            .fold(listing.text.to_owned(), |text, (old, new)| text.replacen(old, new, 1));
         let (before, after) = text.split_once(old).unwrap();
         let [first, count] = [before, own].map(|text| u32::try_from(text.split('\n').count()).unwrap());
         let lines = first..first + count;
         let program = Program::new(listing, &[before, own, after].concat(), std::slice::from_ref(&lines)).unwrap();
         let reference = Program::new(listing, listing.text, &[]).unwrap();
-        Self { config, program: program.compared_with(&reference).recording_steps(), own: lines }
+        Self {
+            config,
+            program: program.compared_with(&reference).recording_steps(),
+            own: lines,
+        }
     }
 
     /// Replaces the line with which a Raft server votes. `VOTE` stands for that line.
@@ -39,8 +45,13 @@ impl Edit {
 
     /// Returns the violation of a random run, and a last step that differs.
     fn run(&self, program: &Program) -> (Option<Violation>, Option<StepRecord>) {
-        let (hunt, mut observer) =
-            (RandomRuns { checks_invariants: true, ..RandomRuns::new(program.install(&self.config)) }, ());
+        let (hunt, mut observer) = (
+            RandomRuns {
+                checks_invariants: true,
+                ..RandomRuns::new(program.install(&self.config))
+            },
+            (),
+        );
         let mut run = RandomRun::new(&hunt, 1, &mut observer);
         let (violation, world) = (run.play_fault_phase().err(), run.runner().world());
         let mut steps = (0..self.config.servers).filter_map(|node| last_step(world.node(NodeId(node)).as_server()?));
@@ -52,7 +63,11 @@ impl Edit {
     }
 
     fn sentence(&self) -> String {
-        let difference = self.first_difference().unwrap().difference(&Names::new(&self.config)).unwrap();
+        let difference = self
+            .first_difference()
+            .unwrap()
+            .difference(&Names::new(&self.config))
+            .unwrap();
         format!("{} / {}", difference.own, difference.reference)
     }
 }
@@ -66,9 +81,15 @@ fn a_difference_names_its_most_telling_part() {
             "cx.send(candidate, (self.saved.term, Message::Vote));",
             "sends `Vote` to S2 immediately / waits for the disk",
         ),
-        ("cx.durably().send(candidate, (99, Message::Vote));", "sends `(99, Vote)` to S2 / sends `(1, Vote)` to S2"),
+        (
+            "cx.durably().send(candidate, (99, Message::Vote));",
+            "sends `(99, Vote)` to S2 / sends `(1, Vote)` to S2",
+        ),
         ("VOTE self.committed = 2;", "sets `committed` to 2 / leaves it at 0"),
-        ("VOTE cx.save(&Saved { term: 99, ..self.saved.clone() });", "saves `term: 99` / saves `term: 1`"),
+        (
+            "VOTE cx.save(&Saved { term: 99, ..self.saved.clone() });",
+            "saves `term: 99` / saves `term: 1`",
+        ),
         ("VOTE cx.disk().truncate(\"notes\");", "empties `notes` / doesn't"),
         ("VOTE return;", "doesn't set the timer `Election` / sets it"),
     ]
@@ -89,7 +110,12 @@ fn steps_with_the_same_effects_are_alike() {
     let new_field = [("struct Saved {", "struct Saved { votes: u32,")];
     for edit in [
         Edit::of_vote("cx.save(&0); VOTE cx.save(&self.saved); cx.cancel_timer(Timer::Heartbeat);"),
-        Edit::new("small-raft", VOTE, &format!("self.saved.votes += 1; {VOTE}"), &new_field),
+        Edit::new(
+            "small-raft",
+            VOTE,
+            &format!("self.saved.votes += 1; {VOTE}"),
+            &new_field,
+        ),
         Edit::new("small-raft", new_field[0].0, new_field[0].1, &[]),
         Edit::new("small-lsm", "const LOG", "const LOG", &[]),
     ] {
@@ -100,16 +126,29 @@ fn steps_with_the_same_effects_are_alike() {
 
 #[test]
 fn a_comparison_leaves_the_run_as_it_is() {
-    for store in kvs_book::library().catalog().stores().iter().map(kvs_zoo::catalog::Store::config) {
+    for store in kvs_book::library()
+        .catalog()
+        .stores()
+        .iter()
+        .map(kvs_zoo::catalog::Store::config)
+    {
         let Some(listing) = listing(&store) else { continue };
         let program = Program::new(listing, listing.text, std::slice::from_ref(&(1..2))).unwrap();
-        let [compared, compiled] = [program.compared_with(&program).failing_at_difference().install(&store), store]
-            .map(|store| {
-                let (hunt, mut hash) =
-                    (RandomRuns { checks_invariants: true, ..RandomRuns::new(store) }, TraceHash::default());
-                RandomRun::new(&hunt, 2, &mut hash).play_fault_phase().unwrap();
-                hash.digest()
-            });
+        let [compared, compiled] = [
+            program.compared_with(&program).failing_at_difference().install(&store),
+            store,
+        ]
+        .map(|store| {
+            let (hunt, mut hash) = (
+                RandomRuns {
+                    checks_invariants: true,
+                    ..RandomRuns::new(store)
+                },
+                TraceHash::default(),
+            );
+            RandomRun::new(&hunt, 2, &mut hash).play_fault_phase().unwrap();
+            hash.digest()
+        });
         assert_eq!(compared, compiled, "{}", listing.path);
         assert!(program.compared_steps() > 0);
     }
@@ -125,7 +164,11 @@ fn a_comment_runs_when_control_reaches_its_place() {
         ("fn empty() {\nHOLE\n} empty();", true),
     ] {
         let edit = Edit::new("small-raft", "HOLE", "// Nothing.", &[(VOTE, around)]);
-        assert_eq!(edit.first_difference().is_some_and(|step| step.ran_own_lines), runs, "{around}");
+        assert_eq!(
+            edit.first_difference().is_some_and(|step| step.ran_own_lines),
+            runs,
+            "{around}"
+        );
     }
 }
 
@@ -141,7 +184,10 @@ fn the_reference_corrects_just_one_step() {
 #[test]
 fn each_line_shows_its_values_up_to_a_trap() {
     let (lines, expected): (Vec<_>, Vec<_>) = [
-        ("let (mut v, end) = (vec![1, 2], self.end());", "v: [1, 2] | end: {length 0, term 0}"),
+        (
+            "let (mut v, end) = (vec![1, 2], self.end());",
+            "v: [1, 2] | end: {length 0, term 0}",
+        ),
         (
             "if end.length < 1 && v.is_empty() || v[0] > 1 {",
             "0 < 1 is true | [1, 2].is_empty() is false | 1 > 1 is false",
@@ -149,11 +195,20 @@ fn each_line_shows_its_values_up_to_a_trap() {
         ("    v.clear(", "skipped"),
         ("    ); }", "skipped"),
         ("if v.contains(&7) {}", "[1, 2].contains(7) is false"),
-        ("for i in 3..6 { v.push(i); print!(\"{i}\"); }", "i: 5 | [1, 2, 3, 4] → [1, 2, 3, 4, 5] | 3 | 4 | 5"),
-        ("(0..9).any(|n| n > 7);", "0 > 7 is false | 1 > 7 is false | 2 > 7 is false | …"),
+        (
+            "for i in 3..6 { v.push(i); print!(\"{i}\"); }",
+            "i: 5 | [1, 2, 3, 4] → [1, 2, 3, 4, 5] | 3 | 4 | 5",
+        ),
+        (
+            "(0..9).any(|n| n > 7);",
+            "0 > 7 is false | 1 > 7 is false | 2 > 7 is false | …",
+        ),
         ("let late; late = v.iter().sum::<u8>();", "v: [1, 2, 3, 4, 5] | 15"),
         ("if let None = self.saved.voted_for {}", "Some(S2) doesn't match"),
-        ("dbg!(candidate); println!(\"{candidate:?}\");", "candidate = S2 | NodeId(1)"),
+        (
+            "dbg!(candidate); println!(\"{candidate:?}\");",
+            "candidate = S2 | NodeId(1)",
+        ),
         ("VOTE", "Vote to S2"),
         ("let span = Span::from_us(1500); todo!();", "span: 1.5 ms"),
         ("v.clear();", "skipped"),
@@ -162,10 +217,17 @@ fn each_line_shows_its_values_up_to_a_trap() {
     .unzip();
     let edit = Edit::of_vote(&lines.join("\n"));
     let step = edit.first_difference().unwrap();
-    let own = step.line_values(&Names::new(&edit.config)).into_iter().filter(|line| edit.own.contains(&line.line));
+    let own = step
+        .line_values(&Names::new(&edit.config))
+        .into_iter()
+        .filter(|line| edit.own.contains(&line.line));
     let found = own.map(|line| {
         let texts: Vec<_> = line.values.into_iter().map(|shown| shown.text).collect();
-        if line.has_run { texts.join(" | ") } else { "skipped".into() }
+        if line.has_run {
+            texts.join(" | ")
+        } else {
+            "skipped".into()
+        }
     });
     assert_eq!(found.collect::<Vec<_>>(), expected);
     assert_eq!(step.trap.unwrap().line, edit.own.end - 2);
@@ -173,7 +235,12 @@ fn each_line_shows_its_values_up_to_a_trap() {
 
 #[test]
 fn the_types_of_the_zoo_have_their_compiled_debug_text() {
-    let compiled = (KVSResponse::found(None), KeyValue::default(), NodeId(1), Span::from_ms(1));
+    let compiled = (
+        KVSResponse::found(None),
+        KeyValue::default(),
+        NodeId(1),
+        Span::from_ms(1),
+    );
     let typed = "(KVSResponse::found(None), KeyValue::default(), NodeId(1), Span::from_ms(1))";
     let edit = Edit::of_vote(&format!(r#"assert!(format!("{{:?}}", {typed}) == "{compiled:?}");"#));
     assert_eq!(edit.first_difference().unwrap().trap, None, "{compiled:?}");
@@ -184,34 +251,60 @@ fn long_operands_show_where_they_differ() {
     let edit = Edit::of_vote("let a = vec![1000; 50]; let mut b = a.clone(); b[20] = 7;\nif a == b {}");
     let lines = edit.first_difference().unwrap().line_values(&Names::new(&edit.config));
     let values = &lines.iter().find(|line| line.line == edit.own.end - 1).unwrap().values;
-    assert_eq!(values[0].text, "[…20 more, 1000, 1000, …28 more] == […20 more, 7, 1000, …28 more] is false");
+    assert_eq!(
+        values[0].text,
+        "[…20 more, 1000, 1000, …28 more] == […20 more, 7, 1000, …28 more] is false"
+    );
 }
 
 #[test]
 fn a_text_that_takes_too_much_stops_at_its_own_line() {
-    let changes =
-        [("struct Saved {", "struct Saved { kept: Vec<Vec<u8>>,"), ("enum Timer {", "enum Timer { New(u32),")];
+    let changes = [
+        ("struct Saved {", "struct Saved { kept: Vec<Vec<u8>>,"),
+        ("enum Timer {", "enum Timer { New(u32),"),
+    ];
     let large = "let mut v = vec![0u8]; for _ in 0..17 { v.extend_from_slice(&v.clone()); }";
     for (own, invariant, words) in [
         ("loop {\nwait_for_leader(cx); }", PANIC, "doesn't end"),
         ("loop {\nfor _ in 0..9_000 {} }", PANIC, "doesn't end"),
         ("self.commit(99, cx);", PANIC, "out of bounds"),
-        ("self.on_append(leader, Append { after, entries, committed }, cx);", ERROR, "nest so deeply"),
+        (
+            "self.on_append(leader, Append { after, entries, committed }, cx);",
+            ERROR,
+            "nest so deeply",
+        ),
         ("for _ in 0..100_000 {}", ERROR, "too slow"),
         (
             "let mut s = String::new(); for _ in 0..9 { s = format!(\"{s}{s}x\"); } cx.disk().sync(&s);",
             ERROR,
             "file name",
         ),
-        ("for n in 0..999 { cx.set_timer(Timer::New(n), HEARTBEAT); }", ERROR, "many timers"),
+        (
+            "for n in 0..999 { cx.set_timer(Timer::New(n), HEARTBEAT); }",
+            ERROR,
+            "many timers",
+        ),
         ("LARGE cx.save(&v);", ERROR, "saving so much"),
-        ("LARGE for _ in 0..3 { cx.disk().append(\"a\", &v); }", ERROR, "data on a disk"),
+        (
+            "LARGE for _ in 0..3 { cx.disk().append(\"a\", &v); }",
+            ERROR,
+            "data on a disk",
+        ),
         ("LARGE self.saved.kept.push(v[..1].to_vec());", ERROR, "large state"),
     ] {
         const LINE: &str = "self.commit(committed.min(length), cx);";
-        let edit = Edit::new("small-raft", LINE, &format!("{LINE}\n{}", own.replace("LARGE", large)), &changes);
+        let edit = Edit::new(
+            "small-raft",
+            LINE,
+            &format!("{LINE}\n{}", own.replace("LARGE", large)),
+            &changes,
+        );
         let violation = edit.run(&edit.program).0.unwrap();
         assert!(violation.what.contains(words), "{own}: {}", violation.what);
-        assert_eq!((violation.name(), crate::line_in(&violation.what)), (invariant, Some(edit.own.start + 1)), "{own}");
+        assert_eq!(
+            (violation.name(), crate::line_in(&violation.what)),
+            (invariant, Some(edit.own.start + 1)),
+            "{own}"
+        );
     }
 }

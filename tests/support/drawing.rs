@@ -4,7 +4,11 @@ use kvs_draw::figure::Drawing;
 use kvs_draw::markup::Element;
 
 pub(crate) fn attribute<'a>(element: &'a Element, name: &str) -> &'a str {
-    element.attributes.iter().find(|(known, _)| *known == name).map_or("", |(_, value)| value)
+    element
+        .attributes
+        .iter()
+        .find(|(known, _)| *known == name)
+        .map_or("", |(_, value)| value)
 }
 
 pub(crate) fn parts(drawing: &Drawing) -> impl Iterator<Item = &Element> {
@@ -29,15 +33,25 @@ const WIDTHS: [u16; 95] = [
 
 /// Returns the width of a text that isn't bold, in ems.
 pub(crate) fn regular_width(text: &str) -> f64 {
-    text.chars().map(|character| f64::from(*WIDTHS.get(character as usize - 32).unwrap_or(&850)) / 1_000.0).sum()
+    text.chars()
+        .map(|character| f64::from(*WIDTHS.get(character as usize - 32).unwrap_or(&850)) / 1_000.0)
+        .sum()
 }
 
 /// Returns the left and right edge and the baseline of a text.
 pub(crate) fn extent(text: &Element) -> [f64; 3] {
     let [x, y] = ["x", "y"].map(|name| attribute(text, name).parse::<f64>().unwrap());
     // Bold letters are about 7 % wider.
-    let sizes = [("f-large", 19.0 * 1.07), ("f-strong", 13.0 * 1.07), ("f-bold", 11.5 * 1.07), ("f-small", 10.5)];
-    let size = sizes.iter().find(|(class, _)| attribute(text, "class").contains(class)).map_or(12.0, |(_, size)| *size);
+    let sizes = [
+        ("f-large", 19.0 * 1.07),
+        ("f-strong", 13.0 * 1.07),
+        ("f-bold", 11.5 * 1.07),
+        ("f-small", 10.5),
+    ];
+    let size = sizes
+        .iter()
+        .find(|(class, _)| attribute(text, "class").contains(class))
+        .map_or(12.0, |(_, size)| *size);
     let width = regular_width(&text.text) * size;
     let left = match attribute(text, "text-anchor") {
         "start" => x,
@@ -48,8 +62,10 @@ pub(crate) fn extent(text: &Element) -> [f64; 3] {
 }
 
 pub(crate) fn misfits_in(drawing: &Drawing, width: f64) -> Vec<String> {
-    let texts: Vec<_> =
-        parts(drawing).filter(|part| part.tag == "text").map(|part| (&part.text, extent(part))).collect();
+    let texts: Vec<_> = parts(drawing)
+        .filter(|part| part.tag == "text")
+        .map(|part| (&part.text, extent(part)))
+        .collect();
     let mut found = Vec::new();
     for (index, (text, [left, right, y])) in texts.iter().enumerate() {
         if *left < 0.0 || *right > width || *y < 9.0 || *y > drawing.height {

@@ -13,7 +13,10 @@ pub(crate) fn find_from<T>(
     mut seeds: RangeInclusive<u64>,
     run: impl Fn(u64) -> Option<T>,
 ) -> Option<T> {
-    assert!(seeds.contains(&known), "{name}: a search through {seeds:?} doesn't reach the seed {known}");
+    assert!(
+        seeds.contains(&known),
+        "{name}: a search through {seeds:?} doesn't reach the seed {known}"
+    );
     run(known).or_else(|| {
         let (seed, found) = seeds.find_map(|seed| Some((seed, run(seed)?)))?;
         #[expect(clippy::explicit_write, reason = "a passing test hides the output of `eprintln!`")]

@@ -19,9 +19,21 @@ pub(crate) const END: Time = Time::from_us(8_000_000);
 /// A store with its options, a seed, and the hash of the run's trace.
 const RUNS: [(&str, u64, u64); 14] = [
     ("local journal=on loss=10% crash-fate=torn", 7, 0xf955_fd7f_df6b_9693),
-    ("replicated replicas=5 duplication=5% direct-mail=on", 42, 0x0f1e_b418_6440_49f6),
-    ("replicated values=lww cooling=coin contacts=blind", u64::MAX, 0x795e_d0ea_9475_89a5),
-    ("sharded loss=5% misrouted=forwarded virtual-nodes=8", 11, 0xbbb4_cf30_c287_94ec),
+    (
+        "replicated replicas=5 duplication=5% direct-mail=on",
+        42,
+        0x0f1e_b418_6440_49f6,
+    ),
+    (
+        "replicated values=lww cooling=coin contacts=blind",
+        u64::MAX,
+        0x795e_d0ea_9475_89a5,
+    ),
+    (
+        "sharded loss=5% misrouted=forwarded virtual-nodes=8",
+        11,
+        0xbbb4_cf30_c287_94ec,
+    ),
     ("sharded-causal duplication=5%", 12, 0x86bd_14ea_63cf_b64b),
     ("sharded-replicated loss=5% duplication=5%", 13, 0x086c_e236_e7af_816f),
     ("primary-backup loss=5% duplication=5%", 14, 0x8e4a_9370_8866_4dfd),
@@ -43,9 +55,17 @@ pub(crate) struct Fixed {
 
 /// Returns the fixed runs. Each store has at least one.
 pub(crate) fn all() -> Vec<Fixed> {
-    let runs = RUNS.map(|(name, seed, hash)| Fixed { name, recording: recording(name, seed), hash });
+    let runs = RUNS.map(|(name, seed, hash)| Fixed {
+        name,
+        recording: recording(name, seed),
+        hash,
+    });
     for store in catalog::built_in().stores() {
-        assert!(runs.iter().any(|run| run.recording.config.name() == store.name), "{} has no run", store.name);
+        assert!(
+            runs.iter().any(|run| run.recording.config.name() == store.name),
+            "{} has no run",
+            store.name
+        );
     }
     runs.into()
 }
@@ -59,25 +79,69 @@ pub(crate) fn hash(recording: &Recording) -> u64 {
 }
 
 fn recording(store: &str, seed: u64) -> Recording {
-    let config = Schedule::parse(&format!("zoo {store}"), &catalog::built_in()).expect("a store").config;
+    let config = Schedule::parse(&format!("zoo {store}"), &catalog::built_in())
+        .expect("a store")
+        .config;
     let servers = config.servers;
     let (first, last, client) = (NodeId(0), NodeId(servers - 1), NodeId(servers));
     let key = Key::new("🦓").expect("short");
-    let put = KVSOperation::Put(key.clone(), Value::new("a long value, to be written twice").expect("short"));
-    let call = |op: KVSOperation, to| Input::Call { client, call: Arc::new(Call { op, to }) };
+    let put = KVSOperation::Put(
+        key.clone(),
+        Value::new("a long value, to be written twice").expect("short"),
+    );
+    let call = |op: KVSOperation, to| Input::Call {
+        client,
+        call: Arc::new(Call { op, to }),
+    };
     let views = views(&config);
     let mut recording = Recording::new(config, seed);
-    let traffic = Traffic { every: Span::from_ms(80), keys: 3, reads_percent: 40 };
+    let traffic = Traffic {
+        every: Span::from_ms(80),
+        keys: 3,
+        reads_percent: 40,
+    };
     let inputs = [
         (0, call(put, Some(last))),
         (100, Input::Traffic(Some(traffic))),
-        (700, Input::Cut(Links::OneWay { from: vec![first], to: vec![last, client] })),
-        (900, Input::Message { id: Sequence(40), fate: Fate::Hold }),
+        (
+            700,
+            Input::Cut(Links::OneWay {
+                from: vec![first],
+                to: vec![last, client],
+            }),
+        ),
+        (
+            900,
+            Input::Message {
+                id: Sequence(40),
+                fate: Fate::Hold,
+            },
+        ),
         (1_500, Input::Crash(last)),
-        (1_900, Input::Hold(Pattern { kind: Some("Response".into()), from: None, to: None })),
+        (
+            1_900,
+            Input::Hold(Pattern {
+                kind: Some("Response".into()),
+                from: None,
+                to: None,
+            }),
+        ),
         (2_400, Input::Restart(last)),
-        (2_600, Input::Release(Pattern { kind: Some("Response".into()), from: None, to: None })),
-        (3_000, Input::Clock { node: first, offset_us: -400_000 }),
+        (
+            2_600,
+            Input::Release(Pattern {
+                kind: Some("Response".into()),
+                from: None,
+                to: None,
+            }),
+        ),
+        (
+            3_000,
+            Input::Clock {
+                node: first,
+                offset_us: -400_000,
+            },
+        ),
         (3_300, Input::Pause(first)),
         (3_900, Input::Resume(first)),
         (4_500, Input::HealAll),
@@ -89,7 +153,13 @@ fn recording(store: &str, seed: u64) -> Recording {
     inputs.extend([800, 2_700].into_iter().zip(views));
     inputs.sort_by_key(|(ms, _)| *ms);
     for (ms, input) in inputs {
-        recording.record(Moment { time: Time::from_us(ms * 1_000), events: 0 }, input);
+        recording.record(
+            Moment {
+                time: Time::from_us(ms * 1_000),
+                events: 0,
+            },
+            input,
+        );
     }
     recording
 }
@@ -97,7 +167,9 @@ fn recording(store: &str, seed: u64) -> Recording {
 /// In sharded stores: the last server joins, then the first one leaves.
 fn views(config: &ClusterConfig) -> Vec<Input> {
     let (first, last) = (NodeId(0), NodeId(config.servers - 1));
-    let Some(home) = config.home_shard(last) else { return Vec::new() };
+    let Some(home) = config.home_shard(last) else {
+        return Vec::new();
+    };
     let joined = config.initial_shard_map().view().with(&home, last);
     let left = joined.without(first);
     [joined, left].map(|view| Input::View { view, to: Vec::new() }).into()

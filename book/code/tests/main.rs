@@ -13,6 +13,7 @@ mod effort;
 mod endings;
 mod gallery;
 #[path = "../../../tests/support/known_seed.rs"]
+#[rustfmt::skip] // It is formatted with the settings of the workspace.
 mod known_seed;
 mod lattice_files;
 mod lattices;

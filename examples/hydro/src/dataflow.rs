@@ -52,7 +52,9 @@ impl Dataflow {
     /// Starts the program of the server `me`. Its broadcasts go to the other servers.
     pub(crate) fn new(me: NodeId, servers: &[NodeId]) -> Self {
         let others = servers.iter().filter(|server| **server != me);
-        let members: Vec<_> = others.map(|server| (member_id(*server), MembershipEvent::Joined)).collect();
+        let members: Vec<_> = others
+            .map(|server| (member_id(*server), MembershipEvent::Joined))
+            .collect();
 
         let (requests, request_stream) = unbounded();
         let (gossip, gossip_stream) = unbounded();
@@ -67,10 +69,14 @@ impl Dataflow {
                 contents: |contents| emit(Output::Contents(contents)),
                 replies: |(request, value)| emit(Output::Reply(request, value)),
             };
-            let mut network = EmbeddedNetworkOut { gossip: |(to, entry)| emit(Output::Gossip(node_id(&to), entry)) };
+            let mut network = EmbeddedNetworkOut {
+                gossip: |(to, entry)| emit(Output::Gossip(node_id(&to), entry)),
+            };
             let mut flow = generated::server(
                 &me,
-                EmbeddedMembershipStreams { server: stream::iter(members) },
+                EmbeddedMembershipStreams {
+                    server: stream::iter(members),
+                },
                 request_stream,
                 tick_stream,
                 &mut callbacks,
@@ -84,7 +90,13 @@ impl Dataflow {
             }
         };
 
-        Self { program: program.boxed_local(), requests, gossip, ticks, outputs }
+        Self {
+            program: program.boxed_local(),
+            requests,
+            gossip,
+            ticks,
+            outputs,
+        }
     }
 
     /// Runs the program on one input until it is idle. Returns its outputs in order.

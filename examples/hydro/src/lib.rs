@@ -17,7 +17,11 @@ use crate::dataflow::{Dataflow, Input, Output};
 /// The time between two items of the program's stream `ticks`.
 const TICK: Span = Span::from_ms(500);
 
-const KINDS: &[MessageKind] = &[MessageKind::new("Gossip", Color::Data, "the sender's newest write to a key")];
+const KINDS: &[MessageKind] = &[MessageKind::new(
+    "Gossip",
+    Color::Data,
+    "the sender's newest write to a key",
+)];
 
 /// Returns a store of three servers that run the program.
 pub fn store() -> Servers<Hydro> {
@@ -47,7 +51,12 @@ impl Process for Hydro {
     fn boot(cx: &mut Context<'_, Self>) -> Self {
         cx.set_timer((), TICK);
         let dataflow = SendWrapper::new(Dataflow::new(cx.me(), cx.servers()));
-        Self { dataflow, pending: BTreeMap::new(), next_id: 0, data: BTreeMap::new() }
+        Self {
+            dataflow,
+            pending: BTreeMap::new(),
+            next_id: 0,
+            data: BTreeMap::new(),
+        }
     }
 
     fn on_request(&mut self, request: Request, cx: &mut Context<'_, Self>) {
@@ -60,7 +69,15 @@ impl Process for Hydro {
         let id = self.next_id;
         self.next_id += 1;
         self.pending.insert(id, request.id);
-        self.step(Input::Request(store::Request { id, time: cx.wall_clock().as_us(), key, value }), cx);
+        self.step(
+            Input::Request(store::Request {
+                id,
+                time: cx.wall_clock().as_us(),
+                key,
+                value,
+            }),
+            cx,
+        );
     }
 
     fn on_message(&mut self, from: NodeId, entry: Entry, cx: &mut Context<'_, Self>) {
@@ -78,7 +95,9 @@ impl Process for Hydro {
 
     fn describe((key, (_, value)): &Entry) -> Label<'_> {
         let label = Label::new("Gossip", format!("{key} = {value}"));
-        label.among(KINDS).carrying(&Key::abridged(key), &Value::abridged(value))
+        label
+            .among(KINDS)
+            .carrying(&Key::abridged(key), &Value::abridged(value))
     }
 
     fn describe_timer((): &()) -> Label<'_> {
@@ -94,7 +113,9 @@ impl Hydro {
         for output in self.dataflow.run(input) {
             match output {
                 Output::Reply(request, value) => {
-                    let Some(id) = self.pending.remove(&request.id) else { continue };
+                    let Some(id) = self.pending.remove(&request.id) else {
+                        continue;
+                    };
                     match request.value {
                         Some(_) => cx.reply(id, KVSResponse::PutOk),
                         None => cx.reply(id, KVSResponse::found(value.as_deref().map(Value::abridged))),
@@ -102,7 +123,10 @@ impl Hydro {
                 }
                 Output::Gossip(to, entry) => cx.send(to, entry),
                 Output::Contents(data) => {
-                    self.data = data.iter().map(|(key, value)| (Key::abridged(key), Value::abridged(value))).collect();
+                    self.data = data
+                        .iter()
+                        .map(|(key, value)| (Key::abridged(key), Value::abridged(value)))
+                        .collect();
                 }
             }
         }

@@ -38,7 +38,10 @@ fn a_restarted_server_catches_up_by_gossip() -> Result<(), Error> {
 
     cluster.run_for(Duration::from_secs(1))?;
     assert_eq!(cluster.contents(NodeId(0))?, [r#"data: {"city": "Oslo"}"#]);
-    assert_eq!(cluster.client("Bob").at(NodeId(0)).get("city")?.as_deref(), Some("Oslo"));
+    assert_eq!(
+        cluster.client("Bob").at(NodeId(0)).get("city")?.as_deref(),
+        Some("Oslo")
+    );
     Ok(())
 }
 

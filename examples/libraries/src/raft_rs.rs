@@ -58,7 +58,10 @@ impl Process for RaftRs {
         let voters = cx.servers().iter().map(|server| raft_id(*server));
         let storage = MemStorage::new_with_conf_state(ConfState::from((voters, [])));
         let (state, entries): (Vec<u8>, Vec<Vec<u8>>) = cx.load().unwrap_or_default();
-        let entries: Vec<Entry> = entries.iter().map(|bytes| Entry::parse_from_bytes(bytes).unwrap()).collect();
+        let entries: Vec<Entry> = entries
+            .iter()
+            .map(|bytes| Entry::parse_from_bytes(bytes).unwrap())
+            .collect();
         storage.wl().append(&entries).unwrap();
         storage.wl().set_hardstate(HardState::parse_from_bytes(&state).unwrap());
 
@@ -77,7 +80,11 @@ impl Process for RaftRs {
         let logger = slog::Logger::root(slog::Discard, slog::o!());
         let node = RawNode::new(&config, storage, &logger).unwrap();
         cx.set_timer(Timer::Tick, TICK);
-        Self { node, reads: Vec::new(), data: KeyValue::default() }
+        Self {
+            node,
+            reads: Vec::new(),
+            data: KeyValue::default(),
+        }
     }
 
     fn on_request(&mut self, Request { id, op, .. }: Request, cx: &mut Context<'_, Self>) {
@@ -114,7 +121,11 @@ impl Process for RaftRs {
     fn actions(&self) -> Vec<Timer> {
         // A handover doesn't wait for the leader's lease to expire, so offer it only if reads don't rely on leases.
         let is_safe = self.node.raft.read_only.option == ReadOnlyOption::Safe;
-        if is_safe && self.node.raft.state == StateRole::Leader { vec![Timer::HandOver] } else { Vec::new() }
+        if is_safe && self.node.raft.state == StateRole::Leader {
+            vec![Timer::HandOver]
+        } else {
+            Vec::new()
+        }
     }
 
     fn status(&self) -> ServerStatus<'_> {
@@ -130,16 +141,27 @@ impl Process for RaftRs {
             let index = offset as u64 + 1;
             let context = GetEntriesContext::empty(false);
             let entry = log.slice(index, index + 1, None, context).unwrap().remove(0);
-            decode(&entry.data).map_or_else(LogEntry::no_op, |(id, op)| LogEntry::of(id, op)).in_term(entry.term)
+            decode(&entry.data)
+                .map_or_else(LogEntry::no_op, |(id, op)| LogEntry::of(id, op))
+                .in_term(entry.term)
         });
-        ServerStatus::new(role).in_term(self.node.raft.term).with_log(entries, log.applied as usize)
+        ServerStatus::new(role)
+            .in_term(self.node.raft.term)
+            .with_log(entries, log.applied as usize)
     }
 
     fn describe(message: &Message) -> Label<'_> {
         let label = Label::debug(&message.msg_type, "Message");
-        let is_idle = matches!(message.msg_type, MessageType::MsgHeartbeat | MessageType::MsgHeartbeatResponse);
+        let is_idle = matches!(
+            message.msg_type,
+            MessageType::MsgHeartbeat | MessageType::MsgHeartbeatResponse
+        );
         // A heartbeat with a context confirms a read, so it isn't idle traffic.
-        if is_idle && message.context.is_empty() { label.idle() } else { label }
+        if is_idle && message.context.is_empty() {
+            label.idle()
+        } else {
+            label
+        }
     }
 
     fn describe_timer(timer: &Timer) -> Label<'_> {
@@ -162,7 +184,12 @@ impl RaftRs {
                 cx.save(&(self.node.raft.hard_state().write_to_bytes().unwrap(), log));
             }
 
-            self.reads.extend(ready.take_read_states().into_iter().map(|read| (read.index, read.request_ctx)));
+            self.reads.extend(
+                ready
+                    .take_read_states()
+                    .into_iter()
+                    .map(|read| (read.index, read.request_ctx)),
+            );
             let messages = ready.take_messages();
             let committed = ready.take_committed_entries();
             let persisted = ready.take_persisted_messages();
@@ -197,7 +224,10 @@ impl RaftRs {
 
 impl fmt::Debug for RaftRs {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("RaftRs").field("state", &self.node.raft.hard_state()).field("data", &self.data).finish()
+        f.debug_struct("RaftRs")
+            .field("state", &self.node.raft.hard_state())
+            .field("data", &self.data)
+            .finish()
     }
 }
 

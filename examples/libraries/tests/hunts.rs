@@ -30,5 +30,8 @@ fn raft_rs_is_linearizable() -> Result<(), Error> {
 /// The library's documentation warns of this: a lease needs clocks that don't stop.
 #[test]
 fn a_paused_leader_of_raft_rs_that_trusts_its_lease_reads_stale() {
-    assert_fails(&hunt(&raft_rs::store().option("confirm-reads", "off")).runs(2_000), "not linearizable");
+    assert_fails(
+        &hunt(&raft_rs::store().option("confirm-reads", "off")).runs(2_000),
+        "not linearizable",
+    );
 }

@@ -55,7 +55,9 @@ impl CausalHistory {
             .collect();
         for loser in losers {
             self.conflicts.edges.push(ConflictEdge { loser, winner, read });
-            let Some(path) = self.find_path(winner, loser) else { continue };
+            let Some(path) = self.find_path(winner, loser) else {
+                continue;
+            };
 
             let mut operations = vec![loser, winner];
             for operation in path.into_iter().chain([read]) {
@@ -63,7 +65,10 @@ impl CausalHistory {
                     operations.push(operation);
                 }
             }
-            self.conflicts.first_cycle = Some(BadPattern { pattern: BadPatternKind::CyclicCf, operations });
+            self.conflicts.first_cycle = Some(BadPattern {
+                pattern: BadPatternKind::CyclicCf,
+                operations,
+            });
             return;
         }
     }

@@ -20,7 +20,9 @@ impl CausalHistory {
     /// Whether a matching is needed: some read found nothing after a delete of its key, and deletes remove all values.
     pub(super) fn has_unmatched_reads(&self) -> bool {
         self.nodes.iter().all(|node| node.op != CausalOp::DeleteKnown)
-            && self.empty_reads().any(|read| self.deletes_before(read).next().is_some())
+            && self
+                .empty_reads()
+                .any(|read| self.deletes_before(read).next().is_some())
     }
 
     /// Searches for a matching without a bad pattern. If there is none, returns the first pattern that the backtracking
@@ -28,7 +30,10 @@ impl CausalHistory {
     pub(super) fn match_deletes(&self, notion: CausalNotion, mut budget: Budget) -> Verdict<BadPattern> {
         // First assume that each read saw the latest delete, as on a single server. Backtracking could take exponential
         // time to reach this matching.
-        let mut latest = self.empty_reads().map(|read| vec![self.deletes_before(read).next_back()]).collect();
+        let mut latest = self
+            .empty_reads()
+            .map(|read| vec![self.deletes_before(read).next_back()])
+            .collect();
         if self.rewrite(notion, &mut latest).find_patterns(notion, budget) == Verdict::Holds {
             return Verdict::Holds;
         }
@@ -90,13 +95,23 @@ impl CausalHistory {
     fn guesses(&self, read: OperationNumber, rewritten: &Self) -> Guesses {
         let CausalNode { key, previous, .. } = *self.node(read);
         let is_known = |write| previous.is_some_and(|previous| rewritten.is_cause_or_same(write, previous));
-        let known_writes = || rewritten.writes_of(key).iter().copied().filter(|write| is_known(*write));
+        let known_writes = || {
+            rewritten
+                .writes_of(key)
+                .iter()
+                .copied()
+                .filter(|write| is_known(*write))
+        };
         // The read can't have seen a delete if its session already knew of a write that replaced the delete.
         let is_replaced = |delete| known_writes().any(|write| rewritten.is_cause(delete, write));
 
         let unknown = self.deletes_before(read).filter(|delete| !is_known(*delete));
         let known = self.deletes_before(read).filter(|delete| is_known(*delete));
-        let mut guesses: Guesses = unknown.chain(known).filter(|delete| !is_replaced(*delete)).map(Some).collect();
+        let mut guesses: Guesses = unknown
+            .chain(known)
+            .filter(|delete| !is_replaced(*delete))
+            .map(Some)
+            .collect();
         if known_writes().next().is_none() {
             guesses.push(None);
         }
@@ -104,7 +119,10 @@ impl CausalHistory {
     }
 
     fn empty_reads(&self) -> impl Iterator<Item = OperationNumber> {
-        (0..).zip(&self.nodes).filter(|(_, node)| node.op.is_empty_read()).map(|(read, _)| read)
+        (0..)
+            .zip(&self.nodes)
+            .filter(|(_, node)| node.op.is_empty_read())
+            .map(|(read, _)| read)
     }
 
     fn deletes_before(&self, read: OperationNumber) -> impl DoubleEndedIterator<Item = OperationNumber> {

@@ -24,7 +24,11 @@ impl CausalHistory {
                 broken @ Verdict::Broken(_) => return broken,
             }
         }
-        if is_undecided { Verdict::Undecided(Undecided::OutOfSteps) } else { Verdict::Holds }
+        if is_undecided {
+            Verdict::Undecided(Undecided::OutOfSteps)
+        } else {
+            Verdict::Holds
+        }
     }
 
     /// Checks the session whose latest operation is `last`.
@@ -46,9 +50,10 @@ impl CausalHistory {
 
         let mut order = HappenedBefore::new(self, last);
         match order.saturate(&reads, budget) {
-            Verdict::Holds => {
-                reads.iter().find_map(|read| order.find_missed_write(*read)).map_or(Verdict::Holds, Verdict::Broken)
-            }
+            Verdict::Holds => reads
+                .iter()
+                .find_map(|read| order.find_missed_write(*read))
+                .map_or(Verdict::Holds, Verdict::Broken),
             verdict => verdict,
         }
     }
@@ -75,7 +80,9 @@ impl<'a> HappenedBefore<'a> {
         loop {
             let mut has_changed = false;
             for &read in reads {
-                let Some(winner) = history.winning_write(read) else { continue };
+                let Some(winner) = history.winning_write(read) else {
+                    continue;
+                };
                 for &write in history.writes_of(history.node(read).key) {
                     if !budget.take() {
                         return Verdict::Undecided(Undecided::OutOfSteps);
@@ -123,8 +130,15 @@ impl<'a> HappenedBefore<'a> {
         if !node.op.is_empty_read() || self.history.deletes_of(node.key).next().is_some() {
             return None;
         }
-        let write = self.history.writes_of(node.key).iter().find(|write| self.precedes(**write, read))?;
-        Some(BadPattern { pattern: BadPatternKind::WriteHbInitRead, operations: vec![*write, read] })
+        let write = self
+            .history
+            .writes_of(node.key)
+            .iter()
+            .find(|write| self.precedes(**write, read))?;
+        Some(BadPattern {
+            pattern: BadPatternKind::WriteHbInitRead,
+            operations: vec![*write, read],
+        })
     }
 
     fn precedes(&self, first: OperationNumber, second: OperationNumber) -> bool {

@@ -70,7 +70,10 @@ impl CausalOp {
 
 /// A pattern that violates causal consistency.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[expect(missing_docs, reason = "the table in the module documentation describes the variants")]
+#[expect(
+    missing_docs,
+    reason = "the table in the module documentation describes the variants"
+)]
 pub enum BadPatternKind {
     ThinAirRead,
     WriteCoInitRead,
@@ -235,7 +238,14 @@ impl CausalHistory {
             past.union_with(&self.node(*cause).past);
             past.insert(*cause as usize);
         }
-        self.nodes.push(CausalNode { session, key, op, past, previous, sources });
+        self.nodes.push(CausalNode {
+            session,
+            key,
+            op,
+            past,
+            previous,
+            sources,
+        });
 
         if self.node(number).op.is_read() {
             self.check_read(number);
@@ -250,8 +260,10 @@ impl CausalHistory {
     fn match_values(&mut self, read: OperationNumber, key: u32, values: &[u32]) -> Vec<OperationNumber> {
         let mut sources = Vec::new();
         for &value in values {
-            let mut writes =
-                self.writes_of(key).iter().filter(|write| self.node(**write).op == CausalOp::Write(Some(value)));
+            let mut writes = self
+                .writes_of(key)
+                .iter()
+                .filter(|write| self.node(**write).op == CausalOp::Write(Some(value)));
             match (writes.next(), writes.next()) {
                 (Some(&write), None) => sources.push(write),
                 (Some(_), Some(_)) => self.is_ambiguous = true,
@@ -295,12 +307,18 @@ impl CausalHistory {
     /// Whether the session of `operation` had made `write`, or read from it, before that operation.
     fn had_observed_before(&self, operation: OperationNumber, write: OperationNumber) -> bool {
         self.is_cause(write, operation)
-            && self.node(operation).previous.is_some_and(|previous| self.has_observed(previous, write))
+            && self
+                .node(operation)
+                .previous
+                .is_some_and(|previous| self.has_observed(previous, write))
     }
 
     fn check_read(&mut self, read: OperationNumber) {
         let writes = self.writes_of(self.node(read).key);
-        let missed = writes.iter().copied().find(|write| self.is_cause(*write, read) && self.is_stale(read, *write));
+        let missed = writes
+            .iter()
+            .copied()
+            .find(|write| self.is_cause(*write, read) && self.is_stale(read, *write));
         if let Some(missed) = missed {
             if self.first_violation.is_none() {
                 self.first_violation = Some(self.stale_read_pattern(read, missed));
@@ -316,7 +334,15 @@ impl CausalHistory {
     ///
     /// Returns false if the value was written several times, or if a delete may explain that the read found nothing.
     fn is_stale(&self, read: OperationNumber, write: OperationNumber) -> bool {
-        let CausalNode { key, op: CausalOp::Read(values), sources, .. } = self.node(read) else { return false };
+        let CausalNode {
+            key,
+            op: CausalOp::Read(values),
+            sources,
+            ..
+        } = self.node(read)
+        else {
+            return false;
+        };
         if !values.is_empty() {
             return sources.iter().any(|source| self.is_cause(*source, write));
         }
@@ -326,8 +352,16 @@ impl CausalHistory {
     /// Builds the proof that `read` is stale, given the `missed` write among its causes.
     fn stale_read_pattern(&self, read: OperationNumber, missed: OperationNumber) -> BadPattern {
         let sources = &self.node(read).sources;
-        let mut operations: Vec<_> = sources.iter().copied().filter(|source| self.is_cause(*source, missed)).collect();
-        let pattern = if operations.is_empty() { BadPatternKind::WriteCoInitRead } else { BadPatternKind::WriteCoRead };
+        let mut operations: Vec<_> = sources
+            .iter()
+            .copied()
+            .filter(|source| self.is_cause(*source, missed))
+            .collect();
+        let pattern = if operations.is_empty() {
+            BadPatternKind::WriteCoInitRead
+        } else {
+            BadPatternKind::WriteCoRead
+        };
 
         operations.push(missed);
         if !sources.contains(&missed) {
@@ -359,7 +393,10 @@ impl CausalHistory {
     }
 
     fn deletes_of(&self, key: u32) -> impl Iterator<Item = OperationNumber> {
-        self.writes_of(key).iter().copied().filter(|write| self.node(*write).op.is_delete())
+        self.writes_of(key)
+            .iter()
+            .copied()
+            .filter(|write| self.node(*write).op.is_delete())
     }
 
     fn writes_of(&self, key: u32) -> &[OperationNumber] {
@@ -381,7 +418,14 @@ impl CausalHistory {
     /// Returns the write that `read` saw, if the read proves that this write won over all other writes of the key among
     /// its causes.
     fn winning_write(&self, read: OperationNumber) -> Option<OperationNumber> {
-        let CausalNode { op: CausalOp::Read(values), sources, .. } = self.node(read) else { return None };
+        let CausalNode {
+            op: CausalOp::Read(values),
+            sources,
+            ..
+        } = self.node(read)
+        else {
+            return None;
+        };
         let &[seen] = &sources[..] else { return None };
         // A read of several values has no winner, and a `DeleteKnown` doesn't replace concurrent writes.
         (values.len() <= 1 && self.node(seen).op != CausalOp::DeleteKnown).then_some(seen)
@@ -389,6 +433,8 @@ impl CausalHistory {
 
     /// Returns the earlier operations of the same session, the latest first.
     fn earlier_in_session(&self, operation: OperationNumber) -> impl Iterator<Item = OperationNumber> {
-        core::iter::successors(self.node(operation).previous, |operation| self.node(*operation).previous)
+        core::iter::successors(self.node(operation).previous, |operation| {
+            self.node(*operation).previous
+        })
     }
 }

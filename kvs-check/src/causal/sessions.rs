@@ -35,7 +35,11 @@ impl CausalHistory {
     /// Records the guarantees that a stale read is the first to break.
     pub(super) fn check_sessions(&mut self, read: OperationNumber) {
         let violations = core::mem::take(&mut self.sessions);
-        let mut check = StaleReadCheck { history: self, read, violations };
+        let mut check = StaleReadCheck {
+            history: self,
+            read,
+            violations,
+        };
         for earlier in self.earlier_in_session(read) {
             check.compare_with_earlier(earlier);
         }
@@ -80,7 +84,11 @@ impl StaleReadCheck<'_> {
                 }
                 for &source in &history.node(cause).sources {
                     if let Some(outdated) = self.outdated_by(source) {
-                        self.report(SessionGuarantee::WritesFollowReads, outdated, &[source, cause, seen, earlier]);
+                        self.report(
+                            SessionGuarantee::WritesFollowReads,
+                            outdated,
+                            &[source, cause, seen, earlier],
+                        );
                     }
                 }
             }
@@ -94,14 +102,21 @@ impl StaleReadCheck<'_> {
             if self.is_same_session(new, self.read) {
                 continue;
             }
-            let Some(outdated) = self.outdated_by(new) else { continue };
+            let Some(outdated) = self.outdated_by(new) else {
+                continue;
+            };
             for old in outdated {
                 if self.is_same_session(old, new) {
                     self.report(SessionGuarantee::MonotonicWrites, Vec::new(), &[old, new]);
-                } else if let Some(read_of_old) =
-                    history.earlier_in_session(new).find(|earlier| history.node(*earlier).sources.contains(&old))
+                } else if let Some(read_of_old) = history
+                    .earlier_in_session(new)
+                    .find(|earlier| history.node(*earlier).sources.contains(&old))
                 {
-                    self.report(SessionGuarantee::WritesFollowReads, Vec::new(), &[old, read_of_old, new]);
+                    self.report(
+                        SessionGuarantee::WritesFollowReads,
+                        Vec::new(),
+                        &[old, read_of_old, new],
+                    );
                 }
             }
         }
@@ -113,7 +128,15 @@ impl StaleReadCheck<'_> {
     /// Returns None if the read is consistent with `write`, or if that operation is not a write of the same key.
     fn outdated_by(&self, write: OperationNumber) -> Option<Vec<OperationNumber>> {
         let history = self.history;
-        let CausalNode { key, op: CausalOp::Read(values), sources, .. } = history.node(self.read) else { return None };
+        let CausalNode {
+            key,
+            op: CausalOp::Read(values),
+            sources,
+            ..
+        } = history.node(self.read)
+        else {
+            return None;
+        };
         if history.node(write).key != *key || history.node(write).op.is_read() {
             return None;
         }
@@ -122,8 +145,11 @@ impl StaleReadCheck<'_> {
         }
 
         // A write certainly replaces the values that its own session had read or written under the key.
-        let observed: Vec<_> =
-            sources.iter().copied().filter(|source| history.had_observed_before(write, *source)).collect();
+        let observed: Vec<_> = sources
+            .iter()
+            .copied()
+            .filter(|source| history.had_observed_before(write, *source))
+            .collect();
         if !observed.is_empty() {
             return Some(observed);
         }

@@ -75,14 +75,20 @@ pub(super) struct TextTranslator {
 
 impl TextTranslator {
     pub(super) fn new(history: &ForeignHistory) -> Self {
-        Self { seen: BTreeMap::new(), has_appends: history.has(Function::Append) }
+        Self {
+            seen: BTreeMap::new(),
+            has_appends: history.has(Function::Append),
+        }
     }
 
     /// Returns None for a `get` without an answer.
     pub(super) fn translate(&mut self, call: &ModelCall<'_>) -> Result<Option<TextOp>, Error> {
         if call.operation.function == Function::Get {
             let Some(answer) = call.answer else { return Ok(None) };
-            let seen = self.seen.entry(answer.id).or_insert_with(|| ObservedText::new(&to_text(answer.datum)));
+            let seen = self
+                .seen
+                .entry(answer.id)
+                .or_insert_with(|| ObservedText::new(&to_text(answer.datum)));
             return Ok(Some(TextOp::Get(seen.clone())));
         }
 

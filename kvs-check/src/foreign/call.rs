@@ -25,7 +25,11 @@ pub(super) struct ModelCall<'a> {
 impl<'a> ModelCall<'a> {
     /// Fails if the key should be in the operation's values, but isn't.
     pub(super) fn new(operation: &'a ForeignOperation, keys: KeySource, datums: &'a DatumTable) -> Result<Self, Error> {
-        let answer = if operation.end == OperationEnd::Done { operation.answer } else { None };
+        let answer = if operation.end == OperationEnd::Done {
+            operation.answer
+        } else {
+            None
+        };
         let call = Self {
             operation,
             key: operation.key,
@@ -53,7 +57,11 @@ impl<'a> ModelCall<'a> {
                 .filter(|[_, value]| value.as_pair().is_some())
                 .ok_or_else(|| self.wrong_argument("[key [from to]]"));
         }
-        let shape = if self.operation.function.is_query() { "[key nil]" } else { "[key value]" };
+        let shape = if self.operation.function.is_query() {
+            "[key nil]"
+        } else {
+            "[key value]"
+        };
         pair.ok_or_else(|| self.wrong_argument(shape))
     }
 
@@ -94,7 +102,10 @@ impl<'a> ModelCall<'a> {
     fn is_acknowledgment(&self, answer: InternedDatum<'_>) -> bool {
         answer.id == self.argument.id
             || matches!(answer.datum, Datum::Nil | Datum::Bool(true))
-            || answer.datum.as_word().is_some_and(|word| word.eq_ignore_ascii_case("ok"))
+            || answer
+                .datum
+                .as_word()
+                .is_some_and(|word| word.eq_ignore_ascii_case("ok"))
     }
 
     /// Creates the error for an argument that doesn't have the `expected` shape.
@@ -129,6 +140,10 @@ pub(super) struct ShapeError {
 
 impl ShapeError {
     pub(super) fn new(function: Function, expected: &'static str, found: &Datum) -> Self {
-        Self { function, expected, found: datum_excerpt(found) }
+        Self {
+            function,
+            expected,
+            found: datum_excerpt(found),
+        }
     }
 }

@@ -54,7 +54,8 @@ impl DatumTable {
         }
 
         let id = self.next_id();
-        self.ids.insert_unique(hash(&datum), id, |id| hash(&self.values[*id as usize]));
+        self.ids
+            .insert_unique(hash(&datum), id, |id| hash(&self.values[*id as usize]));
         self.values.push(datum);
         id
     }
@@ -73,16 +74,24 @@ impl DatumTable {
 
     /// Like [`get`](Self::get), but keeps the ID with the value.
     pub(super) fn resolve(&self, id: DatumId) -> InternedDatum<'_> {
-        InternedDatum { id, datum: self.get(id) }
+        InternedDatum {
+            id,
+            datum: self.get(id),
+        }
     }
 
     pub(super) fn find(&self, datum: &Datum) -> Option<DatumId> {
-        self.ids.find(hash(datum), |id| self.values[*id as usize] == *datum).copied()
+        self.ids
+            .find(hash(datum), |id| self.values[*id as usize] == *datum)
+            .copied()
     }
 
     /// Pairs a value with its ID. All values that are not in the table share one unused ID.
     pub(super) fn identify<'a>(&self, datum: &'a Datum) -> InternedDatum<'a> {
-        InternedDatum { id: self.find(datum).unwrap_or(self.next_id()), datum }
+        InternedDatum {
+            id: self.find(datum).unwrap_or(self.next_id()),
+            datum,
+        }
     }
 
     pub(super) fn iter(&self) -> impl Iterator<Item = &Datum> {
@@ -94,7 +103,10 @@ impl DatumTable {
     }
 }
 
-#[expect(clippy::cast_possible_truncation, reason = "half of a fingerprint is a good hash of it")]
+#[expect(
+    clippy::cast_possible_truncation,
+    reason = "half of a fingerprint is a good hash of it"
+)]
 fn hash(datum: &Datum) -> u64 {
     fingerprint(datum) as u64
 }

@@ -23,7 +23,10 @@ pub struct Error {
 
 impl Error {
     pub(super) fn new(line: u64, cause: impl fmt::Display) -> Self {
-        Self { line, cause: cause.to_string() }
+        Self {
+            line,
+            cause: cause.to_string(),
+        }
     }
 
     /// Creates an error about the history as a whole. It is reported at the first line.

@@ -100,12 +100,18 @@ impl Function {
 
     /// Whether the operation is about a single key.
     pub(super) fn has_key(self) -> bool {
-        !matches!(self, Self::Size | Self::List | Self::Clear | Self::GetMany | Self::GetAll | Self::Batch | Self::Txn)
+        !matches!(
+            self,
+            Self::Size | Self::List | Self::Clear | Self::GetMany | Self::GetAll | Self::Batch | Self::Txn
+        )
     }
 
     /// Whether the operation takes no argument other than a key, and may return information about the data. A `delete`
     /// counts, because it may return whether the key existed.
     pub(super) fn is_query(self) -> bool {
-        matches!(self, Self::Read | Self::Get | Self::Exists | Self::Delete | Self::Size | Self::List)
+        matches!(
+            self,
+            Self::Read | Self::Get | Self::Exists | Self::Delete | Self::Size | Self::List
+        )
     }
 }

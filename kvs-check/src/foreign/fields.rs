@@ -40,7 +40,9 @@ impl OperationFields<'_> {
         syntax: Syntax,
         history: &mut ForeignHistory,
     ) -> Result<Option<RawEvent>, FieldError> {
-        let Some(process) = self.parse_client(syntax, history)? else { return Ok(None) };
+        let Some(process) = self.parse_client(syntax, history)? else {
+            return Ok(None);
+        };
         if let Some(name) = self.duplicate {
             return Err(FieldError::Duplicate(name.into()));
         }
@@ -62,8 +64,20 @@ impl OperationFields<'_> {
             requests = Some(requests::parse(&mut Scanner::new(syntax, text), history)?);
         }
 
-        let key = self.key.map(|key| syntax.parse_first(key)).transpose()?.filter(|key| *key != Datum::Nil);
-        Ok(Some(RawEvent { process, kind, function, key, value, requests, error }))
+        let key = self
+            .key
+            .map(|key| syntax.parse_first(key))
+            .transpose()?
+            .filter(|key| *key != Datum::Nil);
+        Ok(Some(RawEvent {
+            process,
+            kind,
+            function,
+            key,
+            value,
+            requests,
+            error,
+        }))
     }
 
     /// Returns the number or name of the process, or None for the nemesis.
@@ -114,7 +128,8 @@ impl OperationFields<'_> {
         if kind.is_fail_or_info() && history.has_transactions() {
             return true;
         }
-        self.value.is_some_and(|value| syntax.parse_first(value) == Ok(Datum::List(Vec::new())))
+        self.value
+            .is_some_and(|value| syntax.parse_first(value) == Ok(Datum::List(Vec::new())))
     }
 
     fn parse_value(&self, syntax: Syntax, kind: EventType) -> Result<Datum, ScanError> {
@@ -140,7 +155,10 @@ impl OperationFields<'_> {
 
 fn required_word<'a>(syntax: Syntax, field: &'static str, text: Option<&'a str>) -> Result<&'a str, FieldError> {
     let text = text.ok_or(FieldError::Missing(field))?;
-    syntax.first_word(text).ok_or_else(|| FieldError::NotAWord { field, found: excerpt(text.trim()) })
+    syntax.first_word(text).ok_or_else(|| FieldError::NotAWord {
+        field,
+        found: excerpt(text.trim()),
+    })
 }
 
 fn is_fraction(word: &str) -> bool {

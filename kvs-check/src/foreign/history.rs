@@ -112,7 +112,10 @@ impl ForeignHistory {
             return self.add_call(process, event, line);
         }
 
-        let called = self.pending_calls.get(&process).map(|index| self.operations[*index as usize].function);
+        let called = self
+            .pending_calls
+            .get(&process)
+            .map(|index| self.operations[*index as usize].function);
         if called == Some(Function::Txn) && event.kind.is_fail_or_info() {
             // Such a return may lack the requests by which the parser recognizes a transaction.
             event.function = Function::Txn;
@@ -144,12 +147,18 @@ impl ForeignHistory {
 
     fn add_call(&mut self, process: DatumId, event: RawEvent, line: u64) -> Result<(), Error> {
         if self.operations.len() >= OPERATIONS_MAX {
-            return Err(Error::new(line, format!("a history can have at most {OPERATIONS_MAX} operations")));
+            return Err(Error::new(
+                line,
+                format!("a history can have at most {OPERATIONS_MAX} operations"),
+            ));
         }
         let index = to_u32(self.operations.len());
         if let Some(pending) = self.pending_calls.insert(process, index) {
             let called = self.operations[pending as usize].called;
-            let cause = format!("process {} has not returned yet from its call in line {called}", event.process);
+            let cause = format!(
+                "process {} has not returned yet from its call in line {called}",
+                event.process
+            );
             return Err(Error::new(line, cause));
         }
 
@@ -170,13 +179,19 @@ impl ForeignHistory {
             answer: None,
             error: None,
         });
-        self.events.push(ForeignEvent { operation: index, is_call: true });
+        self.events.push(ForeignEvent {
+            operation: index,
+            is_call: true,
+        });
         Ok(())
     }
 
     fn add_return(&mut self, process: DatumId, event: RawEvent, line: u64) -> Result<(), Error> {
         let Some(index) = self.pending_calls.remove(&process) else {
-            return Err(Error::new(line, format!("process {} returns without a call", event.process)));
+            return Err(Error::new(
+                line,
+                format!("process {} returns without a call", event.process),
+            ));
         };
         let now = self.now();
         let operation = &mut self.operations[index as usize];
@@ -197,7 +212,8 @@ impl ForeignHistory {
         }
 
         if event.function == Function::Txn {
-            self.transactions.end(operation.argument, event.kind, event.requests.unwrap_or_default(), now);
+            self.transactions
+                .end(operation.argument, event.kind, event.requests.unwrap_or_default(), now);
         } else {
             operation.answer = Some(self.datums.intern(event.value));
         }
@@ -209,7 +225,10 @@ impl ForeignHistory {
         operation.key = operation.key.or(key);
         operation.error = event.error.map(|error| self.datums.intern(error));
         operation.returned = Some(line);
-        self.events.push(ForeignEvent { operation: index, is_call: false });
+        self.events.push(ForeignEvent {
+            operation: index,
+            is_call: false,
+        });
         Ok(())
     }
 

@@ -24,9 +24,14 @@ impl<'a> InitialValues<'a> {
 
     /// Returns the initial value of a key, or nil if it has none.
     pub(super) fn get(&self, key: DatumId) -> &'a Datum {
-        let Datum::Map(entries) = self.initial else { return self.initial };
+        let Datum::Map(entries) = self.initial else {
+            return self.initial;
+        };
         let key = self.datums.get(key);
-        entries.iter().find(|(other, _)| other == key).map_or(&Datum::Nil, |(_, value)| value)
+        entries
+            .iter()
+            .find(|(other, _)| other == key)
+            .map_or(&Datum::Nil, |(_, value)| value)
     }
 
     /// Whether `value` is the initial value of a key, or an element of its initial list.
@@ -47,7 +52,10 @@ impl<'a> InitialValues<'a> {
     /// Rewrites transactions as if all keys had started out empty. Fails if the model needs a list as an initial value,
     /// but gets something else.
     pub(super) fn remove_from(&self, transactions: &mut [Transaction], model: ModelName) -> Result<(), Error> {
-        for request in transactions.iter_mut().flat_map(|transaction| &mut transaction.requests) {
+        for request in transactions
+            .iter_mut()
+            .flat_map(|transaction| &mut transaction.requests)
+        {
             let initial = self.get(request.key());
             if *initial == Datum::Nil {
                 continue;
@@ -59,7 +67,10 @@ impl<'a> InitialValues<'a> {
                 self.remove_from_list(request, prefix);
             } else {
                 let fix = "set the option `initial` to a list such as [1 2], or to a map from keys to lists";
-                return Err(Error::general(format!("a list can't begin as {}: {fix}", datum_excerpt(initial))));
+                return Err(Error::general(format!(
+                    "a list can't begin as {}: {fix}",
+                    datum_excerpt(initial)
+                )));
             }
         }
         Ok(())
@@ -88,13 +99,19 @@ impl<'a> InitialValues<'a> {
             // A read without the initial elements is wrong. A value that was never appended makes the checker say so.
             None => vec![UNUSED_CODE],
         };
-        *request = MicroOp::ReadList { key: request.key(), values };
+        *request = MicroOp::ReadList {
+            key: request.key(),
+            values,
+        };
     }
 
     /// Returns the rest of an encoded list after `prefix`, or None if the list doesn't begin with it.
     fn strip_prefix<'b>(&self, codes: &'b [u32], prefix: &[Datum]) -> Option<&'b [u32]> {
         let (start, rest) = codes.split_at_checked(prefix.len())?;
-        let has_prefix = start.iter().zip(prefix).all(|(code, value)| *decode_value(*code, self.datums) == *value);
+        let has_prefix = start
+            .iter()
+            .zip(prefix)
+            .all(|(code, value)| *decode_value(*code, self.datums) == *value);
         has_prefix.then_some(rest)
     }
 }

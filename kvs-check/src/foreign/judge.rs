@@ -40,7 +40,9 @@ pub struct CheckOptions {
 impl CheckOptions {
     /// Parses an initial value, written in EDN.
     pub fn parse_initial(text: &str) -> Result<Datum, CheckOptionError> {
-        Syntax::Edn.parse_single(text).ok_or_else(|| CheckOptionError::Initial { found: excerpt(text) })
+        Syntax::Edn
+            .parse_single(text)
+            .ok_or_else(|| CheckOptionError::Initial { found: excerpt(text) })
     }
 
     pub(super) fn has_initial_value(&self) -> bool {
@@ -64,7 +66,9 @@ impl ForeignHistory {
     ) -> Result<(ModelName, Verdict<NotLinearizable>), Error> {
         let model = self.checked_model(options)?;
         if model.has_transactions() {
-            return Err(Error::general(format!("a history of the model {model} is judged by its isolation level")));
+            return Err(Error::general(format!(
+                "a history of the model {model} is judged by its isolation level"
+            )));
         }
         Ok((model, self.search(model, options, budget, &mut |_| {})?))
     }
@@ -84,7 +88,8 @@ impl ForeignHistory {
             // A search without steps still translates all operations, which shows whether a key source fits them.
             let no_steps = Budget { steps: 0, ..budget };
             KeySource::add_suggestion(error, |keys| {
-                self.search_with_keys(model, options, keys, no_steps, &mut |_| {}).map(drop)
+                self.search_with_keys(model, options, keys, no_steps, &mut |_| {})
+                    .map(drop)
             })
         })?;
         self.search_with_keys(model, options, keys, budget, watch)
@@ -154,7 +159,10 @@ impl ForeignHistory {
 
     /// Returns the model by which the history is judged.
     pub fn model(&self, options: &CheckOptions) -> ModelName {
-        options.model.or(self.declared_model).unwrap_or_else(|| self.guess_model())
+        options
+            .model
+            .or(self.declared_model)
+            .unwrap_or_else(|| self.guess_model())
     }
 
     /// Chooses a model by the operations of the history. The docs of [`foreign`](super) describe the rule.
@@ -165,7 +173,10 @@ impl ForeignHistory {
         if self.has_transactions() {
             return self.transactions.guess_model();
         }
-        if let Some(model) = DEFAULT_MODELS.into_iter().find(|model| self.first_unsupported(*model).is_none()) {
+        if let Some(model) = DEFAULT_MODELS
+            .into_iter()
+            .find(|model| self.first_unsupported(*model).is_none())
+        {
             return model;
         }
 
@@ -173,7 +184,11 @@ impl ForeignHistory {
         // the place where the history departs from its apparent model.
         self.operations()
             .first()
-            .and_then(|first| DEFAULT_MODELS.into_iter().find(|model| model.functions().contains(&first.function)))
+            .and_then(|first| {
+                DEFAULT_MODELS
+                    .into_iter()
+                    .find(|model| model.functions().contains(&first.function))
+            })
             .unwrap_or(ModelName::Store)
     }
 
@@ -190,7 +205,11 @@ impl ForeignHistory {
         }
 
         let has_adds = self.has(Function::Add);
-        for read in self.operations().iter().filter(|operation| operation.is_successful_read()) {
+        for read in self
+            .operations()
+            .iter()
+            .filter(|operation| operation.is_successful_read())
+        {
             let answer = read.answer.map_or(&Datum::Nil, |answer| self.datums.get(answer));
             let has_key = self.datums.get(read.argument).as_pair().is_some();
             let value = match answer.as_pair() {
@@ -205,12 +224,21 @@ impl ForeignHistory {
     }
 
     fn collection_error(&self, read: &ForeignOperation, collection: &Datum) -> Error {
-        let workload = if matches!(collection, Datum::Map(_)) { "bank" } else { "set" };
+        let workload = if matches!(collection, Datum::Map(_)) {
+            "bank"
+        } else {
+            "set"
+        };
         let evidence = format!("this read returns a collection, as in Jepsen's workload `{workload}`");
         let mut cause = unsupported_workload(&evidence);
 
-        let no_steps = Budget { steps: 0, ..Budget::LIVE };
-        let fits_set_model = self.search(ModelName::Set, &CheckOptions::default(), no_steps, &mut |_| {}).is_ok();
+        let no_steps = Budget {
+            steps: 0,
+            ..Budget::LIVE
+        };
+        let fits_set_model = self
+            .search(ModelName::Set, &CheckOptions::default(), no_steps, &mut |_| {})
+            .is_ok();
         if fits_set_model {
             cause += ". To check whether a set is linearizable, set the option `model` to set";
         }
@@ -219,24 +247,43 @@ impl ForeignHistory {
 
     /// Fails if the model lacks an operation of the history.
     fn check_functions(&self, model: ModelName) -> Result<(), Error> {
-        let Some(operation) = self.first_unsupported(model) else { return Ok(()) };
+        let Some(operation) = self.first_unsupported(model) else {
+            return Ok(());
+        };
         let names: Vec<&str> = model.functions().iter().map(|function| function.name()).collect();
-        let cause = format!("the model {model} has no `{}`, only {}", operation.function.name(), names.join(", "));
+        let cause = format!(
+            "the model {model} has no `{}`, only {}",
+            operation.function.name(),
+            names.join(", ")
+        );
         Err(Error::new(operation.called, cause))
     }
 
     fn first_unsupported(&self, model: ModelName) -> Option<&ForeignOperation> {
-        self.operations().iter().find(|operation| !model.functions().contains(&operation.function))
+        self.operations()
+            .iter()
+            .find(|operation| !model.functions().contains(&operation.function))
     }
 
     /// Fails if the model lacks a request of some transaction. Assumes that all operations are transactions.
     fn check_requests(&self, model: ModelName) -> Result<(), Error> {
         for (operation, transaction) in self.operations().iter().zip(&self.transactions.all) {
-            if let Some(request) = transaction.requests.iter().find(|request| !supports_request(model, request)) {
+            if let Some(request) = transaction
+                .requests
+                .iter()
+                .find(|request| !supports_request(model, request))
+            {
                 // The requests come from the return if the transaction committed, and from the call otherwise.
-                let line = if operation.end == OperationEnd::Done { operation.last_line() } else { operation.called };
+                let line = if operation.end == OperationEnd::Done {
+                    operation.last_line()
+                } else {
+                    operation.called
+                };
                 let request = excerpt(&describe_request(request, &self.datums));
-                return Err(Error::new(line, format!("the model {model} has no request such as {request}")));
+                return Err(Error::new(
+                    line,
+                    format!("the model {model} has no request such as {request}"),
+                ));
             }
         }
         Ok(())

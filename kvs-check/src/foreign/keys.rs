@@ -56,9 +56,10 @@ impl KeySource {
                 let cause = format!("line {with} has a [key value], but this one does not: give it a key");
                 Err(Error::new(without, cause))
             }
-            (None, None, Some(line)) => {
-                Err(Error::new(line, "this value can be a pair or [key value]: call reads with nil or [key nil]"))
-            }
+            (None, None, Some(line)) => Err(Error::new(
+                line,
+                "this value can be a pair or [key value]: call reads with nil or [key nil]",
+            )),
             (None, Some(_), _) => Ok(Self::Apart),
             (None, None, None) if model == ModelName::Set => Ok(Self::Apart),
             (_, None, _) => Ok(Self::InValues),
@@ -90,10 +91,16 @@ impl FromStr for KeySource {
     type Err = CheckOptionError;
 
     fn from_str(word: &str) -> Result<Self, Self::Err> {
-        Self::ALL.into_iter().find(|source| source.name() == word).ok_or_else(|| {
-            let expected = Self::ALL.map(Self::name).join(" or ");
-            CheckOptionError::Keys { found: excerpt(word), expected }
-        })
+        Self::ALL
+            .into_iter()
+            .find(|source| source.name() == word)
+            .ok_or_else(|| {
+                let expected = Self::ALL.map(Self::name).join(" or ");
+                CheckOptionError::Keys {
+                    found: excerpt(word),
+                    expected,
+                }
+            })
     }
 }
 
@@ -128,7 +135,11 @@ impl KeyEvidence {
             return Self::HasNoKey;
         };
         if takes_pair {
-            if value.as_pair().is_some() { Self::HasKey } else { Self::HasNoKey }
+            if value.as_pair().is_some() {
+                Self::HasKey
+            } else {
+                Self::HasNoKey
+            }
         } else if !function.is_query() {
             Self::Neutral
         } else if *value == Datum::Nil {
@@ -143,12 +154,17 @@ impl KeyEvidence {
 pub(super) fn check_key_fields(history: &ForeignHistory) -> Result<(), Error> {
     let operations = history.operations();
     let with_key = operations.iter().find(|operation| operation.key.is_some());
-    let without_key = operations.iter().find(|operation| operation.function.has_key() && operation.key.is_none());
+    let without_key = operations
+        .iter()
+        .find(|operation| operation.function.has_key() && operation.key.is_none());
     if let Some(with_key) = with_key
         && let Some(without_key) = without_key
     {
         let name = without_key.function.name();
-        let cause = format!("`{name}` needs a `key`, since the operation in line {} has one", with_key.called);
+        let cause = format!(
+            "`{name}` needs a `key`, since the operation in line {} has one",
+            with_key.called
+        );
         return Err(Error::new(without_key.called, cause));
     }
     Ok(())

@@ -74,11 +74,18 @@ impl LineParser {
             (Self::Operations { may_continue: false }, ParsedLine::Other) => {
                 Err(Error::new(number, EXPECTED_OPERATION))
             }
-            (Self::Undecided { first_stray_line }, ParsedLine::Other) => {
-                Ok(Self::Undecided { first_stray_line: first_stray_line.or(Some(number)) })
-            }
-            (Self::Undecided { first_stray_line: Some(stray) }, _) => Err(Error::new(stray, EXPECTED_OPERATION)),
-            (_, ParsedLine::Client(event)) => Ok(Self::Operations { may_continue: event.error.is_some() }),
+            (Self::Undecided { first_stray_line }, ParsedLine::Other) => Ok(Self::Undecided {
+                first_stray_line: first_stray_line.or(Some(number)),
+            }),
+            (
+                Self::Undecided {
+                    first_stray_line: Some(stray),
+                },
+                _,
+            ) => Err(Error::new(stray, EXPECTED_OPERATION)),
+            (_, ParsedLine::Client(event)) => Ok(Self::Operations {
+                may_continue: event.error.is_some(),
+            }),
             (_, ParsedLine::Nemesis) => Ok(Self::Operations { may_continue: true }),
         }
     }
@@ -114,7 +121,11 @@ pub(super) fn parse_line(text: &str, history: &mut ForeignHistory) -> Result<Par
 
     let mut scanner = Scanner::new(Syntax::Edn, rest);
     let requests = requests::try_parse(&mut scanner, history);
-    let value = if requests.is_some() { Ok(scanner.text_since(0)) } else { scanner.skip_value() };
+    let value = if requests.is_some() {
+        Ok(scanner.text_since(0))
+    } else {
+        scanner.skip_value()
+    };
     // Without a well-formed value, the rest of the line serves as both value and remark. `into_event` then decides
     // whether that is an error.
     let remark = if value.is_ok() { scanner.rest().trim() } else { rest };
@@ -128,7 +139,9 @@ pub(super) fn parse_line(text: &str, history: &mut ForeignHistory) -> Result<Par
         ..OperationFields::default()
     };
 
-    let Some(event) = fields.into_event(Syntax::Edn, history).transpose() else { return Ok(ParsedLine::Nemesis) };
+    let Some(event) = fields.into_event(Syntax::Edn, history).transpose() else {
+        return Ok(ParsedLine::Nemesis);
+    };
     if rest.is_empty() {
         return Err(FieldError::TruncatedLine);
     }
@@ -138,14 +151,17 @@ pub(super) fn parse_line(text: &str, history: &mut ForeignHistory) -> Result<Par
 /// Whether a line that begins with these two words is meant as an operation. After a process number, any keyword
 /// counts, so that a misspelled type is reported and not skipped.
 fn looks_like_operation(process: &str, kind: &str) -> bool {
-    kind.strip_prefix(':').is_some_and(|kind| kind.parse::<EventType>().is_ok() || process.parse::<i64>().is_ok())
+    kind.strip_prefix(':')
+        .is_some_and(|kind| kind.parse::<EventType>().is_ok() || process.parse::<i64>().is_ok())
 }
 
 /// Returns the message of a log line, if one of the [`LOGGERS`] wrote it.
 fn log_message(line: &str) -> Option<&str> {
     // The message may mention a logger, too, so the leftmost name counts.
-    let (_, after) =
-        LOGGERS.iter().filter_map(|logger| line.split_once(logger)).min_by_key(|(before, _)| before.len())?;
+    let (_, after) = LOGGERS
+        .iter()
+        .filter_map(|logger| line.split_once(logger))
+        .min_by_key(|(before, _)| before.len())?;
     let message = after.strip_prefix(':').unwrap_or(after);
     let message = message.strip_prefix(char::is_whitespace)?.trim_start();
     Some(message.strip_prefix("- ").unwrap_or(message))
@@ -165,7 +181,9 @@ fn without_colors(line: &str) -> Cow<'_, str> {
     let mut parts = line.split("\u{1b}[");
     let mut plain = String::from(parts.next().unwrap_or_default());
     for part in parts {
-        let end = part.find(|c: char| c.is_ascii_alphabetic()).map_or(part.len(), |end| end + 1);
+        let end = part
+            .find(|c: char| c.is_ascii_alphabetic())
+            .map_or(part.len(), |end| end + 1);
         plain += &part[end..];
     }
     Cow::Owned(plain)

@@ -33,7 +33,11 @@ enum Nesting {
     /// Among operations that follow one another without a list around them.
     TopLevel,
     /// In the list of operations, which is a field of an outer map if `is_field` is set.
-    List { bracket: Bracket, line: u64, is_field: bool },
+    List {
+        bracket: Bracket,
+        line: u64,
+        is_field: bool,
+    },
     /// Among the fields of the outer map that come after the list.
     TrailingFields { line: u64 },
     /// After the end of the list, or of the map that contains it.
@@ -42,12 +46,18 @@ enum Nesting {
 
 impl MapParser {
     pub(super) fn new(syntax: Syntax) -> Self {
-        Self { syntax, nesting: Nesting::Start }
+        Self {
+            syntax,
+            nesting: Nesting::Start,
+        }
     }
 
     /// Whether the operations are in a list, even an empty one.
     pub(super) fn has_list(&self) -> bool {
-        matches!(self.nesting, Nesting::List { .. } | Nesting::TrailingFields { .. } | Nesting::Closed)
+        matches!(
+            self.nesting,
+            Nesting::List { .. } | Nesting::TrailingFields { .. } | Nesting::Closed
+        )
     }
 
     /// Fails if a bracket is still open at the end of the file.
@@ -57,7 +67,10 @@ impl MapParser {
             Nesting::TrailingFields { line } => ('}', line),
             Nesting::Start | Nesting::TopLevel | Nesting::Closed => return Ok(()),
         };
-        Err(Error::new(last_line, format!("the bracket in line {line} is not closed by `{close}`")))
+        Err(Error::new(
+            last_line,
+            format!("the bracket in line {line} is not closed by `{close}`"),
+        ))
     }
 
     /// Adds all complete operations to `history`. Returns the number of unparsed bytes at the end of `text`.
@@ -83,7 +96,9 @@ impl MapParser {
             let mut scanner = Scanner::with_end(self.syntax, rest, end);
             match self.read_element(&mut scanner, line, history) {
                 Ok(Some(map)) => {
-                    let event = map.into_event(self.syntax, history).map_err(|error| Error::new(line, error))?;
+                    let event = map
+                        .into_event(self.syntax, history)
+                        .map_err(|error| Error::new(line, error))?;
                     if let Some(event) = event {
                         history.add(event, line)?;
                     }
@@ -122,11 +137,23 @@ impl MapParser {
                     self.nesting = Nesting::TopLevel;
                     return Ok(Some(map));
                 };
-                self.nesting = Nesting::List { bracket, line, is_field: first == '{' };
+                self.nesting = Nesting::List {
+                    bracket,
+                    line,
+                    is_field: first == '{',
+                };
             }
-            Nesting::List { bracket, line, is_field } if first == bracket.close() => {
+            Nesting::List {
+                bracket,
+                line,
+                is_field,
+            } if first == bracket.close() => {
                 scanner.advance(1);
-                self.nesting = if is_field { Nesting::TrailingFields { line } } else { Nesting::Closed };
+                self.nesting = if is_field {
+                    Nesting::TrailingFields { line }
+                } else {
+                    Nesting::Closed
+                };
             }
             Nesting::List { .. } | Nesting::TopLevel => return OperationMap::read(scanner, history).map(Some),
             Nesting::TrailingFields { .. } if first == '}' => {
@@ -159,7 +186,10 @@ impl MapParser {
             };
             if let Some(name) = comment.strip_prefix(MODEL_COMMENT) {
                 let line = first_line + count_newlines(&text[..text.len() - rest.len()]);
-                let model = name.trim().parse::<ModelName>().map_err(|error| Error::new(line, error))?;
+                let model = name
+                    .trim()
+                    .parse::<ModelName>()
+                    .map_err(|error| Error::new(line, error))?;
                 history.declared_model = Some(model);
             }
             rest = self.syntax.trim_separators(after);

@@ -67,9 +67,9 @@ impl ModelName {
             Self::Counter | Self::Set => &[Read, Add],
             Self::Versioned => &[Get, Put],
             Self::ListAppend | Self::RwRegister => &[Txn],
-            Self::Store | Self::Cache => {
-                &[Get, Set, Put, PutFor, Delete, Exists, GetMany, GetAll, Size, List, Clear, Batch]
-            }
+            Self::Store | Self::Cache => &[
+                Get, Set, Put, PutFor, Delete, Exists, GetMany, GetAll, Size, List, Clear, Batch,
+            ],
         }
     }
 
@@ -99,9 +99,16 @@ impl FromStr for ModelName {
     type Err = CheckOptionError;
 
     fn from_str(word: &str) -> Result<Self, Self::Err> {
-        Self::ALL.iter().copied().find(|model| model.name() == word).ok_or_else(|| {
-            let names: Vec<&str> = Self::ALL.iter().map(|model| model.name()).collect();
-            CheckOptionError::Model { found: excerpt(word), expected: names.join(", ") }
-        })
+        Self::ALL
+            .iter()
+            .copied()
+            .find(|model| model.name() == word)
+            .ok_or_else(|| {
+                let names: Vec<&str> = Self::ALL.iter().map(|model| model.name()).collect();
+                CheckOptionError::Model {
+                    found: excerpt(word),
+                    expected: names.join(", "),
+                }
+            })
     }
 }

@@ -69,7 +69,9 @@ impl<'a> OperationMap<'a> {
             && let Some(message) = self.message
         {
             let message = syntax.parse_first(message)?;
-            let logs_operations = syntax.first_word(logger).is_some_and(|logger| log::LOGGERS.contains(&logger));
+            let logs_operations = syntax
+                .first_word(logger)
+                .is_some_and(|logger| log::LOGGERS.contains(&logger));
             return match message.as_word() {
                 Some(line) if logs_operations => Ok(log::parse_line(line, history)?.into_event()),
                 _ => Ok(None),
@@ -85,12 +87,17 @@ fn open_map(scanner: &mut Scanner<'_>) -> Result<(), ScanError> {
     if scanner.begin_value(None)? == Some(DataToken::Open(Bracket::Map)) {
         return Ok(());
     }
-    Err(ScanError::ExpectedMap { syntax: scanner.syntax, found: excerpt(start.skip_value()?.trim()) })
+    Err(ScanError::ExpectedMap {
+        syntax: scanner.syntax,
+        found: excerpt(start.skip_value()?.trim()),
+    })
 }
 
 fn skip_field_value(scanner: &mut Scanner<'_>, name: &str) -> Result<(), ScanError> {
     let mut start = scanner.clone();
-    let Err(error) = scanner.skip_value() else { return Ok(()) };
+    let Err(error) = scanner.skip_value() else {
+        return Ok(());
+    };
 
     // If the map ends here, naming the field is more helpful than reporting an unmatched brace.
     match start.begin_value(Some(Bracket::Map)) {

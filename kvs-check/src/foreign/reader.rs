@@ -76,7 +76,10 @@ impl Reader {
                     // Parse the text before the invalid byte first, so that the same error is reported wherever the
                     // text was split.
                     self.parse(valid, TextEnd::MayContinue)?;
-                    return Err(Error::new(self.current_line() + count_newlines(valid), "this is not valid UTF-8"));
+                    return Err(Error::new(
+                        self.current_line() + count_newlines(valid),
+                        "this is not valid UTF-8",
+                    ));
                 }
                 valid
             }
@@ -94,7 +97,9 @@ impl Reader {
 
     /// Parses all complete lines or operations. Returns the number of unparsed bytes at the end of `text`.
     fn parse(&mut self, text: &str, end: TextEnd) -> Result<usize, Error> {
-        let Some(mut parser) = self.parser.or_else(|| FormatParser::detect(text, end)) else { return Ok(text.len()) };
+        let Some(mut parser) = self.parser.or_else(|| FormatParser::detect(text, end)) else {
+            return Ok(text.len());
+        };
         let unparsed = match &mut parser {
             FormatParser::Maps(parser) => parser.read(text, end, self.current_line(), &mut self.history)?,
             FormatParser::Lines(parser) => self.parse_lines(parser, text, end)?,

@@ -62,7 +62,10 @@ impl fmt::Display for HistoryReport {
 impl Paragraph {
     /// Creates a paragraph that consists only of its title.
     fn note(title: impl Into<String>) -> Self {
-        Self { title: title.into(), lines: Vec::new() }
+        Self {
+            title: title.into(),
+            lines: Vec::new(),
+        }
     }
 }
 
@@ -109,7 +112,11 @@ impl ForeignHistory {
         if self.operations().is_empty() {
             return Some("The history has no operations.");
         }
-        let mut succeeded = self.operations().iter().filter(|operation| operation.end == OperationEnd::Done).peekable();
+        let mut succeeded = self
+            .operations()
+            .iter()
+            .filter(|operation| operation.end == OperationEnd::Done)
+            .peekable();
         if succeeded.peek().is_none() {
             return Some("No operation succeeded.");
         }
@@ -129,19 +136,25 @@ impl ForeignHistory {
             && let Some(transaction) = self.operations().get(index as usize)
         {
             let lines = transaction.location();
-            return Some(format!("The call and the return in {lines} have different writes. Only returns count."));
+            return Some(format!(
+                "The call and the return in {lines} have different writes. Only returns count."
+            ));
         }
         if !options.has_initial_value() {
             return None;
         }
 
         let has_keys = self.has_keys_in_values(model, options);
-        let mut nil_reads =
-            self.operations().iter().filter(|operation| self.value_read(operation, has_keys) == Some(&Datum::Nil));
+        let mut nil_reads = self
+            .operations()
+            .iter()
+            .filter(|operation| self.value_read(operation, has_keys) == Some(&Datum::Nil));
         let first = nil_reads.next()?.location();
         let count = 1 + nil_reads.count();
         let why = "with an initial value, nil means that the answer is unknown";
-        Some(format!("Reads of nil were not checked ({count}, the first in {first}): {why}."))
+        Some(format!(
+            "Reads of nil were not checked ({count}, the first in {first}): {why}."
+        ))
     }
 
     fn linearizability_report(
@@ -172,7 +185,12 @@ impl ForeignHistory {
                 undecided(*why)
             }
         };
-        Ok(HistoryReport { model, verdict: verdict.map(|proof| proof.operations), headline, paragraphs })
+        Ok(HistoryReport {
+            model,
+            verdict: verdict.map(|proof| proof.operations),
+            headline,
+            paragraphs,
+        })
     }
 
     /// Suggests the option `initial` if the proof is a single read, and the history would be linearizable had it
@@ -188,9 +206,15 @@ impl ForeignHistory {
             return None;
         }
         let [read] = proof.operations[..] else { return None };
-        let value = self.value_read(&self.operations()[read as usize], self.has_keys_in_values(model, options))?;
+        let value = self.value_read(
+            &self.operations()[read as usize],
+            self.has_keys_in_values(model, options),
+        )?;
 
-        let with_value = CheckOptions { initial: Some(value.clone()), ..options.clone() };
+        let with_value = CheckOptions {
+            initial: Some(value.clone()),
+            ..options.clone()
+        };
         let holds = matches!(self.search(model, &with_value, budget, &mut |_| {}), Ok(Verdict::Holds));
         holds.then(|| format!("If {value} is the initial value, the history is linearizable: add `--initial {value}`."))
     }
@@ -214,7 +238,12 @@ impl ForeignHistory {
 
     fn operation_line(&self, index: u32) -> String {
         let operation = &self.operations()[index as usize];
-        format!("{}, process {}: {}", operation.location(), self.process(operation), self.describe(operation))
+        format!(
+            "{}, process {}: {}",
+            operation.location(),
+            self.process(operation),
+            self.describe(operation)
+        )
     }
 
     fn proof_paragraphs(&self, model: ModelName, proof: &NotLinearizable) -> Vec<Paragraph> {
@@ -224,11 +253,17 @@ impl ForeignHistory {
         } else {
             format!("These operations contradict each other: no order of them fits the model {model}.")
         };
-        let lines = proof.operations.iter().map(|index| self.operation_line(*index)).collect();
+        let lines = proof
+            .operations
+            .iter()
+            .map(|index| self.operation_line(*index))
+            .collect();
         let mut paragraphs = vec![Paragraph { title, lines }];
 
         if !proof.is_minimal {
-            paragraphs.push(Paragraph::note("The check stopped early, so some of them may be irrelevant."));
+            paragraphs.push(Paragraph::note(
+                "The check stopped early, so some of them may be irrelevant.",
+            ));
         }
         if !is_single {
             let line = self.operations()[proof.cannot_be_placed as usize].last_line();
@@ -257,16 +292,27 @@ impl ForeignHistory {
         let mut paragraphs = Vec::new();
         for anomaly in findings.anomalies.iter().filter(|anomaly| level.forbids(anomaly)) {
             let title = format!("{}, which {} forbids", anomaly.kind.title(), anomaly.level.title());
-            paragraphs.push(Paragraph { title, lines: self.anomaly_lines(anomaly, initial) });
+            paragraphs.push(Paragraph {
+                title,
+                lines: self.anomaly_lines(anomaly, initial),
+            });
         }
         for anomaly in findings.anomalies.iter().filter(|anomaly| !level.forbids(anomaly)) {
             let title = format!("{}, which {} allows", anomaly.kind.title(), level.title());
-            paragraphs.push(Paragraph { title, lines: self.anomaly_lines(anomaly, initial) });
+            paragraphs.push(Paragraph {
+                title,
+                lines: self.anomaly_lines(anomaly, initial),
+            });
         }
         if verdict != Verdict::Holds {
             paragraphs.push(levels_paragraph(findings));
         }
-        HistoryReport { model, verdict, headline, paragraphs }
+        HistoryReport {
+            model,
+            verdict,
+            headline,
+            paragraphs,
+        }
     }
 
     /// Describes an anomaly in sentences, and then lists its transactions with their keys and values.
@@ -278,7 +324,12 @@ impl ForeignHistory {
 
         let mut shortened = anomaly.clone();
         shortened.witnesses.truncate(IsolationAnomaly::NAMED_WITNESSES_MAX);
-        lines.extend(shortened.transactions().into_iter().map(|index| self.operation_line(index)));
+        lines.extend(
+            shortened
+                .transactions()
+                .into_iter()
+                .map(|index| self.operation_line(index)),
+        );
         lines
     }
 
@@ -288,7 +339,16 @@ impl ForeignHistory {
         if anomaly.kind != Phenomenon::Invented {
             return None;
         }
-        let [CycleStep { to: reader, why: Dependency::Read(key), .. }] = anomaly.steps[..] else { return None };
+        let [
+            CycleStep {
+                to: reader,
+                why: Dependency::Read(key),
+                ..
+            },
+        ] = anomaly.steps[..]
+        else {
+            return None;
+        };
         let name = self.transaction_name(reader);
         let key_name = self.key_name(key);
         let initial = InitialValues::new(initial.unwrap_or(&Datum::Nil), &self.datums);
@@ -299,12 +359,21 @@ impl ForeignHistory {
             .map(|code| decode_value(code, &self.datums))
             .find(|value| !initial.contains(key, value));
         if let Some(value) = invented {
-            return Some(format!("{name} read the value {value} from {key_name}, but no transaction wrote it there."));
+            return Some(format!(
+                "{name} read the value {value} from {key_name}, but no transaction wrote it there."
+            ));
         }
 
         let requests = self.transactions.requests_of(reader);
-        let misses_initial = requests.iter().any(|request| request.key() == key && initial.is_missed_by(request));
-        misses_initial.then(|| format!("{name} read {key_name} as if it had not begun with {}.", initial.get(key)))
+        let misses_initial = requests
+            .iter()
+            .any(|request| request.key() == key && initial.is_missed_by(request));
+        misses_initial.then(|| {
+            format!(
+                "{name} read {key_name} as if it had not begun with {}.",
+                initial.get(key)
+            )
+        })
     }
 
     fn transaction_name(&self, index: u32) -> String {
@@ -324,7 +393,10 @@ fn levels_paragraph(findings: &IsolationFindings) -> Paragraph {
         Verdict::Broken(()) => format!("{}: broken", level.name()),
         Verdict::Undecided(why) => format!("{}: {}", level.name(), undecided(*why)),
     });
-    Paragraph { title: "levels".into(), lines: lines.collect() }
+    Paragraph {
+        title: "levels".into(),
+        lines: lines.collect(),
+    }
 }
 
 fn undecided(why: Undecided) -> String {

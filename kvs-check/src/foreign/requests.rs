@@ -57,9 +57,13 @@ fn parse_request(
     let implied_model = &mut history.transactions.implied_model;
 
     let name = parse_name(scanner)?;
-    let key_start = scanner.begin_value(Some(bracket))?.ok_or(ScanError::MalformedTransaction)?;
+    let key_start = scanner
+        .begin_value(Some(bracket))?
+        .ok_or(ScanError::MalformedTransaction)?;
     let key = datums.intern(scanner.finish_value(key_start)?);
-    let value_start = scanner.begin_value(Some(bracket))?.ok_or(ScanError::MalformedTransaction)?;
+    let value_start = scanner
+        .begin_value(Some(bracket))?
+        .ok_or(ScanError::MalformedTransaction)?;
 
     match name {
         "r" => {
@@ -67,10 +71,17 @@ fn parse_request(
             if let Some(list) = value_start.list_bracket()
                 && *implied_model != Some(ModelName::RwRegister)
             {
-                return Ok(MicroOp::ReadList { key, values: parse_elements(scanner, list, datums)? });
+                return Ok(MicroOp::ReadList {
+                    key,
+                    values: parse_elements(scanner, list, datums)?,
+                });
             }
             let value = encode_unless_nil(scanner.finish_value(value_start)?, datums);
-            Ok(MicroOp::Read { key, value, timestamp: None })
+            Ok(MicroOp::Read {
+                key,
+                value,
+                timestamp: None,
+            })
         }
         "w" => {
             implied_model.get_or_insert(ModelName::RwRegister);
@@ -111,9 +122,15 @@ fn first_request_name(mut scanner: Scanner<'_>) -> Result<&str, ScanError> {
 }
 
 fn open_list(scanner: &mut Scanner<'_>) -> Result<Bracket, ScanError> {
-    scanner.begin_value(None)?.and_then(DataToken::list_bracket).ok_or(ScanError::MalformedTransaction)
+    scanner
+        .begin_value(None)?
+        .and_then(DataToken::list_bracket)
+        .ok_or(ScanError::MalformedTransaction)
 }
 
 fn parse_name<'a>(scanner: &mut Scanner<'a>) -> Result<&'a str, ScanError> {
-    scanner.begin_value(None)?.and_then(DataToken::word).ok_or(ScanError::MalformedTransaction)
+    scanner
+        .begin_value(None)?
+        .and_then(DataToken::word)
+        .ok_or(ScanError::MalformedTransaction)
 }

@@ -40,7 +40,10 @@ pub(super) fn judge(
     budget: Budget,
     watch: &mut dyn FnMut(CheckProgress),
 ) -> Result<Verdict<NotLinearizable>, Error> {
-    let semantics = Semantics { is_atomic: model.is_atomic(), evicts: model == ModelName::Cache };
+    let semantics = Semantics {
+        is_atomic: model.is_atomic(),
+        evicts: model == ModelName::Cache,
+    };
     let translator = Translator::new(history, model, initial);
     let translate =
         |operation: &ForeignOperation| translator.translate(&ModelCall::new(operation, keys, &history.datums)?);
@@ -61,9 +64,10 @@ pub(super) fn judge(
                 OperationEnd::Done | OperationEnd::Open => translate(operation)?,
                 // In a versioned store, the error of a failed operation says something about the data, so the operation
                 // takes part in the search. Until it returns, its outcome counts as unknown.
-                OperationEnd::Failed if model == ModelName::Versioned => {
-                    translate(&ForeignOperation { end: OperationEnd::Open, ..*operation })?
-                }
+                OperationEnd::Failed if model == ModelName::Versioned => translate(&ForeignOperation {
+                    end: OperationEnd::Open,
+                    ..*operation
+                })?,
                 OperationEnd::Failed => StoreOp::nothing(),
             };
             search.call(op);
@@ -98,7 +102,11 @@ impl<'a> Translator<'a> {
             history,
             model,
             initial: initial.unwrap_or(&Datum::Nil),
-            is_one_generation: history.datums.iter().filter_map(parse_version).all(|version| version.generation == 0),
+            is_one_generation: history
+                .datums
+                .iter()
+                .filter_map(parse_version)
+                .all(|version| version.generation == 0),
             has_maps: history.has(Function::GetMany) || history.has(Function::GetAll),
         }
     }
@@ -150,8 +158,9 @@ impl<'a> Translator<'a> {
         let found = match call.answer_datum() {
             None | Some(Datum::Nil) => self.observed_value(call.answer),
             Some(answer) => {
-                let (value, version) =
-                    self.parse_versioned(answer).ok_or_else(|| call.wrong_answer(VERSIONED_SHAPE, answer))?;
+                let (value, version) = self
+                    .parse_versioned(answer)
+                    .ok_or_else(|| call.wrong_answer(VERSIONED_SHAPE, answer))?;
                 Observed::ValueAt(value, version)
             }
         };
@@ -160,8 +169,9 @@ impl<'a> Translator<'a> {
 
     /// Translates a put that succeeds only if the key has the expected version.
     fn versioned_put(&self, key: Id, call: &ModelCall<'_>) -> Result<StoreOp, Error> {
-        let (value, expected) =
-            self.parse_versioned(call.argument.datum).ok_or_else(|| call.wrong_argument(VERSIONED_SHAPE))?;
+        let (value, expected) = self
+            .parse_versioned(call.argument.datum)
+            .ok_or_else(|| call.wrong_argument(VERSIONED_SHAPE))?;
         if call.operation.end == OperationEnd::Failed {
             return Ok(read_only(key, self.observed_by_failed_put(call.operation, expected)));
         }
@@ -171,8 +181,9 @@ impl<'a> Translator<'a> {
             && answer.id != call.argument.id
             && answer.datum.as_pair().is_some()
         {
-            let (returned_value, version) =
-                self.parse_versioned(answer.datum).ok_or_else(|| call.wrong_answer(VERSIONED_SHAPE, answer.datum))?;
+            let (returned_value, version) = self
+                .parse_versioned(answer.datum)
+                .ok_or_else(|| call.wrong_answer(VERSIONED_SHAPE, answer.datum))?;
             if returned_value != value {
                 call.check_acknowledgment()?;
             }
@@ -203,11 +214,19 @@ impl<'a> Translator<'a> {
     }
 
     fn compare_and_swap(&self, key: Id, call: &ModelCall<'_>) -> Result<StoreOp, Error> {
-        let [from, to] = call.argument.datum.as_pair().ok_or_else(|| call.wrong_argument("[from to]"))?;
+        let [from, to] = call
+            .argument
+            .datum
+            .as_pair()
+            .ok_or_else(|| call.wrong_argument("[from to]"))?;
         call.check_acknowledgment()?;
 
-        let found = self.value_id(self.identify(from)).map_or(Observed::Nothing, Observed::Value);
-        let change = self.value_id(self.identify(to)).map_or(Modification::Delete, Modification::Put);
+        let found = self
+            .value_id(self.identify(from))
+            .map_or(Observed::Nothing, Observed::Value);
+        let change = self
+            .value_id(self.identify(to))
+            .map_or(Modification::Delete, Modification::Put);
         Ok(StoreOp::One(Access { key, found, change }))
     }
 
@@ -220,7 +239,11 @@ impl<'a> Translator<'a> {
             call.check_acknowledgment()?;
             Observed::Anything
         };
-        Ok(StoreOp::One(Access { key, found, change: Modification::Delete }))
+        Ok(StoreOp::One(Access {
+            key,
+            found,
+            change: Modification::Delete,
+        }))
     }
 
     fn get_many(&self, call: &ModelCall<'_>) -> Result<StoreOp, Error> {
@@ -236,7 +259,10 @@ impl<'a> Translator<'a> {
 
         // The answer may contain keys that the call didn't ask for. They count as read too.
         let requested = self.requested_keys(call.argument.datum);
-        let unrequested = entries.iter().map(|(key, _)| self.key_id(key)).filter(|key| !requested.contains(key));
+        let unrequested = entries
+            .iter()
+            .map(|(key, _)| self.key_id(key))
+            .filter(|key| !requested.contains(key));
         let reads = requested.iter().copied().chain(unrequested).map(|key| {
             if call.answer.is_none() {
                 return read_only(key, Observed::Anything);
@@ -262,18 +288,27 @@ impl<'a> Translator<'a> {
         if !self.model.is_atomic() {
             return Ok(StoreOp::nothing());
         }
-        let Some(answer) = call.answer_datum() else { return Ok(StoreOp::List(None)) };
-        let Datum::Map(entries) = answer else { return Err(call.wrong_answer(MAP_SHAPE, answer)) };
+        let Some(answer) = call.answer_datum() else {
+            return Ok(StoreOp::List(None));
+        };
+        let Datum::Map(entries) = answer else {
+            return Err(call.wrong_answer(MAP_SHAPE, answer));
+        };
 
         let list = self.list_keys(entries.iter().map(|(key, _)| key));
-        let reads =
-            entries.iter().map(|(key, value)| StoreOp::read(self.key_id(key), self.value_id(self.identify(value))));
+        let reads = entries
+            .iter()
+            .map(|(key, value)| StoreOp::read(self.key_id(key), self.value_id(self.identify(value))));
         Ok(StoreOp::Batch(iter::once(list).chain(reads).collect()))
     }
 
     fn batch(&self, call: &ModelCall<'_>) -> Result<StoreOp, Error> {
         let commands = batch_items(call.argument.datum).map_err(|error| call.argument_error(error))?;
-        let results = call.answer_datum().map(batch_items).transpose().map_err(|error| call.answer_error(error))?;
+        let results = call
+            .answer_datum()
+            .map(batch_items)
+            .transpose()
+            .map_err(|error| call.answer_error(error))?;
         if results.is_some_and(|results| results.len() != commands.len()) {
             return Err(call.answer_error("a batch must return one result per operation"));
         }
@@ -294,8 +329,12 @@ impl<'a> Translator<'a> {
     /// place of the argument.
     fn batch_command(&self, command: &Datum, result: Option<&Datum>) -> Result<StoreOp, TranslationError> {
         let BatchItem { name, key, value } = BatchItem::new(command);
-        let name = name.as_word().ok_or_else(|| TranslationError::MalformedCommand(command.clone()))?;
-        let function: Function = name.parse().map_err(|_| TranslationError::UnknownCommand(name.into()))?;
+        let name = name
+            .as_word()
+            .ok_or_else(|| TranslationError::MalformedCommand(command.clone()))?;
+        let function: Function = name
+            .parse()
+            .map_err(|_| TranslationError::UnknownCommand(name.into()))?;
         if function.has_key() && *key == Datum::Nil {
             return Err(TranslationError::MalformedCommand(command.clone()));
         }
@@ -314,7 +353,11 @@ impl<'a> Translator<'a> {
     ) -> Result<StoreOp, TranslationError> {
         let write = |put: fn(Id) -> Modification| {
             let change = self.value_id(argument).map_or(Modification::Delete, put);
-            StoreOp::One(Access { key, found: Observed::Anything, change })
+            StoreOp::One(Access {
+                key,
+                found: Observed::Anything,
+                change,
+            })
         };
         let wrong_shape = |expected, found| Err(ShapeError::new(function, expected, found).into());
 
@@ -323,9 +366,11 @@ impl<'a> Translator<'a> {
             (Function::Read | Function::Get, _) => Ok(read_only(key, self.observed_value(answer))),
             (Function::Write | Function::Put | Function::Set, _) => Ok(write(Modification::Put)),
             (Function::PutFor, _) => Ok(write(Modification::PutExpiring)),
-            (Function::Delete, _) => {
-                Ok(StoreOp::One(Access { key, found: observed_existence(returned), change: Modification::Delete }))
-            }
+            (Function::Delete, _) => Ok(StoreOp::One(Access {
+                key,
+                found: observed_existence(returned),
+                change: Modification::Delete,
+            })),
             (Function::Exists, None | Some(Datum::Bool(_))) => Ok(read_only(key, observed_existence(returned))),
             (Function::Exists, Some(other)) => wrong_shape("true or false", other),
             (Function::Size | Function::List, None) => Ok(StoreOp::List(None)),
@@ -347,7 +392,9 @@ impl<'a> Translator<'a> {
 
     /// Returns what a read with this answer found.
     fn observed_value(&self, answer: Option<InternedDatum<'_>>) -> Observed {
-        let Some(answer) = answer else { return Observed::Anything };
+        let Some(answer) = answer else {
+            return Observed::Anything;
+        };
         // If the register has an initial value, a read of nil means that the result is unknown, as it does in Knossos.
         if *answer.datum == Datum::Nil && *self.initial != Datum::Nil {
             return Observed::Anything;
@@ -385,7 +432,11 @@ impl<'a> Translator<'a> {
 }
 
 fn read_only(key: Id, found: Observed) -> StoreOp {
-    StoreOp::One(Access { key, found, change: Modification::None })
+    StoreOp::One(Access {
+        key,
+        found,
+        change: Modification::None,
+    })
 }
 
 /// Interprets an answer that says whether a key existed.
@@ -425,7 +476,11 @@ impl<'a> BatchItem<'a> {
             Datum::List(parts) => parts.get(index).unwrap_or(&Datum::Nil),
             _ => &Datum::Nil,
         };
-        Self { name: part(0), key: part(1), value: part(2) }
+        Self {
+            name: part(0),
+            key: part(1),
+            value: part(2),
+        }
     }
 }
 

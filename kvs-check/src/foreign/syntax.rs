@@ -169,7 +169,12 @@ impl<'a> Scanner<'a> {
     }
 
     pub(super) fn with_end(syntax: Syntax, text: &'a str, end: TextEnd) -> Self {
-        Self { syntax, text, position: 0, end }
+        Self {
+            syntax,
+            text,
+            position: 0,
+            end,
+        }
     }
 
     /// Returns the number of bytes that have been read.
@@ -222,7 +227,9 @@ impl<'a> Scanner<'a> {
     /// Reads the next key of a map. Returns None at the end of the map, and "" if the key is a collection.
     pub(super) fn field_name(&mut self) -> Result<Option<&'a str>, ScanError> {
         let start = self.position;
-        let Some(token) = self.begin_value(Some(Bracket::Map))? else { return Ok(None) };
+        let Some(token) = self.begin_value(Some(Bracket::Map))? else {
+            return Ok(None);
+        };
         if let Some(name) = token.word() {
             return Ok(Some(name));
         }
@@ -286,7 +293,9 @@ impl<'a> Scanner<'a> {
                 let mut entries = Vec::new();
                 let mut items = items.into_iter();
                 while let Some(key) = items.next() {
-                    let value = items.next().ok_or_else(|| ScanError::KeyWithoutValue(datum_excerpt(&key)))?;
+                    let value = items
+                        .next()
+                        .ok_or_else(|| ScanError::KeyWithoutValue(datum_excerpt(&key)))?;
                     entries.push((key, value));
                 }
                 entries.sort_unstable();
@@ -318,10 +327,16 @@ impl<'a> Scanner<'a> {
             }
             Some(b'0'..=b'9' | b'a'..=b'z' | b':') => {
                 let mut end = start + 1;
-                while bytes.get(end).is_some_and(|byte| byte.is_ascii_digit() || byte.is_ascii_lowercase()) {
+                while bytes
+                    .get(end)
+                    .is_some_and(|byte| byte.is_ascii_digit() || byte.is_ascii_lowercase())
+                {
                     end += 1;
                 }
-                if !bytes.get(end).is_some_and(|byte| is_separator(*byte) || matches!(byte, b']' | b'}')) {
+                if !bytes
+                    .get(end)
+                    .is_some_and(|byte| is_separator(*byte) || matches!(byte, b']' | b'}'))
+                {
                     return self.any_token();
                 }
                 (DataToken::Atom(&self.text[start..end]), end)
@@ -467,7 +482,11 @@ fn parse_atom(syntax: Syntax, word: &str) -> Result<Datum, ScanError> {
 
 /// Parses an integer of any length into a canonical form, so that `1`, `+1`, `1N` and `1.0` are all equal.
 fn parse_integer(syntax: Syntax, word: &str) -> Option<Datum> {
-    let word = if syntax == Syntax::Edn { word.strip_suffix('N').unwrap_or(word) } else { word };
+    let word = if syntax == Syntax::Edn {
+        word.strip_suffix('N').unwrap_or(word)
+    } else {
+        word
+    };
     // JSON has only one type of number, so 1.0 equals 1. EDN follows suit, to get the same verdicts.
     let word = match word.split_once('.') {
         Some((whole, decimals)) if !decimals.is_empty() && decimals.bytes().all(|digit| digit == b'0') => whole,
@@ -508,7 +527,9 @@ fn unescape(raw: &str) -> Result<String, ScanError> {
 /// Parses what follows a backslash. Returns the UTF-16 code unit that it stands for, and the remaining text.
 fn parse_escape(text: &str) -> Result<(u16, &str), ScanError> {
     if let Some(hex) = text.strip_prefix('u') {
-        let (digits, rest) = hex.split_at_checked(UNICODE_ESCAPE_DIGITS).ok_or(ScanError::InvalidUnicodeEscape)?;
+        let (digits, rest) = hex
+            .split_at_checked(UNICODE_ESCAPE_DIGITS)
+            .ok_or(ScanError::InvalidUnicodeEscape)?;
         let unit = u16::from_str_radix(digits, 16).map_err(|_| ScanError::InvalidUnicodeEscape)?;
         return Ok((unit, rest));
     }

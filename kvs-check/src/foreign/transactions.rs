@@ -39,13 +39,20 @@ impl Transactions {
         requests.retain(is_write);
 
         let index = to_u32(self.all.len());
-        self.all.push(Transaction { began: now, outcome: CommitStatus::Unknown, timestamp: None, requests });
+        self.all.push(Transaction {
+            began: now,
+            outcome: CommitStatus::Unknown,
+            timestamp: None,
+            requests,
+        });
         index
     }
 
     /// Records the return of a transaction. If it has committed, `requests` replaces the requests of its call.
     pub(super) fn end(&mut self, index: u32, kind: EventType, requests: Vec<MicroOp>, now: u32) {
-        let Some(transaction) = self.all.get_mut(index as usize) else { return };
+        let Some(transaction) = self.all.get_mut(index as usize) else {
+            return;
+        };
         match kind {
             EventType::Ok => {
                 transaction.outcome = CommitStatus::Committed { ended: now };
@@ -65,13 +72,21 @@ impl Transactions {
         if let Some(model) = self.implied_model {
             return model;
         }
-        let reads_lists = self.all_requests().any(|request| matches!(request, MicroOp::ReadList { .. }));
-        if reads_lists { ModelName::ListAppend } else { ModelName::RwRegister }
+        let reads_lists = self
+            .all_requests()
+            .any(|request| matches!(request, MicroOp::ReadList { .. }));
+        if reads_lists {
+            ModelName::ListAppend
+        } else {
+            ModelName::RwRegister
+        }
     }
 
     /// Returns the requests of the transaction with this index.
     pub(super) fn requests_of(&self, index: u32) -> &[MicroOp] {
-        self.all.get(index as usize).map_or(&[], |transaction| &transaction.requests)
+        self.all
+            .get(index as usize)
+            .map_or(&[], |transaction| &transaction.requests)
     }
 
     /// Returns the codes of the values that the transaction `reader` read from `key`, but no transaction wrote there.

@@ -38,7 +38,12 @@ pub(super) struct EventList {
 
 impl EventList {
     pub(super) fn new() -> Self {
-        Self { events: Vec::new(), first: NONE, last: NONE, unlinked_tails: Vec::new() }
+        Self {
+            events: Vec::new(),
+            first: NONE,
+            last: NONE,
+            unlinked_tails: Vec::new(),
+        }
     }
 
     /// Returns the number of events, including the unlinked ones.
@@ -62,7 +67,12 @@ impl EventList {
     #[inline]
     pub(super) fn push(&mut self, operation: u32, kind: EventKind) -> u32 {
         let event = self.len();
-        self.events.push(LinkedEvent { operation, kind, next: NONE, previous: self.last });
+        self.events.push(LinkedEvent {
+            operation,
+            kind,
+            next: NONE,
+            previous: self.last,
+        });
         match self.last {
             NONE => self.first = event,
             last => self.events[last as usize].next = event,

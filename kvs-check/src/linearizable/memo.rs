@@ -15,7 +15,11 @@ pub struct Memo(HashTable<u128>);
 impl Memo {
     /// Adds a configuration. Returns false if it was already there.
     pub fn insert(&mut self, configuration: u128) -> bool {
-        match self.0.entry(bucket(configuration), |known| *known == configuration, |known| bucket(*known)) {
+        match self.0.entry(
+            bucket(configuration),
+            |known| *known == configuration,
+            |known| bucket(*known),
+        ) {
             Entry::Occupied(_) => false,
             Entry::Vacant(vacant) => {
                 vacant.insert(configuration);
@@ -25,7 +29,10 @@ impl Memo {
     }
 
     fn remove(&mut self, configuration: u128) {
-        if let Ok(found) = self.0.find_entry(bucket(configuration), |known| *known == configuration) {
+        if let Ok(found) = self
+            .0
+            .find_entry(bucket(configuration), |known| *known == configuration)
+        {
             found.remove();
         }
     }
@@ -62,7 +69,10 @@ impl RevertibleMemo {
             return false;
         }
         if self.batches.last().is_none_or(|batch| batch.events != events) {
-            self.batches.push(MemoBatch { start: self.recent.len(), events });
+            self.batches.push(MemoBatch {
+                start: self.recent.len(),
+                events,
+            });
         }
         self.recent.push(configuration);
         true
@@ -88,7 +98,10 @@ impl RevertibleMemo {
     }
 }
 
-#[expect(clippy::cast_possible_truncation, reason = "half of a fingerprint is a good hash of it")]
+#[expect(
+    clippy::cast_possible_truncation,
+    reason = "half of a fingerprint is a good hash of it"
+)]
 fn bucket(configuration: u128) -> u64 {
     configuration as u64
 }
@@ -101,7 +114,10 @@ pub(crate) fn member_fingerprint(operation: u32) -> u128 {
 
 /// Returns a fast, non-cryptographic 128-bit hash of a value.
 pub fn fingerprint(value: &(impl Hash + ?Sized)) -> u128 {
-    let mut hasher = TwoLaneHasher { high: SEEDS[0], low: SEEDS[1] };
+    let mut hasher = TwoLaneHasher {
+        high: SEEDS[0],
+        low: SEEDS[1],
+    };
     value.hash(&mut hasher);
     // Hash two more words, so that the last word of the value reaches every bit.
     hasher.write_u64(PADDING);

@@ -45,7 +45,11 @@ impl NotLinearizable {
     pub(super) fn renumbered(self, number: impl Fn(OperationNumber) -> u32) -> Self {
         let mut operations: Vec<u32> = self.operations.into_iter().map(&number).collect();
         operations.dedup();
-        Self { operations, cannot_be_placed: number(self.cannot_be_placed), is_minimal: self.is_minimal }
+        Self {
+            operations,
+            cannot_be_placed: number(self.cannot_be_placed),
+            is_minimal: self.is_minimal,
+        }
     }
 }
 
@@ -77,7 +81,12 @@ struct Partition<M: Model> {
 impl<M: Model> Linearizability<M> {
     /// Creates an empty history of a store whose parts each behave like the model.
     pub fn new(model: M) -> Self {
-        Self { model, indices: Vec::new(), parts: Vec::new(), proof: None }
+        Self {
+            model,
+            indices: Vec::new(),
+            parts: Vec::new(),
+            proof: None,
+        }
     }
 
     /// Adds the call of an operation on a part. Parts should be numbered from 0 without gaps: a gap costs memory.
@@ -86,11 +95,17 @@ impl<M: Model> Linearizability<M> {
     pub fn call(&mut self, part: u32, op: M::Op) -> OperationNumber {
         let number = u32::try_from(self.indices.len()).unwrap_or(u32::MAX);
         while self.parts.len() <= part as usize {
-            self.parts.push(Partition { search: OrderSearch::new(self.model.clone()), operations: Vec::new() });
+            self.parts.push(Partition {
+                search: OrderSearch::new(self.model.clone()),
+                operations: Vec::new(),
+            });
         }
         let partition = &mut self.parts[part as usize];
         partition.operations.push(number);
-        self.indices.push(PartitionIndex { part, number: partition.search.call(op) });
+        self.indices.push(PartitionIndex {
+            part,
+            number: partition.search.call(op),
+        });
         number
     }
 
@@ -111,7 +126,9 @@ impl<M: Model> Linearizability<M> {
     }
 
     fn add_return(&mut self, operation: OperationNumber, op: Option<M::Op>, status: ReturnStatus) {
-        let Some(PartitionIndex { part, number }) = self.indices.get(operation as usize).copied() else { return };
+        let Some(PartitionIndex { part, number }) = self.indices.get(operation as usize).copied() else {
+            return;
+        };
         let search = &mut self.parts[part as usize].search;
         if search.status(number) == ReturnStatus::Open {
             let op = op.unwrap_or_else(|| search.op(number).clone());
@@ -150,7 +167,10 @@ impl<M: Model> Linearizability<M> {
             let mut can_continue = false;
             for part in undecided {
                 let granted = round_steps.min(budget.steps - spent);
-                let mut share = Budget { steps: granted, ..budget };
+                let mut share = Budget {
+                    steps: granted,
+                    ..budget
+                };
                 let status = self.parts[part].search.run(&mut share);
                 spent += granted - share.steps;
                 if spent >= next_report {
@@ -188,15 +208,20 @@ impl<M: Model> Linearizability<M> {
 
     /// Returns the parts that still need a search, the smallest first.
     fn undecided_parts(&self) -> Vec<usize> {
-        let mut undecided: Vec<usize> =
-            (0..self.parts.len()).filter(|part| !self.parts[*part].search.is_decided()).collect();
+        let mut undecided: Vec<usize> = (0..self.parts.len())
+            .filter(|part| !self.parts[*part].search.is_decided())
+            .collect();
         undecided.sort_by_key(|part| self.parts[*part].search.len());
         undecided
     }
 
     fn progress(&self, steps: u64) -> CheckProgress {
         let missing: u64 = self.parts.iter().map(|part| u64::from(part.search.missing())).sum();
-        CheckProgress { steps, ordered: self.len() as u64 - missing, total: self.len() as u64 }
+        CheckProgress {
+            steps,
+            ordered: self.len() as u64 - missing,
+            total: self.len() as u64,
+        }
     }
 
     /// Builds the proof for a part that has no order up to `event`.

@@ -15,7 +15,10 @@ use crate::Budget;
 use crate::model::Model;
 
 /// The budget of a single attempt.
-const ATTEMPT_BUDGET: Budget = Budget { steps: 30_000, configurations: 30_000 };
+const ATTEMPT_BUDGET: Budget = Budget {
+    steps: 30_000,
+    configurations: 30_000,
+};
 /// The budget of all attempts together, in comparisons of two operations and steps of the model.
 const TOTAL_BUDGET: u64 = 200_000_000;
 
@@ -28,13 +31,20 @@ pub(super) struct ShrunkProof {
 
 /// Finds a minimal proof for a history that has no order up to the return event `last`.
 pub(super) fn find<M: Model>(model: &M, search: &OrderSearch<M>, last: u32) -> ShrunkProof {
-    let mut prover =
-        Prover { model, operations: operations_up_to(search, last), budget: TOTAL_BUDGET, is_conclusive: true };
+    let mut prover = Prover {
+        model,
+        operations: operations_up_to(search, last),
+        budget: TOTAL_BUDGET,
+        is_conclusive: true,
+    };
     let suspects = prover.find_contradiction();
     let mut kept = prover.minimize(&mut Vec::new(), &suspects);
     kept.sort_unstable();
     let is_minimal = prover.is_conclusive || prover.drop_single_operations(&mut kept);
-    ShrunkProof { operations: kept.into_iter().map(|index| prover.operations[index].number).collect(), is_minimal }
+    ShrunkProof {
+        operations: kept.into_iter().map(|index| prover.operations[index].number).collect(),
+        is_minimal,
+    }
 }
 
 /// An operation and its fingerprint. Equal operations have equal fingerprints.
@@ -46,7 +56,10 @@ struct Fingerprinted<'a, Op> {
 
 impl<'a, Op: Hash> Fingerprinted<'a, Op> {
     fn new(op: &'a Op) -> Self {
-        Self { op, fingerprint: fingerprint(op) }
+        Self {
+            op,
+            fingerprint: fingerprint(op),
+        }
     }
 }
 
@@ -123,7 +136,9 @@ impl<M: Model> Prover<'_, M> {
             self.budget = self.budget.saturating_sub((size * earlier.len()) as u64);
             let helpers = earlier.iter().filter(|index| {
                 let helper = self.operations[**index].possible.op;
-                window.iter().any(|suspect| self.model.helps(helper, self.operations[*suspect].known.op))
+                window
+                    .iter()
+                    .any(|suspect| self.model.helps(helper, self.operations[*suspect].known.op))
             });
             let with_helpers: Vec<usize> = window.iter().chain(helpers).copied().collect();
             if with_helpers.len() > size && self.is_contradictory(&with_helpers) {
@@ -157,7 +172,11 @@ impl<M: Model> Prover<'_, M> {
         let length = base.len();
         base.extend(extra);
         let is_enough = !extra.is_empty() && self.is_contradictory(base);
-        let needed = if is_enough { Vec::new() } else { self.minimize(base, candidates) };
+        let needed = if is_enough {
+            Vec::new()
+        } else {
+            self.minimize(base, candidates)
+        };
         base.truncate(length);
         needed
     }
@@ -192,7 +211,10 @@ impl<M: Model> Prover<'_, M> {
         };
 
         let steps = ATTEMPT_BUDGET.steps.min(self.budget);
-        let mut left = Budget { steps, ..ATTEMPT_BUDGET };
+        let mut left = Budget {
+            steps,
+            ..ATTEMPT_BUDGET
+        };
         let status = self.build_search(&kept, &helpers).run(&mut left);
         self.budget -= steps - left.steps;
         self.is_conclusive &= !matches!(status, SearchStatus::Undecided(_));
@@ -202,7 +224,12 @@ impl<M: Model> Prover<'_, M> {
     /// Returns the other operations that matter: writes that a kept operation or another helper could see. None if the
     /// budget runs out.
     fn helpers(&mut self, kept: &[usize]) -> Option<Vec<usize>> {
-        let Self { model, operations, budget, .. } = self;
+        let Self {
+            model,
+            operations,
+            budget,
+            ..
+        } = self;
         let mut is_included = vec![false; operations.len()];
         for &index in kept {
             is_included[index] = true;
@@ -257,7 +284,9 @@ impl<M: Model> Prover<'_, M> {
 
         let mut numbers = BTreeMap::new();
         for (event, index) in events {
-            let ProofOperation { known, status, call, .. } = &operations[index];
+            let ProofOperation {
+                known, status, call, ..
+            } = &operations[index];
             if event == *call {
                 numbers.insert(index, search.call(known.op.clone()));
             } else {

@@ -24,7 +24,10 @@ use crate::model::{FutureEvent, Lookahead, Model};
 use crate::{Budget, Undecided};
 
 /// The budget for checking one prefix of a history, when looking for the shortest prefix that has no order.
-const PREFIX_BUDGET: Budget = Budget { steps: 2_000_000, configurations: 1_000_000 };
+const PREFIX_BUDGET: Budget = Budget {
+    steps: 2_000_000,
+    configurations: 1_000_000,
+};
 
 /// Whether an operation has returned, and what that implies about its effect.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -164,7 +167,10 @@ impl<M: Model> OrderSearch<M> {
 
     /// Returns the calls and returns up to and including the event `last`, each with its operation.
     pub(super) fn events_up_to(&self, last: u32) -> impl Iterator<Item = (u32, EventKind)> {
-        self.events.iter().take(last as usize + 1).map(|event| (event.operation, event.kind))
+        self.events
+            .iter()
+            .take(last as usize + 1)
+            .map(|event| (event.operation, event.kind))
     }
 
     pub(super) fn status(&self, operation: u32) -> ReturnStatus {
@@ -185,7 +191,9 @@ impl<M: Model> OrderSearch<M> {
             return last;
         }
 
-        let returns: Vec<u32> = (0..=last).filter(|event| self.events[*event].kind == EventKind::Return).collect();
+        let returns: Vec<u32> = (0..=last)
+            .filter(|event| self.events[*event].kind == EventKind::Return)
+            .collect();
         let shortest = returns.partition_point(|event| !self.is_broken_up_to(*event));
         returns.get(shortest).or(returns.last()).copied().unwrap_or(last)
     }
@@ -260,7 +268,8 @@ impl<M: Model> OrderSearch<M> {
 
     /// Whether the path ends with an open operation whose effect `op` would erase.
     fn absorbs_last_open(&self, op: &M::Op) -> bool {
-        self.last_open.is_some_and(|open| self.model.absorbs(op, &self.operations[open as usize].op))
+        self.last_open
+            .is_some_and(|open| self.model.absorbs(op, &self.operations[open as usize].op))
     }
 
     fn find_last_open(&self) -> Option<u32> {
@@ -270,7 +279,12 @@ impl<M: Model> OrderSearch<M> {
 
     fn take(&mut self, operation: u32, state: M::State, alternative: Option<Candidates>) {
         let state = core::mem::replace(&mut self.state, state);
-        self.path.push(SearchStep { operation, state, alternative, events: self.events.len() });
+        self.path.push(SearchStep {
+            operation,
+            state,
+            alternative,
+            events: self.events.len(),
+        });
         self.taken ^= member_fingerprint(operation);
         self.last_open = self.find_last_open();
         self.operations[operation as usize].is_taken = true;
@@ -303,7 +317,9 @@ impl<M: Model> OrderSearch<M> {
     fn try_to_take(&mut self, operation: u32, state: M::State, alternative: Candidates) -> bool {
         let is_open = self.operations[operation as usize].status == ReturnStatus::Open;
         let last_return = Cell::new(0);
-        let lookahead = self.model.look_ahead(state, self.remaining_events(operation, &last_return));
+        let lookahead = self
+            .model
+            .look_ahead(state, self.remaining_events(operation, &last_return));
         let state = match lookahead {
             // No other operation would see its effect, so the search can leave it out.
             Lookahead::Unseen(_) if is_open => return false,
@@ -334,7 +350,12 @@ impl<M: Model> OrderSearch<M> {
         let mut event = self.events.first();
         core::iter::from_fn(move || {
             while event != NONE {
-                let LinkedEvent { operation: other, kind, next, .. } = self.events[event];
+                let LinkedEvent {
+                    operation: other,
+                    kind,
+                    next,
+                    ..
+                } = self.events[event];
                 let current = core::mem::replace(&mut event, next);
                 if other == operation {
                     continue;
@@ -371,7 +392,11 @@ impl<M: Model> OrderSearch<M> {
                 Candidates::Exhausted => self.backtrack(),
             };
         }
-        if self.is_broken { SearchStatus::Broken(self.furthest) } else { SearchStatus::Holds }
+        if self.is_broken {
+            SearchStatus::Broken(self.furthest)
+        } else {
+            SearchStatus::Holds
+        }
     }
 
     /// Undoes steps until one has an alternative, and returns that alternative. If none has, the history is broken.
@@ -391,7 +416,12 @@ impl<M: Model> OrderSearch<M> {
     fn take_reads(&mut self, budget: &mut Budget) -> Candidates {
         let mut event = self.events.first();
         while event != NONE {
-            let LinkedEvent { operation, kind, next, previous } = self.events[event];
+            let LinkedEvent {
+                operation,
+                kind,
+                next,
+                previous,
+            } = self.events[event];
             let entry = &self.operations[operation as usize];
             if kind == EventKind::Return {
                 break;
@@ -405,10 +435,17 @@ impl<M: Model> OrderSearch<M> {
             if let Some(state) = self.model.step(&self.state, &entry.op) {
                 self.take(operation, state, None);
                 // The operation's return may have been the next event, which is unlinked now.
-                event = if previous == NONE { self.events.first() } else { self.events[previous].next };
+                event = if previous == NONE {
+                    self.events.first()
+                } else {
+                    self.events[previous].next
+                };
             }
         }
-        Candidates::Writes { pass: WritePass::Returned, from: self.events.first() }
+        Candidates::Writes {
+            pass: WritePass::Returned,
+            from: self.events.first(),
+        }
     }
 
     /// Takes the first possible write that was called between the event `from` and the first remaining return. Returns
@@ -416,7 +453,9 @@ impl<M: Model> OrderSearch<M> {
     fn take_write(&mut self, pass: WritePass, from: u32, budget: &mut Budget) -> Candidates {
         let mut event = from;
         while event != NONE {
-            let LinkedEvent { operation, kind, next, .. } = self.events[event];
+            let LinkedEvent {
+                operation, kind, next, ..
+            } = self.events[event];
             if kind == EventKind::Return {
                 break;
             }
@@ -433,14 +472,19 @@ impl<M: Model> OrderSearch<M> {
             if self.absorbs_last_open(&entry.op) {
                 continue;
             }
-            let Some(state) = self.model.step(&self.state, &entry.op) else { continue };
+            let Some(state) = self.model.step(&self.state, &entry.op) else {
+                continue;
+            };
             if self.try_to_take(operation, state, Candidates::Writes { pass, from: next }) {
                 return Candidates::Reads;
             }
         }
 
         match pass {
-            WritePass::Returned => Candidates::Writes { pass: WritePass::Open, from: self.events.first() },
+            WritePass::Returned => Candidates::Writes {
+                pass: WritePass::Open,
+                from: self.events.first(),
+            },
             WritePass::Open if event == NONE => Candidates::Exhausted,
             WritePass::Open => self.try_to_pass_return(event),
         }

@@ -96,7 +96,12 @@ pub struct ModelEntry {
 /// Hashing states is on the hot path of the search, so this packs an entry into as few words as possible.
 impl Hash for ModelEntry {
     fn hash<H: Hasher>(&self, state: &mut H) {
-        let Self { key, value, version, may_expire } = self;
+        let Self {
+            key,
+            value,
+            version,
+            may_expire,
+        } = self;
         let has_generation = version.generation != 0;
         state.write_u64(*key);
         state.write_u64(*value);
@@ -125,7 +130,11 @@ impl StoreOp {
 
     /// Returns a read of a key that found this value, or none.
     pub fn read(key: Id, value: Option<Id>) -> Self {
-        Self::One(Access { key, found: value.map_or(Observed::Nothing, Observed::Value), change: Modification::None })
+        Self::One(Access {
+            key,
+            found: value.map_or(Observed::Nothing, Observed::Value),
+            change: Modification::None,
+        })
     }
 
     /// Returns a write of this value to a key. None deletes it.
@@ -143,7 +152,13 @@ impl StoreOp {
         let is_new_key = expected.number == 0;
         let next = if is_new_key { Version::ABSENT } else { expected.next() };
         // A new key starts at version 1, but may do so in any generation.
-        let is_plausible = created.is_none_or(|created| if is_new_key { created.number == 1 } else { created == next });
+        let is_plausible = created.is_none_or(|created| {
+            if is_new_key {
+                created.number == 1
+            } else {
+                created == next
+            }
+        });
 
         let found = if !is_plausible {
             Observed::Impossible
@@ -152,16 +167,27 @@ impl StoreOp {
         } else {
             Observed::Version(expected)
         };
-        Self::One(Access { key, found, change: Modification::PutAt(value, created.unwrap_or(next)) })
+        Self::One(Access {
+            key,
+            found,
+            change: Modification::PutAt(value, created.unwrap_or(next)),
+        })
     }
 
     /// Returns what the operation does to `key`. For a batch, this is its last change of the key, or its last read if
     /// it doesn't change the key.
     pub fn access_to(&self, key: Id) -> Access {
-        let untouched = Access { key, found: Observed::Anything, change: Modification::None };
+        let untouched = Access {
+            key,
+            found: Observed::Anything,
+            change: Modification::None,
+        };
         match self {
             Self::One(access) if access.key == key => *access,
-            Self::Clear => Access { change: Modification::Delete, ..untouched },
+            Self::Clear => Access {
+                change: Modification::Delete,
+                ..untouched
+            },
             Self::Batch(ops) => {
                 let mut last = untouched;
                 for access in ops.iter().map(|op| op.access_to(key)) {
@@ -187,7 +213,11 @@ impl Access {
             Modification::Put(value) | Modification::PutExpiring(value) => Observed::Value(value),
             Modification::PutAt(value, version) => Observed::ValueAt(value, version),
         };
-        Some(Self { found, change: Modification::None, ..self })
+        Some(Self {
+            found,
+            change: Modification::None,
+            ..self
+        })
     }
 }
 
@@ -215,7 +245,14 @@ impl Modification {
     /// Returns the entry after the change.
     fn entry(self, key: Id) -> Option<ModelEntry> {
         debug_assert_ne!(self, Self::None, "without a change, the entry stays");
-        let entry = |value, version, may_expire| Some(ModelEntry { key, value, version, may_expire });
+        let entry = |value, version, may_expire| {
+            Some(ModelEntry {
+                key,
+                value,
+                version,
+                may_expire,
+            })
+        };
         match self {
             Self::None | Self::Delete => None,
             Self::Put(value) => entry(value, Version::ABSENT, false),
@@ -236,9 +273,10 @@ impl ModelState {
     fn get(&self, key: Id) -> Option<&ModelEntry> {
         match self {
             Self::Few(entry) => entry.as_ref().filter(|entry| entry.key == key),
-            Self::Many(entries) => {
-                entries.binary_search_by_key(&key, |entry| entry.key).ok().map(|index| &entries[index])
-            }
+            Self::Many(entries) => entries
+                .binary_search_by_key(&key, |entry| entry.key)
+                .ok()
+                .map(|index| &entries[index]),
         }
     }
 
@@ -255,7 +293,11 @@ impl ModelState {
         if let Some(entry) = entry {
             entries.insert(entries.partition_point(|other| other.key < key), entry);
         }
-        if let [one] = entries[..] { Self::Few(Some(one)) } else { Self::Many(entries.into()) }
+        if let [one] = entries[..] {
+            Self::Few(Some(one))
+        } else {
+            Self::Many(entries.into())
+        }
     }
 }
 
@@ -293,7 +335,10 @@ impl Model for StoreModel {
         match op {
             // Deleting a missing key changes nothing.
             StoreOp::One(Access { found, change, .. }) => {
-                matches!((found, change), (_, Modification::None) | (Observed::Nothing, Modification::Delete))
+                matches!(
+                    (found, change),
+                    (_, Modification::None) | (Observed::Nothing, Modification::Delete)
+                )
             }
             StoreOp::Batch(ops) => ops.iter().all(|op| self.is_read(op)),
             StoreOp::Size(_) | StoreOp::List(_) => true,
@@ -320,8 +365,23 @@ impl Model for StoreModel {
             (StoreOp::Batch(helpers), _) => helpers.iter().any(|helper| self.helps(helper, op)),
             (_, StoreOp::Batch(ops)) => ops.iter().any(|op| self.helps(helper, op)),
             // A read can't help, and an operation that observes nothing needs no help.
-            (StoreOp::One(Access { change: Modification::None, .. }) | StoreOp::Size(_) | StoreOp::List(_), _)
-            | (_, StoreOp::One(Access { found: Observed::Anything, .. }) | StoreOp::Clear) => false,
+            (
+                StoreOp::One(Access {
+                    change: Modification::None,
+                    ..
+                })
+                | StoreOp::Size(_)
+                | StoreOp::List(_),
+                _,
+            )
+            | (
+                _,
+                StoreOp::One(Access {
+                    found: Observed::Anything,
+                    ..
+                })
+                | StoreOp::Clear,
+            ) => false,
             (StoreOp::One(helper), StoreOp::One(op)) => {
                 helper.key == op.key && op.found.fits(helper.change.entry(op.key).as_ref())
             }

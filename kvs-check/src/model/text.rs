@@ -39,7 +39,10 @@ const PRIME: u64 = (1 << 61) - 1;
 /// Nothing-up-my-sleeve numbers: the fractional parts of √2 and √3.
 const BASES: [u64; 2] = [0x6a09_e667_f3bc_c908 % PRIME, 0xbb67_ae85_84ca_a73b % PRIME];
 
-#[expect(clippy::cast_possible_truncation, reason = "the product has at most 122 bits, so both halves have 61")]
+#[expect(
+    clippy::cast_possible_truncation,
+    reason = "the product has at most 122 bits, so both halves have 61"
+)]
 fn multiply_mod_prime(a: u64, b: u64) -> u64 {
     // 2⁶¹ is 1 modulo the prime, so the high bits can simply be added to the low 61 bits.
     let product = u128::from(a) * u128::from(b);
@@ -60,10 +63,18 @@ fn extend_digests(digests: [u64; 2], byte: u8) -> [u64; 2] {
 }
 
 impl TextFingerprint {
-    pub(crate) const EMPTY: Self = Self { length: 0, digests: [0; 2], powers: [1; 2] };
+    pub(crate) const EMPTY: Self = Self {
+        length: 0,
+        digests: [0; 2],
+        powers: [1; 2],
+    };
 
     /// Stands for any text that no operation reads. It differs from the fingerprint of every text.
-    const ERASED: Self = Self { length: u32::MAX, digests: [0; 2], powers: [0; 2] };
+    const ERASED: Self = Self {
+        length: u32::MAX,
+        digests: [0; 2],
+        powers: [0; 2],
+    };
 
     /// Returns the fingerprint of a text.
     pub fn new(text: &str) -> Self {
@@ -126,14 +137,22 @@ impl ObservedText {
                 prefix_digests.push(state.digests);
             }
         }
-        Self(Arc::new(ReadText { text: text.into(), state, prefix_digests }))
+        Self(Arc::new(ReadText {
+            text: text.into(),
+            state,
+            prefix_digests,
+        }))
     }
 
     fn begins_with(&self, state: &TextFingerprint) -> bool {
         let length = state.length as usize;
-        let Some(bytes) = self.0.text.as_bytes().get(..length) else { return false };
+        let Some(bytes) = self.0.text.as_bytes().get(..length) else {
+            return false;
+        };
         let strides = length / STRIDE;
-        let mut digests = strides.checked_sub(1).map_or([0; 2], |last| self.0.prefix_digests[last]);
+        let mut digests = strides
+            .checked_sub(1)
+            .map_or([0; 2], |last| self.0.prefix_digests[last]);
         for byte in &bytes[strides * STRIDE..] {
             digests = extend_digests(digests, *byte);
         }
@@ -227,7 +246,10 @@ mod tests {
         let whole = TextFingerprint::new("x 0 0 yx 1 0 y\0");
         for cut in 0..15 {
             let (left, right) = "x 0 0 yx 1 0 y\0".split_at(cut);
-            assert_eq!(TextFingerprint::new(left).followed_by(&TextFingerprint::new(right)), whole);
+            assert_eq!(
+                TextFingerprint::new(left).followed_by(&TextFingerprint::new(right)),
+                whole
+            );
         }
         assert_ne!(TextFingerprint::new("\0"), TextFingerprint::new("\0\0"));
         assert_ne!(TextFingerprint::new("ab"), TextFingerprint::new("ba"));

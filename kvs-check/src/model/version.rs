@@ -22,13 +22,19 @@ impl Version {
     /// Moves the version to the generation that starts after this many crashes and deletions.
     #[must_use]
     pub const fn after(self, crashes: u32, deletions: u32) -> Self {
-        Self { generation: (crashes as u64) << 32 | deletions as u64, ..self }
+        Self {
+            generation: (crashes as u64) << 32 | deletions as u64,
+            ..self
+        }
     }
 
     /// Returns the version after one more put.
     #[must_use]
     pub const fn next(self) -> Self {
-        Self { number: self.number.saturating_add(1), ..self }
+        Self {
+            number: self.number.saturating_add(1),
+            ..self
+        }
     }
 
     /// Parses `3`, or `3/1.0` for version 3 after one crash and no deletion.

@@ -131,13 +131,32 @@ impl IsolationLevel {
 
 /// Adds an anomaly that a single read shows, unless `anomalies` already has one of this kind.
 pub(super) fn report_read(anomalies: &mut Vec<IsolationAnomaly>, kind: Phenomenon, writer: u32, reader: u32, key: u32) {
-    report_cycle(anomalies, kind, &[CycleStep { from: writer, to: reader, why: Dependency::Read(key) }]);
+    report_cycle(
+        anomalies,
+        kind,
+        &[CycleStep {
+            from: writer,
+            to: reader,
+            why: Dependency::Read(key),
+        }],
+    );
 }
 
 /// Adds a lost update in which two transactions missed each other's change of `key`, unless one is already known.
 pub(super) fn report_lost_update(anomalies: &mut Vec<IsolationAnomaly>, first: u32, second: u32, key: u32) {
     let why = Dependency::Missed(key);
-    let steps = [CycleStep { from: first, to: second, why }, CycleStep { from: second, to: first, why }];
+    let steps = [
+        CycleStep {
+            from: first,
+            to: second,
+            why,
+        },
+        CycleStep {
+            from: second,
+            to: first,
+            why,
+        },
+    ];
     report_cycle(anomalies, Phenomenon::LostUpdate, &steps);
 }
 
@@ -163,7 +182,12 @@ impl IsolationAnomaly {
         // Begin at an anti-dependency if there is one. `is_lost_update` and `non_repeatable_read` rely on this.
         let first = (0..steps.len()).min_by_key(|index| (!steps[*index].is_anti_dependency(), steps[*index].from));
         steps.rotate_left(first.unwrap_or(0));
-        Self { kind: classify(&steps), level, steps, witnesses: Vec::new() }
+        Self {
+            kind: classify(&steps),
+            level,
+            steps,
+            witnesses: Vec::new(),
+        }
     }
 
     /// Returns the indices of all transactions involved, in ascending order.
@@ -181,7 +205,9 @@ impl IsolationAnomaly {
     /// contradict each other in any order.
     fn non_repeatable_read(&self) -> Option<(u32, u32)> {
         let [missed, read] = self.steps[..] else { return None };
-        let Dependency::Missed(key) = missed.why else { return None };
+        let Dependency::Missed(key) = missed.why else {
+            return None;
+        };
         (read.why == Dependency::Read(key) && !self.witnesses.is_empty()).then_some((missed.from, key))
     }
 
@@ -195,8 +221,11 @@ impl IsolationAnomaly {
             )];
         }
 
-        let mut sentences: Vec<String> =
-            self.steps.iter().map(|step| self.describe_step(step, &transaction_name, &key_name)).collect();
+        let mut sentences: Vec<String> = self
+            .steps
+            .iter()
+            .map(|step| self.describe_step(step, &transaction_name, &key_name))
+            .collect();
         if !self.witnesses.is_empty() {
             let mut names: Vec<String> = self
                 .witnesses
@@ -208,7 +237,10 @@ impl IsolationAnomaly {
                 names.push(format!("and {} more", self.witnesses.len() - Self::NAMED_WITNESSES_MAX));
             }
             let other = if self.steps.is_empty() { "" } else { " other" };
-            sentences.push(format!("Every{other} order of the writes contradicts {}.", names.join(", ")));
+            sentences.push(format!(
+                "Every{other} order of the writes contradicts {}.",
+                names.join(", ")
+            ));
         }
         sentences
     }
@@ -223,22 +255,37 @@ impl IsolationAnomaly {
         let to = transaction_name(step.to);
         match (self.kind, step.why) {
             (Phenomenon::Invented, Dependency::Read(key)) => {
-                format!("{to} read a value of {} that no transaction had written.", key_name(key))
+                format!(
+                    "{to} read a value of {} that no transaction had written.",
+                    key_name(key)
+                )
             }
             (Phenomenon::OwnWriteMissed, Dependency::Read(key)) => {
                 format!("{to} read {} without its own change.", key_name(key))
             }
             (Phenomenon::Garbled, Dependency::Read(key)) => {
-                format!("{to} read {}, and the values of {from} in it are not as they were appended.", key_name(key))
+                format!(
+                    "{to} read {}, and the values of {from} in it are not as they were appended.",
+                    key_name(key)
+                )
             }
             (Phenomenon::Disordered, Dependency::Read(key)) => {
-                format!("{from} and {to} read the values of {} in different orders.", key_name(key))
+                format!(
+                    "{from} and {to} read the values of {} in different orders.",
+                    key_name(key)
+                )
             }
             (Phenomenon::AbortedRead, Dependency::Read(key)) => {
-                format!("{to} read what {from} had written to {}, but {from} was rolled back.", key_name(key))
+                format!(
+                    "{to} read what {from} had written to {}, but {from} was rolled back.",
+                    key_name(key)
+                )
             }
             (Phenomenon::IntermediateRead, Dependency::Read(key)) => {
-                format!("{to} read what {from} had written to {}, but {from} then changed it again.", key_name(key))
+                format!(
+                    "{to} read what {from} had written to {}, but {from} then changed it again.",
+                    key_name(key)
+                )
             }
             (_, Dependency::Changed(key)) => format!("{to} changed {} after {from}.", key_name(key)),
             (_, Dependency::Read(key)) => format!("{to} read what {from} had written to {}.", key_name(key)),
@@ -260,7 +307,11 @@ fn classify(steps: &[CycleStep]) -> Phenomenon {
     if steps.is_empty() {
         Phenomenon::NoOrder
     } else if steps.iter().any(|step| step.why == Dependency::Time) {
-        if anti_dependencies == 1 { Phenomenon::StaleRead } else { Phenomenon::WrongOrder }
+        if anti_dependencies == 1 {
+            Phenomenon::StaleRead
+        } else {
+            Phenomenon::WrongOrder
+        }
     } else if steps.iter().all(|step| matches!(step.why, Dependency::Changed(_))) {
         Phenomenon::DirtyWrite
     } else if anti_dependencies == 0 {
@@ -291,7 +342,9 @@ fn without_repetitions(mut steps: Vec<CycleStep>) -> Vec<CycleStep> {
     loop {
         let mut visits: Vec<(u64, u32)> = steps.iter().map(|step| u64::from(step.from)).zip(0..).collect();
         visits.sort_unstable();
-        let Some(pair) = visits.windows(2).find(|pair| pair[0].0 == pair[1].0) else { return steps };
+        let Some(pair) = visits.windows(2).find(|pair| pair[0].0 == pair[1].0) else {
+            return steps;
+        };
         let (_, first_visit) = pair[0];
         let (_, second_visit) = pair[1];
 

@@ -31,7 +31,9 @@ pub struct IsolationFindings {
 impl IsolationFindings {
     /// Returns the verdict on the requested level, with the first anomaly that it forbids.
     pub fn verdict(&self) -> Verdict<&IsolationAnomaly> {
-        let Some((level, verdict)) = self.levels.last() else { return Verdict::Undecided(Undecided::Unknown) };
+        let Some((level, verdict)) = self.levels.last() else {
+            return Verdict::Undecided(Undecided::Unknown);
+        };
         match (self.anomalies.iter().find(|anomaly| level.forbids(anomaly)), verdict) {
             (Some(anomaly), _) => Verdict::Broken(anomaly),
             (None, Verdict::Holds) => Verdict::Holds,
@@ -52,7 +54,9 @@ pub fn check(transactions: &[Transaction], level: IsolationLevel, budget: Budget
             return verdict;
         }
     }
-    analyze(transactions, level, budget, &mut |_| {}).verdict().map(Clone::clone)
+    analyze(transactions, level, budget, &mut |_| {})
+        .verdict()
+        .map(Clone::clone)
 }
 
 /// Finds the anomalies of a history, and judges `level` and all levels that it implies.
@@ -81,18 +85,31 @@ pub fn analyze(
 
     // Go from strong to weak, since a level that holds settles all levels that it implies.
     let mut levels: Vec<(IsolationLevel, Verdict<()>)> = Vec::new();
-    for next in IsolationLevel::ALL.into_iter().rev().filter(|next| level.implies(*next)) {
+    for next in IsolationLevel::ALL
+        .into_iter()
+        .rev()
+        .filter(|next| level.implies(*next))
+    {
         let reusable_graph = strict_graph.take();
         let verdict = if checker.is_broken(next) {
             Verdict::Broken(())
-        } else if levels.iter().any(|(stronger, verdict)| stronger.implies(next) && *verdict == Verdict::Holds) {
+        } else if levels
+            .iter()
+            .any(|(stronger, verdict)| stronger.implies(next) && *verdict == Verdict::Holds)
+        {
             Verdict::Holds
         } else if next == ReadUncommitted {
             read_uncommitted.clone()
         } else if let Some(graph) = reusable_graph.or_else(|| checker.sorted_graph(next)) {
             let is_follow_up = levels.iter().any(|(_, verdict)| verdict.is_broken());
-            let budget = if is_follow_up { follow_up_budget(budget, transactions.len()) } else { budget };
-            checker.search(next, graph, budget, watch).map(|anomaly| checker.add_search_anomaly(next, anomaly))
+            let budget = if is_follow_up {
+                follow_up_budget(budget, transactions.len())
+            } else {
+                budget
+            };
+            checker
+                .search(next, graph, budget, watch)
+                .map(|anomaly| checker.add_search_anomaly(next, anomaly))
         } else {
             Verdict::Undecided(Undecided::Unknown)
         };
@@ -111,7 +128,10 @@ pub fn analyze(
 
 fn follow_up_budget(budget: Budget, transactions: usize) -> Budget {
     let limit = FOLLOW_UP_STEPS + FOLLOW_UP_STEPS_PER_TRANSACTION * transactions as u64;
-    Budget { steps: budget.steps.min(limit), ..budget }
+    Budget {
+        steps: budget.steps.min(limit),
+        ..budget
+    }
 }
 
 /// An acyclic graph, with a topological order of its nodes.
@@ -148,7 +168,12 @@ impl<'a> IsolationChecker<'a> {
                 anomaly.level = IsolationLevel::ReadCommitted;
             }
         }
-        Self { versions, dependencies, anomalies, search_anomalies: Vec::new() }
+        Self {
+            versions,
+            dependencies,
+            anomalies,
+            search_anomalies: Vec::new(),
+        }
     }
 
     /// Whether a read or a cycle is known to violate `level`.
@@ -210,8 +235,11 @@ impl<'a> IsolationChecker<'a> {
             }
 
             // Only `judge_read_uncommitted` can decide whether a cycle of writes breaks the weakest level.
-            let reported_level =
-                if level == IsolationLevel::ReadUncommitted { IsolationLevel::ReadCommitted } else { level };
+            let reported_level = if level == IsolationLevel::ReadUncommitted {
+                IsolationLevel::ReadCommitted
+            } else {
+                level
+            };
             let found = cycles::find(&Graph::new(&self.dependencies, level), level, reported_level);
 
             // Keep the kinds of cycles that are typical of this level. Keep other kinds only if nothing else shows that
@@ -219,8 +247,10 @@ impl<'a> IsolationChecker<'a> {
             let is_typical = |anomaly: &IsolationAnomaly| anomaly.kind.usual_level() == level;
             let needs_any = !is_broken && !found.iter().any(is_typical);
             for anomaly in found {
-                let is_new =
-                    !self.anomalies.iter().any(|known| known.kind == anomaly.kind && reported_level.forbids(known));
+                let is_new = !self
+                    .anomalies
+                    .iter()
+                    .any(|known| known.kind == anomaly.kind && reported_level.forbids(known));
                 if is_new && (needs_any || is_typical(&anomaly)) {
                     self.anomalies.push(anomaly);
                 }
@@ -241,9 +271,17 @@ impl<'a> IsolationChecker<'a> {
         let level = IsolationLevel::ReadUncommitted;
         let weak = IsolationChecker::new(self.versions.transactions, level);
         let cycles = cycles::find(&Graph::new(&weak.dependencies, level), level, level);
-        let mut verdict =
-            if weak.versions.is_ambiguous { Verdict::Undecided(Undecided::Ambiguous) } else { Verdict::Holds };
-        for anomaly in weak.anomalies.into_iter().chain(cycles).filter(|anomaly| anomaly.level == level) {
+        let mut verdict = if weak.versions.is_ambiguous {
+            Verdict::Undecided(Undecided::Ambiguous)
+        } else {
+            Verdict::Holds
+        };
+        for anomaly in weak
+            .anomalies
+            .into_iter()
+            .chain(cycles)
+            .filter(|anomaly| anomaly.level == level)
+        {
             self.anomalies.retain(|known| known.kind != anomaly.kind);
             self.anomalies.push(anomaly);
             verdict = Verdict::Broken(());

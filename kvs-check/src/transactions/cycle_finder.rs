@@ -31,7 +31,10 @@ pub(super) struct CycleFinder {
 
 impl CycleFinder {
     pub(super) fn new(graph: &Graph) -> Self {
-        Self { reached_by: vec![NONE; graph.nodes()], reached: Vec::new() }
+        Self {
+            reached_by: vec![NONE; graph.nodes()],
+            reached: Vec::new(),
+        }
     }
 
     /// Returns the edge indices of a cycle that begins with the edge `first`, or None if the search finds no way back.
@@ -50,7 +53,9 @@ impl CycleFinder {
         let mut queue = VecDeque::from([first]);
         let mut deferred = BinaryHeap::new();
         loop {
-            let index = queue.pop_front().or_else(|| deferred.pop().map(|Reverse(index)| index))?;
+            let index = queue
+                .pop_front()
+                .or_else(|| deferred.pop().map(|Reverse(index)| index))?;
             let node = graph.edges[index as usize].to;
             if reached_by[node as usize] != NONE {
                 continue;

@@ -42,9 +42,17 @@ pub(super) fn find(graph: &Graph, level: IsolationLevel, reported_level: Isolati
             }
             // The length of a cycle is its number of dependencies, so edges that don't begin a new one are free.
             let begins_dependency = next.why.is_some() && graph.transaction(next.from).is_some();
-            if begins_dependency { EdgePriority::Queued } else { EdgePriority::Immediate }
+            if begins_dependency {
+                EdgePriority::Queued
+            } else {
+                EdgePriority::Immediate
+            }
         });
-        let cycle: Vec<Edge> = cycle.into_iter().flatten().map(|index| graph.edges[index as usize]).collect();
+        let cycle: Vec<Edge> = cycle
+            .into_iter()
+            .flatten()
+            .map(|index| graph.edges[index as usize])
+            .collect();
 
         let anomaly = IsolationAnomaly::from_cycle(graph.steps(&cycle), reported_level);
         match found.iter_mut().find(|known| known.kind == anomaly.kind) {
@@ -79,7 +87,11 @@ struct TarjanFrame<'a> {
 fn strongly_connected_components(graph: &Graph) -> Vec<u32> {
     const UNDISCOVERED: u32 = 0;
 
-    let new_frame = |node| TarjanFrame { node, remaining_edges: graph.edges_from(node), low_link: NONE };
+    let new_frame = |node| TarjanFrame {
+        node,
+        remaining_edges: graph.edges_from(node),
+        low_link: NONE,
+    };
     let mut components = vec![NONE; graph.nodes()];
     let mut discovered_at = vec![UNDISCOVERED; graph.nodes()];
     let mut time = 0;

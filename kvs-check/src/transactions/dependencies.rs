@@ -42,9 +42,18 @@ impl KnownDependencies {
     /// way, and added to `anomalies`.
     pub(super) fn new(versions: &VersionTable<'_>, anomalies: &mut Vec<IsolationAnomaly>) -> Self {
         let transactions = to_u32(versions.transactions.len());
-        let dependencies =
-            Self { transactions, points: transactions, from_data: Vec::new(), from_real_time: Vec::new() };
-        let mut builder = DependencyBuilder { versions, dependencies, anomalies, successors: Vec::new() };
+        let dependencies = Self {
+            transactions,
+            points: transactions,
+            from_data: Vec::new(),
+            from_real_time: Vec::new(),
+        };
+        let mut builder = DependencyBuilder {
+            versions,
+            dependencies,
+            anomalies,
+            successors: Vec::new(),
+        };
         for (key, list) in (0..).zip(&versions.lists) {
             match list {
                 Some(ListOrder::Known { writes, .. }) => builder.order_list(key, writes),
@@ -140,12 +149,18 @@ impl DependencyBuilder<'_> {
                 last_writer[versions.key(*write) as usize] = to;
             }
             for read in versions.reads_of(to) {
-                let Some(version) = versions.only_source(to, read) else { continue };
+                let Some(version) = versions.only_source(to, read) else {
+                    continue;
+                };
                 if !read.misses_own_write {
                     readers.push((version, to));
                 }
                 let Some(from) = versions.writer(version) else { continue };
-                self.dependencies.from_data.push(CycleStep { from, to, why: Dependency::Read(read.key) });
+                self.dependencies.from_data.push(CycleStep {
+                    from,
+                    to,
+                    why: Dependency::Read(read.key),
+                });
 
                 // A transaction that reads a version and writes the key replaces that version.
                 let is_update = last_writer[read.key as usize] == to && !read.misses_own_write;
@@ -160,7 +175,9 @@ impl DependencyBuilder<'_> {
     /// Whether a list or timestamps already give the order in which the `writers` changed a key.
     fn is_ordered(&self, key: u32, writers: &[u32]) -> bool {
         matches!(self.versions.lists[key as usize], Some(ListOrder::Known { .. }))
-            || writers.iter().all(|writer| self.versions.timestamps[*writer as usize].is_some())
+            || writers
+                .iter()
+                .all(|writer| self.versions.timestamps[*writer as usize].is_some())
     }
 
     /// Makes the readers of a version precede the transactions that changed the key later. `readers` is sorted.
@@ -178,8 +195,11 @@ impl DependencyBuilder<'_> {
         }
 
         // An updater both read this version and changed the key. Two updaters make a lost update.
-        let mut updaters: Vec<u32> =
-            successors.iter().copied().filter(|successor| readers.binary_search(successor).is_ok()).collect();
+        let mut updaters: Vec<u32> = successors
+            .iter()
+            .copied()
+            .filter(|successor| readers.binary_search(successor).is_ok())
+            .collect();
         updaters.sort_unstable();
         updaters.dedup();
         if let [first, second, ..] = updaters[..] {
@@ -188,7 +208,11 @@ impl DependencyBuilder<'_> {
 
         let why = Dependency::Missed(key);
         let needs_junction = readers.len() >= JUNCTION_DEGREE_MIN && successors.len() >= JUNCTION_DEGREE_MIN;
-        let junction = if needs_junction { Some(self.add_junction()) } else { None };
+        let junction = if needs_junction {
+            Some(self.add_junction())
+        } else {
+            None
+        };
         let steps = &mut self.dependencies.from_data;
         if let Some(from) = junction {
             steps.extend(successors.iter().map(|&to| CycleStep { from, to, why }));
@@ -202,15 +226,28 @@ impl DependencyBuilder<'_> {
                 // that has anti-dependencies.
                 (Some(_), Ok(_)) => &updaters[..1],
             };
-            steps.extend(targets.iter().filter(|to| **to != from).map(|&to| CycleStep { from, to, why }));
+            steps.extend(
+                targets
+                    .iter()
+                    .filter(|to| **to != from)
+                    .map(|&to| CycleStep { from, to, why }),
+            );
         }
     }
 
     /// Reports a stale read if a reader missed the change of a transaction that had ended before it began.
     fn check_staleness(&mut self, reader: u32, writer: u32, key: u32) {
         if self.versions.ends_before(writer, reader) {
-            let missed = CycleStep { from: reader, to: writer, why: Dependency::Missed(key) };
-            let earlier = CycleStep { from: writer, to: reader, why: Dependency::Time };
+            let missed = CycleStep {
+                from: reader,
+                to: writer,
+                why: Dependency::Missed(key),
+            };
+            let earlier = CycleStep {
+                from: writer,
+                to: reader,
+                why: Dependency::Time,
+            };
             report_cycle(self.anomalies, Phenomenon::StaleRead, &[missed, earlier]);
         }
     }
@@ -247,7 +284,11 @@ impl DependencyBuilder<'_> {
         if let Some(from) = from
             && let Some(to) = to
         {
-            self.dependencies.from_real_time.push(CycleStep { from, to, why: Dependency::Time });
+            self.dependencies.from_real_time.push(CycleStep {
+                from,
+                to,
+                why: Dependency::Time,
+            });
         }
     }
 
@@ -269,8 +310,16 @@ impl DependencyBuilder<'_> {
             let latest = &mut latest[key as usize];
             let replaced =
                 latest.partition_point(|old| versions.transactions[writer(*old) as usize].ended() < Some(began));
-            for &from in latest.drain(..replaced).flat_map(|old| readers.get(old)).filter(|from| **from != to) {
-                self.dependencies.from_real_time.push(CycleStep { from, to, why: Dependency::Missed(key) });
+            for &from in latest
+                .drain(..replaced)
+                .flat_map(|old| readers.get(old))
+                .filter(|from| **from != to)
+            {
+                self.dependencies.from_real_time.push(CycleStep {
+                    from,
+                    to,
+                    why: Dependency::Missed(key),
+                });
                 self.check_staleness(from, to, key);
             }
             if !readers.get(write).is_empty() {
@@ -308,7 +357,11 @@ fn timeline(versions: &VersionTable<'_>) -> impl Iterator<Item = (TransactionBou
     moments.sort_unstable();
 
     moments.into_iter().map(|(sort_key, number)| {
-        let boundary = if sort_key % 2 == 0 { TransactionBoundary::Begin } else { TransactionBoundary::End };
+        let boundary = if sort_key % 2 == 0 {
+            TransactionBoundary::Begin
+        } else {
+            TransactionBoundary::End
+        };
         (boundary, number)
     })
 }

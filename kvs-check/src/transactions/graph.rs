@@ -44,13 +44,28 @@ pub(super) struct Graph {
 
 impl Graph {
     pub(super) fn new(dependencies: &KnownDependencies, level: IsolationLevel) -> Self {
-        let KnownDependencies { transactions, points: horizon, ref from_data, ref from_real_time } = *dependencies;
+        let KnownDependencies {
+            transactions,
+            points: horizon,
+            ref from_data,
+            ref from_real_time,
+        } = *dependencies;
         let commits = if level.has_snapshots() { transactions } else { 0 };
         let commit_offset = if level.has_snapshots() { horizon + 1 } else { 0 };
-        let from_real_time = if level.has_real_time() { &from_real_time[..] } else { &[] };
+        let from_real_time = if level.has_real_time() {
+            &from_real_time[..]
+        } else {
+            &[]
+        };
         let edges = Vec::with_capacity(commits as usize + from_data.len() + from_real_time.len());
         let last_edge = vec![NONE; (horizon + 1 + commits) as usize];
-        let mut graph = Self { transactions, horizon, commit_offset, edges, last_edge };
+        let mut graph = Self {
+            transactions,
+            horizon,
+            commit_offset,
+            edges,
+            last_edge,
+        };
 
         for start in 0..commits {
             graph.push(start, graph.commit(start), None);
@@ -75,23 +90,40 @@ impl Graph {
 
     /// Returns the node of a transaction's commit. If `point` is a junction, returns its only node.
     pub(super) fn commit(&self, point: u32) -> u32 {
-        if point < self.transactions { point + self.commit_offset } else { point }
+        if point < self.transactions {
+            point + self.commit_offset
+        } else {
+            point
+        }
     }
 
     /// Returns the transaction that starts or commits at a node.
     pub(super) fn transaction(&self, node: u32) -> Option<u32> {
-        let point = if node > self.horizon { node - self.commit_offset } else { node };
+        let point = if node > self.horizon {
+            node - self.commit_offset
+        } else {
+            node
+        };
         (point < self.transactions).then_some(point)
     }
 
     /// Returns the nodes that a dependency connects.
     pub(super) fn endpoints(&self, CycleStep { from, to, why }: CycleStep) -> (u32, u32) {
-        if matches!(why, Dependency::Missed(_)) { (from, self.commit(to)) } else { (self.commit(from), to) }
+        if matches!(why, Dependency::Missed(_)) {
+            (from, self.commit(to))
+        } else {
+            (self.commit(from), to)
+        }
     }
 
     pub(super) fn push(&mut self, from: u32, to: u32, why: Option<Dependency>) {
         let previous = core::mem::replace(&mut self.last_edge[from as usize], to_u32(self.edges.len()));
-        self.edges.push(Edge { from, to, why, previous });
+        self.edges.push(Edge {
+            from,
+            to,
+            why,
+            previous,
+        });
     }
 
     /// Removes the latest edges, so that this many remain.
@@ -102,7 +134,10 @@ impl Graph {
     }
 
     pub(super) fn edges_from(&self, node: u32) -> Edges<'_> {
-        Edges { edges: &self.edges, next: self.last_edge[node as usize] }
+        Edges {
+            edges: &self.edges,
+            next: self.last_edge[node as usize],
+        }
     }
 
     /// Sorts the nodes topologically, staying close to real time. Returns None if there is a cycle.
@@ -114,8 +149,11 @@ impl Graph {
 
         // Kahn's algorithm, which here always picks the earliest node that has no predecessors left.
         let entry = |node| Reverse((self.preferred_time(node, versions), node));
-        let mut ready: BinaryHeap<_> =
-            (0..).zip(&in_degrees).filter(|(_, degree)| **degree == 0).map(|(node, _)| entry(node)).collect();
+        let mut ready: BinaryHeap<_> = (0..)
+            .zip(&in_degrees)
+            .filter(|(_, degree)| **degree == 0)
+            .map(|(node, _)| entry(node))
+            .collect();
         let mut order = Vec::with_capacity(self.nodes());
         while let Some(Reverse((_, node))) = ready.pop() {
             order.push(node);
@@ -135,7 +173,9 @@ impl Graph {
         if node == self.horizon {
             return u64::MAX;
         }
-        let Some(transaction) = self.transaction(node) else { return 0 };
+        let Some(transaction) = self.transaction(node) else {
+            return 0;
+        };
         match versions.evidence[transaction as usize] {
             CommitEvidence::Certain(ended) if node == self.commit(transaction) => ended.into(),
             _ => versions.transactions[transaction as usize].began.into(),
@@ -146,9 +186,14 @@ impl Graph {
     pub(super) fn steps(&self, cycle: &[Edge]) -> Vec<CycleStep> {
         // A dependency may span several edges. It begins at an edge that leaves a transaction, and ends where the next
         // dependency begins.
-        let leaving = cycle.iter().filter_map(|edge| Some((self.transaction(edge.from)?, edge.why?)));
+        let leaving = cycle
+            .iter()
+            .filter_map(|edge| Some((self.transaction(edge.from)?, edge.why?)));
         let next = leaving.clone().chain(leaving.clone()).skip(1);
-        leaving.zip(next).map(|((from, why), (to, _))| CycleStep { from, to, why }).collect()
+        leaving
+            .zip(next)
+            .map(|((from, why), (to, _))| CycleStep { from, to, why })
+            .collect()
     }
 }
 

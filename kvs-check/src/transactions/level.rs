@@ -77,7 +77,10 @@ impl FromStr for IsolationLevel {
     type Err = ParseLevelError;
 
     fn from_str(name: &str) -> Result<Self, Self::Err> {
-        Self::ALL.into_iter().find(|level| level.name() == name).ok_or_else(|| ParseLevelError { name: name.into() })
+        Self::ALL
+            .into_iter()
+            .find(|level| level.name() == name)
+            .ok_or_else(|| ParseLevelError { name: name.into() })
     }
 }
 

@@ -118,7 +118,11 @@ pub enum MicroOp {
 impl Transaction {
     /// Returns when the client learned that the transaction had committed, if it ever did.
     fn ended(&self) -> Option<u32> {
-        if let CommitStatus::Committed { ended } = self.outcome { Some(ended) } else { None }
+        if let CommitStatus::Committed { ended } = self.outcome {
+            Some(ended)
+        } else {
+            None
+        }
     }
 }
 

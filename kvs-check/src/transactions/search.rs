@@ -26,7 +26,11 @@ const POSITIONS_PER_STEP: u64 = 8;
 #[derive(Clone, Copy)]
 enum Mismatch<'a> {
     /// A read would not get its recorded result. `seen` is the transaction whose write it would get instead, if any.
-    Value { reader: u32, read: &'a ExternalRead, seen: Option<u32> },
+    Value {
+        reader: u32,
+        read: &'a ExternalRead,
+        seen: Option<u32>,
+    },
     /// Two transactions that overlap would write the same key.
     Overlap { first: u32, second: u32, key: u32 },
 }
@@ -37,7 +41,12 @@ enum Constraint {
     /// The transaction, which got no reply, did not commit.
     Abort(u32),
     /// The reader sees the value of `writer`, which overwrites that of `seen`.
-    ReadFrom { writer: u32, reader: u32, seen: Option<u32>, key: u32 },
+    ReadFrom {
+        writer: u32,
+        reader: u32,
+        seen: Option<u32>,
+        key: u32,
+    },
     /// One transaction precedes another.
     Order(CycleStep),
 }
@@ -100,7 +109,11 @@ pub(super) fn run(
             if search.steps >= next_report {
                 next_report = search.steps + CheckProgress::INTERVAL;
                 let ordered = u64::from(search.replayed) * total / search.order.len() as u64;
-                watch(CheckProgress { steps: search.steps, ordered, total });
+                watch(CheckProgress {
+                    steps: search.steps,
+                    ordered,
+                    total,
+                });
             }
             if search.steps > budget.steps {
                 return Verdict::Undecided(Undecided::OutOfSteps);
@@ -177,22 +190,35 @@ impl<'a> ExecutionSearch<'a> {
     /// Checks a transaction's reads at its start, and applies its writes at its commit. One node may be both.
     fn replay_node(&mut self, node: u32) -> Result<(), Mismatch<'a>> {
         let versions = self.versions;
-        let Some(transaction) = self.relevant_transaction(node) else { return Ok(()) };
+        let Some(transaction) = self.relevant_transaction(node) else {
+            return Ok(());
+        };
 
         let is_start = node == transaction;
-        if is_start && let Some(read) = versions.reads_of(transaction).iter().find(|read| !self.fits(transaction, read))
+        if is_start
+            && let Some(read) = versions
+                .reads_of(transaction)
+                .iter()
+                .find(|read| !self.fits(transaction, read))
         {
             let seen = match self.level {
                 // This level may read any earlier version, so the latest write is never in the way.
                 IsolationLevel::ReadCommitted => None,
                 _ => versions.writer(self.current[read.key as usize]),
             };
-            return Err(Mismatch::Value { reader: transaction, read, seen });
+            return Err(Mismatch::Value {
+                reader: transaction,
+                read,
+                seen,
+            });
         }
 
         if node == self.graph.commit(transaction) {
             let writes = versions.final_writes.get(transaction);
-            if let Some(overlap) = writes.iter().find_map(|write| self.overlap(transaction, versions.key(*write))) {
+            if let Some(overlap) = writes
+                .iter()
+                .find_map(|write| self.overlap(transaction, versions.key(*write)))
+            {
                 return Err(overlap);
             }
             for &write in writes {
@@ -239,7 +265,9 @@ impl<'a> ExecutionSearch<'a> {
             self.replayed -= 1;
             self.steps += 1;
             let node = self.order[self.replayed as usize];
-            let Some(transaction) = self.relevant_transaction(node) else { continue };
+            let Some(transaction) = self.relevant_transaction(node) else {
+                continue;
+            };
             if node != self.graph.commit(transaction) {
                 continue;
             }
@@ -257,14 +285,28 @@ impl<'a> ExecutionSearch<'a> {
             Mismatch::Overlap { first, second, key } => {
                 let why = Dependency::Changed(key);
                 vec![
-                    Constraint::Order(CycleStep { from: second, to: first, why }),
-                    Constraint::Order(CycleStep { from: first, to: second, why }),
+                    Constraint::Order(CycleStep {
+                        from: second,
+                        to: first,
+                        why,
+                    }),
+                    Constraint::Order(CycleStep {
+                        from: first,
+                        to: second,
+                        why,
+                    }),
                 ]
             }
         };
         let edges = to_u32(self.graph.edges.len());
         self.cycle.clear();
-        self.choices.push(ChoicePoint { mismatch, constraints, edges, blamed: Vec::new(), witnesses: Vec::new() });
+        self.choices.push(ChoicePoint {
+            mismatch,
+            constraints,
+            edges,
+            blamed: Vec::new(),
+            witnesses: Vec::new(),
+        });
     }
 
     /// Returns the constraints that avoid a [`Mismatch::Value`], with the one to try first at the end.
@@ -278,7 +320,11 @@ impl<'a> ExecutionSearch<'a> {
             // Try this constraint last. If it fails too, the reported cycle then includes the change that the read
             // missed, which is needed to classify the anomaly.
             if let Some(to) = seen {
-                constraints.push(Constraint::Order(CycleStep { from: reader, to, why: Dependency::Missed(key) }));
+                constraints.push(Constraint::Order(CycleStep {
+                    from: reader,
+                    to,
+                    why: Dependency::Missed(key),
+                }));
             }
 
             // Among the writers of the right value, try the closest in the current order first.
@@ -318,12 +364,26 @@ impl<'a> ExecutionSearch<'a> {
         let is_possible = match constraint {
             Constraint::Abort(transaction) => self.try_add_edge(self.graph.horizon, transaction, None),
             Constraint::Order(step) => self.try_add_step(step),
-            Constraint::ReadFrom { writer, reader, seen, key } => {
+            Constraint::ReadFrom {
+                writer,
+                reader,
+                seen,
+                key,
+            } => {
                 let can_overwrite = match seen {
-                    Some(from) => self.try_add_step(CycleStep { from, to: writer, why: Dependency::Changed(key) }),
+                    Some(from) => self.try_add_step(CycleStep {
+                        from,
+                        to: writer,
+                        why: Dependency::Changed(key),
+                    }),
                     None => true,
                 };
-                can_overwrite && self.try_add_step(CycleStep { from: writer, to: reader, why: Dependency::Read(key) })
+                can_overwrite
+                    && self.try_add_step(CycleStep {
+                        from: writer,
+                        to: reader,
+                        why: Dependency::Read(key),
+                    })
             }
         };
         if !is_possible && let Some(choice) = self.choices.last() {
@@ -352,7 +412,11 @@ impl<'a> ExecutionSearch<'a> {
             if self.positions[next.to as usize] > last {
                 return EdgePriority::Never;
             }
-            if index < self.fixed_edges { EdgePriority::Queued } else { EdgePriority::Deferred }
+            if index < self.fixed_edges {
+                EdgePriority::Queued
+            } else {
+                EdgePriority::Deferred
+            }
         });
         self.steps += self.cycle_finder.reached() as u64;
         if let Some(cycle) = cycle {
@@ -389,9 +453,13 @@ impl<'a> ExecutionSearch<'a> {
 
     /// Notes the cycle that an edge of the latest choice has closed, and the choices and transactions in it.
     fn blame(&mut self, edges: &[u32]) {
-        let Self { graph, choices, cycle, .. } = self;
+        let Self {
+            graph, choices, cycle, ..
+        } = self;
         debug_assert!(!choices.is_empty(), "only a choice adds edges");
-        let Some((choice, earlier)) = choices.split_last_mut() else { return };
+        let Some((choice, earlier)) = choices.split_last_mut() else {
+            return;
+        };
         cycle.clear();
         for &index in edges {
             let edge = graph.edges[index as usize];
@@ -411,10 +479,18 @@ impl<'a> ExecutionSearch<'a> {
     /// Gives up the latest choice, and goes back to the most recent choice that is to blame for its failure. If no
     /// choice is to blame, the level is broken, and this returns the transactions that prove it.
     fn jump_back(&mut self) -> Option<Vec<u32>> {
-        let ChoicePoint { mismatch, mut blamed, mut witnesses, .. } = self.choices.pop()?;
+        let ChoicePoint {
+            mismatch,
+            mut blamed,
+            mut witnesses,
+            ..
+        } = self.choices.pop()?;
         match mismatch {
             Mismatch::Value { reader, read, seen } => {
-                let source = self.versions.only_source(reader, read).and_then(|write| self.versions.writer(write));
+                let source = self
+                    .versions
+                    .only_source(reader, read)
+                    .and_then(|write| self.versions.writer(write));
                 witnesses.extend([Some(reader), seen, source].into_iter().flatten());
             }
             Mismatch::Overlap { first, second, .. } => witnesses.extend([first, second]),
@@ -426,7 +502,9 @@ impl<'a> ExecutionSearch<'a> {
             numbers.dedup();
         }
 
-        let Some(latest) = blamed.pop() else { return Some(witnesses) };
+        let Some(latest) = blamed.pop() else {
+            return Some(witnesses);
+        };
         // Removing edges can't invalidate the order, so keep it, with all repairs that the dropped choices made.
         self.choices.truncate(latest as usize + 1);
         let choice = &mut self.choices[latest as usize];
@@ -440,7 +518,11 @@ impl<'a> ExecutionSearch<'a> {
     /// edge of the cycle.
     fn explain(&self, mut witnesses: Vec<u32>) -> IsolationAnomaly {
         let needs_abort = self.cycle.iter().any(|edge| edge.from == self.graph.horizon);
-        let steps = if needs_abort { Vec::new() } else { self.graph.steps(&self.cycle) };
+        let steps = if needs_abort {
+            Vec::new()
+        } else {
+            self.graph.steps(&self.cycle)
+        };
         let anomaly = IsolationAnomaly::from_cycle(steps, self.level);
         witnesses.retain(|witness| anomaly.steps.iter().all(|step| step.from != *witness));
         IsolationAnomaly { witnesses, ..anomaly }

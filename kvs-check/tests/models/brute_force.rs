@@ -67,7 +67,10 @@ pub(super) struct Store {
 impl Store {
     pub(super) fn get(&self, key: &Value) -> Value {
         let initial = match &self.initial {
-            Value::Map(each) => each.iter().find(|(other, _)| other == key).map_or(&Value::Nil, |(_, value)| value),
+            Value::Map(each) => each
+                .iter()
+                .find(|(other, _)| other == key)
+                .map_or(&Value::Nil, |(_, value)| value),
             same => same,
         };
         self.data.get(key).map_or(initial, |(value, _)| value).clone()
@@ -131,9 +134,17 @@ impl Store {
     }
 
     fn execute_part(&mut self, part: &Value) -> Value {
-        let [Value::Word(f), key, argument] = part.items() else { panic!("{part:?}") };
-        let request = Request { f, key: key.clone(), argument: argument.clone() };
-        let End::Ok(answer) = self.execute(&request) else { panic!("{part:?}") };
+        let [Value::Word(f), key, argument] = part.items() else {
+            panic!("{part:?}")
+        };
+        let request = Request {
+            f,
+            key: key.clone(),
+            argument: argument.clone(),
+        };
+        let End::Ok(answer) = self.execute(&request) else {
+            panic!("{part:?}")
+        };
         Value::List(vec![Value::Word(f), key.clone(), answer])
     }
 }
@@ -146,7 +157,11 @@ pub(super) fn is_explained(store: &Store, all: &[Operation], has_real_time: bool
             (_, _, End::Fail) | ("map", "getall", _) => {}
             (_, "read", End::Ok(Value::Nil)) if store.initial != Value::Nil => {}
             ("map", "mget", End::Ok(Value::Map(found))) => left.extend(found.iter().map(|(key, value)| Operation {
-                request: Request { f: "get", key: key.clone(), argument: Value::Nil },
+                request: Request {
+                    f: "get",
+                    key: key.clone(),
+                    argument: Value::Nil,
+                },
                 end: End::Ok(value.clone()),
                 ..*operation
             })),
@@ -176,5 +191,8 @@ fn has_order(store: &Store, left: &[&Operation], has_real_time: bool) -> bool {
     };
     !left.iter().any(|operation| is_answered(operation))
         || (0..left.len()).any(can_be_next)
-        || store.data.iter().any(|(key, (_, may_vanish))| *may_vanish && can_vanish_next(key))
+        || store
+            .data
+            .iter()
+            .any(|(key, (_, may_vanish))| *may_vanish && can_vanish_next(key))
 }

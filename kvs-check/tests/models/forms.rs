@@ -20,17 +20,42 @@ pub(super) fn events(all: &[Operation], random: &mut Random) -> Vec<Event> {
     let mut free: Vec<u32> = Vec::new();
     let mut by_call: Vec<&Operation> = all.iter().collect();
     by_call.sort_by_key(|operation| operation.called);
-    for Operation { request, end, called, returned } in by_call {
+    for Operation {
+        request,
+        end,
+        called,
+        returned,
+    } in by_call
+    {
         let process = free.iter().position(|since| since < called).unwrap_or(free.len());
         free.resize(free.len().max(process + 1), 0);
-        free[process] = if matches!(end, End::Info | End::Closed | End::Never) { u32::MAX } else { *returned };
+        free[process] = if matches!(end, End::Info | End::Closed | End::Never) {
+            u32::MAX
+        } else {
+            *returned
+        };
         // Some workloads have other names for their transactions.
-        let f = if request.f == "txn" { ["txn", "read", "write"][random.index(3)] } else { request.f };
+        let f = if request.f == "txn" {
+            ["txn", "read", "write"][random.index(3)]
+        } else {
+            request.f
+        };
         let event = |kind, value: &Value, error| {
             let (process, key) = (Value::Int(process.try_into().unwrap()), request.key.clone());
-            Event { process, kind, f, key, value: value.clone(), error }
+            Event {
+                process,
+                kind,
+                f,
+                key,
+                value: value.clone(),
+                error,
+            }
         };
-        let reasons = [Value::Nil, Value::Word("timeout"), Value::Text("version [unknown".into())];
+        let reasons = [
+            Value::Nil,
+            Value::Word("timeout"),
+            Value::Text("version [unknown".into()),
+        ];
         let reason = reasons[random.index(reasons.len())].clone();
         events.push((*called, event("invoke", &request.argument, Value::Nil)));
         let last = match end {
@@ -44,7 +69,17 @@ pub(super) fn events(all: &[Operation], random: &mut Random) -> Vec<Event> {
         events.push((*returned, last));
     }
     let (process, key, value, error) = (Value::Word("nemesis"), Value::Nil, Value::Word("majority"), Value::Nil);
-    events.push((random.below(2_000), Event { process, kind: "info", f: "start-partition", key, value, error }));
+    events.push((
+        random.below(2_000),
+        Event {
+            process,
+            kind: "info",
+            f: "start-partition",
+            key,
+            value,
+            error,
+        },
+    ));
     events.sort_by_key(|(time, _)| *time);
     events.into_iter().map(|(_, event)| event).collect()
 }
@@ -54,7 +89,10 @@ pub(super) fn edn(value: &Value) -> String {
         Value::Nil => "nil".into(),
         Value::Word(word) => format!(":{word}"),
         Value::List(items) => format!("[{}]", joined(items, " ", edn)),
-        Value::Map(all) => format!("{{{}}}", joined(all, ", ", |(key, value)| format!("{} {}", edn(key), edn(value)))),
+        Value::Map(all) => format!(
+            "{{{}}}",
+            joined(all, ", ", |(key, value)| format!("{} {}", edn(key), edn(value)))
+        ),
         plain => json(plain),
     }
 }
@@ -92,17 +130,36 @@ impl Event {
             ("type", Value::Word(self.kind)),
             ("f", Value::Word(self.f)),
             ("key", if has_key_field { self.key.clone() } else { Value::Nil }),
-            ("value", if has_key_field { self.value.clone() } else { self.key_and_value() }),
+            (
+                "value",
+                if has_key_field {
+                    self.value.clone()
+                } else {
+                    self.key_and_value()
+                },
+            ),
             ("process", self.process.clone()),
             ("error", self.error.clone()),
         ];
-        let present = fields.into_iter().filter(|(name, value)| *value != Value::Nil || *name == "value");
+        let present = fields
+            .into_iter()
+            .filter(|(name, value)| *value != Value::Nil || *name == "value");
         Value::Map(present.map(|(name, value)| (Value::Word(name), value)).collect())
     }
 
     fn line(&self) -> String {
-        let error = if self.error == Value::Nil { String::new() } else { format!("\t{}", edn(&self.error)) };
-        format!("{}\t:{}\t:{}\t{}{error}", edn(&self.process), self.kind, self.f, edn(&self.key_and_value()))
+        let error = if self.error == Value::Nil {
+            String::new()
+        } else {
+            format!("\t{}", edn(&self.error))
+        };
+        format!(
+            "{}\t:{}\t:{}\t{}{error}",
+            edn(&self.process),
+            self.kind,
+            self.f,
+            edn(&self.key_and_value())
+        )
     }
 }
 
@@ -112,21 +169,59 @@ type Form = fn(&[Event]) -> String;
 pub(super) const FORMS: [Form; 14] = [
     |all| joined(all, "\n", |event| edn(&event.map(true))),
     |all| joined(all, "\n", |event| edn(&event.map(false))),
-    |all| format!("[{}]", joined(all, "\n ", |event| format!("#jepsen.history.Op{}", edn(&event.map(false))))),
-    |all| format!("{{:valid? true, :history ({})}}", joined(all, " ", |event| edn(&event.map(true)))),
+    |all| {
+        format!(
+            "[{}]",
+            joined(all, "\n ", |event| format!(
+                "#jepsen.history.Op{}",
+                edn(&event.map(false))
+            ))
+        )
+    },
+    |all| {
+        format!(
+            "{{:valid? true, :history ({})}}",
+            joined(all, " ", |event| edn(&event.map(true)))
+        )
+    },
     |all| joined(all, "\r\n", |event| json(&event.map(true))),
     |all| format!("[\n{}\n]\n", joined(all, ",\n", |event| json(&event.map(false)))),
     |all| joined(all, "\n", Event::line),
     |all| joined(all, "\r\n", |event| event.line().replace('\t', "   ")),
     |all| log(all, "INFO  LOGGER - ", "jepsen.util"),
-    |all| log(all, "2025-03-02 11:20:02,100{GMT}\tINFO\t[jepsen worker 0] LOGGER: ", "jepsen.util"),
-    |all| log(all, "2026-05-04 09:00:01,000{GMT}\tINFO\t[jepsen worker 0] LOGGER: ", "jepsen.print"),
-    |all| log(all, "\u{1b}[34mINFO\u{1b}[0;39m [2026-05-04 09:00:01,000] jepsen worker 0 - LOGGER ", "jepsen.print"),
+    |all| {
+        log(
+            all,
+            "2025-03-02 11:20:02,100{GMT}\tINFO\t[jepsen worker 0] LOGGER: ",
+            "jepsen.util",
+        )
+    },
+    |all| {
+        log(
+            all,
+            "2026-05-04 09:00:01,000{GMT}\tINFO\t[jepsen worker 0] LOGGER: ",
+            "jepsen.print",
+        )
+    },
+    |all| {
+        log(
+            all,
+            "\u{1b}[34mINFO\u{1b}[0;39m [2026-05-04 09:00:01,000] jepsen worker 0 - LOGGER ",
+            "jepsen.print",
+        )
+    },
     |all| log(all, "[jepsen worker 0] INFO LOGGER - ", "jepsen.print"),
-    |all| joined(all, "\n", |event| format!(r#"{{"message":{:?},"logger_name":"jepsen.print"}}"#, event.line())),
+    |all| {
+        joined(all, "\n", |event| {
+            format!(r#"{{"message":{:?},"logger_name":"jepsen.print"}}"#, event.line())
+        })
+    },
 ];
 
 fn log(all: &[Event], prefix: &str, logger: &str) -> String {
     let operations = joined(all, "\n", |event| prefix.replace("LOGGER", logger) + &event.line());
-    format!("{}Running test\n{operations}\n", prefix.replace("LOGGER", "jepsen.core"))
+    format!(
+        "{}Running test\n{operations}\n",
+        prefix.replace("LOGGER", "jepsen.core")
+    )
 }

@@ -26,9 +26,9 @@ fn request(random: &mut Random, store: &Store, keys: &[Value], fresh: i64) -> Re
         "counter" | "set" => &["read", "add"],
         "versioned" => &["get", "put"],
         "store" | "cache" if random.one_in(2) => &["get", "get", "put"],
-        "store" | "cache" => {
-            &["put", "put", "put-for", "delete", "exists", "mget", "getall", "size", "list", "clear", "batch", "batch"]
-        }
+        "store" | "cache" => &[
+            "put", "put", "put-for", "delete", "exists", "mget", "getall", "size", "list", "clear", "batch", "batch",
+        ],
         "list-append" | "rw-register" => &["txn"],
         other => panic!("the brute force lacks the model {other}"),
     };
@@ -40,13 +40,21 @@ fn request(random: &mut Random, store: &Store, keys: &[Value], fresh: i64) -> Re
         ("counter", "add") => Value::Int(pick(random, &[-1, 1, 2])),
         ("versioned", "put") => {
             let current = store.get(&key).items().get(1).cloned().unwrap_or(Value::Int(0));
-            Value::List(vec![number(random), if random.one_in(3) { number(random) } else { current }])
+            Value::List(vec![
+                number(random),
+                if random.one_in(3) { number(random) } else { current },
+            ])
         }
         (_, "put" | "put-for" | "add") => number(random),
         (_, "write") => or_nil(random),
-        (_, "cas") => {
-            Value::List(vec![if random.one_in(3) { or_nil(random) } else { store.get(&key) }, or_nil(random)])
-        }
+        (_, "cas") => Value::List(vec![
+            if random.one_in(3) {
+                or_nil(random)
+            } else {
+                store.get(&key)
+            },
+            or_nil(random),
+        ]),
         (_, "mget") => Value::List(keys.to_vec()),
         (model, "batch" | "txn") => {
             let names: &[&str] = match model {
@@ -71,7 +79,11 @@ fn request(random: &mut Random, store: &Store, keys: &[Value], fresh: i64) -> Re
         _ => Value::Nil,
     };
     let has_key = !["mget", "getall", "size", "list", "clear", "batch", "txn"].contains(&f);
-    Request { f, key: if has_key { key } else { Value::Nil }, argument }
+    Request {
+        f,
+        key: if has_key { key } else { Value::Nil },
+        argument,
+    }
 }
 
 /// Draws the initial state and the history of a careless store: it answers from old states, loses writes, and executes
@@ -83,19 +95,37 @@ fn history(random: &mut Random, model: &'static str) -> (Store, Vec<Operation>) 
     if model == "set" || (["register", "cas-register", "counter", "versioned"].contains(&model) && random.one_in(3)) {
         keys = vec![Value::Nil];
     }
-    let first = if model == "list-append" { Value::List(vec![Value::Int(1), Value::Int(2)]) } else { Value::Int(1) };
+    let first = if model == "list-append" {
+        Value::List(vec![Value::Int(1), Value::Int(2)])
+    } else {
+        Value::Int(1)
+    };
     let initial = match (model, random.below(4)) {
         ("register" | "cas-register" | "list-append" | "rw-register", 0) => first,
         ("list-append" | "rw-register", 1) => Value::Map(vec![(keys[0].clone(), first)]),
         _ => Value::Nil,
     };
-    let start = Store { model, initial, data: [].into() };
+    let start = Store {
+        model,
+        initial,
+        data: [].into(),
+    };
     // A store may also ignore the initial values.
-    let mut states =
-        vec![if random.one_in(8) { Store { initial: Value::Nil, ..start.clone() } } else { start.clone() }];
+    let mut states = vec![if random.one_in(8) {
+        Store {
+            initial: Value::Nil,
+            ..start.clone()
+        }
+    } else {
+        start.clone()
+    }];
     let (spread, mut all) = (1 + random.below(4), Vec::new());
     for number in 0..4 + random.below(4) {
-        let mut store = if random.one_in(3) { pick(random, &states) } else { states[states.len() - 1].clone() };
+        let mut store = if random.one_in(3) {
+            pick(random, &states)
+        } else {
+            states[states.len() - 1].clone()
+        };
         let request = request(random, &store, &keys, (1 + number).into());
         let end = store.execute(&request);
         let end = match random.below(16) {
@@ -111,7 +141,12 @@ fn history(random: &mut Random, model: &'static str) -> (Store, Vec<Operation>) 
         // All these times differ.
         let called = 100 * (5 + number - random.below(spread)) + number;
         let returned = 100 * (5 + number + random.below(spread)) + 50 + number;
-        all.push(Operation { request, end, called, returned });
+        all.push(Operation {
+            request,
+            end,
+            called,
+            returned,
+        });
     }
     (start, all)
 }
@@ -130,7 +165,11 @@ fn judge(text: &str, options: &CheckOptions) -> Result<bool, String> {
 
 fn options(store: &Store) -> CheckOptions {
     let initial = (store.initial != Value::Nil).then(|| CheckOptions::parse_initial(&edn(&store.initial)).unwrap());
-    CheckOptions { model: store.model.parse().ok(), initial, ..CheckOptions::default() }
+    CheckOptions {
+        model: store.model.parse().ok(),
+        initial,
+        ..CheckOptions::default()
+    }
 }
 
 #[test]
@@ -145,8 +184,10 @@ fn every_model_agrees_with_brute_force() {
             let (store, all) = history(random, model.name());
             let text = pick(random, &FORMS)(&events(&all, random));
             let has_real_time = all[0].request.f != "txn" || random.one_in(2);
-            let options =
-                CheckOptions { level: (!has_real_time).then_some(IsolationLevel::Serializable), ..options(&store) };
+            let options = CheckOptions {
+                level: (!has_real_time).then_some(IsolationLevel::Serializable),
+                ..options(&store)
+            };
             let holds = is_explained(&store, &all, has_real_time);
             assert_eq!(judge(&text, &options), Ok(holds), "seed {seed}, {options:?}\n{text}");
             counts[usize::from(holds)] += 1;
@@ -166,7 +207,10 @@ fn the_form_of_a_file_changes_no_verdict() {
             let texts = FORMS.map(|form| form(&events));
             let named = options(&store);
             // Without its model, a versioned put would look like a key and a value.
-            let guessed = CheckOptions { model: named.model.filter(|_| store.model == "versioned"), ..named.clone() };
+            let guessed = CheckOptions {
+                model: named.model.filter(|_| store.model == "versioned"),
+                ..named.clone()
+            };
             for options in [named, guessed] {
                 let first = judge(&texts[0], &options).ok();
                 assert!(first.is_some() || options.model.is_none(), "seed {seed}\n{}", texts[0]);

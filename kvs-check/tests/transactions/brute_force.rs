@@ -10,15 +10,29 @@ type Log = [Vec<(usize, Option<u32>)>; KEYS];
 /// Whether some execution at this level gives the replies of the history.
 pub(super) fn has_level(all: &[Transaction], level: IsolationLevel) -> bool {
     let with = |outcome: fn(CommitStatus) -> bool| -> u32 {
-        (0..all.len()).filter(|number| outcome(all[*number].outcome)).map(|number| 1 << number).sum()
+        (0..all.len())
+            .filter(|number| outcome(all[*number].outcome))
+            .map(|number| 1 << number)
+            .sum()
     };
-    let (sure, unknown) =
-        (with(|it| matches!(it, CommitStatus::Committed { .. })), with(|it| it == CommitStatus::Unknown));
+    let (sure, unknown) = (
+        with(|it| matches!(it, CommitStatus::Committed { .. })),
+        with(|it| it == CommitStatus::Unknown),
+    );
     (0..=unknown).filter(|some| some & !unknown == 0).any(|some| {
-        let mut execution = Execution { all, level, included: sure | some, log: Log::default(), done: 0 };
+        let mut execution = Execution {
+            all,
+            level,
+            included: sure | some,
+            log: Log::default(),
+            done: 0,
+        };
         // At this level, a read of a register doesn't depend on the order.
         let fits_any_order = |number: usize| {
-            let has_lists = all[number].requests.iter().any(|request| matches!(request, MicroOp::ReadList { .. }));
+            let has_lists = all[number]
+                .requests
+                .iter()
+                .any(|request| matches!(request, MicroOp::ReadList { .. }));
             has_lists || execution.included & (1 << number) == 0 || execution.reads_fit(number)
         };
         (level != IsolationLevel::ReadUncommitted || (0..all.len()).all(fits_any_order))
@@ -44,7 +58,10 @@ fn change(request: &MicroOp) -> Option<Option<u32>> {
 }
 
 fn changes(requests: &[MicroOp], key: usize) -> impl DoubleEndedIterator<Item = Option<u32>> {
-    requests.iter().filter(move |request| request.key() as usize == key).filter_map(change)
+    requests
+        .iter()
+        .filter(move |request| request.key() as usize == key)
+        .filter_map(change)
 }
 
 impl Execution<'_> {
@@ -80,15 +97,19 @@ impl Execution<'_> {
         let began = self.all[number].began;
         let had_ended =
             |other: usize| matches!(self.all[other].outcome, CommitStatus::Committed { ended } if ended < began);
-        !matches!(self.level, IsolationLevel::StrongSnapshot | IsolationLevel::StrictSerializable)
-            || (0..self.all.len()).all(|other| !had_ended(other) || self.done & (1 << other) != 0)
+        !matches!(
+            self.level,
+            IsolationLevel::StrongSnapshot | IsolationLevel::StrictSerializable
+        ) || (0..self.all.len()).all(|other| !had_ended(other) || self.done & (1 << other) != 0)
     }
 
     fn commit(&mut self, number: usize, snapshots: &mut [Option<[usize; KEYS]>]) -> bool {
         let (transaction, before) = (&self.all[number], [0, 1, 2].map(|key| self.log[key].len()));
         let mut keeps_timestamps = true;
         for request in &transaction.requests {
-            let (Some(value), log) = (change(request), &mut self.log[request.key() as usize]) else { continue };
+            let (Some(value), log) = (change(request), &mut self.log[request.key() as usize]) else {
+                continue;
+            };
             let is_newer = |(other, _): &(usize, _)| self.all[*other].timestamp > transaction.timestamp;
             keeps_timestamps &= transaction.timestamp.is_none() || !log.iter().any(is_newer);
             log.push((number, value));
@@ -96,7 +117,10 @@ impl Execution<'_> {
         self.done ^= 1 << number;
         let can_finish = keeps_timestamps && self.can_finish(snapshots);
         self.done ^= 1 << number;
-        self.log.iter_mut().zip(before).for_each(|(log, length)| log.truncate(length));
+        self.log
+            .iter_mut()
+            .zip(before)
+            .for_each(|(log, length)| log.truncate(length));
         can_finish
     }
 
@@ -121,13 +145,19 @@ impl Execution<'_> {
         match self.level {
             IsolationLevel::ReadUncommitted => {
                 let wrote = |writer: usize| {
-                    let earlier = changes(&self.all[writer].requests, key).rev().skip(1).any(|it| it == value);
+                    let earlier = changes(&self.all[writer].requests, key)
+                        .rev()
+                        .skip(1)
+                        .any(|it| it == value);
                     earlier || (is_final(writer) && (has_timestamp(writer) || self.included & (1 << writer) == 0))
                 };
                 needs_no_other || (0..self.all.len()).any(|writer| writer != reader && wrote(writer))
             }
             IsolationLevel::ReadCommitted => {
-                needs_no_other || self.log[key].iter().any(|(writer, _)| is_final(*writer) && has_timestamp(*writer))
+                needs_no_other
+                    || self.log[key]
+                        .iter()
+                        .any(|(writer, _)| is_final(*writer) && has_timestamp(*writer))
             }
             _ => match (changes(own, key).next_back(), self.log[key].last()) {
                 (Some(written), _) => written == value,
@@ -142,7 +172,9 @@ impl Execution<'_> {
         let mut list = self.log[key].clone();
         if self.level == IsolationLevel::ReadUncommitted {
             let dropped = (0..self.all.len()).filter(|number| self.included & (1 << number) == 0);
-            let dropped: Vec<_> = dropped.flat_map(|number| changes(&self.all[number].requests, key)).collect();
+            let dropped: Vec<_> = dropped
+                .flat_map(|number| changes(&self.all[number].requests, key))
+                .collect();
             found.retain(|value| !dropped.contains(value) || list.iter().any(|(_, kept)| kept == value));
             let is_beginning = found.iter().eq(list.iter().map(|(_, value)| value).take(found.len()));
             return is_beginning && !changes(later, key).any(|value| found.contains(&value));

@@ -30,9 +30,19 @@ fn history(random: &mut Random, workload: Workload) -> Vec<Transaction> {
             let value = if repeats { random.below(3) } else { fresh };
             match (workload, random.one_in(2)) {
                 (Workload::Lists, true) => MicroOp::Append { key, value },
-                (Workload::Lists, false) => MicroOp::ReadList { key, values: Vec::new() },
-                (_, true) => MicroOp::Write { key, value: Some(value).filter(|_| !random.one_in(5)) },
-                (_, false) => MicroOp::Read { key, value: None, timestamp: None },
+                (Workload::Lists, false) => MicroOp::ReadList {
+                    key,
+                    values: Vec::new(),
+                },
+                (_, true) => MicroOp::Write {
+                    key,
+                    value: Some(value).filter(|_| !random.one_in(5)),
+                },
+                (_, false) => MicroOp::Read {
+                    key,
+                    value: None,
+                    timestamp: None,
+                },
             }
         };
         let mut requests: Vec<MicroOp> = (0..4).map(request).collect();
@@ -40,10 +50,17 @@ fn history(random: &mut Random, workload: Workload) -> Vec<Transaction> {
         let outcome = match random.below(10) {
             0 => CommitStatus::Aborted,
             1 | 2 => CommitStatus::Unknown,
-            _ => CommitStatus::Committed { ended: 20 + 2 * number + random.below(spread) },
+            _ => CommitStatus::Committed {
+                ended: 20 + 2 * number + random.below(spread),
+            },
         };
         let timestamp = (workload == Workload::Timestamps).then_some(u64::from(number));
-        Transaction { began: 20 + 2 * number - random.below(spread), outcome, timestamp, requests }
+        Transaction {
+            began: 20 + 2 * number - random.below(spread),
+            outcome,
+            timestamp,
+            requests,
+        }
     };
     let mut all: Vec<Transaction> = (0..length).map(&mut transaction).collect();
     let took_effect: Vec<bool> = all
@@ -69,7 +86,11 @@ fn answer(random: &mut Random, all: &mut [Transaction], reader: usize, took_effe
     let snapshot = reader - random.index(reader + 1).min(random.index(4));
     let is_forked = random.one_in(6);
     for index in 0..all[reader].requests.len() {
-        let end = if random.one_in(if is_forked { 1 } else { 12 }) { random.index(all.len() + 1) } else { snapshot };
+        let end = if random.one_in(if is_forked { 1 } else { 12 }) {
+            random.index(all.len() + 1)
+        } else {
+            snapshot
+        };
         let others = (0..end).filter(|other| took_effect[*other] && *other != reader);
         let others = others.map(|other| (&all[other].requests[..], all[other].timestamp));
         let mut log = [const { Vec::new() }; KEYS];
@@ -96,13 +117,19 @@ fn answer(random: &mut Random, all: &mut [Transaction], reader: usize, took_effe
         match &mut all[reader].requests[index] {
             MicroOp::ReadList { values, .. } => *values = log.iter().filter_map(|(value, _)| *value).collect(),
             MicroOp::Read { value, timestamp, .. } => {
-                (*value, *timestamp) = log.last().copied().filter(|(value, _)| value.is_some()).unwrap_or_default();
+                (*value, *timestamp) = log
+                    .last()
+                    .copied()
+                    .filter(|(value, _)| value.is_some())
+                    .unwrap_or_default();
             }
             _ => {}
         }
     }
     if all[reader].outcome == CommitStatus::Unknown {
-        all[reader].requests.retain(|request| !matches!(request, MicroOp::ReadList { .. }));
+        all[reader]
+            .requests
+            .retain(|request| !matches!(request, MicroOp::ReadList { .. }));
     }
 }
 
@@ -112,7 +139,10 @@ fn assert_is_plausible(anomaly: &IsolationAnomaly, all: &[Transaction]) {
     assert!(!anomaly.transactions().is_empty(), "{anomaly:?}");
     let has = |number: u32, key: u32, is_write: bool| {
         let writes = |request: &MicroOp| matches!(request, MicroOp::Write { .. } | MicroOp::Append { .. });
-        all[number as usize].requests.iter().any(|request| request.key() == key && writes(request) == is_write)
+        all[number as usize]
+            .requests
+            .iter()
+            .any(|request| request.key() == key && writes(request) == is_write)
     };
     for (step, next) in anomaly.steps.iter().zip(anomaly.steps.iter().cycle().skip(1)) {
         let is_true = match step.why {
@@ -138,7 +168,9 @@ fn compare(workload: Workload) -> BTreeSet<&'static str> {
         // A client that gets no reply doesn't learn the timestamp. Reads can reveal it, so the checker knows more than
         // brute force does without it, and less than brute force with it.
         let mut all = truth.clone();
-        all.iter_mut().filter(|one| one.outcome == CommitStatus::Unknown).for_each(|one| one.timestamp = None);
+        all.iter_mut()
+            .filter(|one| one.outcome == CommitStatus::Unknown)
+            .for_each(|one| one.timestamp = None);
         let findings = analyze(&all, IsolationLevel::StrictSerializable, Budget::LIVE, &mut |_| {});
         assert_eq!(findings.levels.len(), IsolationLevel::ALL.len());
         let alone = IsolationLevel::ALL[Random::new(!seed).index(IsolationLevel::ALL.len())];
@@ -154,25 +186,44 @@ fn compare(workload: Workload) -> BTreeSet<&'static str> {
                 Verdict::Holds => other.implies(*level),
                 _ => level.implies(*other) && verdict.is_broken(),
             });
-            assert!(follows || is_right(verdict), "seed {seed}: {level:?} {verdict:?}\n{findings:?}\n{all:?}");
+            assert!(
+                follows || is_right(verdict),
+                "seed {seed}: {level:?} {verdict:?}\n{findings:?}\n{all:?}"
+            );
             if *level == alone {
                 let found = check(&all, alone, Budget::LIVE).map(|anomaly| assert!(level.forbids(&anomaly)));
-                assert!(found == *verdict || is_right(&found), "seed {seed}: {level:?} alone {found:?}\n{all:?}");
+                assert!(
+                    found == *verdict || is_right(&found),
+                    "seed {seed}: {level:?} alone {found:?}\n{all:?}"
+                );
             }
         }
         for anomaly in &findings.anomalies {
             assert_is_plausible(anomaly, &all);
             kinds.insert(anomaly.kind.title());
         }
-        verdicts.insert(findings.levels.iter().map(|(_, verdict)| verdict.is_broken()).collect::<Vec<_>>());
+        verdicts.insert(
+            findings
+                .levels
+                .iter()
+                .map(|(_, verdict)| verdict.is_broken())
+                .collect::<Vec<_>>(),
+        );
     }
-    assert_eq!(verdicts.len(), 8, "every possible combination of levels occurs: {verdicts:?}");
+    assert_eq!(
+        verdicts.len(),
+        8,
+        "every possible combination of levels occurs: {verdicts:?}"
+    );
     kinds
 }
 
 fn appends_twice(all: &[Transaction]) -> bool {
-    let appends: Vec<_> =
-        all.iter().flat_map(|one| &one.requests).filter(|it| matches!(it, MicroOp::Append { .. })).collect();
+    let appends: Vec<_> = all
+        .iter()
+        .flat_map(|one| &one.requests)
+        .filter(|it| matches!(it, MicroOp::Append { .. }))
+        .collect();
     (0..appends.len()).any(|index| appends[..index].contains(&appends[index]))
 }
 

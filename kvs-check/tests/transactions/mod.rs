@@ -34,15 +34,31 @@ fn parse(data: Data, text: &str) -> Vec<Transaction> {
             let values: Vec<u32> = words.map(|word| word.parse().expect("a number")).collect();
             match (kind, data) {
                 ("w", Data::List) => MicroOp::Append { key, value: values[0] },
-                ("w", Data::Register) => MicroOp::Write { key, value: values.first().copied() },
+                ("w", Data::Register) => MicroOp::Write {
+                    key,
+                    value: values.first().copied(),
+                },
                 (_, Data::List) => MicroOp::ReadList { key, values },
-                (_, Data::Register) => MicroOp::Read { key, value: values.first().copied(), timestamp: None },
+                (_, Data::Register) => MicroOp::Read {
+                    key,
+                    value: values.first().copied(),
+                    timestamp: None,
+                },
             }
         };
         let requests = requests.split(',').map(request).collect();
-        Transaction { began: began.parse().expect("a time"), outcome, timestamp: None, requests }
+        Transaction {
+            began: began.parse().expect("a time"),
+            outcome,
+            timestamp: None,
+            requests,
+        }
     };
-    text.lines().map(str::trim).filter(|line| !line.is_empty()).map(transaction).collect()
+    text.lines()
+        .map(str::trim)
+        .filter(|line| !line.is_empty())
+        .map(transaction)
+        .collect()
 }
 
 fn findings(all: &[Transaction]) -> IsolationFindings {
@@ -50,20 +66,39 @@ fn findings(all: &[Transaction]) -> IsolationFindings {
 }
 
 fn kinds(data: Data, text: &str) -> Vec<Phenomenon> {
-    findings(&parse(data, text)).anomalies.iter().map(|anomaly| anomaly.kind).collect()
+    findings(&parse(data, text))
+        .anomalies
+        .iter()
+        .map(|anomaly| anomaly.kind)
+        .collect()
 }
 
 #[test]
 fn known_anomalies_of_lists_are_named() {
     for (kind, text) in [
         // The examples of Adya, Liskov and O'Neil, and of Kingsbury and Alvaro, with keys and values of our own.
-        (Some(Phenomenon::DirtyWrite), "0-9 w x 1, w y 1\n1-8 w x 2, w y 2\n10-11 r x 1 2, r y 2 1"),
+        (
+            Some(Phenomenon::DirtyWrite),
+            "0-9 w x 1, w y 1\n1-8 w x 2, w y 2\n10-11 r x 1 2, r y 2 1",
+        ),
         (Some(Phenomenon::AbortedRead), "0-!9 w x 1\n1-8 r x 1"),
-        (Some(Phenomenon::IntermediateRead), "0-9 w x 1, w x 2\n1-8 r x 1\n10-11 r x 1 2"),
+        (
+            Some(Phenomenon::IntermediateRead),
+            "0-9 w x 1, w x 2\n1-8 r x 1\n10-11 r x 1 2",
+        ),
         (Some(Phenomenon::CircularFlow), "0-9 w x 1, r y 1\n1-8 w y 1, r x 1"),
-        (Some(Phenomenon::LostUpdate), "0-9 r x, w x 1\n1-8 r x, w x 2\n10-11 r x 1 2"),
-        (Some(Phenomenon::ReadSkew), "0-9 r x, r y 1\n1-8 w x 1, w y 1\n10-11 r x 1, r y 1"),
-        (Some(Phenomenon::LongFork), "0-9 w x 1\n1-8 w y 1\n2-7 r x 1, r y\n3-6 r x, r y 1\n10-11 r x 1, r y 1"),
+        (
+            Some(Phenomenon::LostUpdate),
+            "0-9 r x, w x 1\n1-8 r x, w x 2\n10-11 r x 1 2",
+        ),
+        (
+            Some(Phenomenon::ReadSkew),
+            "0-9 r x, r y 1\n1-8 w x 1, w y 1\n10-11 r x 1, r y 1",
+        ),
+        (
+            Some(Phenomenon::LongFork),
+            "0-9 w x 1\n1-8 w y 1\n2-7 r x 1, r y\n3-6 r x, r y 1\n10-11 r x 1, r y 1",
+        ),
         (Some(Phenomenon::WriteSkew), "0-9 r x, w y 1\n1-8 r y, w x 1"),
         (Some(Phenomenon::StaleRead), "0-1 w x 1\n2-3 r x\n4-5 r x 1"),
         (Some(Phenomenon::Invented), "0-1 r x 7"),
@@ -73,7 +108,10 @@ fn known_anomalies_of_lists_are_named() {
         (Some(Phenomenon::Garbled), "0-1 w x 1, w x 2, r x 2 1"),
         (Some(Phenomenon::Garbled), "0-1 w x 1, w x 2\n2-3 w x 3\n4-5 r x 2 1 3"),
         (Some(Phenomenon::Garbled), "0-1 w x 1\n4-5 r x 1 1"),
-        (Some(Phenomenon::Disordered), "0-9 w x 1\n1-8 w x 2\n10-11 r x 1 2\n12-13 r x 2 1"),
+        (
+            Some(Phenomenon::Disordered),
+            "0-9 w x 1\n1-8 w x 2\n10-11 r x 1 2\n12-13 r x 2 1",
+        ),
         (None, "0-9 w x 1, r x 1\n1-8 r x\n2-? w x 2\n10-11 r x 1 2"),
         // It was confirmed, and is missing for ever.
         (Some(Phenomenon::StaleRead), "0-1 w x 1\n2-3 r x\n4-5 r x"),
@@ -88,14 +126,20 @@ fn known_anomalies_of_registers_are_named() {
         (Some(Phenomenon::AbortedRead), "0-!9 w x 1\n1-8 r x 1"),
         (Some(Phenomenon::IntermediateRead), "0-9 w x 1, w x 2\n1-8 r x 1"),
         (Some(Phenomenon::CircularFlow), "0-9 w x 1, r y 1\n1-8 w y 1, r x 1"),
-        (Some(Phenomenon::LostUpdate), "0-1 w x 5\n2-9 r x 5, w x 1\n3-8 r x 5, w x 2"),
+        (
+            Some(Phenomenon::LostUpdate),
+            "0-1 w x 5\n2-9 r x 5, w x 1\n3-8 r x 5, w x 2",
+        ),
         (Some(Phenomenon::WriteSkew), "0-9 r x, w y 1\n1-8 r y, w x 1"),
         (Some(Phenomenon::StaleRead), "0-1 w x 1\n2-3 r x"),
         (Some(Phenomenon::OwnWriteMissed), "0-1 w x 1, r x 2\n0-1 w x 2"),
         (Some(Phenomenon::AbortedRead), "0-!2 w x 2\n1-3 w x 1, r x 2"),
         (Some(Phenomenon::StaleRead), "0-1 w x 1\n2-3 w x 2\n4-5 r x 1"),
         // Only the reads tell that the first transaction's values are the older ones.
-        (Some(Phenomenon::WriteSkew), "0-1 w x 1, w y 1\n2-4 r x 1, w y 2\n3-5 r y 1, w x 2"),
+        (
+            Some(Phenomenon::WriteSkew),
+            "0-1 w x 1, w y 1\n2-4 r x 1, w y 2\n3-5 r y 1, w x 2",
+        ),
         // A later delete can't explain these reads.
         (Some(Phenomenon::WriteSkew), "0-3 r y, w x 1\n1-4 r x, w y 1\n5-6 w x"),
         (Some(Phenomenon::StaleRead), "0-1 w x 1\n2-3 r x\n5-6 w x"),
@@ -113,8 +157,14 @@ fn a_write_skew_hides_no_other_anomaly() {
     for data in [Data::List, Data::Register] {
         let skew = "0-2 r x, w y 1\n1-3 r y, w x 1\n";
         assert_eq!(kinds(data, skew), [WriteSkew]);
-        assert_eq!(kinds(data, &format!("{skew}4-5 w z 1\n6-7 r z")), [WriteSkew, StaleRead]);
-        assert_eq!(kinds(data, &format!("{skew}4-6 r z, w z 1\n5-7 r z, w z 2")), [LostUpdate, WriteSkew]);
+        assert_eq!(
+            kinds(data, &format!("{skew}4-5 w z 1\n6-7 r z")),
+            [WriteSkew, StaleRead]
+        );
+        assert_eq!(
+            kinds(data, &format!("{skew}4-6 r z, w z 1\n5-7 r z, w z 2")),
+            [LostUpdate, WriteSkew]
+        );
     }
 }
 
@@ -123,7 +173,13 @@ fn a_cycle_is_told_in_sentences() {
     let found = findings(&parse(Data::List, "0-9 r x, w y 1\n1-8 r y, w x 1")).anomalies;
     let names = |number: u32| ["Alice", "Bob"][number as usize].into();
     let sentences = found[0].sentences(names, |key| ["x", "y"][key as usize].into());
-    assert_eq!(sentences, ["Alice read x before Bob changed it.", "Bob read y before Alice changed it."]);
+    assert_eq!(
+        sentences,
+        [
+            "Alice read x before Bob changed it.",
+            "Bob read y before Alice changed it."
+        ]
+    );
 }
 
 /// Many transactions read the same version and write the next ones, which are never read.
@@ -134,13 +190,25 @@ fn a_long_history_takes_linear_time() {
         outcome: CommitStatus::Committed { ended: 2 * number + 1 },
         timestamp: None,
         requests: vec![
-            MicroOp::ReadList { key: number % 2, values: Vec::new() },
-            MicroOp::Append { key: 2 + number % 2, value: number },
+            MicroOp::ReadList {
+                key: number % 2,
+                values: Vec::new(),
+            },
+            MicroOp::Append {
+                key: 2 + number % 2,
+                value: number,
+            },
         ],
     };
     let mut all: Vec<Transaction> = (0..100_000).map(transaction).collect();
     assert_eq!(findings(&all).verdict(), Verdict::Holds);
-    all.push(Transaction { requests: vec![MicroOp::ReadList { key: 3, values: Vec::new() }], ..transaction(100_000) });
+    all.push(Transaction {
+        requests: vec![MicroOp::ReadList {
+            key: 3,
+            values: Vec::new(),
+        }],
+        ..transaction(100_000)
+    });
     let found = findings(&all).anomalies;
     assert_eq!((found[0].kind, found[0].steps.len()), (Phenomenon::StaleRead, 2));
 }
@@ -152,30 +220,63 @@ fn busy_registers(length: u32, clients: u32) -> Vec<Transaction> {
         let request = |index: u32| {
             let key = random.below(8);
             if random.one_in(2) {
-                return MicroOp::Read { key, value: registers[key as usize], timestamp: None };
+                return MicroOp::Read {
+                    key,
+                    value: registers[key as usize],
+                    timestamp: None,
+                };
             }
             registers[key as usize] = Some(4 * number + index);
-            MicroOp::Write { key, value: registers[key as usize] }
+            MicroOp::Write {
+                key,
+                value: registers[key as usize],
+            }
         };
         let requests = (0..=number % 4).map(request).collect();
-        let outcome = CommitStatus::Committed { ended: clients + number + random.below(clients) };
-        Transaction { began: clients + number - random.below(clients), outcome, timestamp: None, requests }
+        let outcome = CommitStatus::Committed {
+            ended: clients + number + random.below(clients),
+        };
+        Transaction {
+            began: clients + number - random.below(clients),
+            outcome,
+            timestamp: None,
+            requests,
+        }
     };
     (0..length).map(transaction).collect()
 }
 
 #[test]
 fn the_search_needs_few_steps_for_each_transaction() {
-    let budget = Budget { steps: 200 * 10_000, ..Budget::LIVE };
-    assert_eq!(check(&busy_registers(10_000, 25), IsolationLevel::StrictSerializable, budget), Verdict::Holds);
+    let budget = Budget {
+        steps: 200 * 10_000,
+        ..Budget::LIVE
+    };
+    assert_eq!(
+        check(&busy_registers(10_000, 25), IsolationLevel::StrictSerializable, budget),
+        Verdict::Holds
+    );
 }
 
 #[test]
 fn a_search_that_runs_out_of_steps_reports_its_progress_and_is_undecided() {
-    let (budget, mut reports) = (Budget { steps: 3_000_000, ..Budget::PATIENT }, Vec::new());
+    let (budget, mut reports) = (
+        Budget {
+            steps: 3_000_000,
+            ..Budget::PATIENT
+        },
+        Vec::new(),
+    );
     let all = busy_registers(5_000, 2_000);
-    let found = analyze(&all, IsolationLevel::Serializable, budget, &mut |progress| reports.push(progress));
+    let found = analyze(&all, IsolationLevel::Serializable, budget, &mut |progress| {
+        reports.push(progress)
+    });
     assert_eq!(found.verdict(), Verdict::Undecided(Undecided::OutOfSteps));
     assert_eq!(found.levels[1], (IsolationLevel::ReadCommitted, Verdict::Holds));
-    assert!(reports.first().is_some_and(|first| first.ordered < 5_000 && first.total == 5_000), "{reports:?}");
+    assert!(
+        reports
+            .first()
+            .is_some_and(|first| first.ordered < 5_000 && first.total == 5_000),
+        "{reports:?}"
+    );
 }

@@ -69,9 +69,19 @@ impl Arguments {
         let history = read_history(file)?;
         let spinner = progress(0, "{spinner} checking, {elapsed}{msg}");
         let Self { model, level, keys, .. } = *self;
-        let options = CheckOptions { model, level, keys, initial: self.initial.clone() };
-        let budget = Budget { steps: self.budget, ..Budget::PATIENT };
-        Ok(history.report(&options, budget, &mut |progress| spinner.set_message(format!(": {progress}")))?)
+        let options = CheckOptions {
+            model,
+            level,
+            keys,
+            initial: self.initial.clone(),
+        };
+        let budget = Budget {
+            steps: self.budget,
+            ..Budget::PATIENT
+        };
+        Ok(history.report(&options, budget, &mut |progress| {
+            spinner.set_message(format!(": {progress}"))
+        })?)
     }
 }
 
@@ -98,7 +108,13 @@ fn print_report(report: &HistoryReport, file: &str, format: OutputFormat) -> Res
         });
         say!("{object}")?;
     } else {
-        say!("{file}: {}", HistoryReport { headline: paint(style, &report.headline), ..report.clone() })?;
+        say!(
+            "{file}: {}",
+            HistoryReport {
+                headline: paint(style, &report.headline),
+                ..report.clone()
+            }
+        )?;
     }
     Ok(status)
 }

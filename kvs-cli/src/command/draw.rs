@@ -76,11 +76,19 @@ impl Arguments {
             .ok_or_else(|| error(format!("{name}: there is no part 2, because there is no `fix`")))?;
         let default_pictures = [scene.main_picture()];
         let still = Still {
-            pictures: if self.show.is_empty() { &default_pictures } else { &self.show },
+            pictures: if self.show.is_empty() {
+                &default_pictures
+            } else {
+                &self.show
+            },
             width: self.width.into(),
             height: self.height.into(),
         };
-        let moments = if self.steps { Moments::Steps } else { self.at.unwrap_or(Moments::Story) };
+        let moments = if self.steps {
+            Moments::Steps
+        } else {
+            self.at.unwrap_or(Moments::Story)
+        };
         let svg = still.draw_scene(&scene, part, moments);
 
         match format {

@@ -150,7 +150,9 @@ impl Arguments {
         let HuntTarget { config, calls } = self.target(library)?;
         if self.exhaustive.exhaustive {
             let search = Search::new(config.clone(), CheckTarget::Claims, &[]);
-            search.start().map_err(|why| error(format!("{why} (--guarantee NAME, without --exhaustive)")))?;
+            search
+                .start()
+                .map_err(|why| error(format!("{why} (--guarantee NAME, without --exhaustive)")))?;
             let mut result = self.exhaustive.run(&config, &calls)?;
             if !self.keep {
                 result.counterexample = result.counterexample.map(|found| shrink(&found, &mut |_| true));
@@ -164,7 +166,11 @@ impl Arguments {
     }
 
     fn print_result(&self, result: HuntResult, search: &Search, format: OutputFormat) -> Result<Status> {
-        let HuntResult { counterexample, nondeterminism, mut summary } = result;
+        let HuntResult {
+            counterexample,
+            nondeterminism,
+            mut summary,
+        } = result;
         let Some(found) = counterexample else {
             if format == OutputFormat::Json {
                 summary["violation"] = Value::Null;
@@ -222,56 +228,99 @@ impl Arguments {
     }
 
     fn random_search(&self, config: ClusterConfig, library: &Library) -> Search {
-        let RandomOptions { guarantee, moves, keys, reads, deletes, .. } = self.random;
-        let set_by_user: Vec<&str> = self.options.iter().filter_map(|option| option.split('=').next()).collect();
+        let RandomOptions {
+            guarantee,
+            moves,
+            keys,
+            reads,
+            deletes,
+            ..
+        } = self.random;
+        let set_by_user: Vec<&str> = self
+            .options
+            .iter()
+            .filter_map(|option| option.split('=').next())
+            .collect();
         let mut search = Search::new(config, guarantee.into(), &set_by_user);
 
         let hunt = &mut search.settings;
         if let Some(names) = &self.random.faults {
-            hunt.faults =
-                Faults::INJECTABLE.iter().filter(|fault| names.iter().any(|name| name == fault.name())).collect();
+            hunt.faults = Faults::INJECTABLE
+                .iter()
+                .filter(|fault| names.iter().any(|name| name == fault.name()))
+                .collect();
         }
         let deletes_percent = deletes.unwrap_or(hunt.workload.deletes_percent);
         let keys = keys.unwrap_or(hunt.workload.keys);
-        hunt.workload = RequestMix { moves, keys, reads_percent: reads, deletes_percent };
+        hunt.workload = RequestMix {
+            moves,
+            keys,
+            reads_percent: reads,
+            deletes_percent,
+        };
         hunt.checks_invariants = !self.random.claims_only;
         hunt.checks_progress = !self.random.safety_only;
 
         // An interpreted store is slow, so it keeps the smaller number of runs that `cargo test` would use.
-        let runs = if library.file(hunt.config.name()).is_some() { search.runs } else { DEFAULT_RUNS };
-        Search { runs, shrinks: !self.keep, ..search }
+        let runs = if library.file(hunt.config.name()).is_some() {
+            search.runs
+        } else {
+            DEFAULT_RUNS
+        };
+        Search {
+            runs,
+            shrinks: !self.keep,
+            ..search
+        }
     }
 
     fn target(&self, library: &Library) -> Result<HuntTarget> {
         let Self { store, options, .. } = self;
         if !self.names_schedule() {
             let config = set_options(source::store(store, library)?.config(), options)?;
-            return Ok(HuntTarget { config, calls: Vec::new() });
+            return Ok(HuntTarget {
+                config,
+                calls: Vec::new(),
+            });
         }
 
         let schedule = schedules::load(store, options, library)?;
-        if library.file(schedule.config.name()).is_some_and(|file| file.running_text() != file.text) {
+        if library
+            .file(schedule.config.name())
+            .is_some_and(|file| file.running_text() != file.text)
+        {
             return Err(error(format!(
                 "{store} runs the starting code of its hole: use `kvs scenes`, or run `kvs hunt` on its FILE.rs"
             )));
         }
-        Ok(HuntTarget { calls: calls(&schedule), config: schedule.config })
+        Ok(HuntTarget {
+            calls: calls(&schedule),
+            config: schedule.config,
+        })
     }
 }
 
 impl RandomOptions {
     /// Runs the search on several threads, with a progress bar.
     fn run(&self, search: &Search) -> Result<HuntResult> {
-        search.start().map_err(|why| error(format!("{why} (--guarantee NAME)")))?;
+        search
+            .start()
+            .map_err(|why| error(format!("{why} (--guarantee NAME)")))?;
         let Self { seed, runs, time, .. } = *self;
-        let given = Limits { seed, runs, time, threads: self.threads.and_then(NonZeroUsize::new) };
+        let given = Limits {
+            seed,
+            runs,
+            time,
+            threads: self.threads.and_then(NonZeroUsize::new),
+        };
         let limits = given.or(Limits::from_environment().map_err(|invalid| error(invalid.to_string()))?);
 
         let bar = match limits.time {
             Some(_) => progress(0, "{spinner} {human_pos} runs in {elapsed} {msg}"),
-            None => {
-                progress(limits.runs.unwrap_or(search.runs).into(), "{wide_bar} {human_pos} of {human_len} runs {msg}")
-            }
+            None => progress(
+                limits.runs.unwrap_or(search.runs).into(),
+                "{wide_bar} {human_pos} of {human_len} runs {msg}",
+            ),
         };
         let verdict = search.run_on_threads(limits, &mut |progress| match progress {
             SearchProgress::Searching(runs) => bar.set_position(runs.into()),
@@ -284,12 +333,21 @@ impl RandomOptions {
 
         match verdict {
             SearchVerdict::Invalid(why) => Err(error(why)),
-            SearchVerdict::Failed { counterexample, seed, runs, nondeterminism } => {
+            SearchVerdict::Failed {
+                counterexample,
+                seed,
+                runs,
+                nondeterminism,
+            } => {
                 log(format_args!(
                     "run {runs} fails; after {elapsed:.1?}, the smallest violation comes from seed {seed}"
                 ));
                 let summary = json!({ "runs": runs, "seed": seed });
-                Ok(HuntResult { counterexample: Some(*counterexample), nondeterminism, summary })
+                Ok(HuntResult {
+                    counterexample: Some(*counterexample),
+                    nondeterminism,
+                    summary,
+                })
             }
             SearchVerdict::Passed(summary) => {
                 if self.faults.is_some() {
@@ -306,7 +364,9 @@ fn report_pass(summary: &Summary, elapsed: Duration) -> HuntResult {
     let undecided: u32 = summary.undecided.values().sum();
     let total_runs = summary.runs + summary.unclaimed + undecided;
     let per_second = f64::from(total_runs) / elapsed.as_secs_f64().max(ELAPSED_SECONDS_MIN);
-    log(format_args!("{summary}\n  that took {elapsed:.1?}: {per_second:.0} runs a second"));
+    log(format_args!(
+        "{summary}\n  that took {elapsed:.1?}: {per_second:.0} runs a second"
+    ));
 
     let untested: Vec<&str> = summary.untested.iter().map(|untested| untested.what.as_str()).collect();
     let summary = json!({
@@ -318,12 +378,18 @@ fn report_pass(summary: &Summary, elapsed: Duration) -> HuntResult {
         "checked": summary.checked(),
         "untested": untested,
     });
-    HuntResult { counterexample: None, nondeterminism: None, summary }
+    HuntResult {
+        counterexample: None,
+        nondeterminism: None,
+        summary,
+    }
 }
 
 /// Fails if a fault that the user asked for never occurred, such as a partition in a store with only one server.
 fn check_faults(summary: &Summary, faults: Faults) -> Result<()> {
-    let Some(missing) = faults.iter().find(|fault| !summary.faults.contains(fault)) else { return Ok(()) };
+    let Some(missing) = faults.iter().find(|fault| !summary.faults.contains(fault)) else {
+        return Ok(());
+    };
     let need = match missing {
         Fault::FlippedBit | Fault::DamagedFile => "a store that writes to its disk, and ",
         Fault::EarlyTimer => "a store that has timers, and ",
@@ -332,22 +398,41 @@ fn check_faults(summary: &Summary, faults: Faults) -> Result<()> {
         Fault::Partition => "several servers, and ",
         _ => "",
     };
-    Err(error(format!("--faults: no run had {missing}, so that was not tested: it needs {need}enough runs")))
+    Err(error(format!(
+        "--faults: no run had {missing}, so that was not tested: it needs {need}enough runs"
+    )))
 }
 
 impl ExhaustiveOptions {
     /// Explores the states that `calls` can lead to, and stops at the first violation.
     fn run(&self, config: &ClusterConfig, calls: &[(NodeId, Call)]) -> Result<HuntResult> {
         if !config.testability().can_clone {
-            return Err(error("--exhaustive must clone the process: use `Servers::new` or `Servers::with_clone`"));
+            return Err(error(
+                "--exhaustive must clone the process: use `Servers::new` or `Servers::with_clone`",
+            ));
         }
         let writes = calls.iter().filter(|(_, call)| call.op.is_write()).count();
         if writes == 0 {
-            return Err(error("--exhaustive needs a schedule FILE.kvs with at least one write, such as `put x=1`"));
+            return Err(error(
+                "--exhaustive needs a schedule FILE.kvs with at least one write, such as `put x=1`",
+            ));
         }
 
-        let Self { drops, duplicates, crashes, timers, states, .. } = *self;
-        let bounds = Bounds { drops, duplicates, crashes, timers, states };
+        let Self {
+            drops,
+            duplicates,
+            crashes,
+            timers,
+            states,
+            ..
+        } = *self;
+        let bounds = Bounds {
+            drops,
+            duplicates,
+            crashes,
+            timers,
+            states,
+        };
         let bar = progress(states, "{spinner} {human_pos} states");
         let explored = explore(config, calls, bounds, &mut |states| {
             bar.set_position(states);
@@ -361,7 +446,9 @@ impl ExhaustiveOptions {
             } else {
                 "allow more --states"
             };
-            return Err(error(format!("no request was answered in any state, so nothing was tested: {hint}")));
+            return Err(error(format!(
+                "no request was answered in any state, so nothing was tested: {hint}"
+            )));
         }
 
         let setting = describe_setting(config.servers, &self.describe_faults());
@@ -383,16 +470,25 @@ impl ExhaustiveOptions {
             "setting": setting,
             "checked": checked,
         });
-        Ok(HuntResult { counterexample: explored.found, nondeterminism: None, summary })
+        Ok(HuntResult {
+            counterexample: explored.found,
+            nondeterminism: None,
+            summary,
+        })
     }
 
     /// Describes each kind of fault that is allowed, as in `drops up to 2`.
     fn describe_faults(&self) -> Vec<String> {
-        [("drops", self.drops), ("duplicates", self.duplicates), ("crashes", self.crashes), ("timers", self.timers)]
-            .into_iter()
-            .filter(|(_, limit)| *limit > 0)
-            .map(|(name, limit)| format!("{name} up to {limit}"))
-            .collect()
+        [
+            ("drops", self.drops),
+            ("duplicates", self.duplicates),
+            ("crashes", self.crashes),
+            ("timers", self.timers),
+        ]
+        .into_iter()
+        .filter(|(_, limit)| *limit > 0)
+        .map(|(name, limit)| format!("{name} up to {limit}"))
+        .collect()
     }
 }
 
@@ -403,8 +499,15 @@ fn log_exploration(explored: &Exploration<Counterexample>) {
         None if explored.is_complete => "explored all reachable states, no violation found",
         None => "reached the --states limit, no violation found so far",
     };
-    let Exploration { states, steps, max_depth: deepest, .. } = explored;
-    log(format_args!("{states} distinct states, {steps} transitions, at most {deepest} steps deep: {result}"));
+    let Exploration {
+        states,
+        steps,
+        max_depth: deepest,
+        ..
+    } = explored;
+    log(format_args!(
+        "{states} distinct states, {steps} transitions, at most {deepest} steps deep: {result}"
+    ));
 }
 
 fn fault_names() -> PossibleValuesParser {
@@ -419,7 +522,12 @@ fn parse_guarantee(name: &str) -> Result<Guarantee> {
 }
 
 fn parse_percent(text: &str) -> Result<u32> {
-    let number = text.strip_suffix('%').unwrap_or(text).parse().ok().filter(|percent| *percent <= 100);
+    let number = text
+        .strip_suffix('%')
+        .unwrap_or(text)
+        .parse()
+        .ok()
+        .filter(|percent| *percent <= 100);
     number.ok_or_else(|| error("expected a percentage from 0% to 100%"))
 }
 

@@ -7,10 +7,16 @@ use crate::{Result, error, text};
 
 /// Opens a text file for streaming. The reader yields UTF-8, even if the file is in UTF-16.
 pub(super) fn open(file: &str) -> io::Result<Box<dyn Read>> {
-    if file == "-" { text::decode(io::stdin()) } else { text::decode(File::open(file)?) }
+    if file == "-" {
+        text::decode(io::stdin())
+    } else {
+        text::decode(File::open(file)?)
+    }
 }
 
 /// Reads a whole text file. The error message includes the file's name.
 pub(super) fn read(file: &str) -> Result<String> {
-    open(file).and_then(io::read_to_string).map_err(|why| error(format!("{file}: {why}")))
+    open(file)
+        .and_then(io::read_to_string)
+        .map_err(|why| error(format!("{file}: {why}")))
 }

@@ -106,8 +106,16 @@ impl Arguments {
             tests.retain(|(part, test)| *only == part.to_string() || only == test.name);
         }
         if tests.is_empty() {
-            let names = self.lab.tests().map(|(_, test)| test.name).collect::<Vec<_>>().join(", ");
-            return Err(error(format!("--only takes a part from 1 to {}, or a test: {names}", self.lab.parts.len())));
+            let names = self
+                .lab
+                .tests()
+                .map(|(_, test)| test.name)
+                .collect::<Vec<_>>()
+                .join(", ");
+            return Err(error(format!(
+                "--only takes a part from 1 to {}, or a test: {names}",
+                self.lab.parts.len()
+            )));
         }
         Ok(tests)
     }
@@ -117,7 +125,14 @@ impl Arguments {
     fn grade_in_own_process(&self, file: &str, format: OutputFormat) -> Result<Status> {
         let spawn_error = |why| error(format!("{file}: can't start its grader: {why}"));
         let mut command = Command::new(env::current_exe().map_err(spawn_error)?);
-        command.args(["lab", self.lab.name, "--seed", &self.seed.to_string(), "--timeout", &self.timeout.to_string()]);
+        command.args([
+            "lab",
+            self.lab.name,
+            "--seed",
+            &self.seed.to_string(),
+            "--timeout",
+            &self.timeout.to_string(),
+        ]);
         if let Some(only) = &self.only {
             command.args(["--only", only]);
         }
@@ -141,16 +156,20 @@ impl Arguments {
         let receiver = self.start_grader(file.into(), tests.to_vec())?;
         let deadline = Instant::now() + Duration::from_secs(self.timeout.into());
         // After the first timeout, stop receiving for good: a late verdict would be credited to the wrong test.
-        let mut verdicts =
-            iter::from_fn(|| receiver.recv_timeout(deadline.saturating_duration_since(Instant::now())).ok()).fuse();
+        let mut verdicts = iter::from_fn(|| {
+            receiver
+                .recv_timeout(deadline.saturating_duration_since(Instant::now()))
+                .ok()
+        })
+        .fuse();
 
         let mut results = Vec::new();
         for &test in tests {
             let verdict = match verdicts.next() {
                 Some(verdict) => verdict?,
-                None => {
-                    GraderVerdict::Failed { report: format!("not graded: the file used up its {} s", self.timeout) }
-                }
+                None => GraderVerdict::Failed {
+                    report: format!("not graded: the file used up its {} s", self.timeout),
+                },
             };
             let result = TestGrade::new(test, verdict);
             if format == OutputFormat::Text {
@@ -177,10 +196,12 @@ impl Arguments {
             };
             for (_, test) in tests {
                 let verdict = match lab.grade(test, &config, seed, runs) {
-                    Ok(summary) => {
-                        GraderVerdict::Passed { tested: summary.as_ref().map(kvs_lesson::lab::describe_runs) }
-                    }
-                    Err(failure) => GraderVerdict::Failed { report: failure.to_string() },
+                    Ok(summary) => GraderVerdict::Passed {
+                        tested: summary.as_ref().map(kvs_lesson::lab::describe_runs),
+                    },
+                    Err(failure) => GraderVerdict::Failed {
+                        report: failure.to_string(),
+                    },
                 };
                 sender.send(Ok(verdict))?;
             }
@@ -211,7 +232,14 @@ impl Arguments {
         }
 
         let first_failure = results.iter().find(|result| !result.passed);
-        if let Some(TestGrade { name, demands, link, report: Some(report), .. }) = first_failure {
+        if let Some(TestGrade {
+            name,
+            demands,
+            link,
+            report: Some(report),
+            ..
+        }) = first_failure
+        {
             say!("\nThe first failure is {name}. {demands} See {link} in the book.\n")?;
             // The report may quote the solution. The prefix keeps such text from passing for the grader's own output.
             report.lines().try_for_each(|line| say!("| {line}"))?;
@@ -221,20 +249,54 @@ impl Arguments {
 }
 
 impl TestGrade {
-    fn new((part, &Test { name, requirement: demands, section, .. }): NumberedTest, verdict: GraderVerdict) -> Self {
+    fn new(
+        (
+            part,
+            &Test {
+                name,
+                requirement: demands,
+                section,
+                ..
+            },
+        ): NumberedTest,
+        verdict: GraderVerdict,
+    ) -> Self {
         let (tested, report) = match verdict {
             GraderVerdict::Passed { tested } => (tested, None),
             GraderVerdict::Failed { report } => {
                 (None, Some(report.lines().map(escaped).collect::<Vec<_>>().join("\n")))
             }
         };
-        Self { part, name, demands, link: section, passed: report.is_none(), tested, report }
+        Self {
+            part,
+            name,
+            demands,
+            link: section,
+            passed: report.is_none(),
+            tested,
+            report,
+        }
     }
 
     fn line(&self) -> String {
-        let word = if self.passed { paint(GOOD, "pass") } else { paint(BAD, "FAIL") };
-        let remark = self.report.as_ref().or(self.tested.as_ref()).and_then(|text| text.lines().next());
-        format!("{word}  {}  {:22}  {}", self.part, self.name, remark.unwrap_or_default()).trim_end().into()
+        let word = if self.passed {
+            paint(GOOD, "pass")
+        } else {
+            paint(BAD, "FAIL")
+        };
+        let remark = self
+            .report
+            .as_ref()
+            .or(self.tested.as_ref())
+            .and_then(|text| text.lines().next());
+        format!(
+            "{word}  {}  {:22}  {}",
+            self.part,
+            self.name,
+            remark.unwrap_or_default()
+        )
+        .trim_end()
+        .into()
     }
 }
 
@@ -247,7 +309,9 @@ fn load(file: &str) -> Result<ClusterConfig> {
         .and_then(|source| io::read_to_string(source.take(FILE_BYTES_MAX + 1)))
         .map_err(|why| error(format!("{file}: {why}")))?;
     if text.len() as u64 > FILE_BYTES_MAX {
-        return Err(error(format!("{file}: a solution may have at most {FILE_BYTES_MAX} bytes")));
+        return Err(error(format!(
+            "{file}: a solution may have at most {FILE_BYTES_MAX} bytes"
+        )));
     }
     match kvs_interpreter::load(file, &text) {
         Ok(store) => Ok(store.config()),

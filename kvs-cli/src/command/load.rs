@@ -53,7 +53,9 @@ impl Arguments {
         let (servers, secret) = self.connection.resolve(global_options)?;
         let (cluster, _) = discover(&servers, secret.as_ref(), library.catalog())?;
         if !cluster.config.workload().has_keys() {
-            return Err(error("load sends puts and gets, but this store keeps a counter or a set"));
+            return Err(error(
+                "load sends puts and gets, but this store keeps a counter or a set",
+            ));
         }
 
         let load = Load::default();
@@ -62,9 +64,9 @@ impl Arguments {
 
         let has_transactions = cluster.config.timestamp_server().is_some();
         match self.rate {
-            Some(_) if has_transactions => {
-                Err(error("clients of this store send one request at a time: leave out --rate"))
-            }
+            Some(_) if has_transactions => Err(error(
+                "clients of this store send one request at a time: leave out --rate",
+            )),
             Some(rate) => measure(&load, clients, rate, duration, format),
             None if has_transactions => transfer(&load, clients, duration, format),
             None => record(&load, &mut clients, duration, format),
@@ -89,7 +91,10 @@ fn measure(
     duration: Duration,
     format: OutputFormat,
 ) -> Result<Status> {
-    let LoadMeasurement { replies_per_second: replies, latency } = load.measure(clients, rate, || wait(duration));
+    let LoadMeasurement {
+        replies_per_second: replies,
+        latency,
+    } = load.measure(clients, rate, || wait(duration));
     match (format, latency) {
         (OutputFormat::Json, _) => {
             let latency = latency.map(
@@ -117,7 +122,11 @@ fn transfer(load: &Load, clients: Vec<BlockingClient>, duration: Duration, forma
         return Err(error("no transaction could read all accounts"));
     }
 
-    let found = distinct_sums.iter().map(u32::to_string).collect::<Vec<_>>().join(" or ");
+    let found = distinct_sums
+        .iter()
+        .map(u32::to_string)
+        .collect::<Vec<_>>()
+        .join(" or ");
     match format {
         OutputFormat::Text => say!("{} transactions read all accounts, and found {found} there", sums.len())?,
         OutputFormat::Json => say!("{}", json!({ "reads": sums.len(), "sums": distinct_sums }))?,
@@ -136,10 +145,15 @@ fn record(load: &Load, clients: &mut [BlockingClient], duration: Duration, forma
     });
 
     // Print the history even if the final reads fail, and report their error afterward.
-    let final_reads = clients.first().map_or(Ok(()), |client| load.read_all(client, READ_TIMEOUT));
+    let final_reads = clients
+        .first()
+        .map_or(Ok(()), |client| load.read_all(client, READ_TIMEOUT));
     match format {
         OutputFormat::Text => print(load.to_jepsen())?,
-        OutputFormat::Json => say!("{}", json!({ "succeeded": load.replies(), "history": load.to_jepsen() }))?,
+        OutputFormat::Json => say!(
+            "{}",
+            json!({ "succeeded": load.replies(), "history": load.to_jepsen() })
+        )?,
     }
     log(format_args!("{} operations succeeded", load.replies()));
     final_reads.map(|()| Status::Success)

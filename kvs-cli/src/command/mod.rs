@@ -97,8 +97,11 @@ pub fn main(library: impl Into<Library>) -> ExitCode {
     exit_on_panic();
     let library = library.into();
     let arguments = Arguments::try_parse();
-    let format =
-        if arguments.as_ref().is_ok_and(|arguments| arguments.json) { OutputFormat::Json } else { OutputFormat::Text };
+    let format = if arguments.as_ref().is_ok_and(|arguments| arguments.json) {
+        OutputFormat::Json
+    } else {
+        OutputFormat::Text
+    };
 
     let result = match arguments {
         Ok(arguments) => execute(arguments, format, &library),
@@ -115,11 +118,17 @@ pub fn main(library: impl Into<Library>) -> ExitCode {
 /// Prints the help, the version, or what is wrong with the arguments.
 fn print_usage(usage: &clap::Error) -> Result<Status> {
     usage.print().map_err(Error::Output)?;
-    Ok(if usage.use_stderr() { Status::Error } else { Status::Success })
+    Ok(if usage.use_stderr() {
+        Status::Error
+    } else {
+        Status::Success
+    })
 }
 
 fn execute(
-    Arguments { command, connection, .. }: Arguments,
+    Arguments {
+        command, connection, ..
+    }: Arguments,
     format: OutputFormat,
     library: &Library,
 ) -> Result<Status> {

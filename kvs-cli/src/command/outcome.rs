@@ -22,7 +22,11 @@ pub(super) fn to_json(outcome: &Outcome) -> Json {
         Outcome::MaybeClosed => "unknown-closed",
         Outcome::Unavailable => "unavailable",
     };
-    let mut fields = if let Outcome::Ok(response) = outcome { response_fields(response) } else { Map::new() };
+    let mut fields = if let Outcome::Ok(response) = outcome {
+        response_fields(response)
+    } else {
+        Map::new()
+    };
     fields.insert("outcome".into(), name.into());
     fields.into()
 }
@@ -34,11 +38,16 @@ fn response_fields(response: &KVSResponse) -> Map<String, Json> {
         KVSResponse::Custom(data) => vec![("values", json!([data.text]))],
         KVSResponse::PutAt(version) => vec![("version", version.to_string().into())],
         KVSResponse::GetAt(found) => {
-            vec![("values", json!([found.value])), ("version", found.version.to_string().into())]
+            vec![
+                ("values", json!([found.value])),
+                ("version", found.version.to_string().into()),
+            ]
         }
         KVSResponse::GetResult { values, .. } => vec![("values", json!(values))],
         KVSResponse::Items(items) | KVSResponse::All { items, .. } => {
-            let items = items.iter().map(|KeyEntry { key, values, .. }| (key.as_str().to_owned(), json!(values)));
+            let items = items
+                .iter()
+                .map(|KeyEntry { key, values, .. }| (key.as_str().to_owned(), json!(values)));
             vec![("items", items.collect::<Map<_, _>>().into())]
         }
         KVSResponse::Exists(exists) => vec![("exists", (*exists).into())],
@@ -47,7 +56,10 @@ fn response_fields(response: &KVSResponse) -> Map<String, Json> {
         KVSResponse::Batch(results) => vec![("results", results.iter().map(batch_result_to_json).collect())],
         KVSResponse::Refused(error) => vec![("error", error.to_string().into())],
     };
-    fields.into_iter().map(|(name, value)| (name.to_owned(), value)).collect()
+    fields
+        .into_iter()
+        .map(|(name, value)| (name.to_owned(), value))
+        .collect()
 }
 
 /// Converts the result of one command in a batch.

@@ -23,7 +23,10 @@ pub(super) const BAD: Style = AnsiColor::Red.on_default().bold();
 pub(super) const UNSURE: Style = AnsiColor::Yellow.on_default().bold();
 pub(super) const BOLD: Style = Style::new().bold();
 pub(super) const DIM: Style = Style::new().dimmed();
-pub(super) const HELP_STYLES: Styles = Styles::styled().header(GOOD).usage(GOOD).literal(AnsiColor::Cyan.on_default());
+pub(super) const HELP_STYLES: Styles = Styles::styled()
+    .header(GOOD)
+    .usage(GOOD)
+    .literal(AnsiColor::Cyan.on_default());
 
 /// Prints a line to standard output. Unlike `println!`, returns an error if that fails.
 macro_rules! say {
@@ -84,17 +87,27 @@ pub(super) fn paint(style: Style, text: impl Display) -> String {
 }
 
 fn paint_if(choice: ColorChoice, style: Style, text: impl Display) -> String {
-    if choice == ColorChoice::Never { text.to_string() } else { format!("{style}{text}{style:#}") }
+    if choice == ColorChoice::Never {
+        text.to_string()
+    } else {
+        format!("{style}{text}{style:#}")
+    }
 }
 
 /// Prints an error to standard error.
 pub(super) fn print_error(why: impl Display) {
-    log(format_args!("{} {why}", paint_if(AutoStream::choice(&io::stderr()), BAD, "error:")));
+    log(format_args!(
+        "{} {why}",
+        paint_if(AutoStream::choice(&io::stderr()), BAD, "error:")
+    ));
 }
 
 /// Prints a warning to standard error.
 pub(super) fn warn(text: impl Display) {
-    log(format_args!("{} {text}", paint_if(AutoStream::choice(&io::stderr()), UNSURE, "warning:")));
+    log(format_args!(
+        "{} {text}",
+        paint_if(AutoStream::choice(&io::stderr()), UNSURE, "warning:")
+    ));
 }
 
 /// Shows a progress bar on standard error, if that is a terminal. It disappears when it is dropped.

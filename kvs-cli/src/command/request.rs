@@ -45,7 +45,12 @@ impl ConnectionOptions {
     pub(super) fn resolve(self, before: Self) -> Result<(Vec<String>, Option<Secret>)> {
         let servers =
             at_most_once("--server", self.server, before.server)?.or_else(|| std::env::var("KVS_SERVER").ok());
-        let servers = servers.as_deref().unwrap_or(DEFAULT_SERVERS).split(',').map(str::to_owned).collect();
+        let servers = servers
+            .as_deref()
+            .unwrap_or(DEFAULT_SERVERS)
+            .split(',')
+            .map(str::to_owned)
+            .collect();
         let secret = at_most_once("--secret", self.secret, before.secret)?;
         Ok((servers, secret.as_deref().map(Secret::read).transpose()?))
     }
@@ -204,7 +209,10 @@ impl RequestCommand {
             Self::Get(RequestArgs { arguments, connection }) => (Call(Op::Get(arguments.key)), connection),
             Self::Delete(RequestArgs { arguments, connection }) => (Call(Op::Delete(arguments.key)), connection),
             Self::Exists(RequestArgs { arguments, connection }) => (Call(Op::Exists(arguments.key)), connection),
-            Self::Mget(RequestArgs { arguments: Keys { mut keys }, connection }) => {
+            Self::Mget(RequestArgs {
+                arguments: Keys { mut keys },
+                connection,
+            }) => {
                 keys.sort();
                 keys.dedup();
                 (Call(Op::MGet(keys.into())), connection)
@@ -223,8 +231,11 @@ impl RequestCommand {
             Self::Batch(RequestArgs { arguments, connection }) => {
                 let steps = arguments.words.join(" ");
                 // Schedules put the steps in braces.
-                let line =
-                    if steps.starts_with('{') { format!("batch {steps}") } else { format!("batch {{ {steps} }}") };
+                let line = if steps.starts_with('{') {
+                    format!("batch {steps}")
+                } else {
+                    format!("batch {{ {steps} }}")
+                };
                 (Line(line), connection)
             }
             Self::Subscribe(RequestArgs { arguments, connection }) => {
@@ -259,7 +270,9 @@ impl Put {
 }
 
 fn parse_ttl(text: &str) -> Result<Span> {
-    parse_span(text).filter(|ttl| *ttl > Span::ZERO).ok_or_else(|| error("expected a time, such as 200ms or 10s"))
+    parse_span(text)
+        .filter(|ttl| *ttl > Span::ZERO)
+        .ok_or_else(|| error("expected a time, such as 200ms or 10s"))
 }
 
 fn parse_version(text: &str) -> Result<Version> {
@@ -270,7 +283,9 @@ fn parse_version(text: &str) -> Result<Version> {
 /// Returns the operations of a line of a schedule. A transaction has several.
 fn parse_line(line: &str, config: &ClusterConfig) -> Result<Vec<KVSOperation>> {
     if line.starts_with("txn") && !config.has_transactions() {
-        return Err(error("this store has no transactions: start one with `kvs serve transactions`"));
+        return Err(error(
+            "this store has no transactions: start one with `kvs serve transactions`",
+        ));
     }
     let schedule = Schedule::parse_for(line, config).map_err(|why| error(format!("{line}: {}", why.problem)))?;
 
@@ -281,7 +296,11 @@ fn parse_line(line: &str, config: &ClusterConfig) -> Result<Vec<KVSOperation>> {
             Statement::Call { call, expect: None, .. } if parsed.number == 1 && call.to.is_none() => {
                 operations.push(call.op.clone());
             }
-            _ => return Err(error(format!("{line}: this works only in a schedule; see kvs run --help"))),
+            _ => {
+                return Err(error(format!(
+                    "{line}: this works only in a schedule; see kvs run --help"
+                )));
+            }
         }
     }
     Ok(operations)

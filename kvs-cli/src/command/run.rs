@@ -77,7 +77,10 @@ impl Arguments {
         let is_option = |word: &String| word.contains('=') && !Path::new(word).exists();
         let (options, schedules): (Vec<_>, Vec<_>) = self.schedules.iter().cloned().partition(is_option);
         if schedules.is_empty() || (self.source && !options.is_empty()) {
-            return Err(error(format!("`{}` needs a schedule to run, as in: kvs run raft reads=lease", options[0])));
+            return Err(error(format!(
+                "`{}` needs a schedule to run, as in: kvs run raft reads=lease",
+                options[0]
+            )));
         }
 
         if self.export.is_some() || self.source {
@@ -114,8 +117,16 @@ impl Arguments {
 
         let spinner = progress(0, "{spinner} simulating, {elapsed}");
         let mut trace = Trace::default();
-        let outcome = if self.quiet { verify(schedule, &mut ()) } else { verify(schedule, &mut trace) };
-        let steps = if self.quiet { Vec::new() } else { self.steps(schedule, &trace, &outcome) };
+        let outcome = if self.quiet {
+            verify(schedule, &mut ())
+        } else {
+            verify(schedule, &mut trace)
+        };
+        let steps = if self.quiet {
+            Vec::new()
+        } else {
+            self.steps(schedule, &trace, &outcome)
+        };
         drop(spinner);
 
         let store = describe_store(&schedule.config, library);
@@ -144,7 +155,11 @@ impl Arguments {
             finding.print(name)?;
         }
         match &outcome.failure {
-            None => say!("{name}: {}; ended at {}", paint(GOOD, "all expectations hold"), outcome.end)?,
+            None => say!(
+                "{name}: {}; ended at {}",
+                paint(GOOD, "all expectations hold"),
+                outcome.end
+            )?,
             Some(failure) => say!("{name}: {}", paint(BAD, failure))?,
         }
         Ok(Status::success_if(outcome.failure.is_none()))
@@ -155,11 +170,19 @@ impl Arguments {
         let names = schedule.names();
         let mut steps = Vec::new();
         for (at, narration) in &outcome.narration {
-            steps.push(PrintedStep { at_us: at.as_us(), is_caption: true, text: caption(narration) });
+            steps.push(PrintedStep {
+                at_us: at.as_us(),
+                is_caption: true,
+                text: caption(narration),
+            });
         }
         for entry in trace.entries().iter().filter(|entry| self.all || entry.is_key_event()) {
             if let Some(description) = describe(entry, &names) {
-                steps.push(PrintedStep { at_us: entry.time.as_us(), is_caption: false, text: description.to_string() });
+                steps.push(PrintedStep {
+                    at_us: entry.time.as_us(),
+                    is_caption: false,
+                    text: description.to_string(),
+                });
             }
         }
 
@@ -263,7 +286,9 @@ impl RunFinding {
             say!("    Try it: zoo {store}")?;
         }
 
-        let Some(SmallRun { schedule, sentences }) = &self.small_run else { return Ok(()) };
+        let Some(SmallRun { schedule, sentences }) = &self.small_run else {
+            return Ok(());
+        };
         say!("    A few of its requests and faults are enough to break the same guarantee:")?;
         say!("        {}", schedule.trim_end().replace('\n', "\n        "))?;
         say!("    In that run: {}", sentences.join("\n    "))
@@ -275,11 +300,18 @@ fn findings(outcome: &ScheduleOutcome, library: &Library) -> Vec<RunFinding> {
     let _spinner = progress(0, "{spinner} checking the guarantees, {elapsed}");
     let mut check = RunCheck::new(CheckTarget::Claims, &outcome.recording.config).with_invariants(true);
     let violation = replay_checked(&mut check, &outcome.recording, outcome.end);
-    let violation_subject = violation.as_ref().and_then(Counterexample::anomaly).map(|anomaly| anomaly.subject);
+    let violation_subject = violation
+        .as_ref()
+        .and_then(Counterexample::anomaly)
+        .map(|anomaly| anomaly.subject);
 
     let mut findings = Vec::new();
     if let Some(violation) = &violation {
-        findings.push(RunFinding::new(FindingKind::Violation, &Report::from_run(violation), library));
+        findings.push(RunFinding::new(
+            FindingKind::Violation,
+            &Report::from_run(violation),
+            library,
+        ));
     }
     if let Some(anomaly) = first_anomaly(outcome)
         && Some(anomaly.subject) != violation_subject
@@ -288,9 +320,15 @@ fn findings(outcome: &ScheduleOutcome, library: &Library) -> Vec<RunFinding> {
         findings.push(RunFinding::new(FindingKind::Anomaly, &report, library));
     }
     if violation.is_none() && !check.out_of_budget().is_empty() {
-        let undecided: Vec<&str> = check.out_of_budget().iter().map(|guarantee| guarantee.title()).collect();
-        let sentence =
-            format!("No violation was found, but the search ran out of steps for: {}.", undecided.join(", "));
+        let undecided: Vec<&str> = check
+            .out_of_budget()
+            .iter()
+            .map(|guarantee| guarantee.title())
+            .collect();
+        let sentence = format!(
+            "No violation was found, but the search ran out of steps for: {}.",
+            undecided.join(", ")
+        );
         findings.push(RunFinding::undecided(outcome.end, sentence));
     }
 
@@ -300,7 +338,14 @@ fn findings(outcome: &ScheduleOutcome, library: &Library) -> Vec<RunFinding> {
 
 /// Finds the first anomaly with the same checks as the playground: a thorough one for short runs, and an incremental
 /// one for long runs.
-fn first_anomaly(ScheduleOutcome { recording, history, end, .. }: &ScheduleOutcome) -> Option<Anomaly> {
+fn first_anomaly(
+    ScheduleOutcome {
+        recording,
+        history,
+        end,
+        ..
+    }: &ScheduleOutcome,
+) -> Option<Anomaly> {
     if history.operations().len() <= SHORT_RUN_OPERATIONS_MAX {
         return Anomaly::first(recording, *end, Budget::QUICK);
     }
@@ -320,14 +365,23 @@ fn first_anomaly(ScheduleOutcome { recording, history, end, .. }: &ScheduleOutco
 
 /// Returns a store with the options that differ from its defaults, as in the first line of a schedule.
 fn describe_store(config: &ClusterConfig, library: &Library) -> String {
-    let options = config.changes().map(|(option, value)| format!(" {}={value}", option.name));
-    let name = library.file(config.name()).map_or(config.info().common_name(), |file| &file.path);
+    let options = config
+        .changes()
+        .map(|(option, value)| format!(" {}={value}", option.name));
+    let name = library
+        .file(config.name())
+        .map_or(config.info().common_name(), |file| &file.path);
     quoted(name).into_owned() + &options.collect::<String>()
 }
 
 fn print_export(name: &str, options: &[String], export: Export, library: &Library) -> Result<Status> {
     let schedule = schedules::load(name, options, library)?;
-    let ScheduleOutcome { recording, history, failure, .. } = play(&schedule, &mut ());
+    let ScheduleOutcome {
+        recording,
+        history,
+        failure,
+        ..
+    } = play(&schedule, &mut ());
 
     let mut text = String::new();
     let written = match export {

@@ -93,8 +93,17 @@ fn scenes_at(path: &Path) -> Result<Vec<ScheduleSource>> {
 /// expose wrong answers for a hole.
 fn attacks_of_book() -> Vec<String> {
     static SCENES: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/../book/src/scenes");
-    let is_attack = |text: &&str| text.lines().any(|line| line.starts_with("zoo ") && line.contains("=off"));
-    SCENES.dirs().flat_map(Dir::files).filter_map(File::contents_utf8).filter(is_attack).map(String::from).collect()
+    let is_attack = |text: &&str| {
+        text.lines()
+            .any(|line| line.starts_with("zoo ") && line.contains("=off"))
+    };
+    SCENES
+        .dirs()
+        .flat_map(Dir::files)
+        .filter_map(File::contents_utf8)
+        .filter(is_attack)
+        .map(String::from)
+        .collect()
 }
 
 impl SceneChecks {
@@ -126,6 +135,9 @@ impl SceneChecks {
         if self.quick {
             return Ok(Vec::new());
         }
-        Ok(review.try_suggestions(SearchEffort { runs: self.runs, scenes: attacks }))
+        Ok(review.try_suggestions(SearchEffort {
+            runs: self.runs,
+            scenes: attacks,
+        }))
     }
 }

@@ -45,7 +45,11 @@ pub(super) fn parse_with_plain_names(text: &str, library: &Library) -> Result<Sc
 
 /// Returns the store that an argument names, unless there is a file with the same name.
 fn store_named(name: &str, library: &Library) -> Option<Store> {
-    if is_file(name) { None } else { library.catalog().find(name) }
+    if is_file(name) {
+        None
+    } else {
+        library.catalog().find(name)
+    }
 }
 
 fn is_file(name: &str) -> bool {
@@ -98,5 +102,7 @@ pub(super) fn read_and_link(name: &str, library: &Library) -> Result<String> {
     // Also look in the working directory: a schedule from `kvs hunt` refers to its store by the path that was given on
     // the command line, no matter where the schedule is saved.
     source.folders.push(PathBuf::new());
-    source.link(library).map_err(|mistake| error(source.locate(mistake).to_string()))
+    source
+        .link(library)
+        .map_err(|mistake| error(source.locate(mistake).to_string()))
 }

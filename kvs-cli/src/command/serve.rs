@@ -112,7 +112,10 @@ impl Arguments {
             });
         }
 
-        let data = self.data.clone().unwrap_or_else(|| Path::new("kvs-data").join(&self.store));
+        let data = self
+            .data
+            .clone()
+            .unwrap_or_else(|| Path::new("kvs-data").join(&self.store));
         if let Some(id) = &self.member.id
             && let Some(peers) = &self.member.peers
         {
@@ -124,7 +127,10 @@ impl Arguments {
 
     /// Runs the nodes listed in `id` in this process, until one of them fails.
     fn run_member(&self, config: &ClusterConfig, id: &str, peers: &str, data: PathBuf) -> Result<Status> {
-        let nodes = id.split(',').map(|name| parse_server(config, "--id", name)).collect::<Result<BTreeSet<_>>>()?;
+        let nodes = id
+            .split(',')
+            .map(|name| parse_server(config, "--id", name))
+            .collect::<Result<BTreeSet<_>>>()?;
         let addresses = parse_peers(config, peers)?;
         let mut processes = BTreeMap::<String, Vec<NodeId>>::new();
         for (node, address) in &addresses {
@@ -136,7 +142,14 @@ impl Arguments {
             secret: self.secret.as_deref().map(Secret::read).transpose()?,
             allows_faults: self.member.allow_faults,
             prints_events: self.events,
-            ..ProcessSettings::new(Deployment { config: config.clone(), addresses }, nodes, data)
+            ..ProcessSettings::new(
+                Deployment {
+                    config: config.clone(),
+                    addresses,
+                },
+                nodes,
+                data,
+            )
         };
         let running = settings.start()?;
 
@@ -151,8 +164,11 @@ impl Arguments {
     /// Starts the child processes, and relays their logs until all of them have exited.
     fn run_cluster(&self, words: &[String], data: &Path, format: OutputFormat, catalog: &Catalog) -> Result<Status> {
         let program = std::env::current_exe().map_err(|why| error(why.to_string()))?;
-        let settings =
-            ClusterSettings { secret: self.secret.clone(), prints_events: self.events, first_port: self.local.port };
+        let settings = ClusterSettings {
+            secret: self.secret.clone(),
+            prints_events: self.events,
+            first_port: self.local.port,
+        };
         let mut cluster = LocalCluster::spawn(&program, words, self.local.cluster.into(), data, settings, catalog)?;
         wait_for_start(&mut cluster)?;
         self.announce(&cluster, data, format)?;
@@ -175,7 +191,9 @@ impl Arguments {
         let config = cluster.config();
         let addresses = cluster.addresses();
         for (member, address) in addresses.iter().enumerate() {
-            let Some(process) = cluster.process_id(member) else { continue };
+            let Some(process) = cluster.process_id(member) else {
+                continue;
+            };
             let names = cluster.names(member);
             match format {
                 OutputFormat::Text => say!("{} runs at {address}, process {process}", paint(BOLD, names))?,
@@ -196,21 +214,30 @@ impl Arguments {
         if format == OutputFormat::Json {
             return Ok(());
         }
-        let mut request = String::from(if config.workload().has_keys() { "put x 1" } else { "add 1" });
+        let mut request = String::from(if config.workload().has_keys() {
+            "put x 1"
+        } else {
+            "add 1"
+        });
         if self.local.port != DEFAULT_PORT {
             request += &format!(" --server {}", addresses.join(","));
         }
         if let Some(secret) = &self.secret {
             request += &format!(" --secret {}", secret.display());
         }
-        say!("The files are in {}. Ctrl-C stops the cluster. In another terminal, try: kvs {request}", data.display())
+        say!(
+            "The files are in {}. Ctrl-C stops the cluster. In another terminal, try: kvs {request}",
+            data.display()
+        )
     }
 }
 
 /// Fails if the store has already run in this folder, but can't recover from a restart of all its servers.
 fn check_restart(config: &ClusterConfig, data: &Path) -> Result<()> {
     let names = Names::new(config);
-    let has_run = config.server_ids().all(|node| files::has_run(&data.join(names.name(node))));
+    let has_run = config
+        .server_ids()
+        .all(|node| files::has_run(&data.join(names.name(node))));
     if has_run && survival::availability_without(config, &[]) == Availability::Stopped {
         return Err(error(format!(
             "this store already ran in {}. It keeps its data only in memory, so it stops for good once all its \
@@ -223,15 +250,25 @@ fn check_restart(config: &ClusterConfig, data: &Path) -> Result<()> {
 
 /// Waits for all processes to start. If some don't, warns about them, or fails if the store can't run without them.
 fn wait_for_start(cluster: &mut LocalCluster) -> Result<()> {
-    let failures: Vec<_> = (0..cluster.size()).filter_map(|member| cluster.wait_for(member).err()).collect();
+    let failures: Vec<_> = (0..cluster.size())
+        .filter_map(|member| cluster.wait_for(member).err())
+        .collect();
     if failures.is_empty() {
         return Ok(());
     }
 
     let failures = failures.iter().map(ToString::to_string).collect::<Vec<_>>().join("\n");
     let absent: Vec<usize> = (0..cluster.size()).filter(|member| !cluster.is_up(*member)).collect();
-    let nodes: Vec<NodeId> = absent.iter().flat_map(|member| cluster.nodes(*member)).copied().collect();
-    let names = absent.iter().map(|member| cluster.names(*member)).collect::<Vec<_>>().join(" and ");
+    let nodes: Vec<NodeId> = absent
+        .iter()
+        .flat_map(|member| cluster.nodes(*member))
+        .copied()
+        .collect();
+    let names = absent
+        .iter()
+        .map(|member| cluster.names(*member))
+        .collect::<Vec<_>>()
+        .join(" and ");
     let consequence = match survival::availability_without(cluster.config(), &nodes) {
         Availability::All => "the store keeps running",
         Availability::Partial => "some keys are unavailable",
@@ -244,7 +281,11 @@ fn wait_for_start(cluster: &mut LocalCluster) -> Result<()> {
 
     warn(format_args!("{failures}\nWithout {names}, {consequence}."));
     for member in absent {
-        log(format_args!("To start {} after a repair:\n  {}", cluster.names(member), cluster.command(member)));
+        log(format_args!(
+            "To start {} after a repair:\n  {}",
+            cluster.names(member),
+            cluster.command(member)
+        ));
     }
     Ok(())
 }
@@ -253,7 +294,10 @@ fn parse_server(config: &ClusterConfig, option: &str, name: &str) -> Result<Node
     let names = Names::new(config);
     names.node(name).filter(|node| config.is_server(*node)).ok_or_else(|| {
         let servers: Vec<_> = config.server_ids().map(|node| names.name(node)).collect();
-        error(format!("{option}: there is no node `{name}`; this store has {}", servers.join(", ")))
+        error(format!(
+            "{option}: there is no node `{name}`; this store has {}",
+            servers.join(", ")
+        ))
     })
 }
 

@@ -40,7 +40,12 @@ impl fmt::Display for LocatedMistake {
 
 impl ScheduleSource {
     pub(super) fn new(file: &Path, text: String) -> Self {
-        Self { text, file: file.into(), lines_above: 0, folders: vec![file.with_file_name("")] }
+        Self {
+            text,
+            file: file.into(),
+            lines_above: 0,
+            folders: vec![file.with_file_name("")],
+        }
     }
 
     pub(super) fn read(file: &Path) -> Result<Self> {
@@ -63,16 +68,33 @@ impl ScheduleSource {
 
     /// Loads the files that the text refers to, and returns a version of the text that is ready to be parsed.
     pub(super) fn link(&self, library: &Library) -> Result<String, Mistake> {
-        author::link(&self.text, &|path| self.read_referenced(path).map_err(|why| why.to_string().into()), library)
+        author::link(
+            &self.text,
+            &|path| self.read_referenced(path).map_err(|why| why.to_string().into()),
+            library,
+        )
     }
 
     /// Finds the file and line of a mistake, which may be in the text itself or in a file that it refers to.
-    pub(super) fn locate(&self, Mistake { file, line, column, message }: Mistake) -> LocatedMistake {
+    pub(super) fn locate(
+        &self,
+        Mistake {
+            file,
+            line,
+            column,
+            message,
+        }: Mistake,
+    ) -> LocatedMistake {
         let (file, line) = match file {
             Some(path) => (self.resolve(&path), line),
             None => (self.file.clone(), self.lines_above + line),
         };
-        LocatedMistake { file: file.display().to_string(), line, column, message }
+        LocatedMistake {
+            file: file.display().to_string(),
+            line,
+            column,
+            message,
+        }
     }
 }
 

@@ -75,8 +75,10 @@ fn details_json(store: &Store, config: &ClusterConfig) -> Value {
         .map(|claim| json!({ "name": claim.guarantee.name(), "conditions": conditions(claim) }))
         .collect();
     object["options"] = options.collect();
-    object["messages"] =
-        message_kinds(config).iter().map(|kind| json!({ "name": kind.name, "meaning": kind.meaning })).collect();
+    object["messages"] = message_kinds(config)
+        .iter()
+        .map(|kind| json!({ "name": kind.name, "meaning": kind.meaning }))
+        .collect();
     object["timers"] = timer_names(config).into();
     object
 }
@@ -103,17 +105,28 @@ fn print_details(store: &Store, config: &ClusterConfig) -> Result<()> {
         say!("  none with these options")?;
     }
 
-    say!("\n{}, for `deliver`, `hold`, `drop` and `hide` in a schedule", paint(BOLD, "Messages"))?;
+    say!(
+        "\n{}, for `deliver`, `hold`, `drop` and `hide` in a schedule",
+        paint(BOLD, "Messages")
+    )?;
     for kind in message_kinds(config) {
         say!("  {:<17}{}", kind.name, kind.meaning)?;
     }
 
-    say!("\n{}, for `fire`\n  {}", paint(BOLD, "Timers"), timer_names(config).join(", "))?;
+    say!(
+        "\n{}, for `fire`\n  {}",
+        paint(BOLD, "Timers"),
+        timer_names(config).join(", ")
+    )?;
 
     say!("\n{}", paint(BOLD, "Options"))?;
     for (option, value) in config.options() {
         let setting = paint(BOLD, format_args!("{}={value}", option.name));
-        say!("  {setting}  {}\n      {}", paint(DIM, format_args!("({})", option.kind)), option.help)?;
+        say!(
+            "  {setting}  {}\n      {}",
+            paint(DIM, format_args!("({})", option.kind)),
+            option.help
+        )?;
     }
     Ok(())
 }

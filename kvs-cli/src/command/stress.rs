@@ -46,8 +46,18 @@ pub(super) struct Arguments {
 
 /// Returns the names of the storage engines that the versioned store offers.
 fn engines() -> impl Iterator<Item = &'static str> {
-    let choices = match versioned::store().config().options().find(|(option, _)| option.name == "engine") {
-        Some((OptionSpec { kind: OptionKind::Choice(choices), .. }, _)) => *choices,
+    let choices = match versioned::store()
+        .config()
+        .options()
+        .find(|(option, _)| option.name == "engine")
+    {
+        Some((
+            OptionSpec {
+                kind: OptionKind::Choice(choices),
+                ..
+            },
+            _,
+        )) => *choices,
         _ => &[],
     };
     choices.iter().map(|(name, _)| *name)
@@ -67,7 +77,10 @@ impl Arguments {
             Ok(config) => config,
             Err(mistakes) => {
                 for mistake in mistakes {
-                    print_error(format_args!("{}: {mistake}", self.config.as_deref().unwrap_or_default()));
+                    print_error(format_args!(
+                        "{}: {mistake}",
+                        self.config.as_deref().unwrap_or_default()
+                    ));
                 }
                 return Ok(Status::Error);
             }
@@ -77,12 +90,15 @@ impl Arguments {
         for engine in engines().filter(|engine| self.engine == "all" || self.engine == *engine) {
             let report = self.simulate(&config, engine)?;
             if report.linearizable == Verdict::Holds && report.clients.iter().all(|client| client.puts == 0) {
-                return Err(error("no put was confirmed, so nothing was tested: lower the loss, or run for longer"));
+                return Err(error(
+                    "no put was confirmed, so nothing was tested: lower the loss, or run for longer",
+                ));
             }
 
             let setting = describe(&config, &report);
-            let counterexample =
-                report.counterexample().map(|found| shrink(&found, &mut |_| true).schedule().to_string());
+            let counterexample = report
+                .counterexample()
+                .map(|found| shrink(&found, &mut |_| true).schedule().to_string());
             match format {
                 OutputFormat::Text => print_text(engine, &setting, &report, counterexample.as_deref())?,
                 OutputFormat::Json => print_json(engine, &setting, &report, counterexample.as_deref())?,
@@ -98,7 +114,10 @@ impl Arguments {
 
     fn simulate(&self, config: &StressConfig, engine: &str) -> Result<StressReport> {
         let runner = ServerRunner::new(config, engine, self.seed).map_err(|why| error(why.to_string()))?;
-        let bar = progress(config.duration.as_us() / MICROS_PER_MILLI, "{wide_bar} {human_pos} of {human_len} ms");
+        let bar = progress(
+            config.duration.as_us() / MICROS_PER_MILLI,
+            "{wide_bar} {human_pos} of {human_len} ms",
+        );
         Ok(runner.run(|simulated: Span| {
             if self.real_time {
                 // Wait until real time has caught up with simulated time.
@@ -112,7 +131,11 @@ impl Arguments {
 /// Says which servers and faults a run had.
 fn describe(config: &StressConfig, report: &StressReport) -> String {
     let mut faults = Vec::new();
-    if config.clients.iter().any(|client| client.packet_loss != Probability::NEVER) {
+    if config
+        .clients
+        .iter()
+        .any(|client| client.packet_loss != Probability::NEVER)
+    {
         faults.push("lost requests");
     }
     if config.server_packet_loss != Probability::NEVER {
@@ -122,14 +145,33 @@ fn describe(config: &StressConfig, report: &StressReport) -> String {
 }
 
 fn mean_latency(client: &ClientReport) -> Span {
-    Span::from_us(client.total_latency.as_us().checked_div(client.operations()).unwrap_or(0))
+    Span::from_us(
+        client
+            .total_latency
+            .as_us()
+            .checked_div(client.operations())
+            .unwrap_or(0),
+    )
 }
 
 fn print_text(engine: &str, setting: &str, report: &StressReport, counterexample: Option<&str>) -> Result<()> {
     let heading = "client             reads    puts  refused  unknown unknown, final  unanswered  mean latency";
-    say!("{}\n{}", paint(BOLD, format_args!("engine {engine}: one run with {setting}")), paint(DIM, heading))?;
+    say!(
+        "{}\n{}",
+        paint(BOLD, format_args!("engine {engine}: one run with {setting}")),
+        paint(DIM, heading)
+    )?;
     for client in &report.clients {
-        let ClientReport { name, reads, puts, refused, unknown, unknown_closed: closed, unanswered, .. } = client;
+        let ClientReport {
+            name,
+            reads,
+            puts,
+            refused,
+            unknown,
+            unknown_closed: closed,
+            unanswered,
+            ..
+        } = client;
         let latency = mean_latency(client).to_string();
         say!("{name:<16} {reads:>7} {puts:>7} {refused:>8} {unknown:>8} {closed:>14} {unanswered:>11} {latency:>13}")?;
     }
@@ -142,7 +184,10 @@ fn print_text(engine: &str, setting: &str, report: &StressReport, counterexample
     }
 
     match &report.linearizable {
-        Verdict::Holds => say!("{}: one order of all operations explains every reply\n", paint(GOOD, "linearizable"))?,
+        Verdict::Holds => say!(
+            "{}: one order of all operations explains every reply\n",
+            paint(GOOD, "linearizable")
+        )?,
         Verdict::Broken(proof) => say!("{}: {}\n", paint(BAD, "not linearizable"), proof.what)?,
         Verdict::Undecided(why) => say!("{}: {why}\n", paint(UNSURE, "undecided"))?,
     }

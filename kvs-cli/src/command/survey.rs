@@ -35,7 +35,11 @@ pub(super) struct Arguments {
 
 impl Arguments {
     pub(super) fn execute(self, format: OutputFormat, library: &Library) -> Result<Status> {
-        let mut stores = self.stores.iter().map(|name| source::store(name, library)).collect::<Result<Vec<_>>>()?;
+        let mut stores = self
+            .stores
+            .iter()
+            .map(|name| source::store(name, library))
+            .collect::<Result<Vec<_>>>()?;
         if stores.is_empty() {
             stores.extend(library.catalog().stores().iter().cloned());
         }
@@ -65,15 +69,30 @@ fn survey(store: &Store, seeds: &Range<u64>) -> Vec<SurveyRow> {
     let mut rows = Vec::new();
     for scenario in SURVEYED_SCENARIOS {
         if let Some(run) = worst_run(&config, scenario, seeds.clone()) {
-            rows.push(SurveyRow { scenario, run, cost: measure_cost(&config, scenario, seeds.start) });
+            rows.push(SurveyRow {
+                scenario,
+                run,
+                cost: measure_cost(&config, scenario, seeds.start),
+            });
         }
     }
     rows
 }
 
 fn print_table(store: &Store, rows: &[SurveyRow]) -> Result<()> {
-    let heading = align_columns(["faults", "consistency", "served", "durable", "messages", "median latency"]);
-    say!("{}\n{}", paint(BOLD, format_args!("{} ({})", store.title, store.common_name())), paint(DIM, heading))?;
+    let heading = align_columns([
+        "faults",
+        "consistency",
+        "served",
+        "durable",
+        "messages",
+        "median latency",
+    ]);
+    say!(
+        "{}\n{}",
+        paint(BOLD, format_args!("{} ({})", store.title, store.common_name())),
+        paint(DIM, heading)
+    )?;
     for row in rows {
         say!("{}", row.to_text())?;
     }
@@ -101,13 +120,21 @@ struct SurveyRow {
 impl SurveyRow {
     fn to_text(&self) -> String {
         let level = format!("{}{}", self.run.level.title(), if self.run.is_sure { "" } else { "?" });
-        let served = self.run.served.iter().map(ServedTime::to_string).collect::<Vec<_>>().join(" | ");
+        let served = self
+            .run
+            .served
+            .iter()
+            .map(ServedTime::to_string)
+            .collect::<Vec<_>>()
+            .join(" | ");
         let durable = match self.run.durable {
             Some(true) => "yes",
             Some(false) => "no",
             None => "?",
         };
-        let messages = self.messages_per_operation().map_or("–".into(), |messages| format!("{messages:.1}"));
+        let messages = self
+            .messages_per_operation()
+            .map_or("–".into(), |messages| format!("{messages:.1}"));
         let latency = self.cost.latency.map_or("–".into(), |latency| latency.p50.to_string());
         align_columns([self.scenario.title(), &level, &served, durable, &messages, &latency])
     }
@@ -125,6 +152,8 @@ impl SurveyRow {
     }
 
     fn messages_per_operation(&self) -> Option<f64> {
-        self.cost.messages_per_ten_operations().map(|tenths| tenths as f64 / 10.0)
+        self.cost
+            .messages_per_ten_operations()
+            .map(|tenths| tenths as f64 / 10.0)
     }
 }

@@ -94,7 +94,11 @@ impl TcpNetwork {
         }
 
         let mut by_address: BTreeMap<String, Vec<NodeId>> = BTreeMap::new();
-        for (node, address) in cluster.addresses.iter().filter(|(node, _)| !local_nodes.contains_key(node)) {
+        for (node, address) in cluster
+            .addresses
+            .iter()
+            .filter(|(node, _)| !local_nodes.contains_key(node))
+        {
             by_address.entry(address.clone()).or_default().push(*node);
         }
 
@@ -185,7 +189,9 @@ impl TcpNetwork {
     /// Answers the handshake of an incoming connection, and then serves it until it ends.
     fn run_incoming(self: &Arc<Self>, connection: &TcpConnection, name: &str) -> io::Result<()> {
         let (mut incoming, mut outgoing) = secure(connection, self.secret.as_ref(), HandshakeRole::Responder)?;
-        let Frame::Hello(nodes) = read_frame(&mut incoming, HANDSHAKE_BYTES_MAX)? else { return Err(protocol_error()) };
+        let Frame::Hello(nodes) = read_frame(&mut incoming, HANDSHAKE_BYTES_MAX)? else {
+            return Err(protocol_error());
+        };
         let info = PeerInfo {
             config: EncodedConfig::from(&self.cluster.config),
             addresses: self.cluster.addresses.clone(),
@@ -196,7 +202,10 @@ impl TcpNetwork {
         connection.establish()?;
         self.error_log.forget(name);
 
-        let clients: Vec<NodeId> = nodes.into_iter().filter(|node| !self.cluster.config.is_server(*node)).collect();
+        let clients: Vec<NodeId> = nodes
+            .into_iter()
+            .filter(|node| !self.cluster.config.is_server(*node))
+            .collect();
         if clients.is_empty() {
             return self.read_frames(&mut incoming);
         }
@@ -244,7 +253,11 @@ impl TcpNetwork {
                 }
                 // Errors of kind `Other` come from our own checks, such as for a wrong secret. They are likely to last
                 // until an operator steps in, so back off.
-                pause = if why.kind() == io::ErrorKind::Other { PEER_TIMEOUT.min(pause * 2) } else { RETRY_DELAY };
+                pause = if why.kind() == io::ErrorKind::Other {
+                    PEER_TIMEOUT.min(pause * 2)
+                } else {
+                    RETRY_DELAY
+                };
             }
 
             thread::sleep(pause);
@@ -258,10 +271,14 @@ impl TcpNetwork {
         let local_nodes = self.local_nodes.keys().copied().collect();
         let peer = wire::connect(address, self.secret.as_ref(), local_nodes)?;
         if peer.info.config != EncodedConfig::from(&self.cluster.config) {
-            return Err(io::Error::other("it runs a different store: start all nodes with the same STORE and options"));
+            return Err(io::Error::other(
+                "it runs a different store: start all nodes with the same STORE and options",
+            ));
         }
         if !nodes.iter().all(|node| peer.info.nodes.contains(node)) {
-            return Err(io::Error::other("it doesn't run the nodes in --peers: start all nodes with the same --peers"));
+            return Err(io::Error::other(
+                "it doesn't run the nodes in --peers: start all nodes with the same --peers",
+            ));
         }
         Ok(peer)
     }
@@ -273,7 +290,12 @@ impl TcpNetwork {
         queue: &FrameQueue,
         frames: &Receiver<Option<Frame>>,
     ) -> io::Result<()> {
-        let PeerConnection { connection, mut incoming, outgoing, .. } = peer;
+        let PeerConnection {
+            connection,
+            mut incoming,
+            outgoing,
+            ..
+        } = peer;
         thread::scope(|scope| {
             let reader = thread::Builder::new().spawn_scoped(scope, || {
                 let result = self.read_frames(&mut incoming);
@@ -321,7 +343,11 @@ impl TcpNetwork {
         loop {
             match read_frame(incoming, FRAME_BYTES_MAX)? {
                 // `OUTSIDE` is the user of this process, so no other process may send in its name.
-                Frame::Envelope { from: NodeId::OUTSIDE, .. } | Frame::Hello(_) | Frame::Welcome(..) => {
+                Frame::Envelope {
+                    from: NodeId::OUTSIDE, ..
+                }
+                | Frame::Hello(_)
+                | Frame::Welcome(..) => {
                     return Err(protocol_error());
                 }
                 Frame::Envelope { from, to, message } => self.deliver(from, to, message),
@@ -345,7 +371,12 @@ impl TcpNetwork {
 
     fn deliver(&self, from: NodeId, to: NodeId, message: Message) {
         let Some(inbox) = self.local_nodes.get(&to) else { return };
-        if !self.cuts.read().unwrap_or_else(PoisonError::into_inner).contains(&(from, to)) {
+        if !self
+            .cuts
+            .read()
+            .unwrap_or_else(PoisonError::into_inner)
+            .contains(&(from, to))
+        {
             // The message is dropped if the node can't keep up.
             let _ = inbox.try_send(InboxMessage { from, message });
         }
@@ -356,7 +387,12 @@ impl Transport for TcpNetwork {
     fn send(&self, from: NodeId, to: NodeId, message: Message) {
         if self.local_nodes.contains_key(&to) {
             self.deliver(from, to, message);
-        } else if let Some(queue) = self.remote_nodes.read().unwrap_or_else(PoisonError::into_inner).get(&to) {
+        } else if let Some(queue) = self
+            .remote_nodes
+            .read()
+            .unwrap_or_else(PoisonError::into_inner)
+            .get(&to)
+        {
             // The message is dropped if the connection can't keep up.
             let _ = queue.try_send(Some(Frame::Envelope { from, to, message }));
         }

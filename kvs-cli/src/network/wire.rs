@@ -97,10 +97,17 @@ fn handshake(stream: TcpStream, secret: Option<&Secret>, local_nodes: Vec<NodeId
 
     write_frame(&mut outgoing, &Frame::Hello(local_nodes))?;
     outgoing.flush()?;
-    let Frame::Welcome(info) = read_frame(&mut incoming, HANDSHAKE_BYTES_MAX)? else { return Err(protocol_error()) };
+    let Frame::Welcome(info) = read_frame(&mut incoming, HANDSHAKE_BYTES_MAX)? else {
+        return Err(protocol_error());
+    };
 
     connection.establish()?;
-    Ok(PeerConnection { connection, incoming, outgoing, info: *info })
+    Ok(PeerConnection {
+        connection,
+        incoming,
+        outgoing,
+        info: *info,
+    })
 }
 
 /// Rewords the common errors of a handshake, so that the user can tell what to fix.
@@ -128,8 +135,10 @@ pub(super) fn write_frame(outgoing: &mut impl Write, frame: &Frame) -> io::Resul
     let bytes = postcard::to_allocvec(frame).map_err(io::Error::other)?;
     let length = u32::try_from(bytes.len()).unwrap_or(u32::MAX);
     if length > FRAME_BYTES_MAX {
-        let why =
-            format!("longer than {} MiB, so it can't be sent: keep less data in this store", FRAME_BYTES_MAX / MIB);
+        let why = format!(
+            "longer than {} MiB, so it can't be sent: keep less data in this store",
+            FRAME_BYTES_MAX / MIB
+        );
         return Err(io::Error::new(io::ErrorKind::FileTooLarge, why));
     }
 

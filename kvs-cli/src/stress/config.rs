@@ -53,7 +53,11 @@ pub struct ConfigError {
 impl fmt::Display for ConfigError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { path, message } = self;
-        if path.is_empty() { f.write_str(message) } else { write!(f, "{path}: {message}") }
+        if path.is_empty() {
+            f.write_str(message)
+        } else {
+            write!(f, "{path}: {message}")
+        }
     }
 }
 
@@ -67,8 +71,12 @@ const SLEEP_MAX_MS: u64 = 60_000;
 impl StressConfig {
     /// Parses a configuration. On error, returns all mistakes in the order of the fields.
     pub fn parse(text: &str) -> Result<Self, Vec<ConfigError>> {
-        let invalid_json =
-            |error| Vec::from([ConfigError { path: String::new(), message: format!("invalid JSON: {error}") }]);
+        let invalid_json = |error| {
+            Vec::from([ConfigError {
+                path: String::new(),
+                message: format!("invalid JSON: {error}"),
+            }])
+        };
         serde_json::from_str::<NoDuplicateFields>(text).map_err(invalid_json)?;
         let json: Json = serde_json::from_str(text).map_err(invalid_json)?;
 
@@ -149,13 +157,20 @@ struct ConfigReader {
 impl ConfigReader {
     /// Records a mistake, and returns `None` for the caller to pass on.
     fn reject<T>(&mut self, path: &str, message: impl Into<String>) -> Option<T> {
-        self.mistakes.push(ConfigError { path: path.into(), message: message.into() });
+        self.mistakes.push(ConfigError {
+            path: path.into(),
+            message: message.into(),
+        });
         None
     }
 
     fn config(&mut self, json: &Json) -> Option<StressConfig> {
-        const FIELDS: [&str; 4] =
-            ["test_duration_seconds", "server_packet_loss_rate", "max_retries_server_packet_loss", "clients"];
+        const FIELDS: [&str; 4] = [
+            "test_duration_seconds",
+            "server_packet_loss_rate",
+            "max_retries_server_packet_loss",
+            "clients",
+        ];
         let fields = self.object("", json, &FIELDS)?;
         let duration = self.number(fields, "", "test_duration_seconds", 1..=SECONDS_MAX);
         let server_packet_loss = self.percent(fields, "", "server_packet_loss_rate");
@@ -180,7 +195,10 @@ impl ConfigReader {
             if let Some(name) = json.get("name").and_then(Json::as_str)
                 && !names.insert(name)
             {
-                self.reject::<()>(&format!("{path}.name"), format!("another client already has the name {name:?}"));
+                self.reject::<()>(
+                    &format!("{path}.name"),
+                    format!("another client already has the name {name:?}"),
+                );
             }
             clients.push(client);
         }
@@ -188,7 +206,13 @@ impl ConfigReader {
     }
 
     fn client(&mut self, path: &str, json: &Json) -> Option<StressClient> {
-        const FIELDS: [&str; 5] = ["name", "keys", "client_packet_loss_rate", "success_sleep_ms", "error_sleep_ms"];
+        const FIELDS: [&str; 5] = [
+            "name",
+            "keys",
+            "client_packet_loss_rate",
+            "success_sleep_ms",
+            "error_sleep_ms",
+        ];
         let fields = self.object(path, json, &FIELDS)?;
         let name = self.name(fields, path);
         let keys = self.keys(fields, path);
@@ -236,10 +260,16 @@ impl ConfigReader {
     /// Returns the fields of an object. Each unknown field is reported as a mistake.
     fn object<'a>(&mut self, path: &str, json: &'a Json, known: &[&str]) -> Option<&'a Map<String, Json>> {
         let Json::Object(fields) = json else {
-            return self.reject(path, format!("expected an object with {}, not {}", known.join(", "), describe(json)));
+            return self.reject(
+                path,
+                format!("expected an object with {}, not {}", known.join(", "), describe(json)),
+            );
         };
         for name in fields.keys().filter(|name| !known.contains(&name.as_str())) {
-            self.reject::<()>(&field_path(path, name), format!("unknown field: expected one of {}", known.join(", ")));
+            self.reject::<()>(
+                &field_path(path, name),
+                format!("unknown field: expected one of {}", known.join(", ")),
+            );
         }
         Some(fields)
     }
@@ -279,8 +309,12 @@ impl ConfigReader {
         {
             return Some(number);
         }
-        let message =
-            format!("expected a whole number from {} to {}, not {}", range.start(), range.end(), describe(json));
+        let message = format!(
+            "expected a whole number from {} to {}, not {}",
+            range.start(),
+            range.end(),
+            describe(json)
+        );
         self.reject(&field_path(path, name), message)
     }
 
@@ -292,14 +326,20 @@ impl ConfigReader {
         {
             return Some(probability);
         }
-        let message =
-            format!("expected a rate in percent, from 0 to 100, with at most 4 decimals, not {}", describe(json));
+        let message = format!(
+            "expected a rate in percent, from 0 to 100, with at most 4 decimals, not {}",
+            describe(json)
+        );
         self.reject(&field_path(path, name), message)
     }
 }
 
 fn field_path(path: &str, name: &str) -> String {
-    if path.is_empty() { name.into() } else { format!("{path}.{name}") }
+    if path.is_empty() {
+        name.into()
+    } else {
+        format!("{path}.{name}")
+    }
 }
 
 /// Formats a value for an error message: scalars up to 40 characters, lists and objects by their type.
@@ -310,7 +350,11 @@ fn describe(json: &Json) -> String {
         Json::Object(_) => "an object".into(),
         other => {
             let text = other.to_string();
-            if text.chars().count() > CHARS_MAX { text.chars().take(CHARS_MAX).chain(['…']).collect() } else { text }
+            if text.chars().count() > CHARS_MAX {
+                text.chars().take(CHARS_MAX).chain(['…']).collect()
+            } else {
+                text
+            }
         }
     }
 }

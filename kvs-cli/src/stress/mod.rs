@@ -128,11 +128,20 @@ impl<'a> ServerRunner<'a> {
                 node,
                 next_start: Some(Time::ZERO),
                 puts_started: 0,
-                report: ClientReport { name: client.name.clone(), ..ClientReport::default() },
+                report: ClientReport {
+                    name: client.name.clone(),
+                    ..ClientReport::default()
+                },
             })
             .collect();
         let random = Stream::new(seed, StreamPurpose::Workload);
-        Self { stress, random, runner, counted: 0, clients }
+        Self {
+            stress,
+            random,
+            runner,
+            counted: 0,
+            clients,
+        }
     }
 
     /// Returns a fresh runner with one more option of the store set.
@@ -180,8 +189,14 @@ impl<'a> ServerRunner<'a> {
     fn start_operations(&mut self, end: Time) {
         let now = self.now();
         for index in 0..self.clients.len() {
-            if now < end && self.clients[index].next_start.is_some_and(|next_start| next_start <= now) {
-                let Some(op) = self.random_operation(index) else { continue };
+            if now < end
+                && self.clients[index]
+                    .next_start
+                    .is_some_and(|next_start| next_start <= now)
+            {
+                let Some(op) = self.random_operation(index) else {
+                    continue;
+                };
                 self.clients[index].next_start = None;
                 self.call(self.clients[index].node, op);
             }
@@ -205,14 +220,23 @@ impl<'a> ServerRunner<'a> {
     }
 
     fn call(&mut self, client: NodeId, op: KVSOperation) {
-        let input = Input::Call { client, call: Call { op, to: None }.into() };
+        let input = Input::Call {
+            client,
+            call: Call { op, to: None }.into(),
+        };
         // Puts and gets of existing clients are never refused.
         let _never_refused = self.runner.act(input, &mut ());
     }
 
     /// Runs the next event, or advances time to when the next client starts an operation.
     fn step(&mut self, end: Time) {
-        let wake = self.clients.iter().filter_map(|client| client.next_start).min().unwrap_or(end).min(end);
+        let wake = self
+            .clients
+            .iter()
+            .filter_map(|client| client.next_start)
+            .min()
+            .unwrap_or(end)
+            .min(end);
         if self.runner.has_step_by(wake) {
             self.runner.step(&mut ());
         } else {
@@ -224,7 +248,9 @@ impl<'a> ServerRunner<'a> {
     /// Counts the operations that have ended, and starts the pause of each client.
     fn record_finished(&mut self) {
         for event in self.runner.history().events().get(self.counted..).unwrap_or_default() {
-            let HistoryEvent::Returned(index) = *event else { continue };
+            let HistoryEvent::Returned(index) = *event else {
+                continue;
+            };
             let operation = &self.runner.history().operations()[index];
             let Some(ended) = &operation.ended else { continue };
             let Some(client_index) = self.clients.iter().position(|client| client.node == operation.client()) else {
@@ -232,7 +258,11 @@ impl<'a> ServerRunner<'a> {
             };
 
             let settings = &self.stress.clients[client_index];
-            let pause = if ended.outcome.is_success() { settings.success_sleep } else { settings.error_sleep };
+            let pause = if ended.outcome.is_success() {
+                settings.success_sleep
+            } else {
+                settings.error_sleep
+            };
             let client = &mut self.clients[client_index];
             client.report.count(operation);
             client.next_start = Some(ended.at + pause);
@@ -253,16 +283,27 @@ impl<'a> ServerRunner<'a> {
 
     /// Reads every key with the first client.
     fn read_all(&mut self) -> Vec<(Key, Option<KVSResponse>)> {
-        let mut keys: Vec<Key> = self.stress.clients.iter().flat_map(|client| client.keys.iter().cloned()).collect();
+        let mut keys: Vec<Key> = self
+            .stress
+            .clients
+            .iter()
+            .flat_map(|client| client.keys.iter().cloned())
+            .collect();
         keys.sort_unstable();
         keys.dedup();
-        let Some(reader) = self.clients.first().map(|client| client.node) else { return Vec::new() };
-        keys.iter().map(|key| (key.clone(), self.read_with_retries(reader, key))).collect()
+        let Some(reader) = self.clients.first().map(|client| client.node) else {
+            return Vec::new();
+        };
+        keys.iter()
+            .map(|key| (key.clone(), self.read_with_retries(reader, key)))
+            .collect()
     }
 
     fn read_with_retries(&mut self, client: NodeId, key: &Key) -> Option<KVSResponse> {
         for _ in 0..READ_ATTEMPTS {
-            let outcome = self.runner.call(client, KVSOperation::Get(key.clone()), FINISH_TIMEOUT, &mut ());
+            let outcome = self
+                .runner
+                .call(client, KVSOperation::Get(key.clone()), FINISH_TIMEOUT, &mut ());
             if let Some(Outcome::Ok(response)) = outcome {
                 return Some(response);
             }
@@ -279,7 +320,10 @@ fn cluster_for(stress: &StressConfig, engine: &str) -> Result<ClusterConfig, Opt
         ..defaults.client.clone()
     };
     let protocol = ConditionalPuts {
-        server: VersionedOptions { reply_loss: stress.server_packet_loss, ..VersionedOptions::default() },
+        server: VersionedOptions {
+            reply_loss: stress.server_packet_loss,
+            ..VersionedOptions::default()
+        },
         own_request_loss: stress.clients.iter().map(|client| client.packet_loss).collect(),
         ..ConditionalPuts::default()
     };
@@ -288,7 +332,11 @@ fn cluster_for(stress: &StressConfig, engine: &str) -> Result<ClusterConfig, Opt
         clients: u32::try_from(stress.clients.len()).unwrap_or(u32::MAX),
         own_clients: stress.clients.iter().map(client_options).collect(),
         protocol: AnyProtocol::new(protocol),
-        links: LinkOptions { latency_min: Span::from_ms(1), latency_max: Span::from_ms(5), ..defaults.links },
+        links: LinkOptions {
+            latency_min: Span::from_ms(1),
+            latency_max: Span::from_ms(5),
+            ..defaults.links
+        },
         ..defaults
     };
     config.set("engine", engine)?;

@@ -9,7 +9,11 @@ use kvs_process::store::Catalog;
 use crate::stores;
 
 /// Returns the built-in stores, in the order in which a newcomer should meet them.
-#[expect(clippy::expect_used, clippy::missing_panics_doc, reason = "each test builds this list")]
+#[expect(
+    clippy::expect_used,
+    clippy::missing_panics_doc,
+    reason = "each test builds this list"
+)]
 pub fn built_in() -> Catalog {
     let stores = [
         stores::local::store(),

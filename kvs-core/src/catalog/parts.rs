@@ -91,7 +91,9 @@ impl BackendKind {
 
     fn is_used_by(self, config: &ClusterConfig) -> bool {
         config.protocol.part() == self.config().protocol.part()
-            && self.selected_by.is_none_or(|(option, value)| config.option(option) == Some(OptionValue::Choice(value)))
+            && self
+                .selected_by
+                .is_none_or(|(option, value)| config.option(option) == Some(OptionValue::Choice(value)))
     }
 }
 
@@ -118,18 +120,29 @@ impl ValueKind {
     /// Returns the value types that the playground's menu offers, in the menu's order.
     pub fn in_menu() -> Vec<Self> {
         let crdts = CRDTS.iter().filter(|crdt| crdt.is_lattice).copied().map(Self::Crdt);
-        [Self::KeyValue].into_iter().chain(crdts).chain([Self::Smr, Self::Versioned]).collect()
+        [Self::KeyValue]
+            .into_iter()
+            .chain(crdts)
+            .chain([Self::Smr, Self::Versioned])
+            .collect()
     }
 
     /// Returns the name of the Rust type, and a one-sentence description.
     pub fn menu(self) -> MenuEntry {
         match self {
-            Self::KeyValue => MenuEntry { type_name: "KeyValue", description: "A write replaces the value." },
+            Self::KeyValue => MenuEntry {
+                type_name: "KeyValue",
+                description: "A write replaces the value.",
+            },
             Self::Crdt(crdt) => crdt.menu,
-            Self::Smr => MenuEntry { type_name: "KVStoreSMR", description: "Adds batches and subscriptions." },
-            Self::Versioned => {
-                MenuEntry { type_name: "Versioned", description: "A write names the version that it replaces." }
-            }
+            Self::Smr => MenuEntry {
+                type_name: "KVStoreSMR",
+                description: "Adds batches and subscriptions.",
+            },
+            Self::Versioned => MenuEntry {
+                type_name: "Versioned",
+                description: "A write names the version that it replaces.",
+            },
         }
     }
 
@@ -142,7 +155,11 @@ impl ValueKind {
             return Some(Self::Smr);
         }
         config.values.downcast_ref::<KeyValue>()?;
-        Some(if config.supports(OperationKind::ConditionalPut) { Self::Versioned } else { Self::KeyValue })
+        Some(if config.supports(OperationKind::ConditionalPut) {
+            Self::Versioned
+        } else {
+            Self::KeyValue
+        })
     }
 
     /// Replaces the value type of `config` with this one. The options of the values get their defaults.
@@ -174,7 +191,11 @@ impl Composition {
         }
         let backend = *BackendKind::ALL.iter().find(|backend| backend.is_used_by(config))?;
         let shards = config.sharding.as_ref().map(|shards| shards.shards);
-        Some(Self { values: ValueKind::from_config(config)?, backend, shards })
+        Some(Self {
+            values: ValueKind::from_config(config)?,
+            backend,
+            shards,
+        })
     }
 
     /// Returns the store that `KVSServer::new` builds from these parts. It may not be [valid](ClusterConfig::validate).
@@ -215,7 +236,10 @@ impl Composition {
         let variants = stores.filter_map(|store| self.select_in(store.page_config()));
         // The number of shards says nothing about which store is closest.
         variants.min_by_key(|variant| {
-            variant.changes_since(&variant.with_page_options()).filter(|(option, _)| option.name != "shards").count()
+            variant
+                .changes_since(&variant.with_page_options())
+                .filter(|(option, _)| option.name != "shards")
+                .count()
         })
     }
 
@@ -249,7 +273,10 @@ impl Composition {
 fn choose(config: &mut ClusterConfig, choice: &str) {
     let offers_choice =
         |kind| matches!(kind, OptionKind::Choice(choices) if choices.iter().any(|(name, _)| *name == choice));
-    let option = config.options().map(|(option, _)| option).find(|option| offers_choice(option.kind));
+    let option = config
+        .options()
+        .map(|(option, _)| option)
+        .find(|option| offers_choice(option.kind));
     if let Some(option) = option {
         let result = config.set(option.name, choice);
         debug_assert_eq!(result, Ok(()));
@@ -264,10 +291,19 @@ pub fn add_missing_compositions(catalog: &Catalog) {
 
     for &backend in BackendKind::ALL {
         // One CRDT stands for all of them, because an option switches between CRDTs.
-        let values = [ValueKind::KeyValue, ValueKind::Crdt(CRDTS[0]), ValueKind::Smr, ValueKind::Versioned];
+        let values = [
+            ValueKind::KeyValue,
+            ValueKind::Crdt(CRDTS[0]),
+            ValueKind::Smr,
+            ValueKind::Versioned,
+        ];
         for values in values.into_iter().filter(|values| backend.takes(*values)) {
             for shards in [None, Some(DEFAULT_SHARDS)] {
-                let composition = Composition { values, backend, shards };
+                let composition = Composition {
+                    values,
+                    backend,
+                    shards,
+                };
                 if composition.config().validate().is_ok() && composition.find_in(catalog).is_none() {
                     catalog.add(composition.into_store());
                 }

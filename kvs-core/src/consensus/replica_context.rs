@@ -44,7 +44,11 @@ impl<'a, R: Protocol> DerefMut for ReplicaContext<'a, R> {
 impl<'a, R: Protocol> ReplicaContext<'a, R> {
     /// Calls `act` with a new context, and returns the replies to clients that it has produced.
     pub fn run(node: Context<'a, R>, machine: &'a mut Machine, act: impl FnOnce(&mut Self)) -> Vec<Reply> {
-        let mut cx = Self { node, machine, replies: Vec::new() };
+        let mut cx = Self {
+            node,
+            machine,
+            replies: Vec::new(),
+        };
         act(&mut cx);
         cx.replies
     }
@@ -80,7 +84,11 @@ impl<'a, R: Protocol> ReplicaContext<'a, R> {
     /// Begins the machine's next log slot, which contains `requests`. The slot gets the timestamp of its newest
     /// request, so all replicas agree on it.
     pub fn begin_slot(&mut self, requests: &[Arc<Request>]) {
-        let slot_time = requests.iter().map(|request| request.called).max().unwrap_or(Time::ZERO);
+        let slot_time = requests
+            .iter()
+            .map(|request| request.called)
+            .max()
+            .unwrap_or(Time::ZERO);
         self.machine.begin_slot(slot_time, self.node.wall_clock());
     }
 
@@ -104,7 +112,10 @@ impl<'a, R: Protocol> ReplicaContext<'a, R> {
         let is_installed = self.install(snapshot);
         if !is_installed {
             let why = "the snapshot is from a different type of state machine".into();
-            self.refuse_to_start(StorageFault::Io { file: "journal-*".into(), why });
+            self.refuse_to_start(StorageFault::Io {
+                file: "journal-*".into(),
+                why,
+            });
         }
         is_installed
     }
@@ -125,7 +136,11 @@ impl<'a, R: Protocol> ReplicaContext<'a, R> {
     /// Redirects a client to another server, if one is known.
     #[track_caller]
     pub fn redirect(&mut self, id: RequestId, to: Option<NodeId>) {
-        self.replies.push(Reply::Redirect { id, to, line: SourceLine::caller() });
+        self.replies.push(Reply::Redirect {
+            id,
+            to,
+            line: SourceLine::caller(),
+        });
     }
 }
 

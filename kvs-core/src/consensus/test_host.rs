@@ -29,7 +29,10 @@ pub(crate) const ME: NodeId = NodeId(0);
 pub(crate) const YOU: NodeId = NodeId(1);
 /// The third server, whose messages the test also supplies.
 pub(crate) const THIRD: NodeId = NodeId(2);
-const CLIENT: ClientId = ClientId { node: NodeId(3), session: 0 };
+const CLIENT: ClientId = ClientId {
+    node: NodeId(3),
+    session: 0,
+};
 
 /// The server's state outside the protocol.
 pub(crate) struct TestHost {
@@ -57,7 +60,10 @@ impl Default for TestHost {
 impl TestHost {
     /// Creates a host that skips the safety rules that are switched off in `options`.
     pub(crate) fn with_options(options: &dyn Options) -> Self {
-        Self { rules_off: switched_off(options), ..Self::default() }
+        Self {
+            rules_off: switched_off(options),
+            ..Self::default()
+        }
     }
 
     /// Runs a step and returns the messages it sends. Panics if a message does not wait for the disk.
@@ -67,11 +73,21 @@ impl TestHost {
     ) -> Vec<(NodeId, A::Message)> {
         let mut effects = Vec::new();
         let mut choices = AlwaysZero;
-        let clocks = ClockReadings { now: self.now, ..ClockReadings::default() };
+        let clocks = ClockReadings {
+            now: self.now,
+            ..ClockReadings::default()
+        };
         let disk = &mut self.disk;
         let mut detached = DetachedNode::new(self.rules_off.clone());
         let cx = detached.context(
-            Host { me: ME, incarnation: 0, clocks, effects: &mut effects, disk, choices: &mut choices },
+            Host {
+                me: ME,
+                incarnation: 0,
+                clocks,
+                effects: &mut effects,
+                disk,
+                choices: &mut choices,
+            },
             |message, _| Message::Peer(PeerMessage::new(message, A::describe)),
             |timer| Timer::new(timer, A::describe_timer),
         );
@@ -79,8 +95,15 @@ impl TestHost {
 
         let mut sent = Vec::new();
         for effect in effects {
-            if let Effect::Send { to, message, leaves, .. } = effect {
-                assert_ne!(leaves, SendWhen::AtOnce, "{message} would leave before the disk has what it rests on");
+            if let Effect::Send {
+                to, message, leaves, ..
+            } = effect
+            {
+                assert_ne!(
+                    leaves,
+                    SendWhen::AtOnce,
+                    "{message} would leave before the disk has what it rests on"
+                );
                 sent.push((to, message.get::<A::Message>().unwrap().clone()));
             }
         }
@@ -91,7 +114,10 @@ impl TestHost {
 /// Creates a request from the only client.
 pub(crate) fn request(sequence: u32, op: KVSOperation) -> Arc<Request> {
     Arc::new(Request {
-        id: RequestId { client: CLIENT, sequence },
+        id: RequestId {
+            client: CLIENT,
+            sequence,
+        },
         op,
         called: Time::default(),
         context: VectorClock::default(),

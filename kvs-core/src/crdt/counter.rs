@@ -13,7 +13,10 @@ use crate::lattice::UpDownCounter;
 /// The counter's operations, and the model against which its reads are checked.
 pub(super) const OBJECT: ObjectType = ObjectType {
     name: "counter",
-    updates: &[UpdateType { verb: "add", argument: random_amount }],
+    updates: &[UpdateType {
+        verb: "add",
+        argument: random_amount,
+    }],
     model: Some(ObjectModel::Counter),
 };
 
@@ -38,14 +41,24 @@ impl Crdt for UpDownCounter {
 
     fn check_updates(&self, amounts: &[i64]) -> Result<(), String> {
         let sum: i128 = amounts.iter().copied().map(i128::from).sum();
-        if self.sum() == sum { Ok(()) } else { Err(format!("the sum is {sum}")) }
+        if self.sum() == sum {
+            Ok(())
+        } else {
+            Err(format!("the sum is {sum}"))
+        }
     }
 
     fn update_for(&self, op: &KVSOperation, replica: ReplicaId) -> Result<i64, KVStoreError> {
-        let Some(("add", amount)) = op.as_update() else { return Err(KVStoreError::Unsupported) };
+        let Some(("add", amount)) = op.as_update() else {
+            return Err(KVStoreError::Unsupported);
+        };
         let amount = amount.as_str().parse().map_err(|_| KVStoreError::Unsupported)?;
         // Try the addition on a copy, so that an overflow is refused here and `update` never panics on it.
-        if self.clone().add(replica, amount) { Ok(amount) } else { Err(KVStoreError::CounterFull) }
+        if self.clone().add(replica, amount) {
+            Ok(amount)
+        } else {
+            Err(KVStoreError::CounterFull)
+        }
     }
 
     fn strings(&self) -> Option<Vec<Value>> {

@@ -33,27 +33,42 @@ pub const CRDTS: &[CrdtType] = &[
     CrdtType {
         name: "mv-register",
         label: "Conflicting versions (siblings)",
-        menu: MenuEntry { type_name: "Siblings", description: "Keeps all concurrent writes." },
+        menu: MenuEntry {
+            type_name: "Siblings",
+            description: "Keeps all concurrent writes.",
+        },
         module: "values",
         is_lattice: true,
         initial: || StoredCrdt::new(Siblings::default()),
-        merging: Merging { resolution: Some(ConflictResolution::Siblings), causality: Some(CausalityTracking::Dots) },
+        merging: Merging {
+            resolution: Some(ConflictResolution::Siblings),
+            causality: Some(CausalityTracking::Dots),
+        },
         workload: Workload::Map,
     },
     CrdtType {
         name: "lww",
         label: "Last write wins",
-        menu: MenuEntry { type_name: "LastWriteWins", description: "Keeps the write with the latest timestamp." },
+        menu: MenuEntry {
+            type_name: "LastWriteWins",
+            description: "Keeps the write with the latest timestamp.",
+        },
         module: "values",
         is_lattice: true,
         initial: || StoredCrdt::new(LastWriteWins::default()),
-        merging: Merging { resolution: Some(ConflictResolution::Timestamp), causality: None },
+        merging: Merging {
+            resolution: Some(ConflictResolution::Timestamp),
+            causality: None,
+        },
         workload: Workload::Map,
     },
     CrdtType {
         name: "lww-wrapper",
         label: "Last arrival wins",
-        menu: MenuEntry { type_name: "LwwWrapper", description: "Keeps the write that arrives last." },
+        menu: MenuEntry {
+            type_name: "LwwWrapper",
+            description: "Keeps the write that arrives last.",
+        },
         module: "lattice",
         is_lattice: false,
         initial: || StoredCrdt::new(LwwWrapper::<Option<Value>>::default()),
@@ -63,17 +78,26 @@ pub const CRDTS: &[CrdtType] = &[
     CrdtType {
         name: "dom-pair",
         label: "Broken merge: clock and value",
-        menu: MenuEntry { type_name: "DomPair", description: "Keeps the values with the greater clock." },
+        menu: MenuEntry {
+            type_name: "DomPair",
+            description: "Keeps the values with the greater clock.",
+        },
         module: "lattice",
         is_lattice: false,
         initial: || StoredCrdt::new(DomPair::<VectorClock, SetUnion<Value>>::default()),
-        merging: Merging { resolution: Some(ConflictResolution::Siblings), causality: None },
+        merging: Merging {
+            resolution: Some(ConflictResolution::Siblings),
+            causality: None,
+        },
         workload: Workload::Map,
     },
     CrdtType {
         name: "causal",
         label: "Versions with dependencies",
-        menu: MenuEntry { type_name: "Causal", description: "A value names the writes that it depends on." },
+        menu: MenuEntry {
+            type_name: "Causal",
+            description: "A value names the writes that it depends on.",
+        },
         module: "values",
         is_lattice: true,
         initial: || StoredCrdt::new(Causal::default()),
@@ -86,17 +110,26 @@ pub const CRDTS: &[CrdtType] = &[
     CrdtType {
         name: "joined-clock",
         label: "Broken merge: joined clocks",
-        menu: MenuEntry { type_name: "JoinedClock", description: "Keeps one value, and joins the clocks." },
+        menu: MenuEntry {
+            type_name: "JoinedClock",
+            description: "Keeps one value, and joins the clocks.",
+        },
         module: "lattice",
         is_lattice: false,
         initial: || StoredCrdt::new(JoinedClock::<Option<Value>>::default()),
-        merging: Merging { resolution: Some(ConflictResolution::LogicalOrder), causality: None },
+        merging: Merging {
+            resolution: Some(ConflictResolution::LogicalOrder),
+            causality: None,
+        },
         workload: Workload::Map,
     },
     CrdtType {
         name: "set",
         label: "A set that merges",
-        menu: MenuEntry { type_name: "SetUnion<Value>", description: "A set that only grows." },
+        menu: MenuEntry {
+            type_name: "SetUnion<Value>",
+            description: "A set that only grows.",
+        },
         module: "lattice",
         is_lattice: true,
         initial: || StoredCrdt::new(SetUnion::<Value>::default()),
@@ -106,7 +139,10 @@ pub const CRDTS: &[CrdtType] = &[
     CrdtType {
         name: "counter",
         label: "A counter that merges",
-        menu: MenuEntry { type_name: "UpDownCounter", description: "A sum of what each replica has added." },
+        menu: MenuEntry {
+            type_name: "UpDownCounter",
+            description: "A sum of what each replica has added.",
+        },
         module: "lattice",
         is_lattice: true,
         initial: || StoredCrdt::new(UpDownCounter::default()),
@@ -139,7 +175,10 @@ pub struct CrdtType {
 impl CrdtType {
     /// Returns the type that keeps a `V` under each key, if there is one.
     pub fn for_register<V: Crdt>() -> Option<Self> {
-        CRDTS.iter().copied().find(|crdt| crdt.workload.has_keys() && (crdt.initial)().get::<V>().is_some())
+        CRDTS
+            .iter()
+            .copied()
+            .find(|crdt| crdt.workload.has_keys() && (crdt.initial)().get::<V>().is_some())
     }
 
     /// Returns the type with this [`name`](Self::name).
@@ -149,7 +188,10 @@ impl CrdtType {
     /// Panics if there is none.
     #[expect(clippy::expect_used, reason = "callers pass literals or validated option values")]
     pub fn named(name: &str) -> Self {
-        *CRDTS.iter().find(|crdt| crdt.name == name).expect("the name is in `CRDTS`")
+        *CRDTS
+            .iter()
+            .find(|crdt| crdt.name == name)
+            .expect("the name is in `CRDTS`")
     }
 }
 
@@ -209,7 +251,10 @@ impl ValueType for CrdtType {
 
     fn validate(&self, config: &ClusterConfig) -> Result<(), OptionError> {
         check(config.sharding.is_none() || self.workload.has_keys(), || {
-            format!("values={} needs all data on every server: its requests name no keys", self.name)
+            format!(
+                "values={} needs all data on every server: its requests name no keys",
+                self.name
+            )
         })
     }
 }

@@ -122,7 +122,11 @@ impl Crdt for LastWriteWins {
                 retained_by: replica.retained_by.map(Arc::from),
             }),
         };
-        *self = Self { time: replica.timestamp(), replica: replica.id, value };
+        *self = Self {
+            time: replica.timestamp(),
+            replica: replica.id,
+            value,
+        };
     }
 
     fn strings(&self) -> Option<Vec<Value>> {
@@ -148,7 +152,11 @@ impl Crdt for Causal {
     puts_and_deletes!();
 
     fn update(&mut self, value: &Option<Value>, replica: Replica<'_>) {
-        *self = Self { version: replica.version(), value: value.clone(), dependencies: replica.dependencies() };
+        *self = Self {
+            version: replica.version(),
+            value: value.clone(),
+            dependencies: replica.dependencies(),
+        };
     }
 
     fn strings(&self) -> Option<Vec<Value>> {

@@ -13,7 +13,10 @@ use crate::lattice::SetUnion;
 /// The set's operations, and the model against which its reads are checked.
 pub(super) const OBJECT: ObjectType = ObjectType {
     name: "set",
-    updates: &[UpdateType { verb: "add", argument: UpdateType::unique_argument }],
+    updates: &[UpdateType {
+        verb: "add",
+        argument: UpdateType::unique_argument,
+    }],
     model: Some(ObjectModel::Set),
 };
 

@@ -42,7 +42,11 @@ impl EpidemicGossip {
                 compare_updates(updates, applied)
             }
         };
-        let StoreDifference { items, want, wanted_count } = difference;
+        let StoreDifference {
+            items,
+            want,
+            wanted_count,
+        } = difference;
         if items.is_empty() && wanted_count == 0 {
             return;
         }
@@ -96,9 +100,16 @@ fn compare_keys(store: &LatticeKVSCore, theirs: &[(Key, u64)]) -> StoreDifferenc
         .filter(|(key, digest)| their_digest(key) != Some(*digest))
         .filter_map(|(key, _)| Item::from_store(key, store))
         .collect();
-    let keys: Box<[Key]> =
-        theirs.iter().filter(|(key, digest)| store.digest(key) != Some(*digest)).map(|(key, _)| key.clone()).collect();
-    StoreDifference { items, wanted_count: keys.len(), want: Want::Keys(keys) }
+    let keys: Box<[Key]> = theirs
+        .iter()
+        .filter(|(key, digest)| store.digest(key) != Some(*digest))
+        .map(|(key, _)| key.clone())
+        .collect();
+    StoreDifference {
+        items,
+        wanted_count: keys.len(),
+        want: Want::Keys(keys),
+    }
 }
 
 /// Compares the updates that are applied here with the ones that a peer has applied.

@@ -74,7 +74,15 @@ impl Updates {
         let deps = Arc::new(self.applied.clone());
         let count = self.applied.bump(me);
         let dot = Dot { replica: me, count };
-        let item = Item { id: RumorId { key: key.clone(), dot: Some(dot), version: 0 }, value, deps: Some(deps) };
+        let item = Item {
+            id: RumorId {
+                key: key.clone(),
+                dot: Some(dot),
+                version: 0,
+            },
+            value,
+            deps: Some(deps),
+        };
         self.log.insert(dot, item.clone());
         item
     }
@@ -89,7 +97,9 @@ impl Updates {
 
     /// Replaces the misses of a rumor with the result of `next`. If that is None, stops the rumor and returns true.
     pub(super) fn update_misses(&mut self, dot: Dot, next: impl FnOnce(u32) -> Option<u32>) -> bool {
-        let Some(misses) = self.hot.get_mut(&dot) else { return false };
+        let Some(misses) = self.hot.get_mut(&dot) else {
+            return false;
+        };
         match next(*misses) {
             Some(count) => {
                 *misses = count;
@@ -140,6 +150,10 @@ impl Updates {
 
     /// Returns the updates that a replica with the clock `applied` lacks.
     pub(super) fn not_covered_by(&self, applied: &VectorClock) -> Arc<[Item]> {
-        self.log.iter().filter(|(dot, _)| !applied.covers(**dot)).map(|(_, item)| item.clone()).collect()
+        self.log
+            .iter()
+            .filter(|(dot, _)| !applied.covers(**dot))
+            .map(|(_, item)| item.clone())
+            .collect()
     }
 }

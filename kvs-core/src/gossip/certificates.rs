@@ -124,7 +124,9 @@ impl EpidemicGossip {
         store: &mut LatticeKVSCore,
         cx: &mut Context<'_, R>,
     ) -> bool {
-        let Some(incoming) = item.value.get::<LastWriteWins>() else { return true };
+        let Some(incoming) = item.value.get::<LastWriteWins>() else {
+            return true;
+        };
         let key = &item.id.key;
         if store.get(key).is_some() {
             return true;
@@ -163,15 +165,26 @@ impl EpidemicGossip {
     /// Adapts a value that another shard has handed over. If it is a death certificate that can expire, its lifetime
     /// restarts, and the replicas of this shard become its retention sites. Other values are returned unchanged.
     pub(crate) fn renew_certificate<R: Protocol>(&self, stored: StoredCrdt, cx: &Context<'_, R>) -> StoredCrdt {
-        let Some(lww) = stored.get::<LastWriteWins>() else { return stored };
-        if lww.certificate().is_none_or(|certificate| certificate.retained_by.is_none()) {
+        let Some(lww) = stored.get::<LastWriteWins>() else {
+            return stored;
+        };
+        if lww
+            .certificate()
+            .is_none_or(|certificate| certificate.retained_by.is_none())
+        {
             return stored;
         }
 
         let mut sites: Vec<NodeId> = self.peers.iter().chain([cx.me()]).collect();
         sites.sort_unstable();
-        let certificate = DeathCertificate { activated: cx.wall_clock(), retained_by: Some(sites.into()) };
-        StoredCrdt::new(LastWriteWins { value: LwwContent::Deleted(certificate), ..*lww })
+        let certificate = DeathCertificate {
+            activated: cx.wall_clock(),
+            retained_by: Some(sites.into()),
+        };
+        StoredCrdt::new(LastWriteWins {
+            value: LwwContent::Deleted(certificate),
+            ..*lww
+        })
     }
 
     /// Whether a certificate has expired. Its activation time comes from the wall clock of the replica that deleted the
@@ -197,7 +210,11 @@ impl EpidemicGossip {
             if let Some(lww) = stored.get::<LastWriteWins>()
                 && let Some(certificate) = lww.certificate()
             {
-                if certificate.retained_by.as_ref().is_some_and(|sites| sites.contains(&cx.me())) {
+                if certificate
+                    .retained_by
+                    .as_ref()
+                    .is_some_and(|sites| sites.contains(&cx.me()))
+                {
                     self.dormant.0.insert(key, lww.clone());
                 }
                 cx.mark(DROPPED, 0);
@@ -205,8 +222,9 @@ impl EpidemicGossip {
         }
 
         let lifetime = self.config.certificates.lifetime();
-        self.dormant
-            .0
-            .retain(|_, lww| lww.certificate().is_some_and(|certificate| now.since(certificate.activated) < lifetime));
+        self.dormant.0.retain(|_, lww| {
+            lww.certificate()
+                .is_some_and(|certificate| now.since(certificate.activated) < lifetime)
+        });
     }
 }

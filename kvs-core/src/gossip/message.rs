@@ -83,23 +83,39 @@ impl Message {
 /// The color and the explanation of each kind of message in diagrams.
 pub(crate) const KINDS: &[MessageKind] = &[
     MessageKind::new("Mail", Color::Data, "direct mail: a change, sent to all others at once").routine(Routine::Always),
-    MessageKind::new("Rumor", Color::Proposal, "the sender's recent changes, which it passes on while they are new")
-        .routine(Routine::OnceKnown),
+    MessageKind::new(
+        "Rumor",
+        Color::Proposal,
+        "the sender's recent changes, which it passes on while they are new",
+    )
+    .routine(Routine::OnceKnown),
     MessageKind::new("RumorAck", Color::Ack, "the reply to a rumor: was it new?").routine(Routine::Always),
-    MessageKind::new("Digest", Color::Query, "a summary of all the sender's data, to find what differs (anti-entropy)")
-        .routine(Routine::Always),
+    MessageKind::new(
+        "Digest",
+        Color::Query,
+        "a summary of all the sender's data, to find what differs (anti-entropy)",
+    )
+    .routine(Routine::Always),
     MessageKind::new("DigestReply", Color::Answer, "the data that differs from that summary").routine(Routine::Always),
-    MessageKind::new("MissingData", Color::Repair, "the data that the receiver has found to be missing")
-        .routine(Routine::Always),
+    MessageKind::new(
+        "MissingData",
+        Color::Repair,
+        "the data that the receiver has found to be missing",
+    )
+    .routine(Routine::Always),
 ];
 
 impl Payload for Message {
     fn carries(&self, write: &Write) -> bool {
-        self.items().iter().any(|item| item.id.key == write.key && write.is_reflected_in(&item.value.values()))
+        self.items()
+            .iter()
+            .any(|item| item.id.key == write.key && write.is_reflected_in(&item.value.values()))
     }
 
     fn replaces(&self, key: &Key, value: &Value) -> bool {
-        self.items().iter().any(|item| item.id.key == *key && !item.value.values().contains(value))
+        self.items()
+            .iter()
+            .any(|item| item.id.key == *key && !item.value.values().contains(value))
     }
 
     fn brief(&self) -> Option<String> {
@@ -153,7 +169,12 @@ fn write_items(f: &mut fmt::Formatter<'_>, items: &[Item]) -> fmt::Result {
 
     for (index, item) in items.iter().take(SHOWN_MAX).enumerate() {
         let separator = if index == 0 { "" } else { ", " };
-        write!(f, "{separator}{} = {}", item.id.key, DisplayValues(&item.value.values()))?;
+        write!(
+            f,
+            "{separator}{} = {}",
+            item.id.key,
+            DisplayValues(&item.value.values())
+        )?;
     }
     if items.len() > SHOWN_MAX {
         write!(f, " and {} more", items.len() - SHOWN_MAX)?;
@@ -175,7 +196,15 @@ pub struct Item {
 impl Item {
     /// Creates an item that isn't part of a rumor.
     pub fn new(key: &Key, value: &StoredCrdt) -> Self {
-        Self { id: RumorId { key: key.clone(), dot: None, version: 0 }, value: value.clone(), deps: None }
+        Self {
+            id: RumorId {
+                key: key.clone(),
+                dot: None,
+                version: 0,
+            },
+            value: value.clone(),
+            deps: None,
+        }
     }
 
     /// Creates an item from the stored value of `key`, if there is one.

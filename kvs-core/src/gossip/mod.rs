@@ -112,7 +112,9 @@ impl EpidemicGossip {
     /// Returns the fields for the server's status display. With [`Delivery::Causal`], that is the vector clock: how
     /// many updates of each replica are applied, summed over its incarnations.
     pub(crate) fn fields(&self) -> Vec<Field> {
-        let Some(updates) = self.updates() else { return Vec::new() };
+        let Some(updates) = self.updates() else {
+            return Vec::new();
+        };
         let mut counts = Vec::new();
         for node in self.peers.replicas() {
             let incarnations = updates.applied().iter().filter(|(origin, _)| origin.node == *node);
@@ -193,7 +195,9 @@ impl EpidemicGossip {
     fn apply_item<R: Protocol>(&mut self, item: &Item, store: &mut LatticeKVSCore, cx: &mut Context<'_, R>) -> bool {
         // A value from a real network arrives as bytes, and only the store knows its type.
         if let StoredCrdt::Encoded(_) = item.value {
-            let Some(value) = store.decoded(&item.value) else { return false };
+            let Some(value) = store.decoded(&item.value) else {
+                return false;
+            };
             return self.apply_item(&Item { value, ..item.clone() }, store, cx);
         }
 

@@ -18,8 +18,14 @@ pub(super) struct Peers {
 impl Peers {
     #[expect(clippy::cast_possible_truncation, reason = "nodes are numbered by u32")]
     pub(super) fn new(replicas: Arc<[NodeId]>, me: NodeId) -> Self {
-        let index = replicas.iter().position(|replica| *replica == me).unwrap_or(replicas.len());
-        Self { replicas, me: index as u32 }
+        let index = replicas
+            .iter()
+            .position(|replica| *replica == me)
+            .unwrap_or(replicas.len());
+        Self {
+            replicas,
+            me: index as u32,
+        }
     }
 
     /// Returns all replicas, including this one.

@@ -65,12 +65,18 @@ impl Rumors {
     pub fn get(&self, key: &Key) -> Option<Rumor> {
         let versions = (key.clone(), 0)..=(key.clone(), u32::MAX);
         if let Some(((_, version), _)) = self.0.map().range(versions).next() {
-            return Some(Rumor { version: *version, is_removed: false });
+            return Some(Rumor {
+                version: *version,
+                is_removed: false,
+            });
         }
 
         let removed = self.0.tombstones().iter().as_slice();
         let index = removed.binary_search_by(|(other, _)| other.cmp(key)).ok()?;
-        Some(Rumor { version: removed[index].1, is_removed: true })
+        Some(Rumor {
+            version: removed[index].1,
+            is_removed: true,
+        })
     }
 
     /// Starts a rumor about a key that has changed. It replaces the previous one.
@@ -96,7 +102,9 @@ impl Rumors {
     /// Ignores a rumor that is already cold or was replaced by a newer one.
     fn update_misses(&mut self, id: &RumorId, next: impl FnOnce(u32) -> Option<u32>) -> bool {
         let id = (id.key.clone(), id.version);
-        let Some(LwwWrapper(misses)) = self.0.map().get(&id) else { return false };
+        let Some(LwwWrapper(misses)) = self.0.map().get(&id) else {
+            return false;
+        };
         match next(*misses) {
             Some(misses) => {
                 self.0.insert(id, LwwWrapper(misses));
@@ -124,7 +132,13 @@ impl EpidemicGossip {
 
         let mut contacts = 0;
         self.for_distinct_peers(cx, |peer, cx| {
-            cx.send(peer, Message::Rumor { round: self.round, items: items.clone() });
+            cx.send(
+                peer,
+                Message::Rumor {
+                    round: self.round,
+                    items: items.clone(),
+                },
+            );
             contacts += 1;
         });
 
@@ -146,8 +160,16 @@ impl EpidemicGossip {
         let mut items = Vec::with_capacity(self.rumors.hot_count());
         for (key, version) in self.rumors.0.map().keys() {
             if let Some(value) = store.get(key) {
-                let id = RumorId { key: key.clone(), dot: None, version: *version };
-                items.push(Item { id, value: value.clone(), deps: None });
+                let id = RumorId {
+                    key: key.clone(),
+                    dot: None,
+                    version: *version,
+                };
+                items.push(Item {
+                    id,
+                    value: value.clone(),
+                    deps: None,
+                });
             }
         }
         items
@@ -168,9 +190,18 @@ impl EpidemicGossip {
                 let mut heard = Vec::with_capacity(items.len());
                 for item in items {
                     let needed = self.apply_rumor(item, store, cx);
-                    heard.push(Heard { id: item.id.clone(), needed });
+                    heard.push(Heard {
+                        id: item.id.clone(),
+                        needed,
+                    });
                 }
-                cx.send(from, Message::RumorAck { round, heard: heard.into() });
+                cx.send(
+                    from,
+                    Message::RumorAck {
+                        round,
+                        heard: heard.into(),
+                    },
+                );
             }
         }
     }
@@ -183,7 +214,11 @@ impl EpidemicGossip {
             return is_new;
         }
         let subject = item.id.subject();
-        if is_new { self.heard.insert(subject) } else { self.heard.contains(&subject) }
+        if is_new {
+            self.heard.insert(subject)
+        } else {
+            self.heard.contains(&subject)
+        }
     }
 
     /// Handles a peer's feedback. If the peer needed a rumor, its misses are reset. Otherwise it gets another miss.
@@ -199,7 +234,12 @@ impl EpidemicGossip {
 
     /// Records a miss, which may make the rumor go cold.
     fn count_miss(&mut self, id: &RumorId, cx: &mut Cx<'_>) {
-        let GossipConfig { cooling, counter_limit, tombstone_prob, .. } = *self.config;
+        let GossipConfig {
+            cooling,
+            counter_limit,
+            tombstone_prob,
+            ..
+        } = *self.config;
         let went_cold = self.update_misses(id, |misses| match cooling {
             Cooling::Counter => (misses + 1 < counter_limit).then_some(misses + 1),
             Cooling::Coin => {

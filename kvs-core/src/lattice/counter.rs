@@ -16,7 +16,9 @@ impl GrowOnlyCounter {
     /// Adds an amount to a replica's count. Returns false, and changes nothing, if the count would exceed 64 bits.
     #[must_use]
     pub fn add(&mut self, replica: ReplicaId, amount: u64) -> bool {
-        let Some(count) = self.0.get(replica).checked_add(amount) else { return false };
+        let Some(count) = self.0.get(replica).checked_add(amount) else {
+            return false;
+        };
         self.0.raise(replica, count);
         true
     }

@@ -48,7 +48,14 @@ mod tests {
     fn with_clock(counts: &[u64], value: &'static str) -> JoinedClock<&'static str> {
         let mut clock = VectorClock::default();
         for (node, count) in (0..).zip(counts) {
-            clock.raise(ReplicaId { node: NodeId(node), incarnation: 0, epoch: 0 }, *count);
+            clock.raise(
+                ReplicaId {
+                    node: NodeId(node),
+                    incarnation: 0,
+                    epoch: 0,
+                },
+                *count,
+            );
         }
         JoinedClock { clock, value }
     }

@@ -31,7 +31,10 @@ impl<T> Lww<T> {
 
 impl<T: Ord + Clone> Merge for Lww<T> {
     fn merge(&mut self, other: &Self) -> bool {
-        let order = self.rank().cmp(&other.rank()).then_with(|| self.value.cmp(&other.value));
+        let order = self
+            .rank()
+            .cmp(&other.rank())
+            .then_with(|| self.value.cmp(&other.value));
         let other_wins = order == Ordering::Less;
         if other_wins {
             self.clone_from(other);

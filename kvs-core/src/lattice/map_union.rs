@@ -44,7 +44,10 @@ pub struct MapUnionWithTombstones<K: Ord, V> {
 
 impl<K: Ord, V> Default for MapUnionWithTombstones<K, V> {
     fn default() -> Self {
-        Self { map: MapUnion::default(), tombstones: SortedSet::new() }
+        Self {
+            map: MapUnion::default(),
+            tombstones: SortedSet::new(),
+        }
     }
 }
 

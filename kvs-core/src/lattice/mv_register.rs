@@ -38,7 +38,11 @@ struct Sibling<T> {
 
 impl<T> Default for MvRegister<T> {
     fn default() -> Self {
-        Self { versions: SortedMap::new(), context: VectorClock::default(), standing: MapUnion::default() }
+        Self {
+            versions: SortedMap::new(),
+            context: VectorClock::default(),
+            standing: MapUnion::default(),
+        }
     }
 }
 
@@ -66,7 +70,10 @@ impl<T: Clone> MvRegister<T> {
             // Another replica may have executed a retry of the same request as a separate write, for example after a
             // crash. Mark the request itself as replaced, so that the retry's value is removed, too.
             if let Some(id) = sibling.by {
-                self.replace_writes_before(RequestId { sequence: id.sequence.saturating_add(1), ..id });
+                self.replace_writes_before(RequestId {
+                    sequence: id.sequence.saturating_add(1),
+                    ..id
+                });
             }
         }
         if let Some(id) = by {
@@ -94,7 +101,10 @@ impl<T: Clone> MvRegister<T> {
     }
 
     fn has_replaced(&self, id: RequestId) -> bool {
-        self.standing.0.get(&id.client.sender()).is_some_and(|Max(first)| id < *first)
+        self.standing
+            .0
+            .get(&id.client.sender())
+            .is_some_and(|Max(first)| id < *first)
     }
 
     fn drop_replaced(&mut self) {
@@ -133,7 +143,11 @@ mod tests {
     use super::*;
 
     fn replica(node: u32, incarnation: u32) -> ReplicaId {
-        ReplicaId { node: NodeId(node), incarnation, epoch: 0 }
+        ReplicaId {
+            node: NodeId(node),
+            incarnation,
+            epoch: 0,
+        }
     }
 
     fn values<T: Clone>(register: &MvRegister<T>) -> Vec<T> {
@@ -180,7 +194,13 @@ mod tests {
     /// Returns the given request of a client. The client starts a new session after its second request.
     fn request(client: u32, number: u32) -> Option<RequestId> {
         let (session, sequence) = if number > 2 { (1, number - 2) } else { (0, number) };
-        Some(RequestId { client: ClientId { node: NodeId(client), session }, sequence })
+        Some(RequestId {
+            client: ClientId {
+                node: NodeId(client),
+                session,
+            },
+            sequence,
+        })
     }
 
     fn merged<T: Clone + PartialEq>(states: &[&MvRegister<T>]) -> Vec<T> {

@@ -18,9 +18,11 @@ use crate::storage::{Entries, Group, KVSCore, LatticeKVSCore, Machine};
 pub fn direct_servers(config: &ClusterConfig, gossip: Option<&GossipConfig>) -> Vec<Server> {
     let map = Arc::new(config.initial_shard_map());
     let entries = match config.values.initial_state() {
-        InitialState::Crdt(initial) => {
-            Entries::Lattice(LatticeKVSCore::new(initial, config.workload(), config.server.timestamps))
-        }
+        InitialState::Crdt(initial) => Entries::Lattice(LatticeKVSCore::new(
+            initial,
+            config.workload(),
+            config.server.timestamps,
+        )),
         InitialState::Machine(_) => Entries::Core(KVSCore::default()),
     };
     let servers: Arc<[NodeId]> = config.server_ids().collect();
@@ -36,9 +38,12 @@ pub fn direct_servers(config: &ClusterConfig, gossip: Option<&GossipConfig>) -> 
             return Server::new::<ShardProxy, _>(Arc::new(proxy), servers.clone()).without_values();
         }
 
-        let gossip = gossip_options.as_ref().map(|options| EpidemicGossip::new(options.clone(), servers.clone(), me));
-        let sharding =
-            sharding_options.as_ref().map(|options| Sharding::new(options.clone(), map.clone(), me, entries.clone()));
+        let gossip = gossip_options
+            .as_ref()
+            .map(|options| EpidemicGossip::new(options.clone(), servers.clone(), me));
+        let sharding = sharding_options
+            .as_ref()
+            .map(|options| Sharding::new(options.clone(), map.clone(), me, entries.clone()));
         let mut server = DirectServer::new(options.clone(), entries.clone(), gossip, sharding);
         if let Entries::Lattice(empty) = &entries
             && checks_dependencies(config)
@@ -80,7 +85,16 @@ pub fn first_group(config: &ClusterConfig, server: NodeId) -> Option<Group> {
     }
 
     // The timestamp server belongs to no group.
-    let servers_in_groups = if config.timestamp_server().is_some() { config.servers - 1 } else { config.servers };
+    let servers_in_groups = if config.timestamp_server().is_some() {
+        config.servers - 1
+    } else {
+        config.servers
+    };
     let shard = config.home_shard(server)?;
-    Some(Group::new(shards.moves.clone(), servers_in_groups, shard, Arc::new(config.initial_shard_map())))
+    Some(Group::new(
+        shards.moves.clone(),
+        servers_in_groups,
+        shard,
+        Arc::new(config.initial_shard_map()),
+    ))
 }

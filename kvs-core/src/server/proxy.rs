@@ -51,7 +51,12 @@ impl Process for ShardProxy {
         let Some(parts) = self.route(&request, me) else {
             // The request's shard map is unknown. Drop the request and fetch the map, so that a retry can be routed.
             for server in cx.servers().iter().filter(|server| **server != me) {
-                cx.send_common(*server, sharding::Message::ViewRequest { epoch: request.epoch.saturating_sub(1) });
+                cx.send_common(
+                    *server,
+                    sharding::Message::ViewRequest {
+                        epoch: request.epoch.saturating_sub(1),
+                    },
+                );
             }
             return;
         };
@@ -91,7 +96,12 @@ impl Process for ShardProxy {
 
 impl ShardProxy {
     pub(super) fn new(shards: &Shards, first: Arc<ShardMap>) -> Self {
-        Self { hashed: shards.hashed, sites: shards.replicas, maps: vec![first], forwarded: SortedMap::new() }
+        Self {
+            hashed: shards.hashed,
+            sites: shards.replicas,
+            maps: vec![first],
+            forwarded: SortedMap::new(),
+        }
     }
 
     fn map_of(&self, epoch: u32) -> Option<&Arc<ShardMap>> {
@@ -130,12 +140,25 @@ impl ShardProxy {
         cx: &mut Context<'_, Self>,
     ) {
         self.learn_view(&hint);
-        let Some(request) = self.forwarded.get(&id.client) else { return };
-        let was_asked = self.route(request, cx.me()).iter().flatten().any(|(server, _)| *server == from);
+        let Some(request) = self.forwarded.get(&id.client) else {
+            return;
+        };
+        let was_asked = self
+            .route(request, cx.me())
+            .iter()
+            .flatten()
+            .any(|(server, _)| *server == from);
         if request.id == id && request.epoch <= epoch && was_asked {
             // Limit the refusal to the request's epoch. An attempt in a later epoch may be routed to another server,
             // which could execute it.
-            cx.send_common(id.client.node, sharding::Message::WrongShard { id, epoch: request.epoch, hint });
+            cx.send_common(
+                id.client.node,
+                sharding::Message::WrongShard {
+                    id,
+                    epoch: request.epoch,
+                    hint,
+                },
+            );
         }
     }
 }

@@ -44,9 +44,17 @@ impl Sharding {
             known: self.known.iter().map(|map| map.view().clone()).collect(),
             waiting_for: self.waiting_for.clone(),
             unacknowledged: self.unacknowledged.keys().copied().collect(),
-            leaving: if keeps_values { self.parcels(|_| true) } else { Vec::new() },
+            leaving: if keeps_values {
+                self.parcels(|_| true)
+            } else {
+                Vec::new()
+            },
             lost: self.lost.clone(),
-            forwarded: if keeps_values { self.forwarded.clone() } else { SortedMap::new() },
+            forwarded: if keeps_values {
+                self.forwarded.clone()
+            } else {
+                SortedMap::new()
+            },
         }
     }
 
@@ -58,7 +66,11 @@ impl Sharding {
         let Some(map) = self.map_of(durable.epoch) else { return };
         self.map = map.clone();
         self.lost = durable.lost;
-        self.waiting_for = if keeps_values { durable.waiting_for } else { self.sources() };
+        self.waiting_for = if keeps_values {
+            durable.waiting_for
+        } else {
+            self.sources()
+        };
         // The count of attempts to send each handoff starts again at 0.
         self.unacknowledged = durable.unacknowledged.into_iter().map(|node| (node, 0)).collect();
         for (key, parcel) in &durable.leaving {

@@ -37,8 +37,12 @@ impl Sharding {
     pub(super) fn send_handoffs(&mut self, missing: MissingHandoffs, host: &mut HostState<'_>, cx: &mut Cx<'_>) {
         let epoch = self.epoch();
         let mut has_given_up = false;
-        let receivers: Vec<NodeId> =
-            self.unacknowledged.keys().copied().filter(|node| !self.is_in_lost_shard(*node)).collect();
+        let receivers: Vec<NodeId> = self
+            .unacknowledged
+            .keys()
+            .copied()
+            .filter(|node| !self.is_in_lost_shard(*node))
+            .collect();
         for node in receivers {
             let tries = self.unacknowledged.entry(node).or_insert(0);
             *tries += 1;
@@ -70,8 +74,15 @@ impl Sharding {
 
     fn request_missing_handoffs(&self, cx: &mut Cx<'_>) {
         let Some(before) = self.previous_map() else { return };
-        let old_owners = before.view().shards.iter().filter(|shard| self.waiting_for.contains(&shard.name));
-        for node in old_owners.flat_map(|shard| shard.nodes.iter()).filter(|node| **node != self.me) {
+        let old_owners = before
+            .view()
+            .shards
+            .iter()
+            .filter(|shard| self.waiting_for.contains(&shard.name));
+        for node in old_owners
+            .flat_map(|shard| shard.nodes.iter())
+            .filter(|node| **node != self.me)
+        {
             cx.send_common(*node, Message::HandoffRequest { epoch: self.epoch() });
         }
     }
@@ -103,7 +114,13 @@ impl Sharding {
         host.is_changed |= is_awaited || !parcels.is_empty();
 
         // Wait for the disk, because the acknowledgment allows the sender to delete its copy.
-        cx.durably().send_common(from, Message::HandoffAck { epoch, digest: digest(parcels) });
+        cx.durably().send_common(
+            from,
+            Message::HandoffAck {
+                epoch,
+                digest: digest(parcels),
+            },
+        );
     }
 
     /// Stores the received keys that this server owns, and forwards the others to their owners.
@@ -172,8 +189,17 @@ impl Sharding {
             // This server has left that view, so the receiving shard has the keys. An empty handoff lets `from`
             // continue.
             let before = self.map_of(epoch.saturating_sub(1));
-            let shard = before.and_then(|map| map.view().shard_of(self.me)).map(|shard| shard.name.clone());
-            cx.durably().send_common(from, Message::Handoff { epoch, shard, parcels: Arc::default() });
+            let shard = before
+                .and_then(|map| map.view().shard_of(self.me))
+                .map(|shard| shard.name.clone());
+            cx.durably().send_common(
+                from,
+                Message::Handoff {
+                    epoch,
+                    shard,
+                    parcels: Arc::default(),
+                },
+            );
         }
     }
 
@@ -241,7 +267,12 @@ impl Sharding {
     /// Packs the leaving keys for which `is_wanted` returns true.
     pub(super) fn parcels<C: FromIterator<(Key, Parcel)>>(&self, is_wanted: impl Fn(&Key) -> bool) -> C {
         let pack = |key: Key| self.leaving.pack(&key).map(|parcel| (key, parcel));
-        self.leaving().keys().into_iter().filter(is_wanted).filter_map(pack).collect()
+        self.leaving()
+            .keys()
+            .into_iter()
+            .filter(is_wanted)
+            .filter_map(pack)
+            .collect()
     }
 
     /// Deletes the keys that all their owners have acknowledged. Returns true if there were any.

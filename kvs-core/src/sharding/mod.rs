@@ -99,7 +99,11 @@ pub struct HostState<'a> {
 impl<'a> HostState<'a> {
     /// Borrows the server's stored keys and, if its shard has replicas, its gossip component.
     pub fn new(entries: &'a mut Entries, gossip: Option<&'a mut EpidemicGossip>) -> Self {
-        Self { entries, gossip, is_changed: false }
+        Self {
+            entries,
+            gossip,
+            is_changed: false,
+        }
     }
 }
 
@@ -254,12 +258,19 @@ impl Sharding {
             let old_owner = before.shard_of(key);
             !old_owner.nodes.contains(&self.me) && self.waiting_for.contains(&old_owner.name)
         });
-        if is_coming || self.is_in_lost_shard(self.me) { Ownership::Incoming } else { Ownership::Here }
+        if is_coming || self.is_in_lost_shard(self.me) {
+            Ownership::Incoming
+        } else {
+            Ownership::Here
+        }
     }
 
     /// Returns the servers of this server's shard, or only this server if it belongs to no shard.
     fn members(&self) -> Arc<[NodeId]> {
-        self.map.view().shard_of(self.me).map_or_else(|| Arc::from([self.me]), |shard| shard.nodes.clone())
+        self.map
+            .view()
+            .shard_of(self.me)
+            .map_or_else(|| Arc::from([self.me]), |shard| shard.nodes.clone())
     }
 
     /// Returns the server of `shard` that is at the same site as this server.
@@ -271,7 +282,12 @@ impl Sharding {
 
     /// Returns the servers of the other shards at this server's site.
     pub(crate) fn others_at_site(&self) -> impl Iterator<Item = NodeId> {
-        let others = self.map.view().shards.iter().filter(|shard| !shard.nodes.contains(&self.me));
+        let others = self
+            .map
+            .view()
+            .shards
+            .iter()
+            .filter(|shard| !shard.nodes.contains(&self.me));
         others.filter_map(|shard| self.server_at_site(shard))
     }
 

@@ -67,7 +67,14 @@ impl Sharding {
                 let hint = self.newest_map().view().clone();
                 // Wait for the disk: after a crash, this server must not be back in a view in which it would execute
                 // the request.
-                cx.durably().send_common(from, Message::WrongShard { id: request.id, epoch, hint });
+                cx.durably().send_common(
+                    from,
+                    Message::WrongShard {
+                        id: request.id,
+                        epoch,
+                        hint,
+                    },
+                );
                 ShardAdmission::Done
             }
             Ownership::Elsewhere => {
@@ -90,14 +97,21 @@ impl Sharding {
     fn forward(&mut self, from: NodeId, request: &Arc<Request>, is_durable: bool, cx: &mut Cx<'_>) -> ShardAdmission {
         let known = self.find_forwarded(request.id).cloned();
         let is_new = known.is_none();
-        let Some(forwarded) = known.or_else(|| self.choose_owner(from, request)) else { return ShardAdmission::Done };
+        let Some(forwarded) = known.or_else(|| self.choose_owner(from, request)) else {
+            return ShardAdmission::Done;
+        };
 
         cx.mark(FORWARDED, u64::from(request.id.sequence));
-        cx.durably_if(is_durable).send_common(forwarded.to, Message::Proxy(forwarded.request.clone()));
+        cx.durably_if(is_durable)
+            .send_common(forwarded.to, Message::Proxy(forwarded.request.clone()));
         if is_new {
             self.forwarded.insert(request.id.client, forwarded.clone());
         }
-        if is_new && is_durable { ShardAdmission::Persist(forwarded) } else { ShardAdmission::Done }
+        if is_new && is_durable {
+            ShardAdmission::Persist(forwarded)
+        } else {
+            ShardAdmission::Done
+        }
     }
 
     /// Whether a request must wait for keys that have not been handed over yet.
@@ -130,7 +144,9 @@ impl Sharding {
 
     /// Returns the client that waits for the response to `id`, if this server has forwarded that request to `from`.
     pub fn client_of(&self, from: NodeId, id: RequestId) -> Option<NodeId> {
-        self.find_forwarded(id).filter(|known| known.to == from).map(|known| known.client)
+        self.find_forwarded(id)
+            .filter(|known| known.to == from)
+            .map(|known| known.client)
     }
 
     /// Returns where a request belongs, considering all its keys and its epoch.
@@ -167,7 +183,10 @@ impl Sharding {
     /// Whether this server has owned a key without interruption since an epoch. If the key has moved away and back,
     /// older requests are refused.
     fn has_owned_since(&self, key: &Key, since: u32) -> bool {
-        let mut between = self.known.iter().filter(|map| (since..self.epoch()).contains(&map.view().epoch));
+        let mut between = self
+            .known
+            .iter()
+            .filter(|map| (since..self.epoch()).contains(&map.view().epoch));
         between.all(|map| map.owns(self.me, key))
     }
 
@@ -175,14 +194,24 @@ impl Sharding {
     /// was sent in this epoch or before. If the server owns the keys, it refused the request only because its epoch is
     /// too old, and will execute a newer copy.
     fn refused_until(&self, request: &Request) -> u32 {
-        let owns_keys = request.op.keys().iter().all(|key| self.ownership(key) != Ownership::Elsewhere);
+        let owns_keys = request
+            .op
+            .keys()
+            .iter()
+            .all(|key| self.ownership(key) != Ownership::Elsewhere);
         let is_too_old = owns_keys && self.map.view().shard_of(self.me).is_some();
-        if is_too_old { request.epoch.min(self.epoch()) } else { self.epoch() }
+        if is_too_old {
+            request.epoch.min(self.epoch())
+        } else {
+            self.epoch()
+        }
     }
 
     /// Whether a later request of the same client has been forwarded.
     pub(crate) fn has_forwarded_after(&self, id: RequestId) -> bool {
-        self.forwarded.get(&id.client).is_some_and(|known| known.request.id.sequence > id.sequence)
+        self.forwarded
+            .get(&id.client)
+            .is_some_and(|known| known.request.id.sequence > id.sequence)
     }
 
     fn find_forwarded(&self, id: RequestId) -> Option<&Forwarded> {
@@ -194,7 +223,14 @@ impl Sharding {
     fn choose_owner(&self, from: NodeId, request: &Arc<Request>) -> Option<Forwarded> {
         let newest = self.newest_map();
         let to = self.server_at_site(newest.shard_of(request.op.key()?))?;
-        let request = Arc::new(Request { epoch: newest.view().epoch, ..(**request).clone() });
-        (to != self.me).then_some(Forwarded { request, to, client: from })
+        let request = Arc::new(Request {
+            epoch: newest.view().epoch,
+            ..(**request).clone()
+        });
+        (to != self.me).then_some(Forwarded {
+            request,
+            to,
+            client: from,
+        })
     }
 }

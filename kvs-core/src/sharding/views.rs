@@ -36,7 +36,13 @@ impl Sharding {
 
     /// Replies with all known views after `epoch`.
     pub(super) fn on_view_request(&self, from: NodeId, epoch: u32, cx: &mut Cx<'_>) {
-        let views = self.known.iter().map(|map| map.view()).filter(|view| view.epoch > epoch).cloned().collect();
+        let views = self
+            .known
+            .iter()
+            .map(|map| map.view())
+            .filter(|view| view.epoch > epoch)
+            .cloned()
+            .collect();
         cx.send_common(from, Message::View { views });
         self.ask_if_newer(from, epoch, cx);
     }
@@ -117,7 +123,9 @@ impl Sharding {
 
     /// Returns the shards that hand over keys to this server in the current view.
     pub(super) fn sources(&self) -> SortedSet<ShardName> {
-        let Some(before) = self.previous_map() else { return SortedSet::new() };
+        let Some(before) = self.previous_map() else {
+            return SortedSet::new();
+        };
         let mut sources = self.map.handoff_sources(before, self.me);
         sources.retain(|shard| !self.is_lost(shard, before.view().epoch));
         sources

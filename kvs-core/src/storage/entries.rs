@@ -49,7 +49,10 @@ impl Entries {
                     };
                     WriteOutcome { response, has_changed }
                 }
-                Err(error) => WriteOutcome { response: KVSResponse::Refused(error), has_changed: false },
+                Err(error) => WriteOutcome {
+                    response: KVSResponse::Refused(error),
+                    has_changed: false,
+                },
             },
         }
     }

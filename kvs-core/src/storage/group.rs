@@ -129,7 +129,10 @@ impl Group {
         self.before = core::mem::replace(&mut self.map, next);
 
         let view = self.map.view();
-        self.waiting_for = view.shard(&self.name).map(|shard| self.sources_of(shard)).unwrap_or_default();
+        self.waiting_for = view
+            .shard(&self.name)
+            .map(|shard| self.sources_of(shard))
+            .unwrap_or_default();
         self.leaving = view
             .shards
             .iter()
@@ -147,12 +150,28 @@ impl Group {
     }
 
     pub(super) fn snapshot(&self) -> GroupSnapshot {
-        let Self { map, before, waiting_for, leaving, .. } = self.clone();
-        GroupSnapshot { view: map.view().clone(), before: before.view().clone(), waiting_for, leaving }
+        let Self {
+            map,
+            before,
+            waiting_for,
+            leaving,
+            ..
+        } = self.clone();
+        GroupSnapshot {
+            view: map.view().clone(),
+            before: before.view().clone(),
+            waiting_for,
+            leaving,
+        }
     }
 
     pub(super) fn install(&mut self, snapshot: &GroupSnapshot) {
-        let GroupSnapshot { view, before, waiting_for, leaving } = snapshot.clone();
+        let GroupSnapshot {
+            view,
+            before,
+            waiting_for,
+            leaving,
+        } = snapshot.clone();
         self.before = self.map.with_view(before).into();
         self.map = self.map.with_view(view).into();
         self.waiting_for = waiting_for;

@@ -44,7 +44,14 @@ impl LatticeKVSCore {
     /// Creates an empty store, in which each key has the `initial` value before its first write.
     pub fn new(initial: StoredCrdt, workload: Workload, timestamps: Timestamps) -> Self {
         let only_key = workload.object().map(ObjectType::key);
-        Self { only_key, initial, entries: SortedMap::new(), timestamps, clocks: Clocks::default(), changed: None }
+        Self {
+            only_key,
+            initial,
+            entries: SortedMap::new(),
+            timestamps,
+            clocks: Clocks::default(),
+            changed: None,
+        }
     }
 
     /// Makes the store record which keys change, for [`take_changes`](Self::take_changes).
@@ -68,7 +75,13 @@ impl LatticeKVSCore {
     pub(super) fn write(&mut self, op: &KVSOperation, replica: Replica<'_>) -> Result<bool, KVStoreError> {
         let key = self.key_of(op).ok_or(KVStoreError::Unsupported)?;
         let old = self.get(&key).unwrap_or(&self.initial);
-        let new = old.updated(op, Replica { clocks: self.clocks, ..replica })?;
+        let new = old.updated(
+            op,
+            Replica {
+                clocks: self.clocks,
+                ..replica
+            },
+        )?;
         self.observe(&new);
         Ok(self.merge(&key, &new))
     }
@@ -215,7 +228,10 @@ impl Digested {
     const NOT_COMPUTED: u64 = 0;
 
     fn new(stored: StoredCrdt) -> Self {
-        Self { stored, digest: AtomicU64::new(Self::NOT_COMPUTED) }
+        Self {
+            stored,
+            digest: AtomicU64::new(Self::NOT_COMPUTED),
+        }
     }
 
     fn digest(&self) -> u64 {
@@ -232,7 +248,10 @@ impl Digested {
 
 impl Clone for Digested {
     fn clone(&self) -> Self {
-        Self { stored: self.stored.clone(), digest: AtomicU64::new(self.digest.load(Relaxed)) }
+        Self {
+            stored: self.stored.clone(),
+            digest: AtomicU64::new(self.digest.load(Relaxed)),
+        }
     }
 }
 

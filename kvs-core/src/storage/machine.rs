@@ -40,7 +40,12 @@ impl Machine {
     /// With `dedupe`, a retried request takes effect only once. `group` is None unless the keys are divided into
     /// shards.
     pub fn new(state: MachineState, dedupe: bool, group: Option<Group>) -> Self {
-        Self { state, served: Sessions::default(), dedupe, group: group.map(Box::new) }
+        Self {
+            state,
+            served: Sessions::default(),
+            dedupe,
+            group: group.map(Box::new),
+        }
     }
 
     /// Returns the keys that the replicas own, if the keys are divided into shards.
@@ -141,7 +146,11 @@ impl Machine {
             && let Some(group) = &self.group
         {
             let items = items.iter().filter(|entry| group.owns(&entry.key)).cloned().collect();
-            result = KVSResponse::All { shard: group.name().as_str().into(), epoch: group.epoch(), items };
+            result = KVSResponse::All {
+                shard: group.name().as_str().into(),
+                epoch: group.epoch(),
+                items,
+            };
         }
         response_to(request, result)
     }
@@ -177,7 +186,12 @@ impl Machine {
 }
 
 fn response_to(request: &Request, result: KVSResponse) -> Arc<Response> {
-    Response { id: request.id, result, seen: Seen::default() }.into()
+    Response {
+        id: request.id,
+        result,
+        seen: Seen::default(),
+    }
+    .into()
 }
 
 /// A snapshot of a [`Machine`], to be sent to another server or written to disk.
@@ -198,8 +212,17 @@ pub struct MachineSnapshot {
 /// Leaves out `origin`, which is not part of the encoded snapshot.
 impl core::fmt::Debug for MachineSnapshot {
     fn fmt(&self, f: &mut core::fmt::Formatter<'_>) -> core::fmt::Result {
-        let Self { state, served, group, origin: _ } = self;
-        f.debug_struct("MachineSnapshot").field("state", state).field("served", served).field("group", group).finish()
+        let Self {
+            state,
+            served,
+            group,
+            origin: _,
+        } = self;
+        f.debug_struct("MachineSnapshot")
+            .field("state", state)
+            .field("served", served)
+            .field("group", group)
+            .finish()
     }
 }
 
@@ -223,6 +246,8 @@ impl MachineSnapshot {
         if self.state.is_none() {
             return write.value.is_none();
         }
-        self.origin.as_ref().is_some_and(|machine| machine.value(&write.key) == write.value)
+        self.origin
+            .as_ref()
+            .is_some_and(|machine| machine.value(&write.key) == write.value)
     }
 }

@@ -24,7 +24,11 @@ use super::{Machine, Sessions};
 impl Machine {
     /// Returns the step that switches a group to the shard map of `view`.
     pub(crate) fn step_to_enter(view: &Arc<ShardView>) -> KVSOperation {
-        KVSOperation::Move(KeyMove { step: MoveStep::Enter, epoch: view.epoch, content: to_bytes(view).into() })
+        KVSOperation::Move(KeyMove {
+            step: MoveStep::Enter,
+            epoch: view.epoch,
+            content: to_bytes(view).into(),
+        })
     }
 
     /// Returns the step that hands `receiver` the keys that it takes over from this group. Returns None if the store
@@ -32,18 +36,32 @@ impl Machine {
     pub fn step_to_install(&self, receiver: &ShardName) -> Option<KVSOperation> {
         let group = self.group.as_deref()?;
         let mut moved = self.state.clone();
-        moved.to_mut().retain(&|key| group.map().shard_of(key).name == *receiver);
-        let served = if group.rules.responses_move { self.served.clone() } else { Sessions::default() };
+        moved
+            .to_mut()
+            .retain(&|key| group.map().shard_of(key).name == *receiver);
+        let served = if group.rules.responses_move {
+            self.served.clone()
+        } else {
+            Sessions::default()
+        };
 
         let content = to_bytes(&(group.name(), moved.save(), served)).into();
-        Some(KVSOperation::Move(KeyMove { step: MoveStep::Install, epoch: group.epoch(), content }))
+        Some(KVSOperation::Move(KeyMove {
+            step: MoveStep::Install,
+            epoch: group.epoch(),
+            content,
+        }))
     }
 
     /// Returns the step that deletes this group's copy of the keys that `receiver` has installed. Returns None if the
     /// store isn't sharded.
     pub fn step_to_forget(&self, receiver: &ShardName) -> Option<KVSOperation> {
         let epoch = self.group.as_ref()?.epoch();
-        Some(KVSOperation::Move(KeyMove { step: MoveStep::Forget, epoch, content: to_bytes(receiver).into() }))
+        Some(KVSOperation::Move(KeyMove {
+            step: MoveStep::Forget,
+            epoch,
+            content: to_bytes(receiver).into(),
+        }))
     }
 
     /// Whether this group has already executed a step.
@@ -88,7 +106,9 @@ impl Machine {
             MoveStep::Forget => {
                 let receiver: ShardName = decode_content(step)?;
                 group.leaving.remove(&receiver);
-                self.state.to_mut().retain(&|key| group.map().shard_of(key).name != receiver);
+                self.state
+                    .to_mut()
+                    .retain(&|key| group.map().shard_of(key).name != receiver);
             }
         }
         Some(KVSResponse::PutOk)
@@ -98,5 +118,7 @@ impl Machine {
 /// Decodes the content of a step. Trailing bytes are ignored, so the sender of an `Install` can be read without
 /// decoding its keys.
 fn decode_content<T: DeserializeOwned>(step: &KeyMove) -> Option<T> {
-    postcard::take_from_bytes(&step.content).ok().map(|(content, _)| content)
+    postcard::take_from_bytes(&step.content)
+        .ok()
+        .map(|(content, _)| content)
 }

@@ -38,7 +38,9 @@ struct Transfer {
 
 /// Returns a transfer, or a transaction that reads the accounts.
 pub(super) fn random_transaction(traffic: Traffic, cx: &mut Context<'_, ClientNode>) -> Vec<KVSOperation> {
-    let Traffic { keys, reads_percent, .. } = traffic;
+    let Traffic {
+        keys, reads_percent, ..
+    } = traffic;
     let account = |number: u32| numbered_key(number % keys.max(1) + 1);
     let is_read_only = cx.random_below(100) < reads_percent || keys < 2;
     let first = cx.random_below(keys.max(1));
@@ -58,7 +60,10 @@ impl Bank {
     /// Returns the transfer whose balances are being read.
     pub(super) fn transfer(&self) -> Option<KVSOperation> {
         let Transfer { accounts, amount, .. } = self.transfer.as_ref()?;
-        Some(KVSOperation::Transaction(TransactionOp::Transfer { amount: *amount, accounts: accounts.clone() }))
+        Some(KVSOperation::Transaction(TransactionOp::Transfer {
+            amount: *amount,
+            accounts: accounts.clone(),
+        }))
     }
 
     /// Takes the next call from the queue. A transfer is replaced with a `Begin`, followed by reads of both accounts.
@@ -81,7 +86,11 @@ impl Bank {
         for account in accounts.iter().rev() {
             waiting.push_front(call(KVSOperation::Get(account.clone())));
         }
-        self.transfer = Some(Transfer { accounts: accounts.clone(), amount: *amount, balances: Vec::new() });
+        self.transfer = Some(Transfer {
+            accounts: accounts.clone(),
+            amount: *amount,
+            balances: Vec::new(),
+        });
         Some(call(KVSOperation::Transaction(TransactionOp::Begin)))
     }
 

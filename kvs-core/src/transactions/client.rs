@@ -31,7 +31,10 @@ pub(super) struct TransactionClient {
 
 impl TransactionClient {
     pub(super) fn new(options: TransactionOptions, timestamp_server: NodeId) -> Self {
-        Self { coordinator: Coordinator::new(options, timestamp_server), bank: Bank::default() }
+        Self {
+            coordinator: Coordinator::new(options, timestamp_server),
+            bank: Bank::default(),
+        }
     }
 
     /// Carries out the coordinator's actions, beginning with `next`, until a request is in flight or the user's queue
@@ -47,10 +50,15 @@ impl TransactionClient {
             next = match next {
                 NextAction::Send(op @ TransactionOp::Timestamp) if self.coordinator.has_own_timestamps() => {
                     let timestamp = TransactionReply::Timestamp(cx.wall_clock().as_us());
-                    self.coordinator.on_response(&op, &KVSResponse::Transaction(timestamp), cx.now())
+                    self.coordinator
+                        .on_response(&op, &KVSResponse::Transaction(timestamp), cx.now())
                 }
                 NextAction::Send(op) => {
-                    let server = if op.key().is_some() { call.to } else { Some(self.coordinator.timestamp_server()) };
+                    let server = if op.key().is_some() {
+                        call.to
+                    } else {
+                        Some(self.coordinator.timestamp_server())
+                    };
                     let request = connection.new_request(KVSOperation::Transaction(op), cx);
                     connection.send(request, server, call, self, cx);
                     return;
@@ -93,8 +101,12 @@ impl ClientLibrary for TransactionClient {
         if !connection.accept(from, response) {
             return;
         }
-        let Some(pending) = connection.pending_for(response.id) else { return };
-        let KVSOperation::Transaction(sent) = &pending.request.op else { return };
+        let Some(pending) = connection.pending_for(response.id) else {
+            return;
+        };
+        let KVSOperation::Transaction(sent) = &pending.request.op else {
+            return;
+        };
 
         let next = self.coordinator.on_response(sent, &response.result, cx.now());
         if self.coordinator.is_waiting() {
@@ -126,13 +138,21 @@ impl ClientLibrary for TransactionClient {
         _connection: &mut Connection,
         cx: &mut Context<'_, ClientNode>,
     ) -> Vec<KVSOperation> {
-        if self.coordinator.has_begun() { Vec::new() } else { bank::random_transaction(traffic, cx) }
+        if self.coordinator.has_begun() {
+            Vec::new()
+        } else {
+            bank::random_transaction(traffic, cx)
+        }
     }
 
     fn call(&self, connection: &Connection) -> Option<Call> {
         // The client commits the remaining keys after it has reported the outcome. Those requests don't count as a call
         // in progress.
-        if self.coordinator.has_operation() { connection.call() } else { None }
+        if self.coordinator.has_operation() {
+            connection.call()
+        } else {
+            None
+        }
     }
 
     fn calls_of_traffic(&self, announced: &[Arc<Request>], connection: &Connection) -> Vec<Call> {
@@ -141,7 +161,11 @@ impl ClientLibrary for TransactionClient {
             return vec![call(transfer)];
         }
         let announced = announced.iter().map(|request| &request.op);
-        announced.chain(connection.waiting_operations()).cloned().map(call).collect()
+        announced
+            .chain(connection.waiting_operations())
+            .cloned()
+            .map(call)
+            .collect()
     }
 
     fn is_in_transaction(&self) -> bool {

@@ -75,7 +75,11 @@ impl OpenTransaction {
 
     /// Fills `locks` with the written keys and, for a serializable transaction, the keys that were only read.
     fn plan_locks(&mut self, isolation: Isolation) {
-        self.locks = self.writes.iter().map(|(key, change)| (key.clone(), change.clone())).collect();
+        self.locks = self
+            .writes
+            .iter()
+            .map(|(key, change)| (key.clone(), change.clone()))
+            .collect();
         if isolation == Isolation::Serializable {
             let only_read = self.reads.iter().filter(|key| !self.writes.contains_key(*key));
             self.locks.extend(only_read.map(|key| (key.clone(), Mutation::None)));
@@ -106,7 +110,14 @@ enum LockOwner {
 
 impl Coordinator {
     pub(super) fn new(options: TransactionOptions, timestamp_server: NodeId) -> Self {
-        Self { options, timestamp_server, op: None, open: None, met: None, rest: VecDeque::new() }
+        Self {
+            options,
+            timestamp_server,
+            op: None,
+            open: None,
+            met: None,
+            rest: VecDeque::new(),
+        }
     }
 
     pub(super) fn timestamp_server(&self) -> NodeId {
@@ -146,7 +157,10 @@ impl Coordinator {
             },
             KVSOperation::Transaction(_) => {}
             _ => {
-                self.open.get_or_insert_with(|| OpenTransaction { is_single: true, ..OpenTransaction::default() });
+                self.open.get_or_insert_with(|| OpenTransaction {
+                    is_single: true,
+                    ..OpenTransaction::default()
+                });
             }
         }
 
@@ -167,12 +181,17 @@ impl Coordinator {
     /// Decides what to do next. A lock that blocks the current operation is resolved first.
     pub(super) fn next_action(&mut self, now: Instant) -> NextAction {
         let Some((_, op)) = &self.op else {
-            return self.rest.pop_front().map_or(NextAction::Idle, |command| NextAction::Send(command.into()));
+            return self
+                .rest
+                .pop_front()
+                .map_or(NextAction::Idle, |command| NextAction::Send(command.into()));
         };
         if let Some(command) = self.met.as_mut().and_then(|met| met.next_command(now, self.options)) {
             return NextAction::Send(command.into());
         }
-        let Some(open) = &self.open else { return self.refuse(KVStoreError::NoTransaction) };
+        let Some(open) = &self.open else {
+            return self.refuse(KVStoreError::NoTransaction);
+        };
 
         let ok = Outcome::Ok(KVSResponse::PutOk);
         match op {
@@ -195,7 +214,10 @@ impl Coordinator {
                     Some(Mutation::Put(value)) => [value.clone()].into(),
                     _ => Vec::new(),
                 };
-                self.end_operation(Outcome::Ok(KVSResponse::GetResult { values, context: Default::default() }))
+                self.end_operation(Outcome::Ok(KVSResponse::GetResult {
+                    values,
+                    context: Default::default(),
+                }))
             }
             _ => match self.next_request(op, open) {
                 Some(request) => NextAction::Send(request),
@@ -207,31 +229,65 @@ impl Coordinator {
     /// Returns the next request for an operation that needs the servers. Returns `None` if transactions don't support
     /// the operation, such as a read of several keys.
     fn next_request(&self, op: &KVSOperation, open: &OpenTransaction) -> Option<TransactionOp> {
-        let Some(start) = open.start else { return Some(TransactionOp::Timestamp) };
+        let Some(start) = open.start else {
+            return Some(TransactionOp::Timestamp);
+        };
 
         if let KVSOperation::Get(key) = op {
             let needs_fresh_timestamp = self.options.isolation == Isolation::ReadCommitted && !open.is_single;
             let read_at = if needs_fresh_timestamp { open.at } else { Some(start) };
-            let Some(read_at) = read_at else { return Some(TransactionOp::Timestamp) };
-            return Some(ShardCommand { key: key.clone(), start: read_at, action: ShardAction::Read }.into());
+            let Some(read_at) = read_at else {
+                return Some(TransactionOp::Timestamp);
+            };
+            return Some(
+                ShardCommand {
+                    key: key.clone(),
+                    start: read_at,
+                    action: ShardAction::Read,
+                }
+                .into(),
+            );
         }
 
         // Phase 1: lock the keys one by one.
         let (primary, _) = open.locks.first()?;
         if let Some((key, change)) = open.locks.get(open.locked) {
-            let action = ShardAction::Prewrite { primary: primary.clone(), change: change.clone() };
-            return Some(ShardCommand { key: key.clone(), start, action }.into());
+            let action = ShardAction::Prewrite {
+                primary: primary.clone(),
+                change: change.clone(),
+            };
+            return Some(
+                ShardCommand {
+                    key: key.clone(),
+                    start,
+                    action,
+                }
+                .into(),
+            );
         }
 
         // Phase 2: get the commit timestamp, and commit the first key.
-        let Some(at) = open.at else { return Some(TransactionOp::Timestamp) };
+        let Some(at) = open.at else {
+            return Some(TransactionOp::Timestamp);
+        };
         let (key, _) = &open.locks[self.first_to_commit(open)];
-        Some(ShardCommand { key: key.clone(), start, action: ShardAction::Commit { at } }.into())
+        Some(
+            ShardCommand {
+                key: key.clone(),
+                start,
+                action: ShardAction::Commit { at },
+            }
+            .into(),
+        )
     }
 
     /// Returns the index of the key that is committed before the user gets the reply.
     fn first_to_commit(&self, open: &OpenTransaction) -> usize {
-        if self.options.commits_primary_first { 0 } else { open.locks.len() - 1 }
+        if self.options.commits_primary_first {
+            0
+        } else {
+            open.locks.len() - 1
+        }
     }
 
     /// Handles the response to the request `sent`. If the client [is waiting](Self::is_waiting) afterward, the caller
@@ -240,7 +296,9 @@ impl Coordinator {
         if self.op.is_none() {
             return self.next_action(now);
         }
-        let Some(open) = &mut self.open else { return self.next_action(now) };
+        let Some(open) = &mut self.open else {
+            return self.next_action(now);
+        };
 
         match (result, sent) {
             (KVSResponse::Transaction(TransactionReply::Timestamp(timestamp)), _) => {
@@ -265,7 +323,9 @@ impl Coordinator {
     }
 
     fn on_shard_reply(&mut self, command: &ShardCommand, reply: &TransactionReply, now: Instant) -> NextAction {
-        let Some(open) = &mut self.open else { return self.next_action(now) };
+        let Some(open) = &mut self.open else {
+            return self.next_action(now);
+        };
 
         // While the client is resolving a lock, replies are about the lock's transaction instead of its own.
         if let Some(met) = self.met.as_mut().filter(|met| met.fate != LockOwner::Over) {
@@ -277,12 +337,19 @@ impl Coordinator {
                 (_, ShardAction::Decide { .. }) => LockOwner::RolledBack,
                 _ => LockOwner::Over,
             };
-            return if self.is_waiting() { NextAction::Idle } else { self.next_action(now) };
+            return if self.is_waiting() {
+                NextAction::Idle
+            } else {
+                self.next_action(now)
+            };
         }
 
         match reply {
             TransactionReply::Locked(lock) => {
-                let known = self.met.take().filter(|met| met.key == command.key && met.lock == *lock);
+                let known = self
+                    .met
+                    .take()
+                    .filter(|met| met.key == command.key && met.lock == *lock);
                 let since = known.map_or(now, |met| met.since);
                 self.met = Some(BlockingLock {
                     key: command.key.clone(),
@@ -321,13 +388,24 @@ impl Coordinator {
     /// Closes the transaction, and queues `action`, a commit or a rollback, for each key that is still locked.
     fn end_transaction(&mut self, action: &ShardAction) {
         let Some(open) = self.open.take() else { return };
-        let already_committed = if *action == ShardAction::RollBack { None } else { Some(self.first_to_commit(&open)) };
-        debug_assert!(open.start.is_some() || open.locked == 0, "a lock has the start timestamp");
+        let already_committed = if *action == ShardAction::RollBack {
+            None
+        } else {
+            Some(self.first_to_commit(&open))
+        };
+        debug_assert!(
+            open.start.is_some() || open.locked == 0,
+            "a lock has the start timestamp"
+        );
         let Some(start) = open.start else { return };
 
         for (index, (key, _)) in open.locks.iter().take(open.locked).enumerate() {
             if Some(index) != already_committed {
-                self.rest.push_back(ShardCommand { key: key.clone(), start, action: action.clone() });
+                self.rest.push_back(ShardCommand {
+                    key: key.clone(),
+                    start,
+                    action: action.clone(),
+                });
             }
         }
     }
@@ -346,7 +424,11 @@ impl Coordinator {
             self.open = None;
         }
         // The transaction can only have taken effect if the unanswered request was its own commit.
-        self.end_operation(if is_commit && !is_about_lock { Outcome::Maybe } else { Outcome::Unavailable })
+        self.end_operation(if is_commit && !is_about_lock {
+            Outcome::Maybe
+        } else {
+            Outcome::Unavailable
+        })
     }
 
     fn refuse(&mut self, error: KVStoreError) -> NextAction {
@@ -376,9 +458,18 @@ impl BlockingLock {
             LockOwner::RolledBack => (&self.key, ShardAction::RollBack),
             LockOwner::Unknown | LockOwner::Running => {
                 self.fate = LockOwner::Unknown;
-                (primary, ShardAction::Decide { has_expired: now.since(self.since) >= options.lock_timeout })
+                (
+                    primary,
+                    ShardAction::Decide {
+                        has_expired: now.since(self.since) >= options.lock_timeout,
+                    },
+                )
             }
         };
-        Some(ShardCommand { key: key.clone(), start: *start, action })
+        Some(ShardCommand {
+            key: key.clone(),
+            start: *start,
+            action,
+        })
     }
 }

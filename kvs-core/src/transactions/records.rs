@@ -51,7 +51,11 @@ impl StateMachine for Records {
 
     /// Returns a read. Only a client that runs the whole protocol can write.
     fn random_command(random: &mut Random<'_>) -> KVSOperation {
-        let read = ShardCommand { key: Key::abridged("k1"), start: random.unique().into(), action: ShardAction::Read };
+        let read = ShardCommand {
+            key: Key::abridged("k1"),
+            start: random.unique().into(),
+            action: ShardAction::Read,
+        };
         KVSOperation::Transaction(TransactionOp::Command(read.into()))
     }
 
@@ -92,7 +96,10 @@ impl StateMachine for Records {
 impl Records {
     /// Creates a shard without keys.
     pub fn new(options: TransactionOptions) -> Self {
-        Self { keys: ChunkedMap::default(), options }
+        Self {
+            keys: ChunkedMap::default(),
+            options,
+        }
     }
 
     /// Iterates over all keys, in order.
@@ -111,7 +118,9 @@ impl Records {
     }
 
     fn read(&self, key: &Key, at: Timestamp) -> KVSResponse {
-        let Some(record) = self.keys.get(key) else { return KVSResponse::nothing() };
+        let Some(record) = self.keys.get(key) else {
+            return KVSResponse::nothing();
+        };
         // A writer that started before `at` may still commit before `at`, so the reader must learn its outcome first.
         if let Some(lock) = &record.lock
             && lock.is_write
@@ -121,9 +130,10 @@ impl Records {
             return KVSResponse::Transaction(TransactionReply::Locked(lock.clone()));
         }
         match record.version(at) {
-            Some((committed, value)) => {
-                KVSResponse::GetAt(Versioned { value: value.clone(), version: Version::new(committed) })
-            }
+            Some((committed, value)) => KVSResponse::GetAt(Versioned {
+                value: value.clone(),
+                version: Version::new(committed),
+            }),
             None => KVSResponse::nothing(),
         }
     }
@@ -140,7 +150,9 @@ impl Records {
         }
         let record = self.keys.get_mut(key);
         debug_assert!(record.is_some(), "the key has a record by now");
-        let Some(record) = record else { return KVSResponse::nothing() };
+        let Some(record) = record else {
+            return KVSResponse::nothing();
+        };
 
         KVSResponse::Transaction(match action {
             ShardAction::Prewrite { primary, change } => record.prewrite(*start, primary, change, options),
@@ -166,7 +178,10 @@ impl KeyRecord {
 
     /// Returns the commit timestamp of the transaction that began at `start`, if it has committed a write to this key.
     fn commit_timestamp(&self, start: Timestamp) -> Option<Timestamp> {
-        self.writes.range(start..).find(|(_, writer)| **writer == start).map(|(at, _)| *at)
+        self.writes
+            .range(start..)
+            .find(|(_, writer)| **writer == start)
+            .map(|(at, _)| *at)
     }
 
     fn is_locked_by(&self, start: Timestamp) -> bool {
@@ -191,7 +206,11 @@ impl KeyRecord {
             return TransactionReply::Locked(lock.clone());
         }
 
-        self.lock = Some(Lock { start, primary: primary.clone(), is_write: *change != Mutation::None });
+        self.lock = Some(Lock {
+            start,
+            primary: primary.clone(),
+            is_write: *change != Mutation::None,
+        });
         match change {
             Mutation::Put(value) => {
                 self.values.insert(start, Some(value.clone()));
@@ -213,7 +232,9 @@ impl KeyRecord {
                 }
                 TransactionReply::Committed(at)
             }
-            None => self.commit_timestamp(start).map_or(TransactionReply::RolledBack, TransactionReply::Committed),
+            None => self
+                .commit_timestamp(start)
+                .map_or(TransactionReply::RolledBack, TransactionReply::Committed),
         }
     }
 

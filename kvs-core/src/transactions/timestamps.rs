@@ -41,7 +41,11 @@ impl Process for TimestampServer {
             Ok(_) => {}
             Err(damaged) => cx.refuse_to_start(damaged.fault),
         }
-        Self { last: bound, bound, journal }
+        Self {
+            last: bound,
+            bound,
+            journal,
+        }
     }
 
     fn on_request(&mut self, request: Request, cx: &mut Context<'_, Self>) {
@@ -55,14 +59,20 @@ impl Process for TimestampServer {
             self.journal.checkpoint(cx.disk(), &self.bound);
             cx.mark(RESERVED, self.bound);
         }
-        cx.durably().reply(request.id, KVSResponse::Transaction(TransactionReply::Timestamp(self.last)));
+        cx.durably().reply(
+            request.id,
+            KVSResponse::Transaction(TransactionReply::Timestamp(self.last)),
+        );
     }
 
     fn on_message(&mut self, _from: NodeId, (): (), _cx: &mut Context<'_, Self>) {}
 
     fn status(&self) -> ServerStatus<'_> {
         let activity = Some(Activity::new("last", self.last));
-        ServerStatus { activity, ..ServerStatus::new(ServerRole::TimestampServer) }
+        ServerStatus {
+            activity,
+            ..ServerStatus::new(ServerRole::TimestampServer)
+        }
     }
 
     fn inspect(&self) -> Option<&dyn Inspect> {
@@ -89,7 +99,10 @@ mod tests {
     fn no_timestamp_is_given_out_twice_whenever_the_server_crashes() {
         let mut disk = Arc::new(Disk::new(Honesty::Honest));
         let mut random = Stream::new(1, StreamPurpose::Workload);
-        let clocks = ClockReadings { now: Instant::START, wall: Time::ZERO };
+        let clocks = ClockReadings {
+            now: Instant::START,
+            wall: Time::ZERO,
+        };
         let mut last = 0;
         for between_crashes in 0..=2 * RESERVATION_SIZE + 1 {
             let mut server = Server::new::<TimestampServer, _>(Arc::default(), [NodeId(0)].into());
@@ -110,7 +123,13 @@ mod tests {
             };
             step(Event::Boot);
             for _ in 0..between_crashes {
-                let id = RequestId { client: ClientId { node: NodeId(3), session: 0 }, sequence: 1 };
+                let id = RequestId {
+                    client: ClientId {
+                        node: NodeId(3),
+                        session: 0,
+                    },
+                    sequence: 1,
+                };
                 let op = KVSOperation::Transaction(TransactionOp::Timestamp);
                 let request = Arc::new(Request {
                     id,
@@ -120,8 +139,14 @@ mod tests {
                     seen: Default::default(),
                     epoch: 1,
                 });
-                let next = step(Event::Receive { from: request.id.client.node, message: Message::Request(request) });
-                assert!(next > last, "{next} after {last}, {between_crashes} timestamps after a crash");
+                let next = step(Event::Receive {
+                    from: request.id.client.node,
+                    message: Message::Request(request),
+                });
+                assert!(
+                    next > last,
+                    "{next} after {last}, {between_crashes} timestamps after a crash"
+                );
                 last = next;
             }
             Arc::make_mut(&mut disk).crash(CrashFate::Dropped, &mut random);

@@ -70,7 +70,10 @@ pub(super) struct Canvas {
 
 impl Canvas {
     pub(super) fn new(width: f64) -> Self {
-        Self { width, ..Self::default() }
+        Self {
+            width,
+            ..Self::default()
+        }
     }
 
     /// Whether the figure is as narrow as a phone.
@@ -128,7 +131,12 @@ impl Canvas {
     }
 
     pub(super) fn dot(&mut self, look: &str, middle: Point, radius: f64) {
-        self.shapes.push(styled("circle", look).at("cx", middle.x).at("cy", middle.y).at("r", radius));
+        self.shapes.push(
+            styled("circle", look)
+                .at("cx", middle.x)
+                .at("cy", middle.y)
+                .at("r", radius),
+        );
     }
 
     pub(super) fn path(&mut self, look: &str, path: String) {
@@ -160,7 +168,10 @@ impl Canvas {
     /// Draws a red cross, 8 pixels wide, that marks something as lost or wrong.
     pub(super) fn cross(&mut self, middle: Point) {
         let corner = middle - point(4.0, 4.0);
-        self.path("stroke thick bad", format!("M{} {}l8 8m0-8l-8 8", number(corner.x), number(corner.y)));
+        self.path(
+            "stroke thick bad",
+            format!("M{} {}l8 8m0-8l-8 8", number(corner.x), number(corner.y)),
+        );
     }
 
     /// Keeps later labels away from a point, such as that of a cross.
@@ -181,7 +192,10 @@ impl Canvas {
     /// Makes later labels prefer spots that a line through these points doesn't cross.
     pub(super) fn avoid(&mut self, points: &[Point]) {
         for pair in points.windows(2) {
-            self.placer.avoid(Segment { from: pair[0], to: pair[1] });
+            self.placer.avoid(Segment {
+                from: pair[0],
+                to: pair[1],
+            });
         }
     }
 
@@ -214,7 +228,8 @@ impl Canvas {
             .with("transform", translate(-offset))
             .children(self.shapes.drain(first_shape..))
             .children(self.texts.drain(first_text..));
-        self.texts.push(element("g").with("transform", translate(offset)).child(inner));
+        self.texts
+            .push(element("g").with("transform", translate(offset)).child(inner));
     }
 
     /// Moves the last shape to the foreground, and gives it a key. Whenever the key changes, the shape gets a new DOM
@@ -278,21 +293,38 @@ impl Canvas {
     pub(super) fn label_on(&mut self, plate: &str, look: &str, text: &str, spots: &[Spot]) -> bool {
         // The text's width is only an estimate. Centering the text on its plate spreads the error over both sides.
         let width = text_width(look, text);
-        let centered = |spot: &Spot| Spot { at: self.area_at(*spot, width).middle(), anchor: MIDDLE };
+        let centered = |spot: &Spot| Spot {
+            at: self.area_at(*spot, width).middle(),
+            anchor: MIDDLE,
+        };
         let spots: Vec<Spot> = spots.iter().map(centered).collect();
-        let Some(area) = self.place(look, text, &spots, Clearance::FewestCrossings) else { return false };
+        let Some(area) = self.place(look, text, &spots, Clearance::FewestCrossings) else {
+            return false;
+        };
 
-        let area = if look.contains("inverse") { area.shrunk(-MARGIN) } else { area };
-        self.foreground.push(rect_element(plate, area).at("rx", area.height() / 2.0));
+        let area = if look.contains("inverse") {
+            area.shrunk(-MARGIN)
+        } else {
+            area
+        };
+        self.foreground
+            .push(rect_element(plate, area).at("rx", area.height() / 2.0));
         self.placer.reserve(area);
         true
     }
 
     /// Like [`label`](Self::label), but only at a spot that no line crosses.
     pub(super) fn clear_label(&mut self, look: &str, text: &str, spots: &[Spot]) -> bool {
-        self.place(look, text, spots, Clearance::NoCrossing { extra_width: OTHER_LINE_DISTANCE })
-            .or_else(|| self.place(look, text, spots, Clearance::NoCrossing { extra_width: 0.0 }))
-            .is_some()
+        self.place(
+            look,
+            text,
+            spots,
+            Clearance::NoCrossing {
+                extra_width: OTHER_LINE_DISTANCE,
+            },
+        )
+        .or_else(|| self.place(look, text, spots, Clearance::NoCrossing { extra_width: 0.0 }))
+        .is_some()
     }
 
     /// Writes a label at the best spot, if there is one, and returns its area.
@@ -319,10 +351,17 @@ impl Canvas {
         while let Some(word) = words.next() {
             line.push(' ');
             line.push_str(word);
-            let is_complete = words.peek().is_none_or(|next| text_width(look, &line) + text_width(look, next) > room);
+            let is_complete = words
+                .peek()
+                .is_none_or(|next| text_width(look, &line) + text_width(look, next) > room);
             if is_complete {
                 bottom += NOTE_LINE;
-                self.text(look, point(self.width / 2.0, bottom - NOTE_TEXT_RISE), MIDDLE, line.trim_start());
+                self.text(
+                    look,
+                    point(self.width / 2.0, bottom - NOTE_TEXT_RISE),
+                    MIDDLE,
+                    line.trim_start(),
+                );
                 line.clear();
             }
         }
@@ -349,7 +388,10 @@ impl Canvas {
     /// Like [`finish`](Self::finish), for a drawing that is not one of the [`Figure`]s.
     pub(super) fn finish_as(self, name: &str, title: &str, height: f64) -> (Element, String) {
         let description = format!("{title}.{}", self.description);
-        let joined = self.joined.into_iter().map(|(look, path)| styled("path", &look).with("d", path));
+        let joined = self
+            .joined
+            .into_iter()
+            .map(|(look, path)| styled("path", &look).with("d", path));
         let mut root = element("svg")
             .with("class", "figure")
             .with("data-figure", name)
@@ -359,7 +401,12 @@ impl Canvas {
             .with("role", if self.controls.is_empty() { "img" } else { "group" })
             .with("aria-label", &*description)
             .child(element("g").key("joined").children(joined))
-            .child(element("g").key("shapes").children(self.shapes).children(self.foreground))
+            .child(
+                element("g")
+                    .key("shapes")
+                    .children(self.shapes)
+                    .children(self.foreground),
+            )
             .child(element("g").key("texts").children(self.texts));
         if !self.controls.is_empty() {
             root = root.child(element("g").key("targets").children(self.controls));
@@ -379,7 +426,10 @@ pub(super) fn fitted(look: &str, text: &str, room: f64) -> String {
 }
 
 fn em(look: &str) -> f64 {
-    EM_BY_CLASS.iter().find(|(class, _)| look.contains(class)).map_or(DEFAULT_EM, |(_, em)| *em)
+    EM_BY_CLASS
+        .iter()
+        .find(|(class, _)| look.contains(class))
+        .map_or(DEFAULT_EM, |(_, em)| *em)
 }
 
 /// Appends a command, such as `M` or `L`, and its point to SVG path data.

@@ -14,8 +14,13 @@ const NOTE_LIFETIME_OPERATIONS: usize = 8;
 
 /// Whether a figure should have a note below it that [describes the anomaly](describe_anomaly).
 pub(super) fn needs_note(run: RunView<'_>, figure: Figure) -> bool {
-    let Some(anomaly) = run.player.anomaly() else { return false };
-    let expires_with = run.player.history().operation(anomaly.subject + NOTE_LIFETIME_OPERATIONS);
+    let Some(anomaly) = run.player.anomaly() else {
+        return false;
+    };
+    let expires_with = run
+        .player
+        .history()
+        .operation(anomaly.subject + NOTE_LIFETIME_OPERATIONS);
     if expires_with.is_some_and(|operation| operation.called <= run.world.now()) {
         return false;
     }
@@ -55,7 +60,11 @@ fn explain_wrong_answer(run: RunView<'_>, anomaly: &Anomaly, subject: &Operation
             format!("misses {}'s {}", run.name(write.client()), write.op())
         }
     } else if let Some((_, read)) = earlier_read(run) {
-        format!("but {} has already read {}", run.name(read.client()), run.outcome_label(read).text)
+        format!(
+            "but {} has already read {}",
+            run.name(read.client()),
+            run.outcome_label(read).text
+        )
     } else {
         format!("guarantee broken: {}", anomaly.guarantee.title().to_ascii_lowercase())
     }
@@ -68,7 +77,9 @@ pub(super) fn is_wrong(run: RunView<'_>, number: usize) -> bool {
 
 /// Whether an operation is part of the anomaly's proof.
 pub(super) fn is_evidence(run: RunView<'_>, number: usize) -> bool {
-    run.player.anomaly().is_some_and(|anomaly| anomaly.operations.contains(&number))
+    run.player
+        .anomaly()
+        .is_some_and(|anomaly| anomaly.operations.contains(&number))
 }
 
 /// Returns the write that a wrong read should have seen but didn't, with its number. This is the last write to the same
@@ -77,12 +88,17 @@ pub(super) fn missed_write(run: RunView<'_>) -> Option<(usize, &Operation)> {
     let anomaly = wrong_answer(run)?;
     let history = run.player.history();
     let read = history.operation(anomaly.subject)?;
-    let Outcome::Ok(response) = run.outcome(read)? else { return None };
+    let Outcome::Ok(response) = run.outcome(read)? else {
+        return None;
+    };
     let key = read.op().key()?;
     let found = response.values()?;
 
     let was_confirmed = |write: &Operation| {
-        write.ended.as_ref().is_some_and(|ended| ended.at <= read.called && ended.outcome.is_success())
+        write
+            .ended
+            .as_ref()
+            .is_some_and(|ended| ended.at <= read.called && ended.outcome.is_success())
     };
     let (number, write) = history
         .numbered()
@@ -113,7 +129,9 @@ pub(super) fn earlier_read(run: RunView<'_>) -> Option<(usize, &Operation)> {
 }
 
 fn wrong_answer(run: RunView<'_>) -> Option<&Anomaly> {
-    run.player.anomaly().filter(|anomaly| anomaly.kind == AnomalyKind::WrongAnswer)
+    run.player
+        .anomaly()
+        .filter(|anomaly| anomaly.kind == AnomalyKind::WrongAnswer)
 }
 
 fn values_read<'a>(run: RunView<'a>, operation: &'a Operation) -> Option<&'a [Value]> {

@@ -71,20 +71,33 @@ fn fault_begun_by(run: RunView<'_>, index: usize) -> Option<FaultSpan<'_>> {
         Input::Wipe(node) => (FaultTarget::Node(*node), "crashed, disk wiped".into()),
         Input::Pause(node) => (FaultTarget::Node(*node), "paused".into()),
         // A delay or an offset of zero only ends an earlier fault.
-        Input::Slow { node, by } if *by > Span::ZERO => {
-            (FaultTarget::Node(*node), format!("slow: +{} a message", format_duration(by.as_us())))
-        }
+        Input::Slow { node, by } if *by > Span::ZERO => (
+            FaultTarget::Node(*node),
+            format!("slow: +{} a message", format_duration(by.as_us())),
+        ),
         Input::Clock { node, offset_us } if *offset_us != 0 => (FaultTarget::Node(*node), describe_clock(*offset_us)),
         _ => return None,
     };
 
-    let from = Stamp { time: at.time, inputs: index + 1 };
+    let from = Stamp {
+        time: at.time,
+        inputs: index + 1,
+    };
     let mut later_inputs = inputs.iter().enumerate().skip(index + 1);
     let until = match later_inputs.find(|(_, (_, later))| is_ended_by(cause, later)) {
-        Some((end_index, (ended_at, _))) => Stamp { time: ended_at.time, inputs: end_index + 1 },
+        Some((end_index, (ended_at, _))) => Stamp {
+            time: ended_at.time,
+            inputs: end_index + 1,
+        },
         None => run.now(),
     };
-    Some(FaultSpan { cause, from, until, target, description })
+    Some(FaultSpan {
+        cause,
+        from,
+        until,
+        target,
+        description,
+    })
 }
 
 fn is_ended_by(fault: &Input, later: &Input) -> bool {

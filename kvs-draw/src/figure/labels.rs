@@ -27,7 +27,10 @@ pub(super) struct Spot {
 }
 
 pub(super) const fn spot(x: f64, y: f64, anchor: f64) -> Spot {
-    Spot { at: point(x, y), anchor }
+    Spot {
+        at: point(x, y),
+        anchor,
+    }
 }
 
 /// How far a label must stay from lines.

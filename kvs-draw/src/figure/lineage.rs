@@ -43,7 +43,13 @@ pub(super) fn draw(run: RunView<'_>, canvas: &mut Canvas) -> f64 {
     let room = run.options.height - TITLE_HEIGHT;
     let rows = generations.min(floor_to_usize(room / ROW_HEIGHT_MIN).max(ROWS_MIN));
     let row_height = (room / rows as f64).clamp(ROW_HEIGHT_MIN, ROW_HEIGHT_MAX);
-    let figure = LineageFigure { run, versions, first_generation: generations - rows, row_height, width: canvas.width };
+    let figure = LineageFigure {
+        run,
+        versions,
+        first_generation: generations - rows,
+        row_height,
+        width: canvas.width,
+    };
 
     let title = format!("The versions of “{key}”, and what they descend from");
     canvas.text("muted", point(MARGIN, TITLE_Y), START, &title);
@@ -72,11 +78,20 @@ fn written_versions<'a>(run: RunView<'_>, states: &'a [RecordedState], key: &str
     let mut versions: Vec<WrittenVersion<'_>> = Vec::new();
     for state in states.iter().rev() {
         if let Some(client) = state.from.filter(|from| !run.config.is_server(*from))
-            && let Some(stored) = state.values.iter().find(|stored| stored.key == key && !stored.clock.is_empty())
+            && let Some(stored) = state
+                .values
+                .iter()
+                .find(|stored| stored.key == key && !stored.clock.is_empty())
         {
             // A later state with the same clock came from a write to some other key, so keep only the earliest.
             versions.retain(|later| later.stored.clock != stored.clock);
-            versions.push(WrittenVersion { stored, client, server: state.node, parents: Vec::new(), generation: 0 });
+            versions.push(WrittenVersion {
+                stored,
+                client,
+                server: state.node,
+                parents: Vec::new(),
+                generation: 0,
+            });
         }
         if versions.len() == VERSIONS_MAX {
             break;
@@ -88,15 +103,23 @@ fn written_versions<'a>(run: RunView<'_>, states: &'a [RecordedState], key: &str
 
 fn link_to_parents(versions: &mut [WrittenVersion<'_>]) {
     for index in 0..versions.len() {
-        let precedes =
-            |one: usize, other: usize| versions[one].stored.clock.happened_before(&versions[other].stored.clock);
+        let precedes = |one: usize, other: usize| {
+            versions[one]
+                .stored
+                .clock
+                .happened_before(&versions[other].stored.clock)
+        };
         let ancestors: Vec<usize> = (0..index).filter(|earlier| precedes(*earlier, index)).collect();
 
         // The parents are the ancestors that don't precede another ancestor.
         let mut parents = ancestors.clone();
         parents.retain(|parent| !ancestors.iter().any(|other| precedes(*parent, *other)));
 
-        versions[index].generation = parents.iter().map(|parent| versions[*parent].generation + 1).max().unwrap_or(0);
+        versions[index].generation = parents
+            .iter()
+            .map(|parent| versions[*parent].generation + 1)
+            .max()
+            .unwrap_or(0);
         versions[index].parents = parents;
     }
 }
@@ -146,21 +169,46 @@ impl LineageFigure<'_> {
     }
 
     fn draw_card(&self, canvas: &mut Canvas, version: &WrittenVersion<'_>, card: CardPosition) {
-        let WrittenVersion { stored, client, server, parents, .. } = version;
-        let value = if stored.siblings.is_empty() { stored.value.clone() } else { stored.siblings.join(", ") };
+        let WrittenVersion {
+            stored,
+            client,
+            server,
+            parents,
+            ..
+        } = version;
+        let value = if stored.siblings.is_empty() {
+            stored.value.clone()
+        } else {
+            stored.siblings.join(", ")
+        };
         let title = format!("{value} {}", format_clock(self.run, &stored.clock));
         let verb = if parents.len() > 1 { "merged" } else { "written" };
         let origin = format!("{verb} by {} at {}", self.run.name(*client), self.run.name(*server));
 
         let CardPosition { center_x, top, width } = card;
         let hue = self.run.hue_of(*client);
-        canvas.rect(&format!("outline {hue}"), point(center_x - width / 2.0, top), point(width, CARD_HEIGHT));
-        canvas.text_in(&format!("strong {hue}"), point(center_x, top + VALUE_OFFSET), width, &title);
+        canvas.rect(
+            &format!("outline {hue}"),
+            point(center_x - width / 2.0, top),
+            point(width, CARD_HEIGHT),
+        );
+        canvas.text_in(
+            &format!("strong {hue}"),
+            point(center_x, top + VALUE_OFFSET),
+            width,
+            &title,
+        );
         canvas.text_in("muted", point(center_x, top + ORIGIN_OFFSET), width, &origin);
 
-        let parent_values: Vec<&str> =
-            parents.iter().map(|parent| self.versions[*parent].stored.value.as_str()).collect();
-        let descent = if parents.is_empty() { "nothing".into() } else { parent_values.join(" and ") };
+        let parent_values: Vec<&str> = parents
+            .iter()
+            .map(|parent| self.versions[*parent].stored.value.as_str())
+            .collect();
+        let descent = if parents.is_empty() {
+            "nothing".into()
+        } else {
+            parent_values.join(" and ")
+        };
         canvas.describe(&format!("{title}, {origin}, descends from {descent}"));
     }
 }

@@ -161,7 +161,12 @@ pub fn draw(figure: Figure, player: &Player, options: &FigureOptions<'_>) -> Dra
         }
     }
     let (root, description) = canvas.finish(figure, height);
-    Drawing { root, height, description, axis }
+    Drawing {
+        root,
+        height,
+        description,
+        axis,
+    }
 }
 
 /// Draws a centered text, wrapped to `width` pixels.
@@ -170,8 +175,14 @@ pub fn draw_caption(text: &str, width: f64) -> Drawing {
     let height = canvas.note("strong", MARGIN, text);
     let (mut root, _) = canvas.finish(Figure::Time, height);
     // A caption is plain text, so remove the attributes that would mark it as a figure.
-    root.attributes.retain(|(name, _)| !matches!(&**name, "data-figure" | "role" | "aria-label"));
-    Drawing { root, height, description: text.into(), axis: None }
+    root.attributes
+        .retain(|(name, _)| !matches!(&**name, "data-figure" | "role" | "aria-label"));
+    Drawing {
+        root,
+        height,
+        description: text.into(),
+        axis: None,
+    }
 }
 
 /// Returns a figure as an SVG file with its styles.
@@ -180,7 +191,11 @@ pub fn to_svg(figure: Figure, player: &Player, options: &FigureOptions<'_>) -> S
 }
 
 /// Rounds down to an integer. Negative numbers and NaN become 0.
-#[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "the cast saturates")]
+#[expect(
+    clippy::cast_possible_truncation,
+    clippy::cast_sign_loss,
+    reason = "the cast saturates"
+)]
 pub fn floor_to_usize(number: f64) -> usize {
     number as usize
 }

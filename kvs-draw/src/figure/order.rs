@@ -42,8 +42,14 @@ pub fn draw(game: &OrderGame, width: f64) -> Drawing {
     // The game is not a `Figure`, so finish it as an arbitrary one, and remove that figure's name and description.
     let height = figure.key_row_top(game.puzzle.keys.len());
     let (mut root, _) = canvas.finish(Figure::Time, height);
-    root.attributes.retain(|(name, _)| !matches!(&**name, "data-figure" | "aria-label"));
-    Drawing { root: root.with("aria-label", &*description), height, description, axis: None }
+    root.attributes
+        .retain(|(name, _)| !matches!(&**name, "data-figure" | "aria-label"));
+    Drawing {
+        root: root.with("aria-label", &*description),
+        height,
+        description,
+        axis: None,
+    }
 }
 
 /// Draws a game with a slider on each point. A slider's attribute `data-point` is the index of its bar.
@@ -68,14 +74,21 @@ struct OrderFigure<'a> {
 
 impl<'a> OrderFigure<'a> {
     fn new(game: &'a OrderGame, width: f64) -> Self {
-        Self { game, puzzle: &game.puzzle, width: width.max(WIDTH_MIN) }
+        Self {
+            game,
+            puzzle: &game.puzzle,
+            width: width.max(WIDTH_MIN),
+        }
     }
 
     fn draw(&self, canvas: &mut Canvas) {
         for (index, lane) in self.puzzle.lanes.iter().enumerate() {
             let y = lane_y(index);
             canvas.text(&format!("strong {}", lane.hue), point(0.0, y), START, &lane.name);
-            canvas.line("stroke rule", &[point(NAMES_WIDTH, y), point(self.x_of(self.puzzle.width), y)]);
+            canvas.line(
+                "stroke rule",
+                &[point(NAMES_WIDTH, y), point(self.x_of(self.puzzle.width), y)],
+            );
         }
         for key in 0..self.puzzle.keys.len() {
             self.draw_key_row(canvas, key);
@@ -92,26 +105,54 @@ impl<'a> OrderFigure<'a> {
     /// Draws the values that a key holds, each from one write's point to the next.
     fn draw_key_row(&self, canvas: &mut Canvas, key: usize) {
         let top = self.key_row_top(key);
-        canvas.text("strong", point(0.0, top + VALUE_HEIGHT / 2.0), START, &self.puzzle.keys[key]);
+        canvas.text(
+            "strong",
+            point(0.0, top + VALUE_HEIGHT / 2.0),
+            START,
+            &self.puzzle.keys[key],
+        );
 
         let mut end = self.x_of(self.puzzle.width);
         for &index in self.game.order().iter().rev() {
             let bar = &self.puzzle.bars[index];
             if bar.is_write && bar.key == key {
                 let start = self.point_of(index).x;
-                draw_value(canvas, Extent { start, end }, top, self.puzzle.lanes[bar.lane].hue, bar.value());
+                draw_value(
+                    canvas,
+                    Extent { start, end },
+                    top,
+                    self.puzzle.lanes[bar.lane].hue,
+                    bar.value(),
+                );
                 end = start;
             }
         }
-        draw_value(canvas, Extent { start: NAMES_WIDTH, end }, top, "muted", "nothing");
+        draw_value(
+            canvas,
+            Extent {
+                start: NAMES_WIDTH,
+                end,
+            },
+            top,
+            "muted",
+            "nothing",
+        );
     }
 
     fn draw_bar(&self, canvas: &mut Canvas, index: usize) {
         let bar = &self.puzzle.bars[index];
         let is_in_proof = self.game.is_over() && self.puzzle.proof.contains(&index);
-        let tone = if is_in_proof { "bad thick" } else { self.puzzle.lanes[bar.lane].hue };
+        let tone = if is_in_proof {
+            "bad thick"
+        } else {
+            self.puzzle.lanes[bar.lane].hue
+        };
         // A bar that doesn't confine its point is faded.
-        let fill = if self.puzzle.is_in_real_time() || is_in_proof { "tint" } else { "tint ahead" };
+        let fill = if self.puzzle.is_in_real_time() || is_in_proof {
+            "tint"
+        } else {
+            "tint ahead"
+        };
         let edge = if bar.is_answered { "" } else { "dashed" };
 
         let top_left = point(self.x_of(bar.from), lane_y(bar.lane) - BAR_HEIGHT / 2.0);
@@ -138,7 +179,10 @@ impl<'a> OrderFigure<'a> {
 
         if bar.is_write || is_checked {
             let stroke = if bar.is_write { "stroke faint" } else { "stroke dashed" };
-            canvas.line(&format!("{stroke} {tone}"), &[center, point(center.x, self.key_row_top(bar.key))]);
+            canvas.line(
+                &format!("{stroke} {tone}"),
+                &[center, point(center.x, self.key_row_top(bar.key))],
+            );
         }
         if self.puzzle.is_causal() && !bar.is_write {
             self.draw_dependencies(canvas, bar, center);
@@ -164,12 +208,30 @@ impl<'a> OrderFigure<'a> {
 
     fn label_point(&self, canvas: &mut Canvas, bar: &OrderBar, center: Point, tone: &str) {
         // If the point can leave its bar, the labels move with the point.
-        let x = if self.puzzle.is_in_real_time() { self.x_of(bar.middle()) } else { center.x };
+        let x = if self.puzzle.is_in_real_time() {
+            self.x_of(bar.middle())
+        } else {
+            center.x
+        };
         let verb = if bar.is_write { "put" } else { "get" };
-        let key = if self.puzzle.keys.len() > 1 { &self.puzzle.keys[bar.key] } else { "" };
+        let key = if self.puzzle.keys.len() > 1 {
+            &self.puzzle.keys[bar.key]
+        } else {
+            ""
+        };
         let reply = if bar.is_answered { "" } else { "(no reply)" };
-        canvas.text("muted", point(x, center.y - LABEL_OFFSET), MIDDLE, format!("{verb} {key}{reply}").trim_end());
-        canvas.text(&format!("strong {tone}"), point(x, center.y + LABEL_OFFSET), MIDDLE, bar.value());
+        canvas.text(
+            "muted",
+            point(x, center.y - LABEL_OFFSET),
+            MIDDLE,
+            format!("{verb} {key}{reply}").trim_end(),
+        );
+        canvas.text(
+            &format!("strong {tone}"),
+            point(x, center.y + LABEL_OFFSET),
+            MIDDLE,
+            bar.value(),
+        );
     }
 
     fn slider(&self, index: usize) -> Element {
@@ -201,7 +263,12 @@ impl<'a> OrderFigure<'a> {
     fn describe_bar(&self, index: usize) -> String {
         let bar = &self.puzzle.bars[index];
         let verb = if bar.is_write { "writes" } else { "reads" };
-        format!("{} {verb} {} = {}", self.puzzle.lanes[bar.lane].name, self.puzzle.keys[bar.key], bar.value())
+        format!(
+            "{} {verb} {} = {}",
+            self.puzzle.lanes[bar.lane].name,
+            self.puzzle.keys[bar.key],
+            bar.value()
+        )
     }
 
     /// Converts a coordinate on the puzzle's axis to pixels.
@@ -210,7 +277,10 @@ impl<'a> OrderFigure<'a> {
     }
 
     fn point_of(&self, bar: usize) -> Point {
-        point(self.x_of(self.game.arrangement().places[bar]), lane_y(self.puzzle.bars[bar].lane))
+        point(
+            self.x_of(self.game.arrangement().places[bar]),
+            lane_y(self.puzzle.bars[bar].lane),
+        )
     }
 
     fn key_row_top(&self, key: usize) -> f64 {
@@ -219,9 +289,18 @@ impl<'a> OrderFigure<'a> {
 }
 
 fn draw_value(canvas: &mut Canvas, extent: Extent, top: f64, hue: &str, value: &str) {
-    canvas.rect(&format!("tint {hue}"), point(extent.start, top), point(extent.length(), VALUE_HEIGHT));
+    canvas.rect(
+        &format!("tint {hue}"),
+        point(extent.start, top),
+        point(extent.length(), VALUE_HEIGHT),
+    );
     if text_width("", value) < extent.length() {
-        canvas.text(hue, point(extent.start.midpoint(extent.end), top + VALUE_HEIGHT / 2.0), MIDDLE, value);
+        canvas.text(
+            hue,
+            point(extent.start.midpoint(extent.end), top + VALUE_HEIGHT / 2.0),
+            MIDDLE,
+            value,
+        );
     }
 }
 

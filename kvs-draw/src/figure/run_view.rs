@@ -27,14 +27,22 @@ pub(super) struct RunView<'a> {
 
 impl<'a> RunView<'a> {
     pub(super) fn new(player: &'a Player, options: &'a FigureOptions<'a>) -> Self {
-        Self { player, options, config: player.config(), world: player.world() }
+        Self {
+            player,
+            options,
+            config: player.config(),
+            world: player.world(),
+        }
     }
 
     /// Returns the view for the cards that show each server's state, or None if there are no cards. In the debugger,
     /// the cards show the world at the cursor.
     pub(super) fn for_cards(self) -> Option<Self> {
         match self.options.cursor {
-            Some(cursor) => Some(Self { world: cursor.world?, ..self }),
+            Some(cursor) => Some(Self {
+                world: cursor.world?,
+                ..self
+            }),
             None => Some(self),
         }
     }
@@ -44,11 +52,17 @@ impl<'a> RunView<'a> {
     }
 
     pub(super) fn now(self) -> Stamp {
-        Stamp { time: self.world.now(), inputs: self.player.inputs_done() }
+        Stamp {
+            time: self.world.now(),
+            inputs: self.player.inputs_done(),
+        }
     }
 
     pub(super) fn hides(self, node: NodeId) -> bool {
-        self.options.hidden.iter().any(|name| self.player.names().node(name) == Some(node))
+        self.options
+            .hidden
+            .iter()
+            .any(|name| self.player.names().node(name) == Some(node))
     }
 
     /// Whether the figure should avoid saying that a log entry or a proposal is a no-op.
@@ -63,7 +77,10 @@ impl<'a> RunView<'a> {
 
     /// Returns the color of the client whose request is in a log entry, or gray if there is no such client.
     pub(super) fn hue_of_entry(self, entry: &LogEntry) -> &'static str {
-        let hue = entry.requests().next().map_or("", |request| self.hue_of(request.client.node));
+        let hue = entry
+            .requests()
+            .next()
+            .map_or("", |request| self.hue_of(request.client.node));
         if hue.is_empty() { MUTED_HUE } else { hue }
     }
 
@@ -81,7 +98,11 @@ impl<'a> RunView<'a> {
 
     /// Returns the outcome of an operation if its client knows it by now.
     pub(super) fn outcome(self, operation: &'a Operation) -> Option<&'a Outcome> {
-        operation.ended.as_ref().filter(|ended| ended.at <= self.world.now()).map(|ended| &ended.outcome)
+        operation
+            .ended
+            .as_ref()
+            .filter(|ended| ended.at <= self.world.now())
+            .map(|ended| &ended.outcome)
     }
 
     pub(super) fn outcome_label(self, operation: &'a Operation) -> OutcomeLabel {
@@ -90,7 +111,12 @@ impl<'a> RunView<'a> {
 
     /// Describes an operation in the form `client: request → outcome`.
     pub(super) fn describe_operation(self, operation: &'a Operation) -> String {
-        format!("{}: {} → {}", self.name(operation.client()), operation.op(), self.outcome_label(operation).text)
+        format!(
+            "{}: {} → {}",
+            self.name(operation.client()),
+            operation.op(),
+            self.outcome_label(operation).text
+        )
     }
 
     /// Returns why a server can't work now: it is `crashed`, `paused`, or `cut off` from at least half of `peers`.
@@ -134,13 +160,19 @@ pub(super) struct OutcomeLabel {
 impl OutcomeLabel {
     /// Creates the label for an outcome, which is None while the client is waiting. Only a confirmation is green.
     pub(super) fn new(operation: &Operation, outcome: Option<&Outcome>) -> Self {
-        let label = |tone, text: &str| Self { tone, text: text.into() };
+        let label = |tone, text: &str| Self {
+            tone,
+            text: text.into(),
+        };
         match outcome {
             None => label("muted", "waits…"),
             Some(outcome) if outcome.is_refused() => label("muted", "refused"),
             Some(Outcome::Ok(response)) if response.is_confirmation() => label("good", "ok ✓"),
             Some(Outcome::Ok(response)) if matches!(response.values(), Some([])) => label("", "nothing"),
-            Some(Outcome::Ok(response)) => Self { tone: "", text: response.to_string() },
+            Some(Outcome::Ok(response)) => Self {
+                tone: "",
+                text: response.to_string(),
+            },
             Some(_) if operation.op().is_write() => label("muted", "not confirmed"),
             Some(_) => label("muted", "no reply"),
         }

@@ -67,7 +67,10 @@ impl Arrangement {
     /// Moves a bar's point to the left, past the nearest point that it may pass. The points in between move along.
     pub(super) fn move_earlier(&mut self, bar: usize, puzzle: &OrderPuzzle) {
         let end = self.position(bar);
-        if let Some(start) = self.order[..end].iter().rposition(|other| !puzzle.must_precede(*other, bar)) {
+        if let Some(start) = self.order[..end]
+            .iter()
+            .rposition(|other| !puzzle.must_precede(*other, bar))
+        {
             for position in start..end {
                 self.swap_with_next(position);
             }
@@ -78,7 +81,10 @@ impl Arrangement {
     /// Moves a bar's point to the right, past the nearest point that it may pass. The points in between move along.
     pub(super) fn move_later(&mut self, bar: usize, puzzle: &OrderPuzzle) {
         let start = self.position(bar);
-        if let Some(between) = self.order[start + 1..].iter().position(|other| !puzzle.must_precede(bar, *other)) {
+        if let Some(between) = self.order[start + 1..]
+            .iter()
+            .position(|other| !puzzle.must_precede(bar, *other))
+        {
             for position in (start..=start + between).rev() {
                 self.swap_with_next(position);
             }
@@ -95,7 +101,10 @@ impl Arrangement {
         // Push aside the points that it may not pass. Work outward, so that each pushed point can push the next one.
         let (before, after) = self.order.split_at(self.position(bar));
         for (index, &first) in after.iter().enumerate() {
-            for &second in after[index..].iter().filter(|second| puzzle.must_precede(first, **second)) {
+            for &second in after[index..]
+                .iter()
+                .filter(|second| puzzle.must_precede(first, **second))
+            {
                 self.places[second] = self.places[second].max(self.places[first] + puzzle.gap());
             }
         }

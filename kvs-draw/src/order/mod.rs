@@ -74,10 +74,21 @@ impl OrderGame {
         let arrangements: Vec<Arrangement> = if lanes.is_empty() {
             vec![Arrangement::new(&puzzle, None)]
         } else {
-            lanes.into_iter().map(|lane| Arrangement::new(&puzzle, Some(lane))).collect()
+            lanes
+                .into_iter()
+                .map(|lane| Arrangement::new(&puzzle, Some(lane)))
+                .collect()
         };
-        let selected = arrangements.iter().position(|arrangement| !arrangement.is_valid(&puzzle)).unwrap_or(0);
-        Self { puzzle, arrangements, selected, status: OrderStatus::Open }
+        let selected = arrangements
+            .iter()
+            .position(|arrangement| !arrangement.is_valid(&puzzle))
+            .unwrap_or(0);
+        Self {
+            puzzle,
+            arrangements,
+            selected,
+            status: OrderStatus::Open,
+        }
     }
 
     /// Returns the task as its author wrote it: the guarantee to check, and the texts for the reader.
@@ -102,7 +113,9 @@ impl OrderGame {
 
     /// Whether the points, as they are now, explain every read.
     pub fn is_valid(&self) -> bool {
-        self.arrangements.iter().all(|arrangement| arrangement.is_valid(&self.puzzle))
+        self.arrangements
+            .iter()
+            .all(|arrangement| arrangement.is_valid(&self.puzzle))
     }
 
     /// Lists the clients that have an order of their own. The list is empty if all clients share one order.
@@ -111,7 +124,10 @@ impl OrderGame {
         for arrangement in &self.arrangements {
             if let Some(lane) = arrangement.owner {
                 let name = &self.puzzle.lanes[lane].name;
-                orders.push(ClientOrder { name, is_valid: arrangement.is_valid(&self.puzzle) });
+                orders.push(ClientOrder {
+                    name,
+                    is_valid: arrangement.is_valid(&self.puzzle),
+                });
             }
         }
         orders
@@ -133,8 +149,14 @@ impl OrderGame {
         let read = &self.puzzle.bars[self.order()[position]];
         let name = &self.puzzle.lanes[read.lane].name;
         let key = &self.puzzle.keys[read.key];
-        let expected = self.puzzle.value_after(&self.order()[..position], read.key).unwrap_or("nothing");
-        Some(format!("{name} got {}, but at that point {key} holds {expected}.", read.value()))
+        let expected = self
+            .puzzle
+            .value_after(&self.order()[..position], read.key)
+            .unwrap_or("nothing");
+        Some(format!(
+            "{name} got {}, but at that point {key} holds {expected}.",
+            read.value()
+        ))
     }
 
     pub(crate) fn arrangement(&self) -> &Arrangement {
@@ -159,7 +181,11 @@ impl OrderGame {
 
     fn claim_no_order(&mut self) {
         if !self.is_over() {
-            self.status = if self.has_order() { OrderStatus::Refuted } else { OrderStatus::Solved };
+            self.status = if self.has_order() {
+                OrderStatus::Refuted
+            } else {
+                OrderStatus::Solved
+            };
         }
     }
 

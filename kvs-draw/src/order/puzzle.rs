@@ -82,18 +82,30 @@ impl OrderPuzzle {
         if !(2..=BARS_MAX).contains(&operations.len()) {
             return None;
         }
-        let proof = match Judge::new(run.config).judge_only(task.guarantee, &run, Budget::LIVE)?.verdict {
+        let proof = match Judge::new(run.config)
+            .judge_only(task.guarantee, &run, Budget::LIVE)?
+            .verdict
+        {
             Verdict::Holds => Vec::new(),
             Verdict::Broken(proof) => proof.operations,
             Verdict::Undecided(_) => return None,
         };
 
-        let mut puzzle =
-            Self { task: task.clone(), lanes: Vec::new(), keys: Vec::new(), bars: Vec::new(), width: 0, proof };
+        let mut puzzle = Self {
+            task: task.clone(),
+            lanes: Vec::new(),
+            keys: Vec::new(),
+            bars: Vec::new(),
+            width: 0,
+            proof,
+        };
         for client in run.config.client_ids() {
             if operations.iter().any(|operation| operation.client() == client) {
                 let name = player.names().name(client).into();
-                puzzle.lanes.push(ClientLane { name, hue: hue_of_client(run.config, client) });
+                puzzle.lanes.push(ClientLane {
+                    name,
+                    hue: hue_of_client(run.config, client),
+                });
             }
         }
         for operation in operations {
@@ -263,7 +275,10 @@ impl OrderPuzzle {
 
     /// Returns the value of a key after the operations in `order`.
     pub(super) fn value_after(&self, order: &[usize], key: usize) -> Option<&str> {
-        let last_write = order.iter().map(|bar| &self.bars[*bar]).rfind(|bar| bar.is_write && bar.key == key)?;
+        let last_write = order
+            .iter()
+            .map(|bar| &self.bars[*bar])
+            .rfind(|bar| bar.is_write && bar.key == key)?;
         last_write.value.as_deref()
     }
 

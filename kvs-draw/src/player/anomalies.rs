@@ -72,7 +72,10 @@ impl Player {
 
     /// The latest anomaly so far, even if the store allows it.
     pub fn latest_anomaly(&self) -> Option<&Anomaly> {
-        self.timeline.stats().latest_anomaly(self.progress()).map(|found| &found.anomaly)
+        self.timeline
+            .stats()
+            .latest_anomaly(self.progress())
+            .map(|found| &found.anomaly)
     }
 
     /// Returns a time shortly before the violation at which the run is paused: before the client sent the request that
@@ -89,7 +92,9 @@ impl Player {
 
     /// Goes back to the [latest anomaly](Self::latest_anomaly), and pauses at it.
     pub fn return_to_anomaly(&mut self) -> Changes {
-        let Some(found) = self.timeline.stats().latest_anomaly(self.progress()) else { return Changes::default() };
+        let Some(found) = self.timeline.stats().latest_anomaly(self.progress()) else {
+            return Changes::default();
+        };
 
         // Seeking straight to the step might restore a keyframe without executing the step, and so miss the anomaly.
         self.seek(SeekTarget::Step(found.step - 1));
@@ -97,7 +102,10 @@ impl Player {
         self.timeline.step();
 
         let has_paused = self.pause_at_anomaly();
-        Changes { violation: has_paused, ..Changes::TIME_AND_PLAYBACK }
+        Changes {
+            violation: has_paused,
+            ..Changes::TIME_AND_PLAYBACK
+        }
     }
 
     /// Pauses if the last step caused a violation that the reader hasn't played past yet. Returns whether it paused.
@@ -105,7 +113,9 @@ impl Player {
         if !self.settings.pauses_at_violations {
             return false;
         }
-        let Some(anomaly) = self.timeline.last_step_anomaly() else { return false };
+        let Some(anomaly) = self.timeline.last_step_anomaly() else {
+            return false;
+        };
         if self.dismissed.contains(&self.dismissal_of(anomaly)) || !self.is_violation(anomaly) {
             return false;
         }
@@ -114,8 +124,13 @@ impl Player {
 
     /// Pauses if the last step caused an anomaly, even one that the store allows. Returns whether it paused.
     pub fn pause_at_anomaly(&mut self) -> bool {
-        let Some(anomaly) = self.timeline.last_step_anomaly() else { return false };
-        self.violation_stop = Some(ViolationStop { anomaly: anomaly.clone(), progress: self.progress() });
+        let Some(anomaly) = self.timeline.last_step_anomaly() else {
+            return false;
+        };
+        self.violation_stop = Some(ViolationStop {
+            anomaly: anomaly.clone(),
+            progress: self.progress(),
+        });
         self.is_playing = false;
         self.timeline.stop_seek();
         true
@@ -129,7 +144,10 @@ impl Player {
     }
 
     fn dismissal_of(&self, anomaly: &Anomaly) -> DismissedViolation {
-        DismissedViolation { kind: anomaly.kind, inputs: self.inputs_done() }
+        DismissedViolation {
+            kind: anomaly.kind,
+            inputs: self.inputs_done(),
+        }
     }
 
     fn is_violation(&self, anomaly: &Anomaly) -> bool {
@@ -144,7 +162,10 @@ impl Player {
             return check.breaks_claim;
         }
         let breaks_claim = self.breaks_claim(anomaly);
-        *cache = Some(ClaimCheck { anomaly: anomaly.clone(), breaks_claim });
+        *cache = Some(ClaimCheck {
+            anomaly: anomaly.clone(),
+            breaks_claim,
+        });
         breaks_claim
     }
 

@@ -17,15 +17,37 @@ pub struct Changes {
 }
 
 impl Changes {
-    const NONE: Self = Self { time: false, playback: false, recording: false, run: false, violation: false };
+    const NONE: Self = Self {
+        time: false,
+        playback: false,
+        recording: false,
+        run: false,
+        violation: false,
+    };
     /// Playback started or stopped, or its speed changed, and nothing else did.
-    pub const PLAYBACK: Self = Self { playback: true, ..Self::NONE };
-    pub(super) const TIME: Self = Self { time: true, ..Self::NONE };
-    pub(super) const TIME_AND_PLAYBACK: Self = Self { playback: true, ..Self::TIME };
+    pub const PLAYBACK: Self = Self {
+        playback: true,
+        ..Self::NONE
+    };
+    pub(super) const TIME: Self = Self {
+        time: true,
+        ..Self::NONE
+    };
+    pub(super) const TIME_AND_PLAYBACK: Self = Self {
+        playback: true,
+        ..Self::TIME
+    };
     /// The run continues with different inputs.
-    pub(super) const BRANCH: Self = Self { recording: true, ..Self::TIME };
+    pub(super) const BRANCH: Self = Self {
+        recording: true,
+        ..Self::TIME
+    };
     /// The whole run was replaced.
-    pub(super) const RUN: Self = Self { playback: true, run: true, ..Self::BRANCH };
+    pub(super) const RUN: Self = Self {
+        playback: true,
+        run: true,
+        ..Self::BRANCH
+    };
 
     /// Combines the changes of two consecutive commands.
     pub fn and(self, next: Self) -> Self {

@@ -26,7 +26,10 @@ pub(super) struct UndoStacks<T> {
 
 impl<T> Default for UndoStacks<T> {
     fn default() -> Self {
-        Self { undo: Vec::new(), redo: Vec::new() }
+        Self {
+            undo: Vec::new(),
+            redo: Vec::new(),
+        }
     }
 }
 
@@ -60,14 +63,18 @@ impl Player {
     }
 
     pub(super) fn undo(&mut self) -> Changes {
-        let Some(tail) = self.branches.undo.pop() else { return self.undo_replacement() };
+        let Some(tail) = self.branches.undo.pop() else {
+            return self.undo_replacement();
+        };
         let undone = self.swap_tail(tail);
         self.branches.redo.push(undone);
         Changes::BRANCH
     }
 
     pub(super) fn redo(&mut self) -> Changes {
-        let Some(tail) = self.branches.redo.pop() else { return self.redo_replacement() };
+        let Some(tail) = self.branches.redo.pop() else {
+            return self.redo_replacement();
+        };
         let replaced = self.swap_tail(tail);
         self.branches.undo.push(replaced);
         Changes::BRANCH
@@ -90,7 +97,11 @@ impl Player {
         self.violation_stop = None;
         self.dismissed.retain(|violation| violation.inputs <= index);
         let hit_violation = self.pause_at_violation();
-        Ok(Changes { playback: hit_violation, violation: hit_violation, ..Changes::BRANCH })
+        Ok(Changes {
+            playback: hit_violation,
+            violation: hit_violation,
+            ..Changes::BRANCH
+        })
     }
 
     /// Switches to a recording with different inputs, which may include past ones, and seeks to `time` in it.
@@ -105,7 +116,10 @@ impl Player {
     }
 
     fn tail_from(&self, start: usize) -> RecordingTail {
-        RecordingTail { start, inputs: self.recording().inputs()[start..].to_vec() }
+        RecordingTail {
+            start,
+            inputs: self.recording().inputs()[start..].to_vec(),
+        }
     }
 
     fn save_branch(&mut self, old_tail: RecordingTail) {
@@ -121,7 +135,10 @@ impl Player {
         self.timeline.replace_recording(recording);
         self.continue_seek();
         self.update_followed_path(tail.start);
-        RecordingTail { start: tail.start, inputs: old_inputs }
+        RecordingTail {
+            start: tail.start,
+            inputs: old_inputs,
+        }
     }
 
     /// Repeats the run with a new configuration. If that describes a different store, starts an empty run instead.
@@ -173,14 +190,18 @@ impl Player {
     }
 
     pub(super) fn undo_replacement(&mut self) -> Changes {
-        let Some(previous) = self.replaced_runs.undo.pop() else { return Changes::default() };
+        let Some(previous) = self.replaced_runs.undo.pop() else {
+            return Changes::default();
+        };
         let current = self.leave_run();
         self.replaced_runs.redo.push(current);
         self.return_to(previous)
     }
 
     fn redo_replacement(&mut self) -> Changes {
-        let Some(next) = self.replaced_runs.redo.pop() else { return Changes::default() };
+        let Some(next) = self.replaced_runs.redo.pop() else {
+            return Changes::default();
+        };
         let current = self.leave_run();
         self.replaced_runs.undo.push(current);
         self.return_to(next)
@@ -188,7 +209,11 @@ impl Player {
 
     fn leave_run(&mut self) -> ReplacedRun {
         let branches = mem::take(&mut self.branches);
-        ReplacedRun { recording: self.recording().clone(), left_at: self.now(), branches }
+        ReplacedRun {
+            recording: self.recording().clone(),
+            left_at: self.now(),
+            branches,
+        }
     }
 
     fn return_to(&mut self, run: ReplacedRun) -> Changes {
@@ -201,6 +226,10 @@ impl Player {
     /// Starts over with another recording, and keeps only the settings and the replaced runs.
     fn reset(&mut self, recording: Recording) {
         let replaced_runs = mem::take(&mut self.replaced_runs);
-        *self = Self { settings: self.settings, replaced_runs, ..Self::new(recording) };
+        *self = Self {
+            settings: self.settings,
+            replaced_runs,
+            ..Self::new(recording)
+        };
     }
 }

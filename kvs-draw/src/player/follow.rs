@@ -55,7 +55,12 @@ impl<'a> FollowedRequest<'a> {
     /// Returns the caption of the current step as Markdown, or the conclusion after the last step.
     pub fn caption(self) -> String {
         match self.step() {
-            Some(step) => format!("**Step {} of {}.** {}", self.position + 1, self.path.steps.len(), step.sentence),
+            Some(step) => format!(
+                "**Step {} of {}.** {}",
+                self.position + 1,
+                self.path.steps.len(),
+                step.sentence
+            ),
             None => self.path.conclusion.clone(),
         }
     }
@@ -76,12 +81,16 @@ fn end_of(path: &RequestPath, index: usize) -> Time {
     // A message that is lost or held as it leaves its sender has no flight time. To be visible, its step borrows some
     // time from the wait at the beginning of the next step.
     let extended = step.end + LOSS_SHOWN;
-    path.steps.get(index + 1).map_or(extended, |next| extended.min(next.ready))
+    path.steps
+        .get(index + 1)
+        .map_or(extended, |next| extended.min(next.ready))
 }
 
 /// Returns the first instant at which a step is shown. The position after the last step stands for the conclusion.
 fn beginning_of(path: &RequestPath, position: usize) -> Time {
-    position.checked_sub(1).map_or(path.called, |previous| end_of(path, previous) + TICK)
+    position
+        .checked_sub(1)
+        .map_or(path.called, |previous| end_of(path, previous) + TICK)
 }
 
 impl Player {
@@ -107,7 +116,9 @@ impl Player {
         if !is_called || has_timed_out {
             return None;
         }
-        let position = (0..path.steps.len()).take_while(|index| end_of(path, *index) < now).count();
+        let position = (0..path.steps.len())
+            .take_while(|index| end_of(path, *index) < now)
+            .count();
         Some(FollowedRequest { path, position })
     }
 
@@ -134,12 +145,19 @@ impl Player {
     pub(super) fn follow(&mut self, input: usize) {
         let replay = self.timeline.replay_before_input(input);
         let path = replay.and_then(|replay| RequestPath::find(replay, self.recording()));
-        self.following = path.map(|path| FollowState { input, path, chosen: None, reading_ms: 0.0 });
+        self.following = path.map(|path| FollowState {
+            input,
+            path,
+            chosen: None,
+            reading_ms: 0.0,
+        });
     }
 
     /// Recomputes the path after the inputs from the index `first_changed` on have changed.
     pub(super) fn update_followed_path(&mut self, first_changed: usize) {
-        let Some(FollowState { input, .. }) = self.following.take() else { return };
+        let Some(FollowState { input, .. }) = self.following.take() else {
+            return;
+        };
         if input >= first_changed {
             // The call itself was replaced.
             return;
@@ -158,7 +176,9 @@ impl Player {
 
     /// Plays one step from its beginning, and pauses at its end. A position past the last step shows the conclusion.
     pub(super) fn show_step(&mut self, position: usize) -> Changes {
-        let Some(following) = &mut self.following else { return Changes::default() };
+        let Some(following) = &mut self.following else {
+            return Changes::default();
+        };
         let position = position.min(following.path.steps.len());
         following.chosen = (position < following.path.steps.len()).then_some(position);
         following.reading_ms = 0.0;
@@ -216,7 +236,11 @@ impl Player {
         for (part, duration_ms) in parts {
             if now < part.end {
                 let advance_us = part.end.since(part.start).as_us() as f64 * scaled_ms / duration_ms;
-                #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "a few minutes at most")]
+                #[expect(
+                    clippy::cast_possible_truncation,
+                    clippy::cast_sign_loss,
+                    reason = "a few minutes at most"
+                )]
                 let advance = Span::from_us(advance_us.ceil() as u64);
                 return Some(advance.min(part.end.since(now)));
             }

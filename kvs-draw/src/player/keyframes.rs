@@ -29,7 +29,10 @@ pub(super) struct Keyframes {
 
 impl Keyframes {
     pub(super) fn new(first: ReplayState) -> Self {
-        Self { frames: vec![first], capacity: INITIAL_CAPACITY }
+        Self {
+            frames: vec![first],
+            capacity: INITIAL_CAPACITY,
+        }
     }
 
     /// Returns the last keyframe that is not after `step`.
@@ -53,7 +56,11 @@ impl Keyframes {
         if step < previous.progress() + spacing {
             return;
         }
-        if self.frames.get(index).is_some_and(|next| next.progress().saturating_sub(step) < spacing) {
+        if self
+            .frames
+            .get(index)
+            .is_some_and(|next| next.progress().saturating_sub(step) < spacing)
+        {
             return;
         }
 

@@ -276,7 +276,9 @@ impl Player {
 
     /// Returns the trace from the entry with this number up to the current moment, without any dropped entries.
     pub fn entries_from(&self, number: usize) -> &[TraceEntry] {
-        self.trace().get(number.saturating_sub(self.first_entry())..).unwrap_or_default()
+        self.trace()
+            .get(number.saturating_sub(self.first_entry())..)
+            .unwrap_or_default()
     }
 
     /// The trace entries of the last event or input.
@@ -291,7 +293,9 @@ impl Player {
 
     /// Returns the last operation that a client has called so far, unless it is too old to be remembered.
     pub fn last_operation_of(&self, client: NodeId) -> Option<&Operation> {
-        self.history().latest(self.now()).find(|operation| operation.client() == client)
+        self.history()
+            .latest(self.now())
+            .find(|operation| operation.client() == client)
     }
 
     /// The number of recorded inputs that have been applied so far.
@@ -308,7 +312,13 @@ impl Player {
     /// history was dropped.
     pub fn checked_run(&self) -> Option<CheckedRun<'_>> {
         let history = self.history().whole()?;
-        Some(CheckedRun::new(self.config(), self.world(), history, self.timeline.history_events(), self.past_inputs()))
+        Some(CheckedRun::new(
+            self.config(),
+            self.world(),
+            history,
+            self.timeline.history_events(),
+            self.past_inputs(),
+        ))
     }
 
     /// Returns a node's state before the last event or input.

@@ -98,7 +98,9 @@ impl Player {
             return None;
         }
 
-        let Some(next) = self.next_instant() else { return Some(f64::INFINITY) };
+        let Some(next) = self.next_instant() else {
+            return Some(f64::INFINITY);
+        };
         let simulated_ms = next.since(self.now()).as_us() as f64 / 1_000.0;
         // An idle network never plays slower than real time.
         Some(simulated_ms / self.speed().factor().max(1.0))
@@ -125,7 +127,11 @@ impl Player {
             return Changes::default();
         }
 
-        let pause_at = if self.pauses_on_path() { self.end_of_path_playback() } else { None };
+        let pause_at = if self.pauses_on_path() {
+            self.end_of_path_playback()
+        } else {
+            None
+        };
         let span = pause_at.map_or(span, |pause_at| span.min(pause_at.since(self.now())));
         self.timeline.start_advancing(span);
         let hit_violation = self.run_seek(u64::MAX, OnViolation::Pause, has_time);
@@ -135,7 +141,11 @@ impl Player {
         if pause_at == Some(self.now()) {
             self.is_playing = false;
         }
-        Changes { playback: !self.is_playing, violation: hit_violation, ..Changes::TIME }
+        Changes {
+            playback: !self.is_playing,
+            violation: hit_violation,
+            ..Changes::TIME
+        }
     }
 
     pub(super) fn set_playing(&mut self, is_playing: bool) -> Changes {
@@ -148,7 +158,10 @@ impl Player {
         self.is_playing = false;
         let has_stepped = self.timeline.step();
         let hit_violation = has_stepped && self.pause_at_violation();
-        Changes { violation: hit_violation, ..Changes::TIME_AND_PLAYBACK }
+        Changes {
+            violation: hit_violation,
+            ..Changes::TIME_AND_PLAYBACK
+        }
     }
 
     pub(super) fn step_back(&mut self) -> Changes {
@@ -168,7 +181,10 @@ impl Player {
         if let Some(end) = self.end_of_path_playback() {
             self.timeline.start_seek(SeekTarget::Time(end));
             let hit_violation = self.run_seek(u64::MAX, OnViolation::Pause, || true);
-            return Changes { violation: hit_violation, ..Changes::TIME_AND_PLAYBACK };
+            return Changes {
+                violation: hit_violation,
+                ..Changes::TIME_AND_PLAYBACK
+            };
         }
 
         let deadline = self.now() + SKIP_MAX;
@@ -180,7 +196,10 @@ impl Player {
                 break;
             }
             if self.pause_at_violation() {
-                return Changes { violation: true, ..Changes::TIME_AND_PLAYBACK };
+                return Changes {
+                    violation: true,
+                    ..Changes::TIME_AND_PLAYBACK
+                };
             }
         }
         Changes::TIME_AND_PLAYBACK

@@ -49,7 +49,13 @@ impl ReplayState {
             requests: RequestCounts::default(),
             last_input: Time::ZERO,
         };
-        let replay = Replay::new(recording, &mut ReplayObserver { totals: &mut totals, window: Some(window) });
+        let replay = Replay::new(
+            recording,
+            &mut ReplayObserver {
+                totals: &mut totals,
+                window: Some(window),
+            },
+        );
         window.finish_step();
         Self { replay, totals }
     }
@@ -66,9 +72,16 @@ impl ReplayState {
     /// Executes the next event or input, and records it in `window`, if any. Returns false if the run has ended.
     pub(super) fn step(&mut self, recording: &Recording, mut window: Option<&mut TraceWindow>) -> bool {
         let input = self.replay.next_input(recording);
-        let keys_to_check = if input.is_some() { KEYS_CHECKED_PER_INPUT } else { KEYS_CHECKED_PER_EVENT };
+        let keys_to_check = if input.is_some() {
+            KEYS_CHECKED_PER_INPUT
+        } else {
+            KEYS_CHECKED_PER_EVENT
+        };
 
-        let mut observer = ReplayObserver { totals: &mut self.totals, window: window.as_deref_mut() };
+        let mut observer = ReplayObserver {
+            totals: &mut self.totals,
+            window: window.as_deref_mut(),
+        };
         if let Some((at, input)) = input {
             observer.record_input(at.time, input);
         }
@@ -90,7 +103,10 @@ impl ReplayState {
         window: &mut TraceWindow,
     ) -> Result<(), Refusal> {
         let now = self.moment().time;
-        let mut observer = ReplayObserver { totals: &mut self.totals, window: Some(window) };
+        let mut observer = ReplayObserver {
+            totals: &mut self.totals,
+            window: Some(window),
+        };
         observer.record_input(now, &input);
         self.replay.act(recording, input, &mut observer)?;
         self.finish_step(KEYS_CHECKED_PER_INPUT, recording, Some(window));
@@ -101,7 +117,9 @@ impl ReplayState {
         let world = self.replay.sim().world();
         let inputs = recording.inputs().get(..self.replay.inputs_done()).unwrap_or_default();
         self.totals.check.look_for_missing_values(world, inputs);
-        self.totals.check.look_for_lost_writes(keys_to_check, &recording.config, world, self.totals.last_input);
+        self.totals
+            .check
+            .look_for_lost_writes(keys_to_check, &recording.config, world, self.totals.last_input);
         if let Some(window) = window {
             window.finish_step();
         }
@@ -127,7 +145,11 @@ impl ReplayObserver<'_> {
 impl Observer for ReplayObserver<'_> {
     fn on_event(&mut self, now: Time, event: WorldEvent<'_>) {
         self.totals.entries += 1;
-        if let WorldEvent::ToOutside { message: Message::Called(_), .. } = event {
+        if let WorldEvent::ToOutside {
+            message: Message::Called(_),
+            ..
+        } = event
+        {
             self.totals.operations += 1;
         }
         self.totals.requests.on_event(now, event);

@@ -74,7 +74,13 @@ pub(crate) struct RoutedMessage<'a> {
 
 impl<'a> RoutedMessage<'a> {
     pub(crate) fn from_envelope(id: Sequence, envelope: &'a Envelope) -> Self {
-        Self { id, from: envelope.from, to: envelope.to, message: &envelope.message, at: envelope.sent }
+        Self {
+            id,
+            from: envelope.from,
+            to: envelope.to,
+            message: &envelope.message,
+            at: envelope.sent,
+        }
     }
 }
 
@@ -90,7 +96,10 @@ impl<'a> RecentWrites<'a> {
     pub(crate) fn new(player: &'a Player) -> Self {
         let now = player.now();
         let history = player.history();
-        let has_open_traffic = history.latest(now).take(OPERATIONS_MAX).any(|operation| is_open_traffic(operation.id));
+        let has_open_traffic = history
+            .latest(now)
+            .take(OPERATIONS_MAX)
+            .any(|operation| is_open_traffic(operation.id));
         let operations = history
             .latest(now)
             .take(SCANNED_OPERATIONS_MAX)
@@ -99,7 +108,11 @@ impl<'a> RecentWrites<'a> {
 
         let mut writes = Vec::new();
         for operation in operations {
-            if operation.ended.as_ref().is_some_and(|ended| ended.at <= now && ended.outcome.is_refused()) {
+            if operation
+                .ended
+                .as_ref()
+                .is_some_and(|ended| ended.at <= now && ended.outcome.is_refused())
+            {
                 continue;
             }
             let op = operation.op();
@@ -112,10 +125,20 @@ impl<'a> RecentWrites<'a> {
                 writes.push((write, operation.client()));
             }
             for (key, value) in puts {
-                writes.push((Write { key: key.clone(), value: Some(value.clone()) }, operation.client()));
+                writes.push((
+                    Write {
+                        key: key.clone(),
+                        value: Some(value.clone()),
+                    },
+                    operation.client(),
+                ));
             }
         }
-        Self { player, writes, has_open_traffic }
+        Self {
+            player,
+            writes,
+            has_open_traffic,
+        }
     }
 
     /// Returns the client that wrote this value, unless the same client has overwritten it since.
@@ -134,14 +157,26 @@ impl<'a> RecentWrites<'a> {
             .server_ids()
             .take(SERVERS_MAX)
             .filter_map(|node| self.player.world().node(node).as_server())
-            .any(|server| server.read(key).values().is_some_and(|values| values.len() > 1 && values.contains(value)))
+            .any(|server| {
+                server
+                    .read(key)
+                    .values()
+                    .is_some_and(|values| values.len() > 1 && values.contains(value))
+            })
     }
 
     /// Returns the newest write that a message carries, with its client. Prefers writes that the receiver still lacks.
     pub(crate) fn write_in(&self, message: &Message, receiver: NodeId) -> Option<&(Write, NodeId)> {
         let label = message.label();
-        let carried = || self.writes.iter().take(CARRIED_WRITES_MAX).filter(|(write, _)| label.carries(write));
-        carried().find(|(write, _)| !self.has_write(receiver, write)).or_else(|| carried().next())
+        let carried = || {
+            self.writes
+                .iter()
+                .take(CARRIED_WRITES_MAX)
+                .filter(|(write, _)| label.carries(write))
+        };
+        carried()
+            .find(|(write, _)| !self.has_write(receiver, write))
+            .or_else(|| carried().next())
     }
 
     fn has_write(&self, node: NodeId, write: &Write) -> bool {
@@ -152,7 +187,9 @@ impl<'a> RecentWrites<'a> {
     /// Whether a message only says that its sender is up, repeats what its receiver already has, or is yet another
     /// attempt to contact an unreachable node.
     pub(crate) fn is_routine(&self, routed: RoutedMessage<'_>) -> bool {
-        let RoutedMessage { from, to, message, at, .. } = routed;
+        let RoutedMessage {
+            from, to, message, at, ..
+        } = routed;
         if self.has_open_traffic {
             return match request_id(message) {
                 Some(id) => is_open_traffic(id),
@@ -199,34 +236,56 @@ impl<'a> RecentWrites<'a> {
         if previews.len() > PREVIEWS_MAX {
             previews.clear();
         }
-        previews.insert(routed.id, DeliveryPreview { receiver, changes_receiver });
+        previews.insert(
+            routed.id,
+            DeliveryPreview {
+                receiver,
+                changes_receiver,
+            },
+        );
         changes_receiver
     }
 
     /// Whether an earlier message of the same kind was lost on the same link since the last input.
     fn repeats_lost_message(&self, routed: RoutedMessage<'_>) -> bool {
-        self.recent_entries().take_while(|entry| !matches!(entry.event, TraceEvent::Input(_))).any(|entry| {
-            let TraceEvent::Lost { from, to, message: lost, .. } = &entry.event else { return false };
-            let is_same_link = *from == routed.from && *to == routed.to;
-            is_same_link
-                && entry.time < routed.at
-                && lost.kind() == routed.message.kind()
-                && lost.label().is_idle == routed.message.label().is_idle
-        })
+        self.recent_entries()
+            .take_while(|entry| !matches!(entry.event, TraceEvent::Input(_)))
+            .any(|entry| {
+                let TraceEvent::Lost {
+                    from,
+                    to,
+                    message: lost,
+                    ..
+                } = &entry.event
+                else {
+                    return false;
+                };
+                let is_same_link = *from == routed.from && *to == routed.to;
+                is_same_link
+                    && entry.time < routed.at
+                    && lost.kind() == routed.message.kind()
+                    && lost.label().is_idle == routed.message.label().is_idle
+            })
     }
 
     /// Whether a message is a retry of the request that was last delivered on its link.
     fn repeats_delivered_request(&self, routed: RoutedMessage<'_>) -> bool {
-        let Some(request) = routed.message.as_request() else { return false };
-        let previous = self.last_delivered(routed.from, routed.to, routed.at).and_then(Message::as_request);
+        let Some(request) = routed.message.as_request() else {
+            return false;
+        };
+        let previous = self
+            .last_delivered(routed.from, routed.to, routed.at)
+            .and_then(Message::as_request);
         previous.is_some_and(|previous| previous.id == request.id)
     }
 
     fn last_delivered(&self, sender: NodeId, receiver: NodeId, until: Time) -> Option<&'a Message> {
-        self.recent_entries().filter(|entry| entry.time <= until).find_map(|entry| match &entry.event {
-            TraceEvent::Delivered { from, to, message, .. } if *from == sender && *to == receiver => Some(message),
-            _ => None,
-        })
+        self.recent_entries()
+            .filter(|entry| entry.time <= until)
+            .find_map(|entry| match &entry.event {
+                TraceEvent::Delivered { from, to, message, .. } if *from == sender && *to == receiver => Some(message),
+                _ => None,
+            })
     }
 
     /// The end of the trace, newest first.
@@ -256,11 +315,29 @@ impl<'a> RecentWrites<'a> {
 
         // Lost messages count for as long as they stay visible.
         let now = self.player.now();
-        for entry in self.player.trace().iter().rev().take_while(|entry| now.since(entry.time) < LOSS_SHOWN) {
-            if let TraceEvent::Lost { id, from, to, ref message, .. } = entry.event
+        for entry in self
+            .player
+            .trace()
+            .iter()
+            .rev()
+            .take_while(|entry| now.since(entry.time) < LOSS_SHOWN)
+        {
+            if let TraceEvent::Lost {
+                id,
+                from,
+                to,
+                ref message,
+                ..
+            } = entry.event
                 && highest < NetworkActivity::Busy
             {
-                highest = highest.max(self.activity_of(RoutedMessage { id, from, to, message, at: entry.time }));
+                highest = highest.max(self.activity_of(RoutedMessage {
+                    id,
+                    from,
+                    to,
+                    message,
+                    at: entry.time,
+                }));
             }
         }
         highest

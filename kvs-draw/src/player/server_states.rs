@@ -55,14 +55,19 @@ impl RecordedState {
             node,
             from,
             is_up,
-            values: running.map(|server| StoredValue::per_sibling(server)).unwrap_or_default(),
+            values: running
+                .map(|server| StoredValue::per_sibling(server))
+                .unwrap_or_default(),
             status: running.and_then(|server| server.status().snapshot()),
             fields: running.map(|server| server.status().into_fields()).unwrap_or_default(),
         }
     }
 
     pub(crate) fn stamp(&self) -> Stamp {
-        Stamp { time: self.time, inputs: self.inputs }
+        Stamp {
+            time: self.time,
+            inputs: self.inputs,
+        }
     }
 
     fn has_same_contents(&self, other: &Self) -> bool {
@@ -100,7 +105,10 @@ impl StateRecorder {
         is_playing: bool,
     ) {
         let now = current.progress();
-        let has_fallen_behind = self.replay.as_ref().is_some_and(|replay| replay.progress() + CATCH_UP_STEPS_MAX < now);
+        let has_fallen_behind = self
+            .replay
+            .as_ref()
+            .is_some_and(|replay| replay.progress() + CATCH_UP_STEPS_MAX < now);
         if has_fallen_behind || now < self.first_step || self.states.len() > STATES_MAX {
             self.replay = None;
         }

@@ -21,6 +21,9 @@ impl Stamp {
 
     /// Returns the latest stamp with this time.
     pub(crate) fn end_of(time: Time) -> Self {
-        Self { time, inputs: usize::MAX }
+        Self {
+            time,
+            inputs: usize::MAX,
+        }
     }
 }

@@ -40,7 +40,11 @@ pub enum StatementError {
 pub fn parse_command(player: &Player, text: &str) -> Result<Command, StatementError> {
     let (recording, end) = continue_run(player, &semicolons_to_newlines(text))?;
     let has_new_inputs = recording.inputs().len() > player.inputs_done();
-    Ok(if has_new_inputs { Command::Continue(Box::new(recording), end) } else { Command::Seek(end) })
+    Ok(if has_new_inputs {
+        Command::Continue(Box::new(recording), end)
+    } else {
+        Command::Seek(end)
+    })
 }
 
 /// Executes the text's statements after the run so far. Returns the extended recording, and the time at which it ends.
@@ -60,7 +64,10 @@ fn continue_run(player: &Player, text: &str) -> Result<(Recording, Time), Statem
     match outcome.failure {
         None => Ok((outcome.recording, outcome.end)),
         Some(failure) if failure.line < first_line => Err(StatementError::Replay(failure.problem)),
-        Some(failure) => Err(StatementError::Line(LineError { line: failure.line - first_line + 1, ..failure })),
+        Some(failure) => Err(StatementError::Line(LineError {
+            line: failure.line - first_line + 1,
+            ..failure
+        })),
     }
 }
 
@@ -74,8 +81,14 @@ fn schedule_so_far(player: &Player) -> Schedule {
     }
 
     let moment = player.world().moment();
-    let statement = Statement::At { time: moment.time, events: Some(moment.events) };
-    schedule.lines.push(Line { number: GENERATED_LINE, statement });
+    let statement = Statement::At {
+        time: moment.time,
+        events: Some(moment.events),
+    };
+    schedule.lines.push(Line {
+        number: GENERATED_LINE,
+        statement,
+    });
     schedule
 }
 
@@ -93,18 +106,28 @@ fn parse(player: &Player, text: &str) -> Result<ParsedStatements, StatementError
 
     // The parser refuses `txn` inside a transaction, so it has to know which clients are in one.
     for client in config.client_ids() {
-        if player.world().node(client).as_client().is_some_and(ClientNode::is_in_transaction) {
+        if player
+            .world()
+            .node(client)
+            .as_client()
+            .is_some_and(ClientNode::is_in_transaction)
+        {
             preamble.push_str(&format!("{}: begin\n", player.names().name(client)));
             preamble_statements += 1;
         }
     }
 
-    let first_line = u32::try_from(preamble.lines().count()).unwrap_or(u32::MAX).saturating_add(1);
+    let first_line = u32::try_from(preamble.lines().count())
+        .unwrap_or(u32::MAX)
+        .saturating_add(1);
     let schedule = Schedule::parse_for(&(preamble + text), config).map_err(|error| {
         let line = error.line.saturating_sub(first_line) + 1;
         StatementError::Parse(ParseError { line, ..error })
     })?;
-    Ok(ParsedStatements { first_line, lines: schedule.lines.into_iter().skip(preamble_statements).collect() })
+    Ok(ParsedStatements {
+        first_line,
+        lines: schedule.lines.into_iter().skip(preamble_statements).collect(),
+    })
 }
 
 /// Replaces each `;` outside of quotes by a line break.
@@ -113,7 +136,11 @@ fn semicolons_to_newlines(text: &str) -> String {
     let mut is_quoted = false;
     let mut is_escaped = false;
     for character in text.chars() {
-        lines.push(if character == ';' && !is_quoted { '\n' } else { character });
+        lines.push(if character == ';' && !is_quoted {
+            '\n'
+        } else {
+            character
+        });
         match character {
             '"' if !is_escaped => is_quoted = !is_quoted,
             // An unterminated string ends with its line. The parser will report it.
@@ -159,7 +186,9 @@ pub fn parse_highlight(player: &Player, text: &str) -> Result<Highlight, Stateme
     // To parse the text as a message pattern, make it the argument of a statement that takes one.
     if let Ok(parsed) = parse(player, &format!("hold {text}"))
         && let Some(line) = parsed.lines.into_iter().next()
-        && let Statement::Message { pattern, index: None, .. } = line.statement
+        && let Statement::Message {
+            pattern, index: None, ..
+        } = line.statement
     {
         return Ok(Highlight::Messages(pattern));
     }
@@ -217,7 +246,10 @@ mod tests {
     #[test]
     fn letting_time_pass_does_not_change_the_recording() {
         let mut player = player();
-        assert_eq!(parse_command(&player, "run 2s"), Ok(Command::Seek(Time::from_us(2_000_000))));
+        assert_eq!(
+            parse_command(&player, "run 2s"),
+            Ok(Command::Seek(Time::from_us(2_000_000)))
+        );
         run(&mut player, "");
         assert_eq!(player.now(), Time::ZERO);
     }
@@ -229,7 +261,10 @@ mod tests {
             ("put k=x; jump R1", "line 2, column 2: expected a statement"),
             ("zoo local", "line 1, column 1: `zoo` belongs to the header"),
             ("crash R9", "line 1, column 7"),
-            ("put k=\"a;b\" -> R1; expect R1 k = none; duplicate Rumor", "line 3: no message matches"),
+            (
+                "put k=\"a;b\" -> R1; expect R1 k = none; duplicate Rumor",
+                "line 3: no message matches",
+            ),
             ("get k -> R1 expect z", "line 1: expected z, found none"),
         ];
         for (text, words) in cases {
@@ -242,13 +277,23 @@ mod tests {
     fn names_are_resolved_to_nodes_links_and_messages() {
         let player = player();
         assert_eq!(parse_highlight(&player, " r2 "), Ok(Highlight::Node(NodeId(1))));
-        assert_eq!(parse_highlight(&player, "R3-R1"), Ok(Highlight::Link(NodeId(0), NodeId(2))));
-        let Ok(Highlight::Messages(pattern)) = parse_highlight(&player, "Rumor R1->R2") else { panic!("a pattern") };
+        assert_eq!(
+            parse_highlight(&player, "R3-R1"),
+            Ok(Highlight::Link(NodeId(0), NodeId(2)))
+        );
+        let Ok(Highlight::Messages(pattern)) = parse_highlight(&player, "Rumor R1->R2") else {
+            panic!("a pattern")
+        };
         assert_eq!(pattern.from, Some(NodeId(0)));
         assert_eq!(pattern.to, Some(NodeId(1)));
         assert_eq!(parse_highlight(&player, ""), Ok(Highlight::Nothing));
         for wrong in ["R9", "elephant", "R1-R9", "Rumor; crash R1", "Rumor #1"] {
-            assert!(parse_highlight(&player, wrong).expect_err(wrong).to_string().contains(wrong));
+            assert!(
+                parse_highlight(&player, wrong)
+                    .expect_err(wrong)
+                    .to_string()
+                    .contains(wrong)
+            );
         }
     }
 }

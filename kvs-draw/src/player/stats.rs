@@ -29,14 +29,23 @@ impl RunStats {
     /// Records the anomaly that a step caused, unless it is known from an earlier replay of that step.
     pub(super) fn record_anomaly(&mut self, step: u64, anomaly: &Anomaly) {
         if self.anomalies.last().is_none_or(|last| last.step < step) {
-            push_bounded(&mut self.anomalies, FoundAnomaly { step, anomaly: anomaly.clone() });
+            push_bounded(
+                &mut self.anomalies,
+                FoundAnomaly {
+                    step,
+                    anomaly: anomaly.clone(),
+                },
+            );
         }
     }
 
     /// Samples the load if this is the first step of a new sampling interval.
     pub(super) fn sample_if_due(&mut self, step: u64, world: &World, requests: &RequestCounts) {
         let interval_of = |time: Time| time.as_us() / SAMPLE_INTERVAL_US;
-        let is_due = self.samples.last().is_none_or(|last| interval_of(last.time) < interval_of(world.now()));
+        let is_due = self
+            .samples
+            .last()
+            .is_none_or(|last| interval_of(last.time) < interval_of(world.now()));
         if !is_due {
             return;
         }
@@ -47,7 +56,15 @@ impl RunStats {
             .take_while(|node| world.node(*node).as_client().is_none())
             .map(|node| ServerLoad::measure(world, node))
             .collect();
-        push_bounded(&mut self.samples, LoadSample { step, time: world.now(), requests: *requests, servers });
+        push_bounded(
+            &mut self.samples,
+            LoadSample {
+                step,
+                time: world.now(),
+                requests: *requests,
+                servers,
+            },
+        );
     }
 
     pub(super) fn discard_after(&mut self, step: u64) {
@@ -109,7 +126,11 @@ impl ServerLoad {
 /// Returns the number of messages and timers that are waiting for a server, not counting the one that it is handling.
 pub(crate) fn queue_length(world: &World, node: NodeId) -> usize {
     // Besides the simulator's queue, a server can keep requests in a queue of its own.
-    let internal = if world.is_up(node) { world.node(node).status().waiting } else { 0 };
+    let internal = if world.is_up(node) {
+        world.node(node).status().waiting
+    } else {
+        0
+    };
     world.queue_length(node).saturating_sub(1) + internal
 }
 
@@ -127,8 +148,14 @@ pub(crate) struct RequestCounts {
 impl Observer for RequestCounts {
     fn on_event(&mut self, _now: Time, event: WorldEvent<'_>) {
         match event {
-            WorldEvent::ToOutside { message: Message::Called(_), .. } => self.called += 1,
-            WorldEvent::ToOutside { message: Message::Returned(returned), .. } if returned.outcome.is_success() => {
+            WorldEvent::ToOutside {
+                message: Message::Called(_),
+                ..
+            } => self.called += 1,
+            WorldEvent::ToOutside {
+                message: Message::Returned(returned),
+                ..
+            } if returned.outcome.is_success() => {
                 self.answered += 1;
             }
             WorldEvent::Marked { mark, .. } if mark == RETRIED => self.retried += 1,

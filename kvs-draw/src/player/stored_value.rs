@@ -28,16 +28,30 @@ pub(crate) struct StoredValue {
 impl StoredValue {
     /// Returns one item for each of a server's first [`KEYS_MAX`] keys. Returns nothing if the node is a client.
     pub(crate) fn per_key(node: &Node) -> Vec<Self> {
-        let Some(server) = node.as_server() else { return Vec::new() };
-        server.storage().keys().iter().take(KEYS_MAX).map(|key| Self::read(server, key)).collect()
+        let Some(server) = node.as_server() else {
+            return Vec::new();
+        };
+        server
+            .storage()
+            .keys()
+            .iter()
+            .take(KEYS_MAX)
+            .map(|key| Self::read(server, key))
+            .collect()
     }
 
     /// Like [`Self::per_key`], but if the server lists its siblings separately, returns one item for each sibling.
     pub(crate) fn per_sibling(node: &Node) -> Vec<Self> {
-        let Some(siblings) = node.as_server().and_then(Server::siblings) else { return Self::per_key(node) };
+        let Some(siblings) = node.as_server().and_then(Server::siblings) else {
+            return Self::per_key(node);
+        };
         siblings
             .iter()
-            .map(|(key, value)| Self { key: key.to_string(), value: value.to_string(), ..Self::default() })
+            .map(|(key, value)| Self {
+                key: key.to_string(),
+                value: value.to_string(),
+                ..Self::default()
+            })
             .collect()
     }
 
@@ -64,7 +78,9 @@ impl StoredValue {
 
     /// Whether `others` has an item with the same key and value.
     pub(crate) fn is_among(&self, others: &[Self]) -> bool {
-        others.iter().any(|other| other.key == self.key && other.value == self.value)
+        others
+            .iter()
+            .any(|other| other.key == self.key && other.value == self.value)
     }
 
     /// Returns the newest value that the server has, even if it still holds that value back from clients.

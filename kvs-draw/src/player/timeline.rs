@@ -87,7 +87,13 @@ impl Timeline {
         // If the result of an earlier call is still borrowed, the timeline can't have moved since, so it is up to date.
         if let Ok(mut recorder) = self.state_recorder.try_borrow_mut() {
             let last_step = self.window.last_step();
-            recorder.catch_up(&self.recording, &self.keyframes, &self.current.replay, last_step, is_playing);
+            recorder.catch_up(
+                &self.recording,
+                &self.keyframes,
+                &self.current.replay,
+                last_step,
+                is_playing,
+            );
         }
         Ref::map(self.state_recorder.borrow(), StateRecorder::states)
     }
@@ -127,12 +133,17 @@ impl Timeline {
 
     /// The number of calls and returns in the history up to the current moment.
     pub(super) fn history_events(&self) -> usize {
-        self.window.lengths_at(self.progress()).map_or(0, |lengths| lengths.events)
+        self.window
+            .lengths_at(self.progress())
+            .map_or(0, |lengths| lengths.events)
     }
 
     /// The trace entries that the last step added.
     pub(super) fn last_step(&self) -> &[TraceEntry] {
-        let lengths_before = self.progress().checked_sub(1).and_then(|previous| self.window.lengths_at(previous));
+        let lengths_before = self
+            .progress()
+            .checked_sub(1)
+            .and_then(|previous| self.window.lengths_at(previous));
         let start = lengths_before.map_or(0, |lengths| lengths.entries - self.window.first_entry());
         self.trace().get(start..).unwrap_or_default()
     }
@@ -169,8 +180,9 @@ impl Timeline {
     /// Returns a replay whose next step is this input, unless getting there takes more than [`PEEK_STEPS_MAX`] steps.
     pub(super) fn replay_before_input(&self, index: usize) -> Option<Replay> {
         let (at, _) = self.recording.inputs().get(index)?;
-        let keyframe =
-            self.keyframes.last_where(|keyframe| keyframe.replay.inputs_done() <= index && keyframe.moment() <= *at);
+        let keyframe = self
+            .keyframes
+            .last_where(|keyframe| keyframe.replay.inputs_done() <= index && keyframe.moment() <= *at);
 
         let mut replay = keyframe.replay.clone();
         let step_limit = replay.progress() + PEEK_STEPS_MAX;
@@ -191,7 +203,9 @@ impl Timeline {
     pub(super) fn steps_to_end_of_instant(&self) -> u32 {
         let mut replay = self.current.replay.clone();
         for steps in 0..STEPS_PER_INSTANT_MAX {
-            let is_due = replay.next_moment(&self.recording).is_some_and(|next| next.time <= self.now());
+            let is_due = replay
+                .next_moment(&self.recording)
+                .is_some_and(|next| next.time <= self.now());
             if !is_due || !replay.step(&self.recording, &mut ()) {
                 return steps;
             }
@@ -220,7 +234,8 @@ impl Timeline {
         if let Some(anomaly) = &self.last_step_anomaly {
             self.stats.record_anomaly(step, anomaly);
         }
-        self.stats.sample_if_due(step, self.current.replay.sim().world(), &self.current.totals.requests);
+        self.stats
+            .sample_if_due(step, self.current.replay.sim().world(), &self.current.totals.requests);
         self.keyframes.save_if_due(&self.current);
     }
 
@@ -265,7 +280,10 @@ impl Timeline {
         if (self.window.first_step()..=self.window.last_step()).contains(&step) {
             self.current = keyframe;
         } else {
-            self.current = self.keyframes.at_or_before(step.saturating_sub(WINDOW_LEAD_STEPS)).clone();
+            self.current = self
+                .keyframes
+                .at_or_before(step.saturating_sub(WINDOW_LEAD_STEPS))
+                .clone();
             let totals = &self.current.totals;
             self.window = TraceWindow::starting_after(self.progress(), totals.entries, totals.operations);
             self.window.finish_step();
@@ -293,10 +311,17 @@ impl Timeline {
     /// Moves the clock forward to `time` if no step is due by then. Returns whether it did.
     fn try_idle_until(&mut self, time: Time) -> bool {
         let end_of_instant = Moment { time, events: u32::MAX };
-        if self.current.replay.next_moment(&self.recording).is_some_and(|next| next <= end_of_instant) {
+        if self
+            .current
+            .replay
+            .next_moment(&self.recording)
+            .is_some_and(|next| next <= end_of_instant)
+        {
             return false;
         }
-        self.current.replay.advance_to_moment(end_of_instant, &self.recording, &mut ());
+        self.current
+            .replay
+            .advance_to_moment(end_of_instant, &self.recording, &mut ());
         self.horizon = self.horizon.max(time);
         true
     }
@@ -359,5 +384,9 @@ impl Timeline {
 
 /// Returns how many inputs two recordings share before they first differ.
 pub(super) fn common_inputs(one: &Recording, other: &Recording) -> usize {
-    one.inputs().iter().zip(other.inputs()).take_while(|(one, other)| one == other).count()
+    one.inputs()
+        .iter()
+        .zip(other.inputs())
+        .take_while(|(one, other)| one == other)
+        .count()
 }

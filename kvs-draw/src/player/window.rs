@@ -82,7 +82,10 @@ impl TraceWindow {
     /// Records the lengths at the end of a step, and drops old entries if there are too many.
     pub(super) fn finish_step(&mut self) {
         let entries = self.first_entry + self.trace.entries().len();
-        self.steps.push(TraceLengths { entries, events: self.history.event_count() });
+        self.steps.push(TraceLengths {
+            entries,
+            events: self.history.event_count(),
+        });
         if self.trace.entries().len() > self.capacity {
             self.drop_oldest(self.capacity / 4);
         }
@@ -98,7 +101,10 @@ impl TraceWindow {
     fn drop_oldest(&mut self, count: usize) {
         let first_kept_entry = self.first_entry + count;
         let last_index = self.steps.len().saturating_sub(1);
-        let dropped_steps = self.steps.partition_point(|lengths| lengths.entries < first_kept_entry).min(last_index);
+        let dropped_steps = self
+            .steps
+            .partition_point(|lengths| lengths.entries < first_kept_entry)
+            .min(last_index);
 
         let TraceLengths { entries, events } = self.steps[dropped_steps];
         self.trace.forget(entries - self.first_entry);
@@ -110,7 +116,9 @@ impl TraceWindow {
 
     /// Discards everything after a step. Does nothing if the step lies outside the window.
     pub(super) fn discard_after(&mut self, step: u64) {
-        let Some(TraceLengths { entries, events }) = self.lengths_at(step) else { return };
+        let Some(TraceLengths { entries, events }) = self.lengths_at(step) else {
+            return;
+        };
         self.trace.truncate(entries - self.first_entry);
         self.history.rewind(events);
 

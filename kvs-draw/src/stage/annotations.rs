@@ -45,11 +45,18 @@ impl Stage<'_> {
     /// Draws a ring for the time that is left until the server suspects its leader, if that timer is running.
     pub(super) fn draw_timer(&self, server: NodeId, status: &StatusSnapshot, drawing: &mut NodeDrawing<'_>) {
         let Some((name, longest)) = status.timer else { return };
-        let Some((_, due)) = self.world.timers(server).into_iter().find(|(timer, _)| timer.name() == name) else {
+        let Some((_, due)) = self
+            .world
+            .timers(server)
+            .into_iter()
+            .find(|(timer, _)| timer.name() == name)
+        else {
             return;
         };
         let fraction_left = due.since(self.player.now()).as_us() as f64 / longest.as_us().max(1) as f64;
-        drawing.elements.push(timer_ring(self.layout.radius + TIMER_OFFSET, fraction_left.min(1.0)));
+        drawing
+            .elements
+            .push(timer_ring(self.layout.radius + TIMER_OFFSET, fraction_left.min(1.0)));
     }
 
     pub(super) fn draw_heading(&self, status: &StatusSnapshot, drawing: &mut NodeDrawing<'_>) {
@@ -72,13 +79,25 @@ impl Stage<'_> {
             Some(term) => term.to_string(),
             None => String::new(),
         };
-        let term = if self.layout.radius < TERM_RADIUS_MIN { "" } else { &term };
-        let term_width = if term.is_empty() { 0.0 } else { text_width(term, NOTE_SIZE) + TEXT_PADDING };
+        let term = if self.layout.radius < TERM_RADIUS_MIN {
+            ""
+        } else {
+            &term
+        };
+        let term_width = if term.is_empty() {
+            0.0
+        } else {
+            text_width(term, NOTE_SIZE) + TEXT_PADDING
+        };
 
         let y = -self.layout.radius - TEXT_OFFSET;
         let crown_at = point(-term_width / 2.0, y);
-        drawing.taken.push(Area::around(drawing.origin + crown_at, CROWN_WIDTH, CROWN_HEIGHT));
-        drawing.elements.push(group("", crown_at).key("crown").child(path("crown", CROWN_PATH)));
+        drawing
+            .taken
+            .push(Area::around(drawing.origin + crown_at, CROWN_WIDTH, CROWN_HEIGHT));
+        drawing
+            .elements
+            .push(group("", crown_at).key("crown").child(path("crown", CROWN_PATH)));
         drawing.add_text("heading", point(0.0, y) + TERM_SHIFT, NOTE_SIZE, term);
     }
 
@@ -92,7 +111,10 @@ impl Stage<'_> {
                 Some(term @ Term::Election(_)) if shows_term => format!("{term}: {votes} {noun}"),
                 _ => format!("{votes} {noun}"),
             };
-            return Some(StatusText { class: "heading", words });
+            return Some(StatusText {
+                class: "heading",
+                words,
+            });
         }
 
         let is_ordinary = matches!(status.role, ServerRole::Follower | ServerRole::Replica);
@@ -102,7 +124,10 @@ impl Stage<'_> {
         if is_ordinary || is_covered_by_card || is_in_box_title {
             return None;
         }
-        Some(StatusText { class: "role", words: status.role.name().into() })
+        Some(StatusText {
+            class: "role",
+            words: status.role.name().into(),
+        })
     }
 
     /// Draws the footnote. It shows `activity`, such as `3 waiting`, unless there is something more important to say.
@@ -113,7 +138,9 @@ impl Stage<'_> {
         activity: Option<String>,
         drawing: &mut NodeDrawing<'_>,
     ) {
-        let Some(StatusText { class, words }) = self.footnote(server, activity) else { return };
+        let Some(StatusText { class, words }) = self.footnote(server, activity) else {
+            return;
+        };
         let words = shortened(&words, ems_in(self.layout.cluster.width(), NOTE_SIZE));
         let width = text_width(&words, NOTE_SIZE) + TEXT_PADDING;
         let below = point(0.0, self.layout.radius + status.map_or(TEXT_OFFSET, text_offset));
@@ -123,7 +150,10 @@ impl Stage<'_> {
 
     fn footnote(&self, server: NodeId, activity: Option<String>) -> Option<StatusText> {
         if let Some(note) = self.options.note_at(server) {
-            return Some(StatusText { class: "remark", words: note.into() });
+            return Some(StatusText {
+                class: "remark",
+                words: note.into(),
+            });
         }
         if !self.world.is_up(server) {
             return None;
@@ -133,7 +163,10 @@ impl Stage<'_> {
         }
         // Runs with several servers are rarely about the disk, so only a lone server mentions it.
         if self.config.servers == 1 && self.has_unsynced_values(server) {
-            return Some(StatusText { class: "role", words: "not on disk yet".into() });
+            return Some(StatusText {
+                class: "role",
+                words: "not on disk yet".into(),
+            });
         }
         let words = activity.or_else(|| self.describe_rumors(server))?;
         Some(StatusText { class: "role", words })
@@ -154,7 +187,11 @@ impl Stage<'_> {
 
     fn has_unsynced_values(&self, node: NodeId) -> bool {
         disk_view::describe_unsynced(self.world.disk(node)).is_some()
-            && self.world.node(node).as_server().is_some_and(|server| !server.storage().keys().is_empty())
+            && self
+                .world
+                .node(node)
+                .as_server()
+                .is_some_and(|server| !server.storage().keys().is_empty())
     }
 
     /// Says how many updates ("hot rumors") a server is still spreading by gossip, if the options ask for that.
@@ -171,12 +208,20 @@ impl Stage<'_> {
 }
 
 fn text_offset(status: &StatusSnapshot) -> f64 {
-    if status.timer.is_some() { TEXT_OFFSET_WITH_TIMER } else { TEXT_OFFSET }
+    if status.timer.is_some() {
+        TEXT_OFFSET_WITH_TIMER
+    } else {
+        TEXT_OFFSET
+    }
 }
 
 fn timer_ring(radius: f64, fraction_left: f64) -> Element {
     // The arc is a circle with a single dash, rotated so that the dash starts at the top.
     let dashes = format!("{} {}", number(fraction_left * TAU * radius), number(TAU * radius));
     let arc = rotated(circle("left", radius).with("stroke-dasharray", dashes), -90.0);
-    element("g").key("timer").with("class", "timer").child(circle("whole", radius)).child(arc)
+    element("g")
+        .key("timer")
+        .with("class", "timer")
+        .child(circle("whole", radius))
+        .child(arc)
 }

@@ -51,26 +51,42 @@ impl AnomalyHighlight {
 
     /// Whether one of the messages uses a link, in either direction.
     pub(super) fn involves_link(&self, a: NodeId, b: NodeId) -> bool {
-        self.legs.iter().any(|hop| (hop.from, hop.to) == (a, b) || (hop.from, hop.to) == (b, a))
+        self.legs
+            .iter()
+            .any(|hop| (hop.from, hop.to) == (a, b) || (hop.from, hop.to) == (b, a))
     }
 }
 
 impl Stage<'_> {
     /// Draws a numbered arrow for each message of the highlighted anomaly, if there is one.
     pub(super) fn draw_anomaly(&self, interaction: &Interaction) -> Vec<Element> {
-        let Some(anomaly) = &interaction.anomaly else { return Vec::new() };
+        let Some(anomaly) = &interaction.anomaly else {
+            return Vec::new();
+        };
         let mut badges = Vec::new();
-        anomaly.legs.iter().enumerate().filter_map(|(index, hop)| self.draw_hop(index, hop, &mut badges)).collect()
+        anomaly
+            .legs
+            .iter()
+            .enumerate()
+            .filter_map(|(index, hop)| self.draw_hop(index, hop, &mut badges))
+            .collect()
     }
 
     /// Draws one arrow. Its badge avoids the positions in `badges`, and is added to them.
     fn draw_hop(&self, index: usize, hop: &Hop, badges: &mut Vec<Point>) -> Option<Element> {
         let lane = self.lane(hop.from, hop.to, LANE_OFFSET)?;
         let direction = lane.direction();
-        let lane = Segment { from: lane.from + direction * INSET, to: lane.to - direction * INSET };
+        let lane = Segment {
+            from: lane.from + direction * INSET,
+            to: lane.to - direction * INSET,
+        };
 
         let is_free = |badge: &Point| badges.iter().all(|other| badge.distance(*other) > 2.0 * BADGE_RADIUS);
-        let badge_at = BADGE_POSITIONS.into_iter().map(|fraction| lane.at(fraction)).find(is_free).unwrap_or(lane.from);
+        let badge_at = BADGE_POSITIONS
+            .into_iter()
+            .map(|fraction| lane.at(fraction))
+            .find(is_free)
+            .unwrap_or(lane.from);
         badges.push(badge_at);
 
         let end = match hop.role {

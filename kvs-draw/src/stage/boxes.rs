@@ -25,10 +25,16 @@ impl Stage<'_> {
 
         let view = self.player.sim().newest_view();
         for &(first_server, area) in &self.layout.shards {
-            let Some(name) = self.config.home_shard(first_server) else { continue };
+            let Some(name) = self.config.home_shard(first_server) else {
+                continue;
+            };
             let is_spare = view.is_some_and(|view| view.shards.iter().all(|shard| shard.name != name));
             let class = if is_spare { "shard spare" } else { "shard" };
-            let title = if is_spare { format!("Shard {name}: spare") } else { format!("Shard {name}") };
+            let title = if is_spare {
+                format!("Shard {name}: spare")
+            } else {
+                format!("Shard {name}")
+            };
             let x = if self.layout.has_rows {
                 // The first server of a row occupies the corner, so center the title.
                 area.middle().x

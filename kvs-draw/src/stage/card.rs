@@ -52,7 +52,10 @@ impl Stage<'_> {
 
         // With several servers, two cards have to fit side by side.
         let width_max = self.layout.cluster.width() / self.servers.len().min(2) as f64;
-        let size = VALUE_SIZES.into_iter().find(|size| total_width(&columns, *size) <= width_max).unwrap_or(NAME_SIZE);
+        let size = VALUE_SIZES
+            .into_iter()
+            .find(|size| total_width(&columns, *size) <= width_max)
+            .unwrap_or(NAME_SIZE);
         for column in &mut columns {
             column.value = shortened(&column.value, ems_in(width_max, size));
         }
@@ -63,7 +66,10 @@ impl Stage<'_> {
         drawing.taken.push(Area::around(middle, width, HEIGHT));
 
         let area = Area::around(middle - drawing.origin, width, HEIGHT);
-        let mut card = element("g").key("fields").with("class", "server-card").child(rect("box", area, PADDING));
+        let mut card = element("g")
+            .key("fields")
+            .with("class", "server-card")
+            .child(rect("box", area, PADDING));
         let mut left = area.left;
         for column in &columns {
             let x = left + column.width(size) / 2.0;
@@ -83,7 +89,11 @@ impl Stage<'_> {
                 FieldValue::Term(term) => format!("f-{}", hue_of_term(term)),
                 _ => String::new(),
             };
-            columns.push(CardColumn { name, value: field_words(&value, self.player.names()), class });
+            columns.push(CardColumn {
+                name,
+                value: field_words(&value, self.player.names()),
+                class,
+            });
         }
         columns
     }
@@ -99,18 +109,29 @@ fn chosen_fields(world: &World, options: &StageOptions, server: NodeId) -> Vec<F
         return Vec::new();
     }
     let offered = world.node(server).status().into_fields();
-    options.card.iter().filter_map(|word| offered.iter().find(|field| field.is_named(word)).cloned()).collect()
+    options
+        .card
+        .iter()
+        .filter_map(|word| offered.iter().find(|field| field.is_named(word)).cloned())
+        .collect()
 }
 
 /// Returns the distance between a server and its card. A server with a term may become leader, and needs room for a
 /// crown.
 fn gap(world: &World, server: NodeId) -> f64 {
-    if world.node(server).status().term.is_some() { PADDING + CROWN_HEIGHT } else { PADDING }
+    if world.node(server).status().term.is_some() {
+        PADDING + CROWN_HEIGHT
+    } else {
+        PADDING
+    }
 }
 
 /// Returns the extra room that the cards of these servers need at the top of the stage.
 pub(super) fn headroom(world: &World, options: &StageOptions, servers: &[NodeId]) -> f64 {
-    match servers.iter().find(|server| !chosen_fields(world, options, **server).is_empty()) {
+    match servers
+        .iter()
+        .find(|server| !chosen_fields(world, options, **server).is_empty())
+    {
         Some(server) => HEIGHT + gap(world, *server) - CROWN_HEIGHT - PADDING,
         None => 0.0,
     }

@@ -32,7 +32,11 @@ fn describe_resharding(config: &ClusterConfig, server: NodeId, shards: ShardStat
 
     let view = shards.map.view();
     // For a consensus group, the map lists only the servers that clients talk to, so look the shard up by name.
-    let shard = if config.has_groups() { view.shard(&config.home_shard(server)?) } else { view.shard_of(server) };
+    let shard = if config.has_groups() {
+        view.shard(&config.home_shard(server)?)
+    } else {
+        view.shard_of(server)
+    };
     shard.is_none().then(|| "spare".into())
 }
 
@@ -47,7 +51,9 @@ pub(super) fn describe_server(player: &Player, server: NodeId) -> String {
 
     let node = world.node(server);
     let state = if world.is_paused(server) { "paused" } else { "up" };
-    let values = node.as_server().map_or_else(|| "It keeps no values.".into(), describe_values);
+    let values = node
+        .as_server()
+        .map_or_else(|| "It keeps no values.".into(), describe_values);
     let mut words = format!("{name}, {role}, {state}. {values}");
     if let Some(status) = node.status().snapshot() {
         words += &describe_protocol(&status);
@@ -100,8 +106,17 @@ fn describe_protocol(status: &StatusSnapshot) -> String {
     words
 }
 
-fn describe_entry(LogEntry { index, command, term, state }: &LogEntry) -> String {
-    let Some(command) = command else { return format!("slot {index} is not known") };
+fn describe_entry(
+    LogEntry {
+        index,
+        command,
+        term,
+        state,
+    }: &LogEntry,
+) -> String {
+    let Some(command) = command else {
+        return format!("slot {index} is not known");
+    };
     let state = match state {
         EntryState::Hole => "missing",
         EntryState::Proposed => "proposed",
@@ -125,10 +140,22 @@ mod tests {
     #[test]
     fn a_log_is_described_for_screen_readers() {
         let term = Some(Term::Ballot(Ballot { num: 2, proposer_id: 1 }));
-        let entry = |index, state| LogEntry { index, command: Some(LogCommand::Noop), term, state };
-        let hole = LogEntry { command: None, ..entry(2, EntryState::Hole) };
+        let entry = |index, state| LogEntry {
+            index,
+            command: Some(LogCommand::Noop),
+            term,
+            state,
+        };
+        let hole = LogEntry {
+            command: None,
+            ..entry(2, EntryState::Hole)
+        };
         let log = vec![entry(1, EntryState::Applied), hole, entry(3, EntryState::Accepted)];
-        let leader = StatusSnapshot { term, log, ..ServerStatus::new(ServerRole::Leader).snapshot().unwrap() };
+        let leader = StatusSnapshot {
+            term,
+            log,
+            ..ServerStatus::new(ServerRole::Leader).snapshot().unwrap()
+        };
         let words = " It is leader, 2.1. Its log: slot 1: no-op, applied under 2.1; slot 2 is not known; \
                      slot 3: no-op, accepted under 2.1.";
         assert_eq!(describe_protocol(&leader), words);
@@ -136,7 +163,10 @@ mod tests {
 
     #[test]
     fn a_candidate_has_votes() {
-        let candidate = ServerStatus { votes: Some((1, 2)), ..ServerStatus::new(ServerRole::Candidate).in_term(2_u8) };
+        let candidate = ServerStatus {
+            votes: Some((1, 2)),
+            ..ServerStatus::new(ServerRole::Candidate).in_term(2_u8)
+        };
         let words = " It is candidate, term 2. It has 1 of the 2 votes that it needs.";
         assert_eq!(describe_protocol(&candidate.snapshot().unwrap()), words);
     }

@@ -98,14 +98,45 @@ impl<'a> Stage<'a> {
                 }
             };
             // A message waits at a cut instead of bursting, because it still arrives if the link heals in time.
-            let limit = if self.world.is_cut(from, to) { self.cut_position(from, to, curve) } else { 1.0 };
-            flights.push(MessageFlight { status: Some(status), progress: progress.min(limit), ..flight });
+            let limit = if self.world.is_cut(from, to) {
+                self.cut_position(from, to, curve)
+            } else {
+                1.0
+            };
+            flights.push(MessageFlight {
+                status: Some(status),
+                progress: progress.min(limit),
+                ..flight
+            });
         }
 
-        let recent = self.player.trace().iter().rev().take_while(|entry| now.since(entry.time) < LOSS_SHOWN);
+        let recent = self
+            .player
+            .trace()
+            .iter()
+            .rev()
+            .take_while(|entry| now.since(entry.time) < LOSS_SHOWN);
         let lost = recent.filter_map(|entry| {
-            let TraceEvent::Lost { id, from, to, ref message, why } = entry.event else { return None };
-            let flight = self.start_flight(RoutedMessage { id, from, to, message, at: entry.time }, are_specks)?;
+            let TraceEvent::Lost {
+                id,
+                from,
+                to,
+                ref message,
+                why,
+            } = entry.event
+            else {
+                return None;
+            };
+            let flight = self.start_flight(
+                RoutedMessage {
+                    id,
+                    from,
+                    to,
+                    message,
+                    at: entry.time,
+                },
+                are_specks,
+            )?;
             Some(self.place_lost(flight, why, entry.time))
         });
         flights.extend(lost.take(LOSSES_MAX));
@@ -115,7 +146,9 @@ impl<'a> Stage<'a> {
     /// Places a message at the start of its curve. Returns None if the message, its sender or its receiver is hidden,
     /// and for a server's message to itself, which would cover the server.
     fn start_flight(&self, routed: RoutedMessage<'a>, is_speck: bool) -> Option<MessageFlight<'a>> {
-        let RoutedMessage { id, from, to, message, .. } = routed;
+        let RoutedMessage {
+            id, from, to, message, ..
+        } = routed;
         let names_message = |name: &String| *name == message.kind() || *name == alias(message);
         if from == to || self.options.hidden.iter().any(names_message) {
             return None;
@@ -129,7 +162,11 @@ impl<'a> Stage<'a> {
         {
             // The steps of a followed request fly along their numbered arrows instead of their links.
             curve = arrow;
-            emphasis = if step.id == id { MessageEmphasis::CurrentStep } else { MessageEmphasis::Related };
+            emphasis = if step.id == id {
+                MessageEmphasis::CurrentStep
+            } else {
+                MessageEmphasis::Related
+            };
         } else if self.followed.is_some_and(|followed| followed.path.has_caused(id)) {
             emphasis = MessageEmphasis::Related;
         } else if is_speck || self.recent_writes.is_routine(routed) {
@@ -138,7 +175,17 @@ impl<'a> Stage<'a> {
         } else {
             emphasis = MessageEmphasis::Normal;
         }
-        Some(MessageFlight { id, from, to, message, status: None, curve, progress: 0.0, bursts: false, emphasis })
+        Some(MessageFlight {
+            id,
+            from,
+            to,
+            message,
+            status: None,
+            curve,
+            progress: 0.0,
+            bursts: false,
+            emphasis,
+        })
     }
 
     /// Moves a lost message toward the place where it bursts.
@@ -150,29 +197,46 @@ impl<'a> Stage<'a> {
             progress_at_loss.unwrap_or(0.5)
         };
         if progress_at_loss.is_some() {
-            return MessageFlight { progress: burst_position, bursts: true, ..flight };
+            return MessageFlight {
+                progress: burst_position,
+                bursts: true,
+                ..flight
+            };
         }
 
         // The simulator dropped the message as it was sent. Let it fly briefly anyway, to show where it was going.
         let flown = fraction(self.player.now().since(lost_at), LOSS_SHOWN) / FLIGHT_BEFORE_BURST;
-        MessageFlight { progress: burst_position * flown.min(1.0), bursts: flown >= 1.0, ..flight }
+        MessageFlight {
+            progress: burst_position * flown.min(1.0),
+            bursts: flown >= 1.0,
+            ..flight
+        }
     }
 
     /// Returns the progress that a message had at `time`, or None if the recent trace doesn't say when it was sent.
     fn progress_at(&self, message: Sequence, time: Time) -> Option<f64> {
-        self.player.trace().iter().rev().take(ENTRIES_MAX).find_map(|entry| match entry.event {
-            TraceEvent::Sent { id, due, .. } if id == message => {
-                Some(fraction(time.since(entry.time), due.since(entry.time)))
-            }
-            _ => None,
-        })
+        self.player
+            .trace()
+            .iter()
+            .rev()
+            .take(ENTRIES_MAX)
+            .find_map(|entry| match entry.event {
+                TraceEvent::Sent { id, due, .. } if id == message => {
+                    Some(fraction(time.since(entry.time), due.since(entry.time)))
+                }
+                _ => None,
+            })
     }
 }
 
 /// Returns a second name by which a scene can hide a message. All kinds of heartbeats share one alias.
 fn alias(message: &Message) -> Cow<'static, str> {
     let label = message.label();
-    if label.is_idle { label.look().name.into() } else { label.kind }
+    if label.is_idle {
+        label.look().name.into()
+    } else {
+        label.kind
+    }
 }
 
 /// Whether a message is in a sample of about `sample_size` out of `total` messages.
@@ -197,8 +261,11 @@ mod tests {
 
     #[test]
     fn the_sample_has_messages_of_all_ages_and_is_stable() {
-        let drawn =
-            |total: usize| -> Vec<u64> { (0..10_000).filter(|id| is_in_sample(Sequence(*id), total, 100)).collect() };
+        let drawn = |total: usize| -> Vec<u64> {
+            (0..10_000)
+                .filter(|id| is_in_sample(Sequence(*id), total, 100))
+                .collect()
+        };
         let sample = drawn(10_000);
         assert!(sample.len().abs_diff(100) <= 10, "{}", sample.len());
 
@@ -206,7 +273,11 @@ mod tests {
         assert!((0..10).all(|tenth| of_age(tenth).abs_diff(10) <= 5), "{sample:?}");
 
         let later = drawn(10_100);
-        assert!(later.iter().all(|id| sample.contains(id)) && sample.len() - later.len() <= 4, "{}", later.len());
+        assert!(
+            later.iter().all(|id| sample.contains(id)) && sample.len() - later.len() <= 4,
+            "{}",
+            later.len()
+        );
         assert_eq!(drawn(100).len(), 10_000, "few are all drawn");
     }
 }

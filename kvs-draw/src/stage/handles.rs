@@ -42,8 +42,16 @@ impl Stage<'_> {
         let handle = group("handle menu-handle", self.handle_position(server, MENU_ANGLE)?)
             .key(format!("menu{}", server.0))
             .with("data-menu", server.0.to_string())
-            .children([hit_circle(MENU_HIT_RADIUS), circle("body", MENU_RADIUS), path("dots", ELLIPSIS_PATH)]);
-        Some(button(handle, TabStop::No, format!("More faults of {}", self.name(server))))
+            .children([
+                hit_circle(MENU_HIT_RADIUS),
+                circle("body", MENU_RADIUS),
+                path("dots", ELLIPSIS_PATH),
+            ]);
+        Some(button(
+            handle,
+            TabStop::No,
+            format!("More faults of {}", self.name(server)),
+        ))
     }
 
     /// Draws the clocks that are wrong, or all clocks if the options ask for them.
@@ -51,7 +59,10 @@ impl Stage<'_> {
         if self.layout.has_dots() {
             return Vec::new();
         }
-        self.servers.iter().filter_map(|server| self.draw_clock(*server)).collect()
+        self.servers
+            .iter()
+            .filter_map(|server| self.draw_clock(*server))
+            .collect()
     }
 
     fn draw_clock(&self, server: NodeId) -> Option<Element> {
@@ -61,8 +72,15 @@ impl Stage<'_> {
         }
 
         let turns = offset_us as f64 / FULL_TURN_US;
-        let hand = Segment { from: Point::ORIGIN, to: Point::at_angle(turns * TAU - FRAC_PI_2) * HAND_LENGTH };
-        let class = if offset_us == 0 { "handle clock" } else { "handle clock wrong" };
+        let hand = Segment {
+            from: Point::ORIGIN,
+            to: Point::at_angle(turns * TAU - FRAC_PI_2) * HAND_LENGTH,
+        };
+        let class = if offset_us == 0 {
+            "handle clock"
+        } else {
+            "handle clock wrong"
+        };
         let clock = group(class, self.handle_position(server, CLOCK_ANGLE)?)
             .key(server.0.to_string())
             .with("data-clock", server.0.to_string())
@@ -70,7 +88,11 @@ impl Stage<'_> {
             .child(circle("body", CLOCK_RADIUS))
             .child(path("ticks", TICKS_PATH))
             .child(line("hand", hand));
-        Some(button(clock, TabStop::Yes, format!("Set the clock of {} back by half a second", self.name(server))))
+        Some(button(
+            clock,
+            TabStop::Yes,
+            format!("Set the clock of {} back by half a second", self.name(server)),
+        ))
     }
 
     /// Returns the offset in microseconds that a server's clock gets when its hand is dragged toward `pointer`, or None

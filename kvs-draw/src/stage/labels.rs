@@ -22,7 +22,9 @@ const OPERATIONS_MAX: usize = 60;
 impl Stage<'_> {
     /// Returns the color of a message. A message that carries a client's request or write has that client's color.
     pub(super) fn hue_of_message(&self, message: &Message, receiver: NodeId) -> &'static str {
-        self.tokens_of_message(message, receiver).first().map_or(MUTED_HUE, |token| token.hue)
+        self.tokens_of_message(message, receiver)
+            .first()
+            .map_or(MUTED_HUE, |token| token.hue)
     }
 
     /// Returns alternative tokens for a message, from the most detailed to the shortest.
@@ -42,7 +44,10 @@ impl Stage<'_> {
         } else {
             self.peer_tokens(message, receiver)
         };
-        tokens.into_iter().map(|token| token.fitted(WIDTH_MAX, FONT_SIZE)).collect()
+        tokens
+            .into_iter()
+            .map(|token| token.fitted(WIDTH_MAX, FONT_SIZE))
+            .collect()
     }
 
     fn request_tokens(&self, op: &KVSOperation, hue: &'static str) -> Vec<StageToken> {
@@ -59,7 +64,11 @@ impl Stage<'_> {
             wordings.push(first_words.join(" "));
         }
 
-        let new_token = if op.puts().is_empty() { StageToken::hollow } else { StageToken::solid };
+        let new_token = if op.puts().is_empty() {
+            StageToken::hollow
+        } else {
+            StageToken::solid
+        };
         wordings.into_iter().map(|words| new_token(words, hue)).collect()
     }
 
@@ -91,11 +100,19 @@ impl Stage<'_> {
         let kind = message.kind();
         if let Some((write, client)) = self.recent_writes.write_in(message, receiver) {
             let value = self.write_token(write, *client);
-            let words = if fits(&summary) { summary } else { format!("{kind}: {}", value.words) };
+            let words = if fits(&summary) {
+                summary
+            } else {
+                format!("{kind}: {}", value.words)
+            };
             return vec![StageToken::solid(words, value.hue), value];
         }
 
-        let hue = if message.label().look().color == Color::Election { ELECTION_HUE } else { MUTED_HUE };
+        let hue = if message.label().look().color == Color::Election {
+            ELECTION_HUE
+        } else {
+            MUTED_HUE
+        };
         let mut tokens = Vec::new();
         if fits(&summary) {
             tokens.push(StageToken::hollow(summary, hue));

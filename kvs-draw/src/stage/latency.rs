@@ -36,18 +36,36 @@ struct TimeSpan {
 impl Stage<'_> {
     /// Draws the bar if a request is followed, and adds its area to `taken`, so that messages don't cover it.
     pub(super) fn draw_latency_bar(&self, taken: &mut Vec<Area>) -> Vec<Element> {
-        let Some(followed) = self.followed else { return Vec::new() };
-        let Some(bar) = self.layout.latency_bar else { return Vec::new() };
+        let Some(followed) = self.followed else {
+            return Vec::new();
+        };
+        let Some(bar) = self.layout.latency_bar else {
+            return Vec::new();
+        };
         let path = followed.path;
         let spans = time_spans(path);
-        let Some(last_span) = spans.last() else { return Vec::new() };
+        let Some(last_span) = spans.last() else {
+            return Vec::new();
+        };
         taken.push(bar);
 
         let total = describe_total(path);
         let y = bar.top + FONT_SIZE / 2.0;
         let mut elements = vec![
-            text("title", point(bar.left + text_width(TITLE, FONT_SIZE) / 2.0, y), FONT_SIZE, TITLE).key("title"),
-            text("total", point(bar.right - text_width(&total, FONT_SIZE) / 2.0, y), FONT_SIZE, &total).key("total"),
+            text(
+                "title",
+                point(bar.left + text_width(TITLE, FONT_SIZE) / 2.0, y),
+                FONT_SIZE,
+                TITLE,
+            )
+            .key("title"),
+            text(
+                "total",
+                point(bar.right - text_width(&total, FONT_SIZE) / 2.0, y),
+                FONT_SIZE,
+                &total,
+            )
+            .key("total"),
         ];
 
         let top = bar.top + FONT_SIZE + TITLE_GAP;
@@ -56,7 +74,12 @@ impl Stage<'_> {
         for (index, span) in spans.iter().enumerate() {
             let left = x_of(span.from);
             let right = (x_of(span.to) - SPAN_GAP).max(left + SPAN_WIDTH_MIN);
-            let area = Area { left, top, right, bottom: top + SPAN_HEIGHT };
+            let area = Area {
+                left,
+                top,
+                right,
+                bottom: top + SPAN_HEIGHT,
+            };
             elements.push(draw_span(span, area, followed.position).key(index.to_string()));
         }
         elements
@@ -69,9 +92,27 @@ fn time_spans(path: &RequestPath) -> Vec<TimeSpan> {
     for (index, step) in path.steps_before_reply().enumerate() {
         let wait_label = if step.has_timer { "timer" } else { "waits" };
         spans.extend([
-            TimeSpan { step: index, class: "wait", label: wait_label.into(), from: step.start, to: step.ready },
-            TimeSpan { step: index, class: "disk", label: "disk".into(), from: step.ready, to: step.sent },
-            TimeSpan { step: index, class: "flight", label: (index + 1).to_string(), from: step.sent, to: step.end },
+            TimeSpan {
+                step: index,
+                class: "wait",
+                label: wait_label.into(),
+                from: step.start,
+                to: step.ready,
+            },
+            TimeSpan {
+                step: index,
+                class: "disk",
+                label: "disk".into(),
+                from: step.ready,
+                to: step.sent,
+            },
+            TimeSpan {
+                step: index,
+                class: "flight",
+                label: (index + 1).to_string(),
+                from: step.sent,
+                to: step.end,
+            },
         ]);
     }
     spans.retain(|span| span.from < span.to);
@@ -83,7 +124,11 @@ fn describe_total(path: &RequestPath) -> String {
     let disk_us: u64 = path.steps_before_reply().map(|step| step.disk_wait().as_us()).sum();
     match path.latency() {
         Some(latency) if disk_us > 0 => {
-            format!("{}, {} on disks", format_duration(latency.as_us()), format_duration(disk_us))
+            format!(
+                "{}, {} on disks",
+                format_duration(latency.as_us()),
+                format_duration(disk_us)
+            )
         }
         Some(latency) => format_duration(latency.as_us()),
         None => "no reply".into(),
@@ -92,8 +137,9 @@ fn describe_total(path: &RequestPath) -> String {
 
 fn draw_span(span: &TimeSpan, area: Area, current_step: usize) -> Element {
     let state = if span.step > current_step { "ahead" } else { "done" };
-    let mut group =
-        element("g").with("class", format!("span {} {state}", span.class)).child(rect("", area, CORNER_RADIUS));
+    let mut group = element("g")
+        .with("class", format!("span {} {state}", span.class))
+        .child(rect("", area, CORNER_RADIUS));
     if text_width(&span.label, FONT_SIZE) + LABEL_PADDING < area.width() {
         group = group.child(text("", area.middle(), FONT_SIZE, &span.label));
     }

@@ -46,8 +46,14 @@ enum LinkState {
 impl Stage<'_> {
     pub(super) fn draw_links(&self, interaction: &Interaction) -> Vec<Element> {
         let links = self.visible_links();
-        let tab_stop = interaction.link_tab_stop.filter(|link| links.contains(link)).or(links.first().copied());
-        links.into_iter().filter_map(|link| self.draw_link(link, tab_stop == Some(link), interaction)).collect()
+        let tab_stop = interaction
+            .link_tab_stop
+            .filter(|link| links.contains(link))
+            .or(links.first().copied());
+        links
+            .into_iter()
+            .filter_map(|link| self.draw_link(link, tab_stop == Some(link), interaction))
+            .collect()
     }
 
     /// Returns the server that a person's link leads to. Unless there is a proxy, this is the server that the person is
@@ -64,15 +70,25 @@ impl Stage<'_> {
             return Some(only);
         }
 
-        let last_to_answer = self.player.trace().iter().rev().take(ENTRIES_MAX).find_map(|entry| match entry.event {
-            TraceEvent::Delivered { from, to, .. } if to == person && self.servers.contains(&from) => Some(from),
-            _ => None,
-        });
+        let last_to_answer = self
+            .player
+            .trace()
+            .iter()
+            .rev()
+            .take(ENTRIES_MAX)
+            .find_map(|entry| match entry.event {
+                TraceEvent::Delivered { from, to, .. } if to == person && self.servers.contains(&from) => Some(from),
+                _ => None,
+            });
         if let Some(server) = last_to_answer.or_else(|| self.options.servers_of(person).next()) {
             return Some(server);
         }
         // With shards, the next server depends on the key, which isn't known yet.
-        if self.config.sharding.is_some() { None } else { client.router().server(0) }
+        if self.config.sharding.is_some() {
+            None
+        } else {
+            client.router().server(0)
+        }
     }
 
     /// Returns the links to draw, each with the lower ID first. Servers have lower IDs than people.
@@ -88,7 +104,9 @@ impl Stage<'_> {
         }
 
         for (index, &one) in self.servers.iter().enumerate() {
-            let peers = self.servers[index + 1..].iter().filter(|other| self.are_peers(one, **other));
+            let peers = self.servers[index + 1..]
+                .iter()
+                .filter(|other| self.are_peers(one, **other));
             links.extend(peers.map(|other| (one, *other)));
         }
 
@@ -152,13 +170,19 @@ impl Stage<'_> {
     /// Like [`Self::lane`], but bends a person's link around the servers in its way.
     pub(super) fn link_curve(&self, from: NodeId, to: NodeId, offset: f64) -> Option<Curve> {
         let lane = self.lane(from, to, offset)?;
-        let Some(control) = self.detour(from.min(to), from.max(to)) else { return Some(Curve::straight(lane)) };
+        let Some(control) = self.detour(from.min(to), from.max(to)) else {
+            return Some(Curve::straight(lane));
+        };
         let shift = lane.direction().turned() * offset;
         let edge_of = |node: NodeId| {
             let center = self.layout.position_of(node)?;
             Some(center + shift + center.direction_to(control) * self.layout.radius_of(node))
         };
-        Some(Curve { from: edge_of(from)?, control: control + shift, to: edge_of(to)? })
+        Some(Curve {
+            from: edge_of(from)?,
+            control: control + shift,
+            to: edge_of(to)?,
+        })
     }
 
     /// Returns where a message on a cut link hits the partition's wall or the cut's mark, as a fraction of `curve`.
@@ -200,7 +224,11 @@ impl Stage<'_> {
         if is_free(bent(0.0), radius) {
             return None;
         }
-        DETOURS.into_iter().map(bent).find(|curve| is_free(*curve, radius + CLEARANCE)).map(|curve| curve.control)
+        DETOURS
+            .into_iter()
+            .map(bent)
+            .find(|curve| is_free(*curve, radius + CLEARANCE))
+            .map(|curve| curve.control)
     }
 
     fn draw_link(&self, (a, b): (NodeId, NodeId), is_tab_stop: bool, interaction: &Interaction) -> Option<Element> {
@@ -233,7 +261,11 @@ impl Stage<'_> {
         if is_cut && !self.wall.is_between(a, b) {
             link = link.child(draw_cut_mark(wire, state));
         }
-        Some(button(link, is_tab_stop.into(), describe_link(self.name(a), self.name(b), state)))
+        Some(button(
+            link,
+            is_tab_stop.into(),
+            describe_link(self.name(a), self.name(b), state),
+        ))
     }
 
     fn link_state(&self, a: NodeId, b: NodeId) -> LinkState {
@@ -251,9 +283,20 @@ impl Stage<'_> {
             LinkState::Cut => "cut",
             LinkState::CutForward | LinkState::CutBackward => "cut one-way",
         };
-        let is_in_anomaly = interaction.anomaly.as_ref().is_some_and(|anomaly| anomaly.involves_link(a, b));
-        let kind = if self.config.is_server(b) { String::new() } else { format!(" client f-{}", self.hue_of(b)) };
-        let lit = if interaction.highlight == Highlight::Link(a, b) { " lit" } else { "" };
+        let is_in_anomaly = interaction
+            .anomaly
+            .as_ref()
+            .is_some_and(|anomaly| anomaly.involves_link(a, b));
+        let kind = if self.config.is_server(b) {
+            String::new()
+        } else {
+            format!(" client f-{}", self.hue_of(b))
+        };
+        let lit = if interaction.highlight == Highlight::Link(a, b) {
+            " lit"
+        } else {
+            ""
+        };
         let bright = if is_in_anomaly { " bright" } else { "" };
         format!("link {state}{kind}{lit}{bright}")
     }
@@ -277,7 +320,13 @@ fn draw_cut_mark(wire: Curve, state: LinkState) -> Element {
     if state == LinkState::CutBackward {
         degrees += 180.0;
     }
-    let shape = if state == LinkState::Cut { BAR_PATH } else { ONE_WAY_BAR_PATH };
-    let mark = rotated(element("g"), degrees).child(path("glow", BAR_PATH)).child(path("bar", shape));
+    let shape = if state == LinkState::Cut {
+        BAR_PATH
+    } else {
+        ONE_WAY_BAR_PATH
+    };
+    let mark = rotated(element("g"), degrees)
+        .child(path("glow", BAR_PATH))
+        .child(path("bar", shape));
     group("", wire.at(CUT_POSITION)).child(mark)
 }

@@ -44,11 +44,23 @@ impl Stage<'_> {
             return Vec::new();
         }
         let mut trails = Vec::new();
-        for flight in flights.iter().filter(|flight| flight.emphasis == MessageEmphasis::Normal) {
+        for flight in flights
+            .iter()
+            .filter(|flight| flight.emphasis == MessageEmphasis::Normal)
+        {
             let trail_fraction = TRAIL_LENGTH / flight.curve.chord().length().max(1.0);
             let start = flight.curve.at((flight.progress - trail_fraction).max(0.0));
             let class = format!("trail f-{}", self.hue_of_message(flight.message, flight.to));
-            trails.push(line(&class, Segment { from: start, to: flight.position() }).key(flight.id.0.to_string()));
+            trails.push(
+                line(
+                    &class,
+                    Segment {
+                        from: start,
+                        to: flight.position(),
+                    },
+                )
+                .key(flight.id.0.to_string()),
+            );
         }
         trails
     }
@@ -61,7 +73,10 @@ impl Stage<'_> {
         taken: &mut Vec<Area>,
     ) -> Vec<Element> {
         if flights.len() <= DETAILED_MAX {
-            return flights.iter().map(|flight| self.draw_message(flight, interaction, taken)).collect();
+            return flights
+                .iter()
+                .map(|flight| self.draw_message(flight, interaction, taken))
+                .collect();
         }
 
         // Merge all messages of one color into one path. Browsers update a few large shapes much faster than many
@@ -108,22 +123,39 @@ impl Stage<'_> {
             MessageStatus::Held => "held",
             MessageStatus::Parked => "waiting for the sender's disk",
         };
-        let route = format!("{} from {} to {}", flight.message.kind(), self.name(flight.from), self.name(flight.to));
+        let route = format!(
+            "{} from {} to {}",
+            flight.message.kind(),
+            self.name(flight.from),
+            self.name(flight.to)
+        );
         let label = format!("{}; {state}.", flight.message.label().after(&route));
         let is_tab_stop = status == MessageStatus::Held;
-        button(element.with("data-message", flight.id.0.to_string()), is_tab_stop.into(), label)
+        button(
+            element.with("data-message", flight.id.0.to_string()),
+            is_tab_stop.into(),
+            label,
+        )
     }
 
     fn draw_burst(&self, flight: &MessageFlight<'_>) -> Element {
         let is_routine = flight.emphasis == MessageEmphasis::Routine;
         let class = if is_routine { "lost routine" } else { "lost" };
-        let scale = if self.layout.has_dots() || is_routine { SMALL_BURST_SCALE } else { 1.0 };
+        let scale = if self.layout.has_dots() || is_routine {
+            SMALL_BURST_SCALE
+        } else {
+            1.0
+        };
         let burst = path("", BURST_PATH).with("transform", format!("scale({})", number(scale)));
-        group(class, flight.position()).key(format!("lost{}", flight.id.0)).child(burst)
+        group(class, flight.position())
+            .key(format!("lost{}", flight.id.0))
+            .child(burst)
     }
 
     fn message_class(&self, flight: &MessageFlight<'_>, interaction: &Interaction) -> String {
-        let MessageFlight { id, from, to, message, .. } = *flight;
+        let MessageFlight {
+            id, from, to, message, ..
+        } = *flight;
         let state = match flight.status {
             Some(MessageStatus::Traveling(_)) | None => "flying",
             Some(MessageStatus::Held) => "held",
@@ -142,7 +174,11 @@ impl Stage<'_> {
             }
             _ => self.hue_of_message(message, to),
         };
-        let picked = if interaction.selection == Selection::Message(id) { " picked" } else { "" };
+        let picked = if interaction.selection == Selection::Message(id) {
+            " picked"
+        } else {
+            ""
+        };
         let lit = match &interaction.highlight {
             Highlight::Messages(pattern) if pattern.matches(from, to, message) => " lit",
             _ => "",
@@ -165,7 +201,9 @@ impl Stage<'_> {
             let shortest = tokens.pop()?;
             tokens = vec![shortest];
         }
-        tokens.into_iter().find_map(|token| self.free_position(&token, flight, taken).map(|at| (token, at)))
+        tokens
+            .into_iter()
+            .find_map(|token| self.free_position(&token, flight, taken).map(|at| (token, at)))
     }
 
     /// Looks for a position near the message at which a token overlaps none of the areas in `taken`.
@@ -194,7 +232,11 @@ fn draw_dot(flight: &MessageFlight<'_>, taken: &[Area]) -> Vec<Element> {
         MessageEmphasis::Routine => {
             let dot = Area::around(flight.position(), 2.0 * ROUTINE_RADIUS, 2.0 * ROUTINE_RADIUS);
             let covers_text = taken.iter().any(|area| area.overlaps(dot));
-            if covers_text { Vec::new() } else { vec![circle("body", ROUTINE_RADIUS)] }
+            if covers_text {
+                Vec::new()
+            } else {
+                vec![circle("body", ROUTINE_RADIUS)]
+            }
         }
         MessageEmphasis::Related | MessageEmphasis::Normal => vec![hit_circle(HIT_RADIUS), circle("body", DOT_RADIUS)],
         MessageEmphasis::CurrentStep => vec![hit_circle(HIT_RADIUS), circle("body", CURRENT_STEP_RADIUS)],

@@ -60,8 +60,10 @@ use crate::player::statements::Highlight;
 use crate::player::{FollowedRequest, Player, RecentWrites};
 
 /// The style sheets for exported pictures, without CSS variables. `tests/scripts/styles.test.mjs` generates them.
-pub const STYLES: [&str; 2] =
-    [include_str!("../../styles/plain/stage.css"), include_str!("../../styles/plain/figures.css")];
+pub const STYLES: [&str; 2] = [
+    include_str!("../../styles/plain/stage.css"),
+    include_str!("../../styles/plain/figures.css"),
+];
 /// The stage is never drawn smaller than this in either direction, in pixels.
 const SIZE_MIN: f64 = 240.0;
 /// The nominal radius of a message, in pixels.
@@ -108,18 +110,28 @@ impl<'a> Stage<'a> {
     pub fn new(player: &'a Player, options: &'a StageOptions, width: f64, height: f64) -> Self {
         let config = player.config();
         let world = player.world();
-        let hidden: Vec<NodeId> = options.hidden.iter().filter_map(|name| player.names().node(name)).collect();
+        let hidden: Vec<NodeId> = options
+            .hidden
+            .iter()
+            .filter_map(|name| player.names().node(name))
+            .collect();
         let servers: Vec<NodeId> = config.server_ids().filter(|server| !hidden.contains(server)).collect();
         let people: Vec<SeatRequest> = config
             .client_ids()
             .filter(|client| !hidden.contains(client))
-            .map(|client| SeatRequest { client, button_count: options.buttons_of(client).count() })
+            .map(|client| SeatRequest {
+                client,
+                button_count: options.buttons_of(client).count(),
+            })
             .collect();
 
         // Nodes stay clear of the servers' cards at the top and of the quorum labels at the bottom. Everything else
         // may use the whole stage.
         let whole = Area::from_corner(Point::ORIGIN, width.max(SIZE_MIN), height.max(SIZE_MIN));
-        let mut node_area = Area { top: card::headroom(world, options, &servers), ..whole };
+        let mut node_area = Area {
+            top: card::headroom(world, options, &servers),
+            ..whole
+        };
         if options.shows_quorums {
             node_area.bottom -= quorums::LABELS_HEIGHT;
         }
@@ -128,9 +140,22 @@ impl<'a> Stage<'a> {
 
         let wall = Wall::new(world, &layout, &servers);
         let followed = player.followed();
-        let arrows = followed.map(|followed| path::lay_out(followed.path, &layout, &servers)).unwrap_or_default();
+        let arrows = followed
+            .map(|followed| path::lay_out(followed.path, &layout, &servers))
+            .unwrap_or_default();
         let recent_writes = RecentWrites::new(player);
-        Self { player, world, config, options, recent_writes, layout, servers, wall, followed, arrows }
+        Self {
+            player,
+            world,
+            config,
+            options,
+            recent_writes,
+            layout,
+            servers,
+            wall,
+            followed,
+            arrows,
+        }
     }
 
     /// Returns the height of the stage in pixels.
@@ -168,7 +193,10 @@ impl<'a> Stage<'a> {
         let whole = self.layout.whole;
         element("svg")
             .with("class", class)
-            .with("viewBox", format!("0 0 {} {}", number(whole.width()), number(whole.height())))
+            .with(
+                "viewBox",
+                format!("0 0 {} {}", number(whole.width()), number(whole.height())),
+            )
             .with("role", "group")
             .with("aria-label", "The cluster")
             .child(layer("shards", boxes))
@@ -190,13 +218,17 @@ impl<'a> Stage<'a> {
     /// Draws the stage with the path of the followed request, but without the messages that happen to be in flight.
     pub fn draw_path(&self) -> Element {
         let mut picture = self.draw(&Interaction::default());
-        picture.children.retain(|layer| !["messages", "trails"].contains(&layer.key.as_str()));
+        picture
+            .children
+            .retain(|layer| !["messages", "trails"].contains(&layer.key.as_str()));
         picture
     }
 
     /// Returns a short label for each step of the followed request, such as `put x=1`. Empty if no request is followed.
     pub fn step_labels(&self) -> Vec<String> {
-        let Some(followed) = self.followed else { return Vec::new() };
+        let Some(followed) = self.followed else {
+            return Vec::new();
+        };
         followed
             .path
             .steps
@@ -224,7 +256,12 @@ impl<'a> Stage<'a> {
     /// Returns a layer in the color of the followed request's client, or None if no request is followed.
     fn request_layer(&self, name: &'static str, children: Vec<Element>) -> Option<Element> {
         let hue = self.hue_of(self.followed?.path.client);
-        Some(element("g").key(name).with("class", format!("request {name} f-{hue}")).children(children))
+        Some(
+            element("g")
+                .key(name)
+                .with("class", format!("request {name} f-{hue}"))
+                .children(children),
+        )
     }
 }
 
@@ -234,7 +271,10 @@ fn layer(name: &'static str, children: Vec<Element>) -> Element {
 
 /// Tells screen readers how to reach all parts of a layer, because Tab stops at only one of them.
 fn with_arrow_keys(layer: Element, parts: &str) -> Element {
-    layer.with("role", "group").with("aria-label", format!("{parts}. Use the up and down arrow keys to choose one."))
+    layer.with("role", "group").with(
+        "aria-label",
+        format!("{parts}. Use the up and down arrow keys to choose one."),
+    )
 }
 
 /// Returns the stage as SVG text without styles.

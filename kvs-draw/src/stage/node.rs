@@ -28,7 +28,8 @@ impl NodeDrawing<'_> {
     pub(super) fn add_text(&mut self, class: &str, at: Point, size: f64, words: &str) {
         if !words.is_empty() {
             self.taken.push(text_area(self.origin + at, size, words));
-            self.elements.push(text(class, at, size, words).key(format!("text{}", self.elements.len())));
+            self.elements
+                .push(text(class, at, size, words).key(format!("text{}", self.elements.len())));
         }
     }
 }
@@ -43,9 +44,20 @@ impl Stage<'_> {
         label: String,
         interaction: &Interaction,
     ) -> Element {
-        let is_in_anomaly = interaction.anomaly.as_ref().is_some_and(|anomaly| anomaly.involves_node(node));
-        let picked = if interaction.selection == Selection::Node(node) { " picked" } else { "" };
-        let lit = if interaction.highlight == Highlight::Node(node) { " lit" } else { "" };
+        let is_in_anomaly = interaction
+            .anomaly
+            .as_ref()
+            .is_some_and(|anomaly| anomaly.involves_node(node));
+        let picked = if interaction.selection == Selection::Node(node) {
+            " picked"
+        } else {
+            ""
+        };
+        let lit = if interaction.highlight == Highlight::Node(node) {
+            " lit"
+        } else {
+            ""
+        };
         let bright = if is_in_anomaly { " bright" } else { "" };
 
         let element = group(format!("node {class}{picked}{lit}{bright}"), at)

@@ -62,11 +62,21 @@ impl StageOptions {
         let mut buttons = Vec::new();
         for client in player.config().client_ids().take(PEOPLE_WITH_BUTTONS) {
             for op in &requests {
-                buttons.push(RequestButton { client, call: Arc::new(Call { op: op.clone(), to: None }), label: None });
+                buttons.push(RequestButton {
+                    client,
+                    call: Arc::new(Call {
+                        op: op.clone(),
+                        to: None,
+                    }),
+                    label: None,
+                });
             }
         }
         buttons.dedup();
-        Self { buttons, ..Self::default() }
+        Self {
+            buttons,
+            ..Self::default()
+        }
     }
 
     pub(super) fn is_main_key(&self, key: &Key) -> bool {
@@ -74,7 +84,10 @@ impl StageOptions {
     }
 
     pub(super) fn note_at(&self, node: NodeId) -> Option<&str> {
-        self.notes.iter().find(|(noted, _)| *noted == node).map(|(_, note)| note.as_str())
+        self.notes
+            .iter()
+            .find(|(noted, _)| *noted == node)
+            .map(|(_, note)| note.as_str())
     }
 
     /// Iterates over the servers that a person's buttons are explicitly addressed to.
@@ -84,7 +97,10 @@ impl StageOptions {
 
     /// Iterates over the buttons of a person, with their positions among all buttons.
     pub(super) fn buttons_of(&self, client: NodeId) -> impl Iterator<Item = (usize, &RequestButton)> {
-        self.buttons.iter().enumerate().filter(move |(_, button)| button.client == client)
+        self.buttons
+            .iter()
+            .enumerate()
+            .filter(move |(_, button)| button.client == client)
     }
 }
 
@@ -116,7 +132,13 @@ fn default_requests(player: &Player) -> Vec<KVSOperation> {
 impl RequestButton {
     /// Returns the request that a click would send at the player's current moment.
     pub fn input(&self, player: &Player) -> Input {
-        Input::Call { client: self.client, call: Arc::new(Call { op: self.next_op(player), to: self.call.to }) }
+        Input::Call {
+            client: self.client,
+            call: Arc::new(Call {
+                op: self.next_op(player),
+                to: self.call.to,
+            }),
+        }
     }
 
     /// Returns the operation for the next click. An unlabeled put skips the numbers that the run has already written.
@@ -145,7 +167,11 @@ fn next_number(value: &Value) -> Option<Value> {
     let number: u64 = value.as_str().parse().ok()?;
     let digits = value.as_str().as_bytes();
     let is_like_a_pin = digits.len() > 2 && digits[0] != b'9' && digits.iter().all(|digit| *digit == digits[0]);
-    let step = if is_like_a_pin { "1".repeat(digits.len()).parse().ok()? } else { 1 };
+    let step = if is_like_a_pin {
+        "1".repeat(digits.len()).parse().ok()?
+    } else {
+        1
+    };
     Value::new(&number.checked_add(step)?.to_string()).ok()
 }
 

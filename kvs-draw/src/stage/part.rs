@@ -43,7 +43,11 @@ impl StagePart {
             Self::Node(server) => Some(Input::Restart(server)),
             Self::Clock(node) => {
                 let set_back_us = world.clock_offset_us(node) - CLOCK_STEP_US;
-                let offset_us = if set_back_us < -CLOCK_BEHIND_MAX_US { 0 } else { set_back_us };
+                let offset_us = if set_back_us < -CLOCK_BEHIND_MAX_US {
+                    0
+                } else {
+                    set_back_us
+                };
                 Some(Input::Clock { node, offset_us })
             }
             Self::Button(index) => Some(options.buttons.get(index)?.input(player)),

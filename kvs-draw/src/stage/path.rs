@@ -27,7 +27,9 @@ use crate::player::FollowedRequest;
 
 /// How far the middle of an arrow may bend to the right of the straight line, in order of preference. Because arrows
 /// prefer the right, a message and its reply pass each other.
-const BENDS: [f64; 13] = [12.0, 28.0, -12.0, 44.0, -28.0, 62.0, -44.0, -62.0, 85.0, -85.0, 115.0, -115.0, 150.0];
+const BENDS: [f64; 13] = [
+    12.0, 28.0, -12.0, 44.0, -28.0, 62.0, -44.0, -62.0, 85.0, -85.0, 115.0, -115.0, 150.0,
+];
 /// The number of pieces into which an arrow is cut, to see whether it touches a node.
 const SAMPLES: u32 = 12;
 /// The room between an arrow and a node that it passes or ends at.
@@ -88,7 +90,11 @@ fn bent_arrow(step: &PathStep, bend: f64, layout: &StageLayout) -> Option<Curve>
         let inset = (layout.radius_of(node) + CLEARANCE / 2.0).min(center.distance(control) * INSET_MAX);
         center + center.direction_to(control) * inset
     };
-    Some(Curve { from: edge(from, step.from), control, to: edge(to, step.to) })
+    Some(Curve {
+        from: edge(from, step.from),
+        control,
+        to: edge(to, step.to),
+    })
 }
 
 /// Returns by how many pixels an arrow runs through other servers, leaves the stage, or lies on earlier arrows.
@@ -121,20 +127,35 @@ impl Stage<'_> {
     pub(super) fn draw_side_arrows(&self) -> Vec<Element> {
         let mut elements = Vec::new();
         for (from, to) in self.followed.map(side_messages).unwrap_or_default() {
-            let Some(lane) = self.lane(from, to, SIDE_OFFSET) else { continue };
+            let Some(lane) = self.lane(from, to, SIDE_OFFSET) else {
+                continue;
+            };
             let head = group("", lane.to).child(arrowhead(lane.from, lane.to));
-            elements.push(element("g").key(format!("{}-{}", from.0, to.0)).child(line("way", lane)).child(head));
+            elements.push(
+                element("g")
+                    .key(format!("{}-{}", from.0, to.0))
+                    .child(line("way", lane))
+                    .child(head),
+            );
         }
         elements
     }
 
     /// Draws the arrows of all steps. The arrow of a lost message ends in a cross.
     pub(super) fn draw_path_arrows(&self) -> Vec<Element> {
-        let Some(followed) = self.followed else { return Vec::new() };
+        let Some(followed) = self.followed else {
+            return Vec::new();
+        };
         let mut elements = Vec::new();
         for (index, step) in followed.path.steps.iter().enumerate() {
-            let Some(curve) = self.visible_part(index, step) else { continue };
-            let end = if step.loss.is_some() { path("cross", CROSS_PATH) } else { arrowhead(curve.control, curve.to) };
+            let Some(curve) = self.visible_part(index, step) else {
+                continue;
+            };
+            let end = if step.loss.is_some() {
+                path("cross", CROSS_PATH)
+            } else {
+                arrowhead(curve.control, curve.to)
+            };
             let arrow = element("g")
                 .key(index.to_string())
                 .with("class", step_class(index, step, followed.position))
@@ -158,11 +179,15 @@ impl Stage<'_> {
     /// Draws the badges of all steps, and the labels of the current step. They avoid the areas in `taken` where they
     /// can, and add their own.
     pub(super) fn draw_path_labels(&self, taken: &mut Vec<Area>) -> Vec<Element> {
-        let Some(followed) = self.followed else { return Vec::new() };
+        let Some(followed) = self.followed else {
+            return Vec::new();
+        };
         let mut elements = Vec::new();
         let mut current_badge = None;
         for (index, step) in followed.path.steps.iter().enumerate() {
-            let Some(at) = self.place_badge(index, step, taken) else { continue };
+            let Some(at) = self.place_badge(index, step, taken) else {
+                continue;
+            };
             let badge = group(format!("badge {}", step_class(index, step, followed.position)), at)
                 .key(index.to_string())
                 .child(circle("", BADGE_RADIUS))
@@ -239,7 +264,10 @@ impl Stage<'_> {
     /// Draws a note such as `heard 2 of 3` next to the server that last collected answers. The note stays during later
     /// steps, because it explains why the request could proceed.
     fn draw_answer_count(&self, path: &RequestPath, taken: &mut Vec<Area>) -> Option<Element> {
-        let step = path.steps.iter().rfind(|step| step.end <= self.player.now() && step.answers.is_some())?;
+        let step = path
+            .steps
+            .iter()
+            .rfind(|step| step.end <= self.player.now() && step.answers.is_some())?;
         let answers = step.answers?;
         let token = StageToken::hollow(format!("heard {} of {}", answers.got, answers.total), GOOD_HUE);
         self.draw_note(step.to, &token, "answers", taken)
@@ -255,7 +283,9 @@ impl Stage<'_> {
     /// Returns places for a rectangle of this size around a node, clockwise from below it.
     fn places_around(&self, node: NodeId, size: Area) -> Vec<Point> {
         const PLACES: u32 = 8;
-        let Some(center) = self.layout.position_of(node) else { return Vec::new() };
+        let Some(center) = self.layout.position_of(node) else {
+            return Vec::new();
+        };
         let radius = self.layout.radius_of(node) + LABEL_GAP;
         (0..PLACES)
             .map(|index| {
@@ -289,7 +319,11 @@ impl Stage<'_> {
 fn side_messages(followed: FollowedRequest<'_>) -> SortedSet<(NodeId, NodeId)> {
     let steps = || followed.path.steps.iter().take(followed.position + 1);
     let is_on_path = |ends: &(NodeId, NodeId)| steps().any(|step| (step.from, step.to) == *ends);
-    steps().flat_map(|step| &step.side_messages).copied().filter(|ends| !is_on_path(ends)).collect()
+    steps()
+        .flat_map(|step| &step.side_messages)
+        .copied()
+        .filter(|ends| !is_on_path(ends))
+        .collect()
 }
 
 /// Returns the head of an arrow that points from one place to another.

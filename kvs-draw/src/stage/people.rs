@@ -65,14 +65,26 @@ impl PersonLayout {
     fn new(seat: &Seat, name_width: f64) -> Self {
         if !seat.is_below_servers {
             // A full-size icon above the name.
-            Self { icon_at: Point::ORIGIN, icon_scale: 1.0, name_at: point(0.0, 35.0) }
+            Self {
+                icon_at: Point::ORIGIN,
+                icon_scale: 1.0,
+                name_at: point(0.0, 35.0),
+            }
         } else if is_narrow(seat) {
             // A small icon above the name.
-            Self { icon_at: point(0.0, -18.0), icon_scale: SMALL_ICON_SCALE, name_at: point(0.0, 7.0) }
+            Self {
+                icon_at: point(0.0, -18.0),
+                icon_scale: SMALL_ICON_SCALE,
+                name_at: point(0.0, 7.0),
+            }
         } else {
             // A small icon to the left of the name.
             let icon_at = point(-name_width / 2.0 - MARGIN, 0.0);
-            Self { icon_at, icon_scale: SMALL_ICON_SCALE, name_at: point(16.0, 7.0) }
+            Self {
+                icon_at,
+                icon_scale: SMALL_ICON_SCALE,
+                name_at: point(16.0, 7.0),
+            }
         }
     }
 }
@@ -80,18 +92,30 @@ impl PersonLayout {
 impl Stage<'_> {
     /// Draws all visible people, and adds the areas of their texts to `taken`, so that messages don't cover them.
     pub(super) fn draw_people(&self, interaction: &Interaction, taken: &mut Vec<Area>) -> Vec<Element> {
-        self.layout.seats.iter().map(|seat| self.draw_person(seat, interaction, taken)).collect()
+        self.layout
+            .seats
+            .iter()
+            .map(|seat| self.draw_person(seat, interaction, taken))
+            .collect()
     }
 
     fn draw_person(&self, seat: &Seat, interaction: &Interaction, taken: &mut Vec<Area>) -> Element {
         let name = self.name(seat.client);
         let reserved_width = if is_narrow(seat) { MARGIN } else { ICON_ROOM };
         let name_size = fitting_size(name, seat.width - reserved_width, NAME_SIZES);
-        let PersonLayout { icon_at, icon_scale, name_at } = PersonLayout::new(seat, text_width(name, name_size));
+        let PersonLayout {
+            icon_at,
+            icon_scale,
+            name_at,
+        } = PersonLayout::new(seat, text_width(name, name_size));
 
         let icon = path("body", ICON_PATH).with("transform", format!("scale({icon_scale})"));
         let elements = vec![hit_circle(HIT_RADIUS), group("", icon_at).child(icon)];
-        let mut drawing = NodeDrawing { origin: seat.at, taken, elements };
+        let mut drawing = NodeDrawing {
+            origin: seat.at,
+            taken,
+            elements,
+        };
         drawing.add_text("name", name_at, name_size, name);
 
         // Stack the speech bubble and the author's note above the head.
@@ -105,21 +129,28 @@ impl Stage<'_> {
         }
         if let Some(note) = self.options.note_at(seat.client) {
             let above = seat.at + point(0.0, top - NOTE_OFFSET);
-            let at = self.layout.whole.keep_inside(above, text_width(note, NOTE_SIZE), NOTE_SIZE);
+            let at = self
+                .layout
+                .whole
+                .keep_inside(above, text_width(note, NOTE_SIZE), NOTE_SIZE);
             drawing.add_text("remark", at - seat.at, NOTE_SIZE, note);
         }
 
         let words = speech.as_ref().map_or("No request yet", |speech| &speech.words);
         let label = format!("{name}, client. {words}. Press Enter for other requests.");
         let class = format!("person f-{}", self.hue_of(seat.client));
-        self.node_button(seat.client, seat.at, &class, label, interaction).children(drawing.elements)
+        self.node_button(seat.client, seat.at, &class, label, interaction)
+            .children(drawing.elements)
     }
 
     /// Whether the reader is following a request that began after this client's last reply. The old reply would only
     /// distract from that request.
     fn has_outdated_reply(&self, client: NodeId) -> bool {
         let Some(followed) = self.followed else { return false };
-        let ended = self.player.last_operation_of(client).and_then(|operation| operation.ended.as_ref());
+        let ended = self
+            .player
+            .last_operation_of(client)
+            .and_then(|operation| operation.ended.as_ref());
         ended.is_some_and(|ended| ended.at <= followed.path.called)
     }
 
@@ -127,7 +158,10 @@ impl Stage<'_> {
     pub(super) fn draw_buttons(&self) -> Vec<Element> {
         let mut elements = Vec::new();
         for seat in &self.layout.seats {
-            let can_write = self.options.buttons_of(seat.client).any(|(_, request)| request.call.op.is_write());
+            let can_write = self
+                .options
+                .buttons_of(seat.client)
+                .any(|(_, request)| request.call.op.is_write());
             for ((index, request), area) in self.options.buttons_of(seat.client).zip(&seat.buttons) {
                 let op = request.next_op(self.player);
                 let label = request.label.clone().unwrap_or_else(|| self.default_button_label(&op));
@@ -144,7 +178,11 @@ impl Stage<'_> {
                     .child(hit_rect(*area, BUTTON_HIT_MARGIN, 0.0))
                     .child(rect("body", *area, BUTTON_CORNER_RADIUS))
                     .child(text("", area.middle(), size, &visible_label));
-                elements.push(button(action, TabStop::Yes, format!("{}: {label}", self.name(seat.client))));
+                elements.push(button(
+                    action,
+                    TabStop::Yes,
+                    format!("{}: {label}", self.name(seat.client)),
+                ));
             }
         }
         elements
@@ -166,10 +204,17 @@ fn is_narrow(seat: &Seat) -> bool {
 fn draw_bubble(speech: &Speech, tip: Point, width_max: f64, drawing: &mut NodeDrawing<'_>) -> f64 {
     let text_room = width_max - 2.0 * BUBBLE_PADDING.x;
     let fits_one_line = text_width(&speech.words, *ONE_LINE_SIZES.start()) <= text_room;
-    let size = if fits_one_line { fitting_size(&speech.words, text_room, ONE_LINE_SIZES) } else { NOTE_SIZE };
+    let size = if fits_one_line {
+        fitting_size(&speech.words, text_room, ONE_LINE_SIZES)
+    } else {
+        NOTE_SIZE
+    };
     let lines = wrapped(&speech.words, ems_in(width_max - 2.0 * BUBBLE_PADDING_MIN, size));
 
-    let widest_line = lines.iter().map(|line| text_width(line, size)).fold(BUBBLE_TEXT_WIDTH_MIN, f64::max);
+    let widest_line = lines
+        .iter()
+        .map(|line| text_width(line, size))
+        .fold(BUBBLE_TEXT_WIDTH_MIN, f64::max);
     let width = widest_line + 2.0 * BUBBLE_PADDING.x;
     let height = lines.len() as f64 * line_height(size) + 2.0 * BUBBLE_PADDING.y;
 
@@ -177,7 +222,9 @@ fn draw_bubble(speech: &Speech, tip: Point, width_max: f64, drawing: &mut NodeDr
     let seat_column = Area::around(point(0.0, tip.y), width_max, f64::MAX);
     let x = seat_column.keep_inside(tip, width, height).x;
     let area = Area::around(point(x, tip.y - TAIL_HEIGHT - height / 2.0), width, height);
-    drawing.taken.push(Area::around(drawing.origin + area.middle(), width, height));
+    drawing
+        .taken
+        .push(Area::around(drawing.origin + area.middle(), width, height));
 
     let tail = path_command("M", tip + TAIL_LEFT) + &path_command("L", tip) + &path_command("L", tip + TAIL_RIGHT);
     let mut bubble = element("g")

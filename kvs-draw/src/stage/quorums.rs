@@ -33,25 +33,40 @@ impl Stage<'_> {
         let latest = || self.player.history().latest(self.player.now());
         let last_write = latest().find(|operation| operation.op().is_write());
         let last_read = latest().find(|operation| !operation.op().is_write());
-        last_write.into_iter().chain(last_read).filter_map(|operation| self.draw_quorum(operation, taken)).collect()
+        last_write
+            .into_iter()
+            .chain(last_read)
+            .filter_map(|operation| self.draw_quorum(operation, taken))
+            .collect()
     }
 
     /// Draws an outline with a label such as `3 stored x=1`. Returns None if the quorum has no visible member.
     fn draw_quorum(&self, operation: &Operation, taken: &mut Vec<Area>) -> Option<Element> {
         let members = self.quorum_members(operation);
-        let centers: Vec<Point> = members.iter().filter_map(|server| self.layout.position_of(*server)).collect();
+        let centers: Vec<Point> = members
+            .iter()
+            .filter_map(|server| self.layout.position_of(*server))
+            .collect();
         if centers.is_empty() {
             return None;
         }
 
         let is_write = operation.op().is_write();
         let verb = if is_write { "stored" } else { "answered" };
-        let object = if is_write { self.request_words(operation.op()) } else { self.name(operation.client()).into() };
+        let object = if is_write {
+            self.request_words(operation.op())
+        } else {
+            self.name(operation.client()).into()
+        };
         let label = format!("{} {verb} {object}", members.len());
 
         let whole = self.layout.whole;
         let offset = (whole.width() / 4.0).min(LABEL_OFFSET_MAX);
-        let x = if is_write { whole.middle().x - offset } else { whole.middle().x + offset };
+        let x = if is_write {
+            whole.middle().x - offset
+        } else {
+            whole.middle().x + offset
+        };
         let label_at = point(x, whole.bottom - LABELS_HEIGHT / 2.0 - LABEL_BOTTOM_MARGIN);
         taken.push(text_area(label_at, LABEL_SIZE, &label));
 
@@ -59,7 +74,10 @@ impl Stage<'_> {
         let quorum = element("g")
             .key(verb)
             .with("class", format!("quorum f-{}", self.hue_of(operation.client())))
-            .child(path("outline", outline(&convex_hull(centers), self.layout.radius + padding)))
+            .child(path(
+                "outline",
+                outline(&convex_hull(centers), self.layout.radius + padding),
+            ))
             .child(text("", label_at, LABEL_SIZE, &label));
         Some(quorum)
     }
@@ -72,20 +90,32 @@ impl Stage<'_> {
         if let Some(&coordinator) = members.first()
             && self.world.is_up(coordinator)
             && let Some(key) = operation.op().written()
-            && !self.world.node(coordinator).as_server().is_some_and(|server| server.storage().contains_key(key))
+            && !self
+                .world
+                .node(coordinator)
+                .as_server()
+                .is_some_and(|server| server.storage().contains_key(key))
         {
             members.remove(0);
         }
 
         let (read_quorum, write_quorum) = self.config.protocol.quorums(self.config.servers);
-        let size = if operation.op().is_write() { write_quorum } else { read_quorum };
+        let size = if operation.op().is_write() {
+            write_quorum
+        } else {
+            read_quorum
+        };
         members.truncate(size as usize);
         members
     }
 
     /// Returns an operation's coordinator, followed by the servers that answered it before it replied to the client.
     fn participants(&self, operation: &Operation) -> Vec<NodeId> {
-        let answer = if operation.op().is_write() { Color::Ack } else { Color::Answer };
+        let answer = if operation.op().is_write() {
+            Color::Ack
+        } else {
+            Color::Answer
+        };
         let trace = self.player.trace();
         let first = trace.partition_point(|entry| entry.time < operation.called);
 
@@ -107,7 +137,9 @@ impl Stage<'_> {
                     }
                 }
                 TraceEvent::Sent { message, .. }
-                    if message.as_response().is_some_and(|response| response.id == operation.id) =>
+                    if message
+                        .as_response()
+                        .is_some_and(|response| response.id == operation.id) =>
                 {
                     break;
                 }
@@ -135,7 +167,10 @@ fn outline(hull: &[Point], distance: f64) -> String {
         .zip(hull.iter().cycle().skip(1))
         .map(|(&from, &to)| {
             let outward = from.direction_to(to).turned() * -distance;
-            Segment { from: from + outward, to: to + outward }
+            Segment {
+                from: from + outward,
+                to: to + outward,
+            }
         })
         .collect();
     let mut outline = edges.last().map(|edge| path_command("M", edge.to)).unwrap_or_default();

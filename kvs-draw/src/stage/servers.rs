@@ -44,10 +44,16 @@ const PILE_SPACING: f64 = 9.0;
 impl Stage<'_> {
     /// Draws all visible servers, and adds the areas of their texts to `taken`, so that messages don't cover them.
     pub(super) fn draw_servers(&self, interaction: &Interaction, taken: &mut Vec<Area>) -> Vec<Element> {
-        let latest_key = self.player.history().latest(self.player.now()).find_map(|operation| operation.op().key());
+        let latest_key = self
+            .player
+            .history()
+            .latest(self.player.now())
+            .find_map(|operation| operation.op().key());
         let mut elements = Vec::new();
         for &server in &self.servers {
-            let Some(at) = self.layout.position_of(server) else { continue };
+            let Some(at) = self.layout.position_of(server) else {
+                continue;
+            };
             elements.push(self.draw_server(server, at, latest_key, interaction, taken));
             if let Some(handle) = self.draw_menu_handle(server) {
                 elements.push(handle);
@@ -69,7 +75,11 @@ impl Stage<'_> {
         taken: &mut Vec<Area>,
     ) -> Element {
         let is_up = self.world.is_up(server);
-        let snapshot = if is_up { self.world.node(server).status().snapshot() } else { None };
+        let snapshot = if is_up {
+            self.world.node(server).status().snapshot()
+        } else {
+            None
+        };
         let status = snapshot.as_ref();
 
         let hue = status.and_then(|status| status.term).map_or("hue0", hue_of_term);
@@ -78,12 +88,24 @@ impl Stage<'_> {
 
         let radius = self.layout.radius;
         if self.layout.has_dots() {
-            let fill = self.hue_of_dot(server, latest_key).map_or_else(String::new, |hue| format!(" filled f-{hue}"));
-            return node.child(hit_circle(radius * DOT_HIT_SCALE)).child(circle(&format!("body dot{fill}"), radius));
+            let fill = self
+                .hue_of_dot(server, latest_key)
+                .map_or_else(String::new, |hue| format!(" filled f-{hue}"));
+            return node
+                .child(hit_circle(radius * DOT_HIT_SCALE))
+                .child(circle(&format!("body dot{fill}"), radius));
         }
 
-        let mut drawing = NodeDrawing { origin: at, taken, elements: vec![circle("body", radius)] };
-        let mut tokens = if is_up { self.server_tokens(server, status, latest_key) } else { Vec::new() };
+        let mut drawing = NodeDrawing {
+            origin: at,
+            taken,
+            elements: vec![circle("body", radius)],
+        };
+        let mut tokens = if is_up {
+            self.server_tokens(server, status, latest_key)
+        } else {
+            Vec::new()
+        };
         let mut activity = description::describe_activity(self.player, server);
         let queued = queue_length(self.world, server);
         if queued >= QUEUE_LENGTH_MIN {
@@ -134,7 +156,10 @@ impl Stage<'_> {
         } else {
             "restart"
         };
-        format!("{} Press Enter to {verb} it.", description::describe_server(self.player, server))
+        format!(
+            "{} Press Enter to {verb} it.",
+            description::describe_server(self.player, server)
+        )
     }
 
     /// Draws the inside of the circle: the name, followed by the tokens or by the word `crashed`.
@@ -150,13 +175,26 @@ impl Stage<'_> {
         let row_height = size + ROW_GAP;
 
         let name = self.name(server);
-        let name_y = if rows_below_name == 0 { 0.0 } else { -row_height * rows_below_name as f64 / 2.0 + NAME_NUDGE };
+        let name_y = if rows_below_name == 0 {
+            0.0
+        } else {
+            -row_height * rows_below_name as f64 / 2.0 + NAME_NUDGE
+        };
         let name_size = fitting_size(name, radius * name_width_radii, NAME_SIZE_MIN..=size.min(NAME_SIZE_MAX));
         drawing.add_text("name", point(0.0, name_y), name_size, name);
 
         if !is_up {
-            let size = fitting_size("crashed", radius * CRASHED_WIDTH_RADII, FONT_SIZE_MIN..=CRASHED_SIZE_MAX);
-            drawing.add_text("fault", point(0.0, name_y + row_height - ROW_GAP / 2.0), size, "crashed");
+            let size = fitting_size(
+                "crashed",
+                radius * CRASHED_WIDTH_RADII,
+                FONT_SIZE_MIN..=CRASHED_SIZE_MAX,
+            );
+            drawing.add_text(
+                "fault",
+                point(0.0, name_y + row_height - ROW_GAP / 2.0),
+                size,
+                "crashed",
+            );
         }
 
         for (row, token) in (1..).zip(tokens) {
@@ -172,9 +210,17 @@ impl Stage<'_> {
 
     /// Draws the texts for a cluster of dots: how many servers have a current value, and the author's notes.
     fn draw_dot_texts(&self, latest_key: Option<&Key>, taken: &mut Vec<Area>) -> Element {
-        let mut drawing = NodeDrawing { origin: Point::ORIGIN, taken, elements: Vec::new() };
+        let mut drawing = NodeDrawing {
+            origin: Point::ORIGIN,
+            taken,
+            elements: Vec::new(),
+        };
 
-        let colored = self.servers.iter().filter(|server| self.hue_of_dot(**server, latest_key).is_some()).count();
+        let colored = self
+            .servers
+            .iter()
+            .filter(|server| self.hue_of_dot(**server, latest_key).is_some())
+            .count();
         if colored > 0 && self.layout.shards.is_empty() {
             let words = format!("{colored} of {} have it", self.servers.len());
             let area = self.layout.cluster;
@@ -187,7 +233,10 @@ impl Stage<'_> {
                 && let Some(center) = self.layout.position_of(server)
             {
                 let below = center + point(0.0, self.layout.radius + NOTE_OFFSET);
-                let at = self.layout.whole.keep_inside(below, text_width(note, NOTE_SIZE), NOTE_SIZE);
+                let at = self
+                    .layout
+                    .whole
+                    .keep_inside(below, text_width(note, NOTE_SIZE), NOTE_SIZE);
                 drawing.add_text("remark", at, NOTE_SIZE, note);
             }
         }

@@ -44,7 +44,9 @@ pub(super) fn fitting_size(text: &str, width: f64, sizes: RangeInclusive<f64>) -
 
 /// Returns a group whose children are positioned relative to `at`.
 pub(super) fn group(class: impl Into<String>, at: Point) -> Element {
-    element("g").with("class", class).with("transform", format!("translate({} {})", number(at.x), number(at.y)))
+    element("g")
+        .with("class", class)
+        .with("transform", format!("translate({} {})", number(at.x), number(at.y)))
 }
 
 /// Rotates an element clockwise around its origin. The element must not have a transform yet.
@@ -71,7 +73,10 @@ pub(super) fn button(element: Element, tab_stop: TabStop, label: String) -> Elem
         TabStop::Yes => "0",
         TabStop::No => "-1",
     };
-    element.with("role", "button").with("tabindex", tab_index).with("aria-label", label)
+    element
+        .with("role", "button")
+        .with("tabindex", tab_index)
+        .with("aria-label", label)
 }
 
 /// Returns an invisible circle that makes a small shape easier to click.
@@ -109,11 +114,19 @@ pub(super) fn rect(class: &str, area: Area, corner_radius: f64) -> Element {
 }
 
 pub(super) fn line(class: &str, Segment { from, to }: Segment) -> Element {
-    element("line").with("class", class).at("x1", from.x).at("y1", from.y).at("x2", to.x).at("y2", to.y)
+    element("line")
+        .with("class", class)
+        .at("x1", from.x)
+        .at("y1", from.y)
+        .at("x2", to.x)
+        .at("y2", to.y)
 }
 
 pub(super) fn curve(class: &str, Curve { from, control, to }: Curve) -> Element {
-    path(class, path_command("M", from) + &path_command("Q", control) + &path_command(" ", to))
+    path(
+        class,
+        path_command("M", from) + &path_command("Q", control) + &path_command(" ", to),
+    )
 }
 
 pub(super) fn path(class: &str, data: impl Into<String>) -> Element {

@@ -48,9 +48,15 @@ impl Stage<'_> {
     /// Describes the latest request of the person in a seat. Returns None if the person has made no recent request.
     pub(super) fn speech(&self, seat: &Seat) -> Option<Speech> {
         let now = self.player.now();
-        let mut operations = self.player.history().numbered().rev().take(OPERATIONS_MAX).filter(|(_, operation)| {
-            operation.client() == seat.client && operation.called <= now && !is_open_traffic(operation.id)
-        });
+        let mut operations = self
+            .player
+            .history()
+            .numbered()
+            .rev()
+            .take(OPERATIONS_MAX)
+            .filter(|(_, operation)| {
+                operation.client() == seat.client && operation.called <= now && !is_open_traffic(operation.id)
+            });
         let (number, operation) = operations.next()?;
         let request = match operation.op() {
             KVSOperation::Put(key, value) | KVSOperation::PutIf(key, value, _) => format!("{key}={value}"),
@@ -96,17 +102,29 @@ impl Stage<'_> {
         }
 
         let op = operation.op();
-        let is_in_transaction = self.world.node(seat.client).as_client().is_some_and(ClientNode::is_in_transaction);
+        let is_in_transaction = self
+            .world
+            .node(seat.client)
+            .as_client()
+            .is_some_and(ClientNode::is_in_transaction);
         if is_in_transaction && !op.puts().is_empty() {
             return Speech::neutral(format!("{request}, not committed"));
         }
         if let KVSResponse::GetAt(found) = response
             && let Some(key) = op.key()
         {
-            return Speech::neutral(format!("{key} is {}{}", found.value, self.version_suffix(found.version)));
+            return Speech::neutral(format!(
+                "{key} is {}{}",
+                found.value,
+                self.version_suffix(found.version)
+            ));
         }
         if response.is_confirmation() {
-            let words = if op.puts().len() == 1 { format!("{request} is saved ✓") } else { format!("{request} ✓") };
+            let words = if op.puts().len() == 1 {
+                format!("{request} is saved ✓")
+            } else {
+                format!("{request} ✓")
+            };
             return Speech::good(words);
         }
 
@@ -128,15 +146,23 @@ pub fn has_siblings(outcome: &Outcome) -> bool {
 
 /// Returns a text like `x is 2, was 1` if both operations read the same key, and each found a different single value.
 fn describe_change(previous: &Operation, latest: &Operation) -> Option<String> {
-    let KVSOperation::Get(key) = latest.op() else { return None };
+    let KVSOperation::Get(key) = latest.op() else {
+        return None;
+    };
     let old = only_value(previous)?;
     let new = only_value(latest)?;
     (previous.op() == latest.op() && old != new).then(|| format!("{key} is {new}, was {old}"))
 }
 
 fn only_value(read: &Operation) -> Option<&Value> {
-    let Outcome::Ok(response) = &read.ended.as_ref()?.outcome else { return None };
-    if let [only] = response.values()? { Some(only) } else { None }
+    let Outcome::Ok(response) = &read.ended.as_ref()?.outcome else {
+        return None;
+    };
+    if let [only] = response.values()? {
+        Some(only)
+    } else {
+        None
+    }
 }
 
 /// Describes a response that returns data, such as `x is 1 and 2`.
@@ -150,5 +176,9 @@ fn describe_result(op: &KVSOperation, response: &KVSResponse) -> String {
         let values: Vec<&str> = values.iter().map(Value::as_str).collect();
         return format!("{key} is {}", values.join(" and "));
     }
-    if op.is_command() { format!("{op}: {response}") } else { response.to_string() }
+    if op.is_command() {
+        format!("{op}: {response}")
+    } else {
+        response.to_string()
+    }
 }

@@ -20,7 +20,11 @@ impl Stage<'_> {
             return Vec::new();
         }
 
-        let is_right = |node: &NodeId| self.layout.position_of(*node).is_some_and(|at| stroke.side_of(at) > 0.0);
+        let is_right = |node: &NodeId| {
+            self.layout
+                .position_of(*node)
+                .is_some_and(|at| stroke.side_of(at) > 0.0)
+        };
         let (mut right, mut left): (Vec<NodeId>, Vec<NodeId>) = self.servers.iter().copied().partition(is_right);
         let people = self.layout.seats.iter().map(|seat| seat.client);
         if left.is_empty() || right.is_empty() {
@@ -42,7 +46,11 @@ impl Stage<'_> {
         }
 
         let cut = Input::Cut(Links::Between(vec![left, right]));
-        if self.world.cuts().next().is_some() { vec![Input::HealAll, cut] } else { vec![cut] }
+        if self.world.cuts().next().is_some() {
+            vec![Input::HealAll, cut]
+        } else {
+            vec![cut]
+        }
     }
 
     /// Whether a stroke crosses the link from a person to any server, even if that link isn't drawn.

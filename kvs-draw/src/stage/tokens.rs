@@ -37,18 +37,32 @@ pub(super) struct StageToken {
 
 impl StageToken {
     pub(super) fn solid(words: String, hue: &'static str) -> Self {
-        Self { words, hue, is_solid: true, font_size: SOLID_FONT_SIZE }
+        Self {
+            words,
+            hue,
+            is_solid: true,
+            font_size: SOLID_FONT_SIZE,
+        }
     }
 
     pub(super) fn hollow(words: String, hue: &'static str) -> Self {
-        Self { words, hue, is_solid: false, font_size: HOLLOW_FONT_SIZE }
+        Self {
+            words,
+            hue,
+            is_solid: false,
+            font_size: HOLLOW_FONT_SIZE,
+        }
     }
 
     /// Fits the token into a width, first by shrinking its font and then by shortening its text.
     pub(super) fn fitted(self, width: f64, font_size_max: f64) -> Self {
         let font_size = fitting_size(&self.words, width - 2.0 * PADDING_X, FONT_SIZE_MIN..=font_size_max);
         let words = shortened(&self.words, ems_in(width - 2.0 * PADDING_X_MIN, font_size));
-        Self { words, font_size, ..self }
+        Self {
+            words,
+            font_size,
+            ..self
+        }
     }
 
     pub(super) fn area_at(&self, middle: Point) -> Area {
@@ -74,12 +88,19 @@ impl Stage<'_> {
 
     /// Formats an entry as `x=1`, or just as `1` if `x` is the key that the scene is about.
     fn entry_words(&self, key: &Key, value: &str) -> String {
-        if self.options.is_main_key(key) { value.into() } else { format!("{key}={value}") }
+        if self.options.is_main_key(key) {
+            value.into()
+        } else {
+            format!("{key}={value}")
+        }
     }
 
     /// Returns a token in the writer's color. It is gray if the writer is unknown or has since replaced the value.
     pub(super) fn value_token(&self, key: &Key, value: &Value) -> StageToken {
-        let hue = self.recent_writes.writer_of(key, value).map_or(MUTED_HUE, |client| self.hue_of(client));
+        let hue = self
+            .recent_writes
+            .writer_of(key, value)
+            .map_or(MUTED_HUE, |client| self.hue_of(client));
         StageToken::solid(self.entry_words(key, value.as_str()), hue)
     }
 
@@ -94,18 +115,28 @@ impl Stage<'_> {
     pub(super) fn read_tokens(&self, key: &Key, response: &KVSResponse) -> Vec<StageToken> {
         if let KVSResponse::GetAt(versioned) = response {
             let token = self.value_token(key, &versioned.value);
-            return vec![StageToken { words: token.words + &self.version_suffix(versioned.version), ..token }];
+            return vec![StageToken {
+                words: token.words + &self.version_suffix(versioned.version),
+                ..token
+            }];
         }
         match response.values() {
             Some(values) => values.iter().map(|value| self.value_token(key, value)).collect(),
-            None => vec![StageToken::solid(self.entry_words(key, &response.to_string()), MUTED_HUE)],
+            None => vec![StageToken::solid(
+                self.entry_words(key, &response.to_string()),
+                MUTED_HUE,
+            )],
         }
     }
 
     /// Returns a suffix such as ` v2` if the store has conditional puts, for which clients need the version. Other
     /// stores get no suffix, because their versions are internal, such as the timestamps of transactions.
     pub(super) fn version_suffix(&self, version: Version) -> String {
-        if self.config.supports(OperationKind::ConditionalPut) { format!(" v{version}") } else { String::new() }
+        if self.config.supports(OperationKind::ConditionalPut) {
+            format!(" v{version}")
+        } else {
+            String::new()
+        }
     }
 
     /// Describes a request briefly, such as `x=1` for a put and `read x` for a get.

@@ -53,12 +53,20 @@ impl Stage<'_> {
         if !self.world.is_up(server) {
             return None;
         }
-        self.stored_tokens(server, latest_key).iter().map(|token| token.hue).find(|hue| *hue != MUTED_HUE)
+        self.stored_tokens(server, latest_key)
+            .iter()
+            .map(|token| token.hue)
+            .find(|hue| *hue != MUTED_HUE)
     }
 
     /// Returns tokens for the values that a server stores. For a dot, these are all values of `latest_key`.
     fn stored_tokens(&self, node: NodeId, latest_key: Option<&Key>) -> Vec<StageToken> {
-        let Some(server) = self.world.node(node).as_server().filter(|server| !server.hides_values()) else {
+        let Some(server) = self
+            .world
+            .node(node)
+            .as_server()
+            .filter(|server| !server.hides_values())
+        else {
             return Vec::new();
         };
         let mut keys = server.storage().keys();
@@ -71,7 +79,10 @@ impl Stage<'_> {
 
         // If the key that the scene is about has siblings, they matter more than any other key.
         let mut entries = self.tokens_by_key(server, &keys);
-        if entries.iter().any(|entry| self.options.is_main_key(entry.key) && entry.tokens.len() > 1) {
+        if entries
+            .iter()
+            .any(|entry| self.options.is_main_key(entry.key) && entry.tokens.len() > 1)
+        {
             entries.retain(|entry| self.options.is_main_key(entry.key));
         }
 
@@ -84,7 +95,11 @@ impl Stage<'_> {
         let mut tokens: Vec<StageToken> = entries.into_iter().flat_map(|entry| entry.tokens).collect();
         if count > rows && !self.layout.has_dots() {
             tokens.truncate(rows - 1);
-            let summary = if rows == 1 { format!("{count} values") } else { format!("{} more", count - tokens.len()) };
+            let summary = if rows == 1 {
+                format!("{count} values")
+            } else {
+                format!("{} more", count - tokens.len())
+            };
             tokens.push(StageToken::hollow(summary, MUTED_HUE));
         }
         tokens
@@ -118,6 +133,9 @@ impl Stage<'_> {
             .filter_map(|entry| entry.command.as_ref())
             .flat_map(LogCommand::requests)
             .rfind(|request| request.op.is_write() && !is_open_traffic(request.id))?;
-        Some(StageToken::hollow(self.request_words(&request.op), self.hue_of(request.id.client.node)))
+        Some(StageToken::hollow(
+            self.request_words(&request.op),
+            self.hue_of(request.id.client.node),
+        ))
     }
 }

@@ -58,8 +58,10 @@ impl Wall {
         }
 
         let mut sides = connected_components(world, servers);
-        let centers: Vec<Vec<Point>> =
-            sides.iter().map(|side| side.iter().filter_map(|server| layout.position_of(*server)).collect()).collect();
+        let centers: Vec<Vec<Point>> = sides
+            .iter()
+            .map(|side| side.iter().filter_map(|server| layout.position_of(*server)).collect())
+            .collect();
         let mut pieces = match straight_wall(&centers, layout) {
             Some(piece) => vec![piece],
             None => curved_walls(&centers, layout),
@@ -68,7 +70,10 @@ impl Wall {
         let mut isolated_people = Vec::new();
         for seat in &layout.seats {
             let is_reachable_server = |node: &NodeId| servers.contains(node) && !are_cut(world, seat.client, *node);
-            let mut reachable: Vec<_> = sides.iter_mut().filter(|side| side.iter().any(is_reachable_server)).collect();
+            let mut reachable: Vec<_> = sides
+                .iter_mut()
+                .filter(|side| side.iter().any(is_reachable_server))
+                .collect();
             match reachable.as_mut_slice() {
                 [] => {
                     isolated_people.push(vec![seat.client]);
@@ -90,11 +95,17 @@ impl Wall {
 
     /// Returns where a segment first crosses the wall, as a fraction of the segment's length.
     pub(super) fn first_crossing(&self, segment: Segment) -> Option<f64> {
-        self.pieces.iter().filter_map(|piece| segment.crossed_by(*piece)).min_by(f64::total_cmp)
+        self.pieces
+            .iter()
+            .filter_map(|piece| segment.crossed_by(*piece))
+            .min_by(f64::total_cmp)
     }
 
     fn topmost_point(&self) -> Option<Point> {
-        self.pieces.iter().flat_map(|piece| [piece.from, piece.to]).min_by(|one, other| one.y.total_cmp(&other.y))
+        self.pieces
+            .iter()
+            .flat_map(|piece| [piece.from, piece.to])
+            .min_by(|one, other| one.y.total_cmp(&other.y))
     }
 
     fn to_path_data(&self) -> String {
@@ -182,7 +193,11 @@ fn straight_wall(sides: &[Vec<Point>], layout: &StageLayout) -> Option<Segment> 
 
     // A crowded layout has no room for a curved wall, so there the straight wall may touch servers.
     let is_crowded = layout.has_dots() || layout.has_rows;
-    let gap_min = if is_crowded { 0.0 } else { 2.0 * (layout.radius + STRAIGHT_CLEARANCE) };
+    let gap_min = if is_crowded {
+        0.0
+    } else {
+        2.0 * (layout.radius + STRAIGHT_CLEARANCE)
+    };
     if gap < gap_min {
         return None;
     }
@@ -192,7 +207,10 @@ fn straight_wall(sides: &[Vec<Point>], layout: &StageLayout) -> Option<Segment> 
     let reach = |axis: Point| (extent(first, axis) + extent(second, axis)) / 2.0 + layout.radius + OVERHANG;
     let base = across * (extent(first, across) + gap / 2.0);
     let along = across.turned();
-    let wall = Segment { from: base - along * reach(-along), to: base + along * reach(along) };
+    let wall = Segment {
+        from: base - along * reach(-along),
+        to: base + along * reach(along),
+    };
     wall.clipped_to(bounds(layout))
 }
 
@@ -213,14 +231,23 @@ fn curved_walls(sides: &[Vec<Point>], layout: &StageLayout) -> Vec<Segment> {
         // The wall is open toward the outside of the cluster, where the people are. A side in the middle of the cluster
         // has no outside, so it gets a closed loop.
         let inward = middle - centroid(side);
-        let angle = if inward.distance(Point::ORIGIN) < layout.radius { TAU } else { OPEN_CURVE_ANGLE };
+        let angle = if inward.distance(Point::ORIGIN) < layout.radius {
+            TAU
+        } else {
+            OPEN_CURVE_ANGLE
+        };
         let corner = |index: u32| {
             let from_middle = f64::from(index) / f64::from(CURVE_PIECES) - 0.5;
             let direction = Point::at_angle(inward.angle() + angle * from_middle);
-            let farthest = side.iter().max_by(|one, other| one.dot(direction).total_cmp(&other.dot(direction)));
+            let farthest = side
+                .iter()
+                .max_by(|one, other| one.dot(direction).total_cmp(&other.dot(direction)));
             farthest.copied().unwrap_or(middle) + direction * (layout.radius + CURVE_CLEARANCE)
         };
-        let curve = (0..CURVE_PIECES).map(|index| Segment { from: corner(index), to: corner(index + 1) });
+        let curve = (0..CURVE_PIECES).map(|index| Segment {
+            from: corner(index),
+            to: corner(index + 1),
+        });
         pieces.extend(curve.filter_map(|piece| piece.clipped_to(bounds(layout))));
     }
     pieces
@@ -228,7 +255,10 @@ fn curved_walls(sides: &[Vec<Point>], layout: &StageLayout) -> Vec<Segment> {
 
 /// Returns the wall between a person and the servers.
 fn wall_in_front_of(seat: &Seat, layout: &StageLayout) -> Segment {
-    let centered = |middle: Point, span: Point| Segment { from: middle - span * 0.5, to: middle + span * 0.5 };
+    let centered = |middle: Point, span: Point| Segment {
+        from: middle - span * 0.5,
+        to: middle + span * 0.5,
+    };
     if seat.is_below_servers {
         let middle = point(seat.at.x, seat.at.y - BUBBLE_HEIGHT - ABOVE_PERSON_OFFSET);
         centered(middle, point(seat.width * ABOVE_PERSON_SHARE, 0.0))

@@ -40,7 +40,10 @@ impl<'a> TypeChecker<'a> {
         for place in places {
             self.body.moves.note_assignment(place);
         }
-        Ok(TypedExpr::temporary(Expr::Block(vec![Expr::set(slot, value), assignment]), Type::unit()))
+        Ok(TypedExpr::temporary(
+            Expr::Block(vec![Expr::set(slot, value), assignment]),
+            Type::unit(),
+        ))
     }
 
     /// Returns code that stores `value`, of the type `ty`, in a place, a tuple of places, or `_`. Adds each place that
@@ -86,7 +89,9 @@ impl<'a> TypeChecker<'a> {
             return Ok(assignee);
         }
         if assignee.base == PlaceBase::Temporary {
-            return Err(place.at.error("invalid left-hand side of assignment; to compare, write `==`"));
+            return Err(place
+                .at
+                .error("invalid left-hand side of assignment; to compare, write `==`"));
         }
         self.expect_mutable(&assignee, MutationKind::Assignment, place.at)?;
         Ok(assignee)

@@ -33,7 +33,11 @@ impl<'a> TypeChecker<'a> {
             let step = self.check_or_skip_statement(statement);
             let step = self.recover(step, Expr::UNIT)?;
             let probes = self.probe_declared();
-            steps.push(if probes.is_empty() { step } else { Expr::Block(vec![step, Expr::Block(probes)]) });
+            steps.push(if probes.is_empty() {
+                step
+            } else {
+                Expr::Block(vec![step, Expr::Block(probes)])
+            });
         }
         steps.push(match tail {
             Some(tail) => self.check_expr(tail, expected)?,
@@ -44,7 +48,11 @@ impl<'a> TypeChecker<'a> {
 
         self.body.variables.truncate(outer_variables);
         let mut steps = self.instrument_block(steps, lines, expected);
-        Ok(if steps.len() == 1 { steps.remove(0) } else { Expr::Block(steps) })
+        Ok(if steps.len() == 1 {
+            steps.remove(0)
+        } else {
+            Expr::Block(steps)
+        })
     }
 
     /// Refuses an item in the block at `at` that has the name of an outer variable. In Rust the item would shadow the
@@ -54,7 +62,12 @@ impl<'a> TypeChecker<'a> {
         if !has_items {
             return Ok(());
         }
-        match self.body.variables.iter().find(|variable| self.items.get(at, variable.name).is_some()) {
+        match self
+            .body
+            .variables
+            .iter()
+            .find(|variable| self.items.get(at, variable.name).is_some())
+        {
             Some(Variable { name, .. }) => Err(at.not_covered(&format!("an item that hides the variable `{name}`"))),
             None => Ok(()),
         }
@@ -63,11 +76,20 @@ impl<'a> TypeChecker<'a> {
     /// Returns the error for a block that needs a value but has no final expression.
     fn missing_value_error(&mut self, last: Option<&Statement>, expected: &Type, mut at: SourcePosition) -> Error {
         if let Some(Statement::Expr { expr, .. }) = last {
-            let semicolon = SourceSpan { start: expr.span.end, end: syntax::position_after(expr.span.end, ";") };
-            self.suggest(QuickFix { advice: "; remove the `;`", ..QuickFix::new(semicolon, "") });
+            let semicolon = SourceSpan {
+                start: expr.span.end,
+                end: syntax::position_after(expr.span.end, ";"),
+            };
+            self.suggest(QuickFix {
+                advice: "; remove the `;`",
+                ..QuickFix::new(semicolon, "")
+            });
             at = expr.at;
         }
-        at.error(format!("mismatched types: expected `{}`, found `()`", self.type_name(expected)))
+        at.error(format!(
+            "mismatched types: expected `{}`, found `()`",
+            self.type_name(expected)
+        ))
     }
 
     /// Checks a statement. If it has an error and can be skipped, records the error instead of returning it.
@@ -98,9 +120,20 @@ impl<'a> TypeChecker<'a> {
 
     fn check_statement(&mut self, statement: &'a Statement) -> Result<Expr> {
         match statement {
-            Statement::Expr { expr, has_semicolon: true } => Ok(self.infer_expr(expr)?.expr),
-            Statement::Expr { expr, has_semicolon: false } => self.check_expr(expr, &Type::unit()),
-            Statement::Let { pattern, ty, value: None, .. } => {
+            Statement::Expr {
+                expr,
+                has_semicolon: true,
+            } => Ok(self.infer_expr(expr)?.expr),
+            Statement::Expr {
+                expr,
+                has_semicolon: false,
+            } => self.check_expr(expr, &Type::unit()),
+            Statement::Let {
+                pattern,
+                ty,
+                value: None,
+                ..
+            } => {
                 let first = self.body.variables.len();
                 let ty = self.lower_body_type(ty)?;
                 self.check_pattern(pattern, &ty, None)?;
@@ -110,9 +143,16 @@ impl<'a> TypeChecker<'a> {
                 }
                 Ok(self.unset_declared())
             }
-            Statement::Let { pattern, ty, value: Some(value), otherwise } => {
+            Statement::Let {
+                pattern,
+                ty,
+                value: Some(value),
+                otherwise,
+            } => {
                 let value = self.check_initializer(value, ty, pattern)?;
-                let Some(otherwise) = otherwise else { return self.destructure(value, pattern) };
+                let Some(otherwise) = otherwise else {
+                    return self.destructure(value, pattern);
+                };
 
                 // Check the `else` block first, because the variables of the pattern aren't in scope there.
                 let moved_before = self.body.moves.moved.clone();
@@ -125,7 +165,11 @@ impl<'a> TypeChecker<'a> {
 
                 let (value, pattern) = self.match_value(value, pattern)?;
                 self.body.moves.commit_pending();
-                Ok(Expr::branch(Expr::Matches(value.into(), pattern.into()), Expr::UNIT, else_branch.code))
+                Ok(Expr::branch(
+                    Expr::Matches(value.into(), pattern.into()),
+                    Expr::UNIT,
+                    else_branch.code,
+                ))
             }
         }
     }
@@ -160,11 +204,23 @@ impl<'a> TypeChecker<'a> {
     /// Declares the variables of a pattern for the value in `slot`, and returns the code that sets them. A plain name
     /// needs no code, because it takes over the slot.
     pub(super) fn bind_slot(&mut self, pattern: &'a syntax::Pattern, slot: Slot, ty: &Type) -> Result<Option<Expr>> {
-        if let PatternKind::Binding { name, is_mutable, by_reference: None, inner: None } = &*pattern.kind {
-            self.body.variables.push(Variable { name, slot, ty: ty.clone(), is_mutable: *is_mutable });
+        if let PatternKind::Binding {
+            name,
+            is_mutable,
+            by_reference: None,
+            inner: None,
+        } = &*pattern.kind
+        {
+            self.body.variables.push(Variable {
+                name,
+                slot,
+                ty: ty.clone(),
+                is_mutable: *is_mutable,
+            });
             self.note_declaration(pattern.at);
             return Ok(None);
         }
-        self.destructure(TypedExpr::temporary(Expr::Variable(slot), ty.clone()), pattern).map(Some)
+        self.destructure(TypedExpr::temporary(Expr::Variable(slot), ty.clone()), pattern)
+            .map(Some)
     }
 }

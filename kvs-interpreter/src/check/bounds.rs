@@ -33,7 +33,14 @@ pub(super) struct Obligation<'a> {
 
 impl<'a> Obligation<'a> {
     pub(super) fn new(ty: &Type, trait_ref: Option<Trait<'a>>, at: SourcePosition) -> Self {
-        Self { ty: ty.clone(), trait_ref, arguments: Vec::new(), bindings: Vec::new(), operator: None, at }
+        Self {
+            ty: ty.clone(),
+            trait_ref,
+            arguments: Vec::new(),
+            bindings: Vec::new(),
+            operator: None,
+            at,
+        }
     }
 
     /// Returns the name of the trait if the library defines it, and otherwise `""`.
@@ -103,20 +110,35 @@ impl<'a> TypeChecker<'a> {
         at: SourcePosition,
         depth: u32,
     ) -> Result<Option<Obligation<'a>>> {
-        let Some(trait_ref) = self.bound_trait(bound, scope.is_library)? else { return Ok(None) };
-        let TypeKind::Path(path) = &*bound.kind else { return Ok(None) };
+        let Some(trait_ref) = self.bound_trait(bound, scope.is_library)? else {
+            return Ok(None);
+        };
+        let TypeKind::Path(path) = &*bound.kind else {
+            return Ok(None);
+        };
 
         // Hide the bounds. Otherwise, looking up `T::Part` in `T: From<T::Part>` would lower this same bound again.
-        let mut arguments =
-            self.lower_types(&path.last.arguments, &TypeScope { bounds: &[], ..scope.clone() }, depth)?;
+        let mut arguments = self.lower_types(
+            &path.last.arguments,
+            &TypeScope {
+                bounds: &[],
+                ..scope.clone()
+            },
+            depth,
+        )?;
         // `T: Add` means `T: Add<T>`.
         arguments.resize(trait_ref.arity(), ty.clone());
-        Ok(Some(Obligation { arguments, ..Obligation::new(ty, Some(trait_ref), at) }))
+        Ok(Some(Obligation {
+            arguments,
+            ..Obligation::new(ty, Some(trait_ref), at)
+        }))
     }
 
     /// Whether the trait of an obligation has an associated type with this name.
     pub(super) fn declares_associated_type(&self, obligation: &Obligation<'a>, name: &str) -> bool {
-        obligation.trait_ref.is_some_and(|trait_ref| self.items.associated_type(trait_ref.block, name).is_some())
+        obligation
+            .trait_ref
+            .is_some_and(|trait_ref| self.items.associated_type(trait_ref.block, name).is_some())
     }
 
     /// Returns the associated type `name` of the `impl` that satisfies an obligation. If that `impl` isn't known yet,
@@ -149,18 +171,28 @@ impl<'a> TypeChecker<'a> {
         // concrete type behind it. The same goes for the arguments and the result in an `Fn` bound.
         for (subject, bound) in &generics.bounds {
             if self.bound_trait(bound, scope.is_library)?.is_none()
-                && let Some(index) = scope.parameters.iter().position(|(name, _)| Some(*name) == subject.name())
+                && let Some(index) = scope
+                    .parameters
+                    .iter()
+                    .position(|(name, _)| Some(*name) == subject.name())
             {
                 let stated = self.lower_type(bound, &scope, 0)?;
                 let concrete = &mut scope.parameters[index].1;
                 // An argument that the bound omits, such as the item in `I: Iterator`, is opaque to generic code.
                 let generic_argument = |(stated, concrete): (&Type, &Type)| match stated.head {
-                    TypeHead::Variable(_) => Type { parameter: Some(Parameter::PROJECTED), ..concrete.clone() },
+                    TypeHead::Variable(_) => Type {
+                        parameter: Some(Parameter::PROJECTED),
+                        ..concrete.clone()
+                    },
                     _ => stated.clone(),
                 };
                 if self.types.unify(concrete, &stated) {
-                    concrete.arguments =
-                        stated.arguments.iter().zip(&*concrete.arguments).map(generic_argument).collect();
+                    concrete.arguments = stated
+                        .arguments
+                        .iter()
+                        .zip(&*concrete.arguments)
+                        .map(generic_argument)
+                        .collect();
                 }
             }
         }
@@ -169,13 +201,23 @@ impl<'a> TypeChecker<'a> {
 
     /// Whether a bound of the current function names this trait.
     pub(super) fn is_assumed(&self, trait_ref: Trait<'a>) -> bool {
-        self.body.assumptions.iter().any(|assumed| assumed.trait_ref == Some(trait_ref))
+        self.body
+            .assumptions
+            .iter()
+            .any(|assumed| assumed.trait_ref == Some(trait_ref))
     }
 
     /// Returns the current function's bounds on `ty`. There are none unless `ty` is one of its type parameters.
     pub(super) fn assumptions_about(&self, ty: &Type) -> impl Iterator<Item = &Obligation<'a>> + use<'_, 'a> {
-        let parameter = self.types.shallow_resolve(ty).parameter.filter(|parameter| *parameter != Parameter::PROJECTED);
-        self.body.assumptions.iter().filter(move |assumed| parameter.is_some() && assumed.ty.parameter == parameter)
+        let parameter = self
+            .types
+            .shallow_resolve(ty)
+            .parameter
+            .filter(|parameter| *parameter != Parameter::PROJECTED);
+        self.body
+            .assumptions
+            .iter()
+            .filter(move |assumed| parameter.is_some() && assumed.ty.parameter == parameter)
     }
 
     /// Returns `concrete`, the associated type `name` of `owner`, as generic code sees it. To rustc, `T::Item` is as
@@ -187,9 +229,10 @@ impl<'a> TypeChecker<'a> {
             .find(|(bound, ty)| *bound == name && self.types.deep_resolve(ty) == self.types.deep_resolve(concrete));
         match binding {
             Some((_, stated)) => stated.clone(),
-            None if self.types.shallow_resolve(owner).parameter.is_some() => {
-                Type { parameter: Some(Parameter::PROJECTED), ..self.types.shallow_resolve(concrete) }
-            }
+            None if self.types.shallow_resolve(owner).parameter.is_some() => Type {
+                parameter: Some(Parameter::PROJECTED),
+                ..self.types.shallow_resolve(concrete)
+            },
             None => concrete.clone(),
         }
     }

@@ -66,7 +66,10 @@ impl<'a> TypeChecker<'a> {
 
         let otherwise = match otherwise {
             Some(otherwise) => self.check_branch(otherwise, expected)?,
-            None => CheckedBranch { code: Expr::UNIT, diverges: false },
+            None => CheckedBranch {
+                code: Expr::UNIT,
+                diverges: false,
+            },
         };
         self.body.moves.moved.join(after_then);
         self.body.diverges |= then.diverges && otherwise.diverges;
@@ -74,7 +77,10 @@ impl<'a> TypeChecker<'a> {
     }
 
     fn missing_else_error(&self, expected: &Type, at: SourcePosition) -> Error {
-        at.error(format!("`if` may be missing an `else` clause with a value of `{}`", self.type_name(expected)))
+        at.error(format!(
+            "`if` may be missing an `else` clause with a value of `{}`",
+            self.type_name(expected)
+        ))
     }
 
     pub(super) fn check_match(
@@ -92,7 +98,14 @@ impl<'a> TypeChecker<'a> {
         // A `ref mut` needs the address of the scrutinee, so match on a `&mut` to it, which each arm dereferences.
         let is_borrowed = ty.head != MUT_REF && arms.iter().any(|arm| has_ref_mut(&arm.pattern));
         if is_borrowed {
-            scrutinee = self.borrow(TypedExpr { place: None, ..scrutinee }, Mutability::Mutable, at)?;
+            scrutinee = self.borrow(
+                TypedExpr {
+                    place: None,
+                    ..scrutinee
+                },
+                Mutability::Mutable,
+                at,
+            )?;
         }
 
         let mut checked = Vec::new();
@@ -100,10 +113,17 @@ impl<'a> TypeChecker<'a> {
         let moved_before = self.body.moves.diverge();
         for arm in arms {
             let after_others = replace(&mut self.body.moves.moved, moved_before.clone());
-            let CheckedBranch { code: mut arm, diverges } = self.check_arm(arm, &ty, place, expected)?;
+            let CheckedBranch {
+                code: mut arm,
+                diverges,
+            } = self.check_arm(arm, &ty, place, expected)?;
             self.body.moves.moved.join(after_others);
             if is_borrowed {
-                arm.alternatives = arm.alternatives.into_iter().map(|pattern| Pattern::Deref(pattern.into())).collect();
+                arm.alternatives = arm
+                    .alternatives
+                    .into_iter()
+                    .map(|pattern| Pattern::Deref(pattern.into()))
+                    .collect();
             }
             checked.push(arm);
             all_diverge &= diverges;
@@ -123,7 +143,12 @@ impl<'a> TypeChecker<'a> {
         place: Option<PlaceId>,
         expected: &Type,
     ) -> Result<CheckedBranch<Arm>> {
-        let syntax::Arm { lines, pattern, guard, body } = arm;
+        let syntax::Arm {
+            lines,
+            pattern,
+            guard,
+            body,
+        } = arm;
 
         // Rust retries a guard for each way in which the pattern matches. The interpreter does so only for a
         // top-level `|`.
@@ -143,40 +168,63 @@ impl<'a> TypeChecker<'a> {
 
         // The guard can still use the scrutinee, because the pattern moves out of it only once the guard has passed.
         let pending = take(&mut self.body.moves.pending);
-        let guard = guard.as_ref().map(|guard| self.check_skippable(guard, &BOOL.to_type())).transpose()?;
+        let guard = guard
+            .as_ref()
+            .map(|guard| self.check_skippable(guard, &BOOL.to_type()))
+            .transpose()?;
         self.body.moves.pending.extend(pending);
 
-        let CheckedBranch { code: mut body, diverges } = self.check_branch(body, expected)?;
+        let CheckedBranch {
+            code: mut body,
+            diverges,
+        } = self.check_branch(body, expected)?;
         if let Some(lines) = lines {
             body = self.probe_statement(lines, body, expected);
         }
         self.body.variables.truncate(outer_variables);
-        Ok(CheckedBranch { code: Arm { alternatives, guard, body }, diverges })
+        Ok(CheckedBranch {
+            code: Arm {
+                alternatives,
+                guard,
+                body,
+            },
+            diverges,
+        })
     }
 
     /// Reports an enum variant that no arm covers. This is only a partial exhaustiveness check: a gap in a nested
     /// pattern is found at run time, when a value matches no arm.
     fn expect_all_variants(&self, ty: &Type, arms: &[Arm], at: SourcePosition) -> Result<()> {
         let head = self.types.peel_refs(ty).head;
-        let Some(definition) = self.items.definition(head) else { return Ok(()) };
+        let Some(definition) = self.items.definition(head) else {
+            return Ok(());
+        };
         if !definition.is_enum {
             return Ok(());
         }
 
         let mut tags = Vec::new();
-        for pattern in arms.iter().filter(|arm| arm.guard.is_none()).flat_map(|arm| &arm.alternatives) {
+        for pattern in arms
+            .iter()
+            .filter(|arm| arm.guard.is_none())
+            .flat_map(|arm| &arm.alternatives)
+        {
             let Pattern::Data(tag, _) = pattern else { return Ok(()) };
             tags.push(*tag);
         }
 
         // The real `KVS…` enums have more variants than the interpreter's library declares, so rustc needs a `_` arm.
         if !self.items.is_user_type(head) && definition.name.starts_with("KVS") {
-            return Err(at.error(format!("`{}` has more variants: add `_ => …` as the last arm", definition.name)));
+            return Err(at.error(format!(
+                "`{}` has more variants: add `_ => …` as the last arm",
+                definition.name
+            )));
         }
         match definition.variants.iter().find(|variant| !tags.contains(&variant.tag)) {
-            Some(missing) => {
-                Err(at.error(format!("non-exhaustive patterns: `{}::{}` not covered", definition.name, missing.name)))
-            }
+            Some(missing) => Err(at.error(format!(
+                "non-exhaustive patterns: `{}::{}` not covered",
+                definition.name, missing.name
+            ))),
             None => Ok(()),
         }
     }

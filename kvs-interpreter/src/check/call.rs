@@ -54,7 +54,11 @@ impl<'a> TypeChecker<'a> {
     ) -> Result<TypedExpr<'a>> {
         let at = function.at;
         if let ExprKind::Path(path) = &*function.kind
-            && !self.body.variables.iter().any(|variable| Some(variable.name) == path.as_name())
+            && !self
+                .body
+                .variables
+                .iter()
+                .any(|variable| Some(variable.name) == path.as_name())
         {
             let callee = self.resolve_path(path, NameKind::Function, at)?;
             if callee.is_constant() {
@@ -73,12 +77,19 @@ impl<'a> TypeChecker<'a> {
             return Err(at.error(format!("expected function, found `{}`", self.type_name(&closure.ty))));
         };
         let arguments = self.check_arguments(given, parameters, at)?;
-        Ok(TypedExpr::temporary(Expr::CallClosure(closure.expr.into(), arguments), result.clone()))
+        Ok(TypedExpr::temporary(
+            Expr::CallClosure(closure.expr.into(), arguments),
+            result.clone(),
+        ))
     }
 
     /// Returns an instance of a function with fresh inference variables as its type arguments.
     pub(super) fn fresh_instance(&mut self, function: ItemRef<'a, Function>, at: SourcePosition) -> FnInstance<'a> {
-        FnInstance { function, arguments: self.types.fresh_many(function.syntax.generics.names.len()), at }
+        FnInstance {
+            function,
+            arguments: self.types.fresh_many(function.syntax.generics.names.len()),
+            at,
+        }
     }
 
     /// Computes the signature of an instance, and registers its bounds as obligations.
@@ -86,7 +97,11 @@ impl<'a> TypeChecker<'a> {
         let scope = self.scope_of(&instance)?;
         let Signature { parameters, result } = self.lower_signature(instance.function.syntax, &scope)?;
         self.require_bounds(&instance.function.syntax.generics, &scope, instance.at)?;
-        Ok(Callee { kind: CalleeKind::Function(instance), parameters, result })
+        Ok(Callee {
+            kind: CalleeKind::Function(instance),
+            parameters,
+            result,
+        })
     }
 
     /// Returns the constructor of a variant of the type `result`. Its parameters are the variant's fields.
@@ -100,7 +115,11 @@ impl<'a> TypeChecker<'a> {
             self.body.writeback.constructed.push((result.clone(), at));
         }
         let parameters = self.field_types(&result, variant)?;
-        Ok(Callee { kind: CalleeKind::Constructor(variant), parameters, result })
+        Ok(Callee {
+            kind: CalleeKind::Constructor(variant),
+            parameters,
+            result,
+        })
     }
 
     /// Tries to unify the type of an expression with the expected type, before its operands are checked. Skips
@@ -121,8 +140,11 @@ impl<'a> TypeChecker<'a> {
         if given.len() != types.len() && !self.is_completing() {
             return Err(self.argument_count_error(given, types, at));
         }
-        let arguments =
-            given.iter().zip(types).map(|(argument, ty)| self.check_expr(argument, ty)).collect::<Result<_>>()?;
+        let arguments = given
+            .iter()
+            .zip(types)
+            .map(|(argument, ty)| self.check_expr(argument, ty))
+            .collect::<Result<_>>()?;
         self.solve_pending()?;
         Ok(arguments)
     }
@@ -138,7 +160,11 @@ impl<'a> TypeChecker<'a> {
             CalleeKind::Function(instance) => self.emit_call(instance, arguments),
             CalleeKind::Constructor(variant) => {
                 self.expect_tuple(variant, at)?;
-                Expr::Data { tag: variant.tag, fields: arguments.into_iter().enumerate().collect(), base: None }
+                Expr::Data {
+                    tag: variant.tag,
+                    fields: arguments.into_iter().enumerate().collect(),
+                    base: None,
+                }
             }
         };
         Ok(TypedExpr::temporary(expr, callee.result))
@@ -151,9 +177,10 @@ impl<'a> TypeChecker<'a> {
             Some(field) if !field.is_public && !self.body.scope.is_library => {
                 Err(at.error(format!("the fields of `{name}` are private")))
             }
-            Some(field) if field.name != "0" => {
-                Err(at.error(format!("`{name}` has fields with names: write `{name} {{ {}, .. }}`", field.name)))
-            }
+            Some(field) if field.name != "0" => Err(at.error(format!(
+                "`{name}` has fields with names: write `{name} {{ {}, .. }}`",
+                field.name
+            ))),
             _ => Ok(()),
         }
     }
@@ -181,6 +208,9 @@ impl<'a> TypeChecker<'a> {
         let is_declared = |function: &ItemRef<'a, Function>| {
             Trait::declaring(*function).is_some_and(|trait_ref| trait_ref.is_library)
         };
-        self.items.functions_named(name).find(is_declared).ok_or_else(|| at.not_covered("this operator for this type"))
+        self.items
+            .functions_named(name)
+            .find(is_declared)
+            .ok_or_else(|| at.not_covered("this operator for this type"))
     }
 }

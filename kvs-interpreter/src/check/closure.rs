@@ -29,8 +29,11 @@ impl<'a> TypeChecker<'a> {
         expected: &Type,
         at: SourcePosition,
     ) -> Result<TypedExpr<'a>> {
-        let mut types =
-            closure.parameters.iter().map(|(_, ty)| self.lower_body_type(ty)).collect::<Result<Vec<_>>>()?;
+        let mut types = closure
+            .parameters
+            .iter()
+            .map(|(_, ty)| self.lower_body_type(ty))
+            .collect::<Result<Vec<_>>>()?;
         let result = self.lower_body_type(&closure.result)?;
         types.push(result.clone());
         let ty = TypeHead::Function.with_arguments(&types);
@@ -40,11 +43,20 @@ impl<'a> TypeChecker<'a> {
         self.recover(fits, ())?;
 
         let first_slot = self.body.slots;
-        self.body.closures.push(ClosureScope { first_slot, is_move: closure.is_move, captures: Some(Vec::new()) });
+        self.body.closures.push(ClosureScope {
+            first_slot,
+            is_move: closure.is_move,
+            captures: Some(Vec::new()),
+        });
         let body = self.check_body(&closure.parameters, &types, &closure.body, &result)?;
         let body = self.probe(ProbeRole::Closure, at.line, body, &result);
         let captures = self.body.closures.pop().and_then(|scope| scope.captures);
-        let closure = Closure { first_argument: first_slot, slots: self.body.slots, captures, body };
+        let closure = Closure {
+            first_argument: first_slot,
+            slots: self.body.slots,
+            captures,
+            body,
+        };
         Ok(TypedExpr::temporary(Expr::Closure(closure.into()), ty))
     }
 
@@ -63,7 +75,13 @@ impl<'a> TypeChecker<'a> {
 
     /// Records a mutation of a variable in the enclosing closures that capture it.
     pub(super) fn capture_mutably(&mut self, slot: Slot, at: SourcePosition) -> Result<()> {
-        for closure in self.body.closures.iter_mut().rev().take_while(|closure| slot < closure.first_slot) {
+        for closure in self
+            .body
+            .closures
+            .iter_mut()
+            .rev()
+            .take_while(|closure| slot < closure.first_slot)
+        {
             if !closure.is_move {
                 closure.captures = None;
             } else if self.body.scope.is_library {

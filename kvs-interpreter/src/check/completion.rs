@@ -27,8 +27,9 @@ const NAMES_MAX: usize = 300;
 const INTERNALS: [&str; 4] = ["not", "Slice", "Array", "Range"];
 
 /// Name prefixes of the library traits whose methods aren't offered, because they are operators or need an import.
-const HIDDEN_TRAITS: [&str; 11] =
-    ["Add", "Sub", "Mul", "Div", "Rem", "Bit", "Hash", "Debug", "Display", "FromStr", "TryFrom"];
+const HIDDEN_TRAITS: [&str; 11] = [
+    "Add", "Sub", "Mul", "Div", "Rem", "Bit", "Hash", "Debug", "Display", "FromStr", "TryFrom",
+];
 
 impl<'a> TypeChecker<'a> {
     /// Returns the names in a namespace, sorted by kind.
@@ -37,7 +38,12 @@ impl<'a> TypeChecker<'a> {
         match namespace {
             Namespace::Scope => {
                 for variable in self.body.variables.iter().rev() {
-                    offer(&mut names, variable.name, CompletionKind::Variable, self.type_name(&variable.ty));
+                    offer(
+                        &mut names,
+                        variable.name,
+                        CompletionKind::Variable,
+                        self.type_name(&variable.ty),
+                    );
                 }
                 offer(&mut names, "Some", CompletionKind::Variant, "fn(_) -> Option<_>".into());
                 offer(&mut names, "None", CompletionKind::Variant, "Option<_>".into());
@@ -76,9 +82,12 @@ impl<'a> TypeChecker<'a> {
         let owner = self.types.peel_refs(owner);
         match self.items.definition(owner.head) {
             Some(definition) if !definition.is_enum => self.variant_fields(&owner, &definition.variants[0]),
-            None if owner.head == TypeHead::Tuple => {
-                owner.arguments.iter().enumerate().map(|(index, ty)| (index.to_string(), ty.clone())).collect()
-            }
+            None if owner.head == TypeHead::Tuple => owner
+                .arguments
+                .iter()
+                .enumerate()
+                .map(|(index, ty)| (index.to_string(), ty.clone()))
+                .collect(),
             _ => Vec::new(),
         }
     }
@@ -100,7 +109,13 @@ impl<'a> TypeChecker<'a> {
 
     fn offer_types(&self, names: &mut Vec<Completion>) {
         // An `impl Trait` argument adds a type parameter that code can't name.
-        for (name, _) in self.body.scope.parameters.iter().filter(|(name, _)| !name.starts_with("impl ")) {
+        for (name, _) in self
+            .body
+            .scope
+            .parameters
+            .iter()
+            .filter(|(name, _)| !name.starts_with("impl "))
+        {
             offer(names, name, CompletionKind::Type, "type".into());
         }
         for ItemRef { syntax, is_library } in self.items.definitions.iter().rev() {
@@ -108,7 +123,12 @@ impl<'a> TypeChecker<'a> {
             let is_internal =
                 syntax.derives.is_empty() || syntax.name.contains('_') || INTERNALS.contains(&syntax.name.as_str());
             if !(*is_library && is_internal) {
-                offer(names, &syntax.name, CompletionKind::Type, if syntax.is_enum { "enum" } else { "struct" }.into());
+                offer(
+                    names,
+                    &syntax.name,
+                    CompletionKind::Type,
+                    if syntax.is_enum { "enum" } else { "struct" }.into(),
+                );
             }
         }
         for ItemRef { syntax, is_library } in &self.items.aliases {
@@ -124,8 +144,11 @@ impl<'a> TypeChecker<'a> {
         let pending_obligations = take(&mut self.body.obligations);
         let snapshot = self.types.snapshot();
 
-        let (blanket, inherent): (Vec<_>, _) =
-            self.items.functions.iter().partition(|function| is_blanket(function.syntax));
+        let (blanket, inherent): (Vec<_>, _) = self
+            .items
+            .functions
+            .iter()
+            .partition(|function| is_blanket(function.syntax));
         for function in [inherent, blanket].concat() {
             if is_hidden(function) {
                 continue;
@@ -173,7 +196,10 @@ impl<'a> TypeChecker<'a> {
                 return offer(names, &variant.name, CompletionKind::Variant, detail);
             }
             CalleeKind::Constructor(variant) => (&variant.name, CompletionKind::Variant),
-            CalleeKind::Function(FnInstance { function: ItemRef { syntax, .. }, .. }) => {
+            CalleeKind::Function(FnInstance {
+                function: ItemRef { syntax, .. },
+                ..
+            }) => {
                 for (parameter, (pattern, _)) in parameters.iter_mut().zip(&syntax.parameters) {
                     if let PatternKind::Binding { name, .. } = &*pattern.kind {
                         *parameter = format!("{name}: {parameter}");
@@ -188,7 +214,11 @@ impl<'a> TypeChecker<'a> {
             }
         };
 
-        let without_self = if kind == CompletionKind::Method { &parameters[1..] } else { &parameters[..] };
+        let without_self = if kind == CompletionKind::Method {
+            &parameters[1..]
+        } else {
+            &parameters[..]
+        };
         let parameters = without_self.join(", ");
         let result = self.type_name(&callee.result);
         let detail = if callee.is_constant() {
@@ -225,6 +255,13 @@ fn offer(names: &mut Vec<Completion>, label: &str, kind: CompletionKind, detail:
     let is_shadowed = names.iter().any(|name| name.label == label && name.kind == kind);
     if !is_shadowed {
         let index = names.partition_point(|name| name.kind as u8 <= kind as u8);
-        names.insert(index, Completion { label: label.into(), kind, detail });
+        names.insert(
+            index,
+            Completion {
+                label: label.into(),
+                kind,
+                detail,
+            },
+        );
     }
 }

@@ -9,8 +9,13 @@ use crate::error::Result;
 use crate::syntax::Definition;
 
 /// Pairs of a derivable trait and a supertrait that it requires.
-const SUPERTRAITS: [(&str, &str); 5] =
-    [("Copy", "Clone"), ("Eq", "PartialEq"), ("PartialOrd", "PartialEq"), ("Ord", "Eq"), ("Ord", "PartialOrd")];
+const SUPERTRAITS: [(&str, &str); 5] = [
+    ("Copy", "Clone"),
+    ("Eq", "PartialEq"),
+    ("PartialOrd", "PartialEq"),
+    ("Ord", "Eq"),
+    ("Ord", "PartialOrd"),
+];
 
 impl<'a> TypeChecker<'a> {
     /// Checks all user types, and stops at the first error.
@@ -42,7 +47,9 @@ impl<'a> TypeChecker<'a> {
     fn check_derives(&mut self, definition: &'a Definition, ty: &Type) -> Result<()> {
         let has_default = definition.variants.iter().any(|variant| variant.is_default);
         if definition.derives("Default") && !has_default {
-            return Err(definition.at.error("to derive `Default`, mark one variant with `#[default]`"));
+            return Err(definition
+                .at
+                .error("to derive `Default`, mark one variant with `#[default]`"));
         }
 
         for (derive, supertrait) in SUPERTRAITS {
@@ -54,7 +61,11 @@ impl<'a> TypeChecker<'a> {
         for variant in &definition.variants {
             let types = self.field_types(ty, variant)?;
             // A derived `Default` constructs only the default variant.
-            for name in definition.derives.iter().filter(|name| *name != "Default" || variant.is_default) {
+            for name in definition
+                .derives
+                .iter()
+                .filter(|name| *name != "Default" || variant.is_default)
+            {
                 for (field, ty) in variant.fields.iter().zip(&types) {
                     self.expect_trait(ty, self.library_trait(name)?, field.ty.at)?;
                 }

@@ -31,8 +31,11 @@ impl<'a> TypeChecker<'a> {
         *nodes_left -= 1;
 
         let ty = self.types.shallow_resolve(ty);
-        let mut parts: Vec<String> =
-            ty.arguments.iter().map(|inner| self.abbreviated_type_name(inner, nodes_left)).collect();
+        let mut parts: Vec<String> = ty
+            .arguments
+            .iter()
+            .map(|inner| self.abbreviated_type_name(inner, nodes_left))
+            .collect();
         let inner = parts.join(", ");
         match ty.head {
             TypeHead::Variable(_) => "_".into(),
@@ -51,8 +54,16 @@ impl<'a> TypeChecker<'a> {
             TypeHead::Named(id) => {
                 let ItemRef { syntax, is_library } = self.items.definitions[id];
                 // The library has no modules, and spells `fmt::Error` as `fmt_Error`.
-                let name = if is_library { syntax.name.replace('_', "::") } else { syntax.name.clone() };
-                if parts.is_empty() { name } else { format!("{name}<{inner}>") }
+                let name = if is_library {
+                    syntax.name.replace('_', "::")
+                } else {
+                    syntax.name.clone()
+                };
+                if parts.is_empty() {
+                    name
+                } else {
+                    format!("{name}<{inner}>")
+                }
             }
         }
     }
@@ -65,14 +76,22 @@ impl<'a> TypeChecker<'a> {
 
         // All items of a user type are known, except for those that blanket `impl` blocks of `std` add.
         let is_sure = self.items.is_user_type(owner.head) && !matches!(name, "borrow" | "try_from");
-        let caveat = if is_sure { "" } else { ", or the interpreter doesn't cover it" };
-        at.error(format!("no {kind} named `{name}` found for `{}`{caveat}", self.type_name(owner)))
+        let caveat = if is_sure {
+            ""
+        } else {
+            ", or the interpreter doesn't cover it"
+        };
+        at.error(format!(
+            "no {kind} named `{name}` found for `{}`{caveat}",
+            self.type_name(owner)
+        ))
     }
 
     /// Returns the error for a call with the wrong number of arguments.
     pub(super) fn argument_count_error(&self, given: &[syntax::Expr], types: &[Type], at: SourcePosition) -> Error {
-        let takes_cx =
-            types.last().is_some_and(|ty| self.items.is_library_type(self.types.peel_refs(ty).head, "Context"));
+        let takes_cx = types
+            .last()
+            .is_some_and(|ty| self.items.is_library_type(self.types.peel_refs(ty).head, "Context"));
         let has_cx = given
             .iter()
             .any(|argument| matches!(&*argument.kind, ExprKind::Path(path) if path.as_name() == Some("cx")));
@@ -83,13 +102,18 @@ impl<'a> TypeChecker<'a> {
         } else if types.is_empty() {
             String::new()
         } else {
-            format!("; it needs `{}`", self.type_name(&TypeHead::Tuple.with_arguments(types)))
+            format!(
+                "; it needs `{}`",
+                self.type_name(&TypeHead::Tuple.with_arguments(types))
+            )
         };
 
         let taken = counted(types.len(), "argument");
         let supplied = counted(given.len(), "argument");
         let verb = if given.len() == 1 { "was" } else { "were" };
-        at.error(format!("this function takes {taken} but {supplied} {verb} supplied{advice}"))
+        at.error(format!(
+            "this function takes {taken} but {supplied} {verb} supplied{advice}"
+        ))
     }
 
     /// Returns the error for a type that doesn't implement a trait with these arguments.
@@ -110,7 +134,9 @@ impl<'a> TypeChecker<'a> {
         match trait_ref.library_name() {
             "Padded" => at.not_covered(&format!("a width or a radix in the format of `{type_name}`")),
             "Debug" | "Display" => at.error(format!("`{type_name}` doesn't implement `{bound}`{advice}")),
-            _ => at.error(format!("the trait bound `{type_name}: {bound}` is not satisfied{advice}")),
+            _ => at.error(format!(
+                "the trait bound `{type_name}: {bound}` is not satisfied{advice}"
+            )),
         }
     }
 
@@ -123,7 +149,10 @@ impl<'a> TypeChecker<'a> {
         at: SourcePosition,
     ) -> Error {
         let head = self.types.peel_shared_refs(ty).head;
-        let is_struct = self.items.definition(head).is_some_and(|definition| !definition.is_enum);
+        let is_struct = self
+            .items
+            .definition(head)
+            .is_some_and(|definition| !definition.is_enum);
         let advice = match trait_ref.name {
             // Don't suggest a derive: it compares fields in the order of their declaration, which is seldom intended.
             "PartialOrd" if self.items.is_user_type(head) && is_struct => {
@@ -135,7 +164,10 @@ impl<'a> TypeChecker<'a> {
             _ => self.trait_advice(ty, trait_ref),
         };
         let sign = operator.symbol();
-        at.error(format!("binary operation `{sign}` cannot be applied to type `{}`{advice}", self.type_name(ty)))
+        at.error(format!(
+            "binary operation `{sign}` cannot be applied to type `{}`{advice}",
+            self.type_name(ty)
+        ))
     }
 
     /// Returns the advice to append to an error about a missing trait. It may be empty.

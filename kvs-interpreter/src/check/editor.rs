@@ -58,7 +58,13 @@ impl<'a> TypeChecker<'a> {
 
     fn analyze_function(mut self, syntax: &'a syntax::Function) -> Option<EditorAnalysis> {
         self.types.limit_to_one_function();
-        let instance = self.fresh_instance(ItemRef { syntax, is_library: false }, syntax.at);
+        let instance = self.fresh_instance(
+            ItemRef {
+                syntax,
+                is_library: false,
+            },
+            syntax.at,
+        );
         let Signature { parameters, result } = self.begin_function(instance).ok()?;
         let body = self.check_body(&syntax.parameters, &parameters, syntax.body.as_ref()?, &result);
         let error = body.and_then(|_| self.solve_remaining()).err();

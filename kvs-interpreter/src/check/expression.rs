@@ -69,7 +69,11 @@ impl<'a> TypeChecker<'a> {
                     Some(integer) => TypeHead::Integer(*integer).to_type(),
                     None => self.types.fresh_integer(),
                 };
-                self.body.writeback.literals.push(IntegerLiteral { value: *number, ty: ty.clone(), at });
+                self.body.writeback.literals.push(IntegerLiteral {
+                    value: *number,
+                    ty: ty.clone(),
+                    at,
+                });
                 Ok(TypedExpr::temporary(Expr::Constant(Value::Number(*number)), ty))
             }
             ExprKind::Char(code) => Ok(TypedExpr::temporary(Expr::Constant((*code).into()), CHAR.to_type())),
@@ -108,21 +112,26 @@ impl<'a> TypeChecker<'a> {
             ExprKind::Matches(pattern, value) => {
                 let value = self.infer_expr(value)?;
                 let (value, pattern) = self.match_value(value, pattern)?;
-                Ok(TypedExpr::temporary(Expr::Matches(value.into(), pattern.into()), BOOL.to_type()))
+                Ok(TypedExpr::temporary(
+                    Expr::Matches(value.into(), pattern.into()),
+                    BOOL.to_type(),
+                ))
             }
-            ExprKind::Block(statements, tail, lines) => {
-                self.check_block(statements, tail.as_ref(), lines, expected, at).map(as_expected)
-            }
+            ExprKind::Block(statements, tail, lines) => self
+                .check_block(statements, tail.as_ref(), lines, expected, at)
+                .map(as_expected),
             ExprKind::Labeled(label, block) => self.check_labeled_block(label, block, expected).map(as_expected),
-            ExprKind::If(condition, then, otherwise) => {
-                self.check_if(condition, then, otherwise.as_ref(), expected, at).map(as_expected)
-            }
+            ExprKind::If(condition, then, otherwise) => self
+                .check_if(condition, then, otherwise.as_ref(), expected, at)
+                .map(as_expected),
             ExprKind::Match(value, arms) => self.check_match(value, arms, expected, at).map(as_expected),
             ExprKind::Loop { label, items, body } => self.check_loop(label.as_deref(), items.as_ref(), body, at),
-            ExprKind::Break(label, value) => {
-                self.check_break_or_continue(label.as_deref(), Some(value), at).map(as_expected)
-            }
-            ExprKind::Continue(label) => self.check_break_or_continue(label.as_deref(), None, at).map(as_expected),
+            ExprKind::Break(label, value) => self
+                .check_break_or_continue(label.as_deref(), Some(value), at)
+                .map(as_expected),
+            ExprKind::Continue(label) => self
+                .check_break_or_continue(label.as_deref(), None, at)
+                .map(as_expected),
             ExprKind::Return(value) => self.check_return(value, expr).map(as_expected),
         }
     }
@@ -131,7 +140,14 @@ impl<'a> TypeChecker<'a> {
         let ty = TypeHead::Tuple.with_arguments(&self.types.fresh_many(parts.len()));
         self.apply_hint(&ty, hint);
         let parts = self.check_arguments(parts, &ty.arguments, at)?;
-        Ok(TypedExpr::temporary(Expr::Data { tag: 0, fields: parts.into_iter().enumerate().collect(), base: None }, ty))
+        Ok(TypedExpr::temporary(
+            Expr::Data {
+                tag: 0,
+                fields: parts.into_iter().enumerate().collect(),
+                base: None,
+            },
+            ty,
+        ))
     }
 
     fn check_array(&mut self, items: &'a [syntax::Expr], hint: &Type, at: SourcePosition) -> Result<TypedExpr<'a>> {
@@ -180,14 +196,27 @@ impl<'a> TypeChecker<'a> {
             fields.push((index, self.check_expr(value, &field_type)?));
         }
 
-        let missing = variant.fields.iter().find(|field| given.iter().all(|(name, _)| *name != field.name));
+        let missing = variant
+            .fields
+            .iter()
+            .find(|field| given.iter().all(|(name, _)| *name != field.name));
         let base = match (base, missing) {
             (Some(base), _) => Some(self.check_expr_in_place(base, &ty)?.into()),
             (None, Some(field)) => {
-                return Err(at.error(format!("missing field `{}` in initializer of `{}`", field.name, variant.name)));
+                return Err(at.error(format!(
+                    "missing field `{}` in initializer of `{}`",
+                    field.name, variant.name
+                )));
             }
             (None, None) => None,
         };
-        Ok(TypedExpr::temporary(Expr::Data { tag: variant.tag, fields, base }, ty))
+        Ok(TypedExpr::temporary(
+            Expr::Data {
+                tag: variant.tag,
+                fields,
+                base,
+            },
+            ty,
+        ))
     }
 }

@@ -40,10 +40,20 @@ impl<'a> TypeChecker<'a> {
         };
         for Completion { label, kind, .. } in self.completions(namespace) {
             if label == translation || is_similar(name, &label) {
-                let advice = if label == name { "; write `…`" } else { "; did you mean `…`?" };
-                self.suggest(QuickFix { advice, ..QuickFix::new(span, &label) });
+                let advice = if label == name {
+                    "; write `…`"
+                } else {
+                    "; did you mean `…`?"
+                };
+                self.suggest(QuickFix {
+                    advice,
+                    ..QuickFix::new(span, &label)
+                });
                 if kind == CompletionKind::Method {
-                    self.suggest(QuickFix { advice, ..QuickFix::new(span, &format!("{label}()")) });
+                    self.suggest(QuickFix {
+                        advice,
+                        ..QuickFix::new(span, &format!("{label}()"))
+                    });
                 }
             }
         }
@@ -52,8 +62,14 @@ impl<'a> TypeChecker<'a> {
     /// Suggests a missing prefix: `self.`, `cx.`, or the enum of a variant.
     fn suggest_prefix(&mut self, name: &str, span: SourceSpan) {
         for owner in ["self", "cx"] {
-            let Some(variable) = self.use_variable(owner, span.start) else { continue };
-            if self.completions(Namespace::Members(&variable.ty)).iter().any(|member| member.label == name) {
+            let Some(variable) = self.use_variable(owner, span.start) else {
+                continue;
+            };
+            if self
+                .completions(Namespace::Members(&variable.ty))
+                .iter()
+                .any(|member| member.label == name)
+            {
                 self.suggest(QuickFix::new(span, &format!("{owner}.…")));
             }
             self.suggest_nested_field(name, span, &format!("{owner}."), &variable.ty);
@@ -61,7 +77,9 @@ impl<'a> TypeChecker<'a> {
 
         for ItemRef { syntax, .. } in self.items.definitions.iter().rev() {
             if syntax.is_enum && syntax.name != "Rule" && syntax.variants.iter().any(|variant| variant.name == name) {
-                self.analysis.fixes.push(QuickFix::likely(span, &format!("{}::…", syntax.name)));
+                self.analysis
+                    .fixes
+                    .push(QuickFix::likely(span, &format!("{}::…", syntax.name)));
             }
         }
     }
@@ -84,14 +102,40 @@ impl<'a> TypeChecker<'a> {
         let PathSegment { name, at, .. } = method;
         let span = span_of(name, *at);
         if self.visible_fields(owner).iter().any(|(field, _)| field == name) {
-            let fix = QuickFix::new(SourceSpan { end: position_after(span.end, "()"), ..span }, name);
-            self.suggest(QuickFix { advice: "; write the field `…` without parentheses", ..fix });
+            let fix = QuickFix::new(
+                SourceSpan {
+                    end: position_after(span.end, "()"),
+                    ..span
+                },
+                name,
+            );
+            self.suggest(QuickFix {
+                advice: "; write the field `…` without parentheses",
+                ..fix
+            });
         }
-        if self.items.functions_named(name).any(|function| !function.is_library && function.syntax.owner.is_none()) {
-            let fix = QuickFix::new(SourceSpan { start: receiver.span.start, ..span }, name);
-            self.suggest(QuickFix { advice: "; call `…` as a plain function", ..fix });
+        if self
+            .items
+            .functions_named(name)
+            .any(|function| !function.is_library && function.syntax.owner.is_none())
+        {
+            let fix = QuickFix::new(
+                SourceSpan {
+                    start: receiver.span.start,
+                    ..span
+                },
+                name,
+            );
+            self.suggest(QuickFix {
+                advice: "; call `…` as a plain function",
+                ..fix
+            });
         }
-        if self.items.functions_named(name).any(|function| function.syntax.owner_name() == Some("Iterator")) {
+        if self
+            .items
+            .functions_named(name)
+            .any(|function| function.syntax.owner_name() == Some("Iterator"))
+        {
             self.suggest(QuickFix::new(span, "iter().…"));
         }
     }
@@ -105,7 +149,10 @@ impl TypeChecker<'_> {
         let expected = self.types.deep_resolve(expected);
         // The simplest fix is to remove a `&` or a `*`.
         if let ExprKind::Borrow(_, inner) | ExprKind::Deref(inner) = &*expr.kind {
-            self.suggest(QuickFix { kept: inner.span, ..QuickFix::new(expr.span, "…") });
+            self.suggest(QuickFix {
+                kept: inner.span,
+                ..QuickFix::new(expr.span, "…")
+            });
         }
         let target = self.types.peel_refs(&found);
         if expected == Type::unit() {
@@ -151,7 +198,10 @@ impl TypeChecker<'_> {
     fn suggest_statement(&mut self, expr: &syntax::Expr) {
         self.suggest(QuickFix::new(expr.span, "return …;"));
         if matches!(*expr.kind, ExprKind::Call(..) | ExprKind::Method(..)) {
-            self.suggest(QuickFix { advice: "; end it with `;`", ..QuickFix::new(expr.span, "…;") });
+            self.suggest(QuickFix {
+                advice: "; end it with `;`",
+                ..QuickFix::new(expr.span, "…;")
+            });
         }
     }
 
@@ -199,22 +249,35 @@ impl TypeChecker<'_> {
             at = left.at;
             left = first;
         }
-        self.suggest(QuickFix { advice: "; to compare, write `…`", ..QuickFix::new(span_of("=", at), "==") });
+        self.suggest(QuickFix {
+            advice: "; to compare, write `…`",
+            ..QuickFix::new(span_of("=", at), "==")
+        });
         if let ExprKind::Call(..) = *left.kind {
-            self.suggest(QuickFix { advice: "; to match, write `…`", ..QuickFix::new(left.span, "let …") });
+            self.suggest(QuickFix {
+                advice: "; to match, write `…`",
+                ..QuickFix::new(left.span, "let …")
+            });
         }
         at.error("expected a condition, but `=` assigns a value")
     }
 }
 
 fn span_of(text: &str, start: SourcePosition) -> SourceSpan {
-    SourceSpan { start, end: position_after(start, text) }
+    SourceSpan {
+        start,
+        end: position_after(start, text),
+    }
 }
 
 /// Counts the references anywhere in a type.
 fn count_references(ty: &Type) -> usize {
     let inner = ty.arguments.iter().map(count_references).sum();
-    if matches!(ty.head, TypeHead::Reference(_)) { inner + 1 } else { inner }
+    if matches!(ty.head, TypeHead::Reference(_)) {
+        inner + 1
+    } else {
+        inner
+    }
 }
 
 /// Whether two names differ by at most one letter or one swap of adjacent letters, ignoring case and underscores.
@@ -223,7 +286,11 @@ fn is_similar(one: &str, other: &str) -> bool {
     let other = other.replace('_', "").to_ascii_lowercase();
 
     // Skip the common prefix, so that the edit has to be at the start of what remains.
-    let start = one.bytes().zip(other.bytes()).take_while(|(one, other)| one == other).count();
+    let start = one
+        .bytes()
+        .zip(other.bytes())
+        .take_while(|(one, other)| one == other)
+        .count();
     let one = &one.as_bytes()[start..];
     let other = &other.as_bytes()[start..];
 

@@ -23,13 +23,17 @@ impl<'a> TypeChecker<'a> {
     /// `self.errors`, so the caller has to look there, too.
     pub(super) fn check_function(&mut self, instance: &FnInstance<'a>) -> Result<Function> {
         let syntax = instance.function.syntax;
-        let Some(block) = &syntax.body else { return self.resolve_built_in(instance) };
+        let Some(block) = &syntax.body else {
+            return self.resolve_built_in(instance);
+        };
 
         let earlier_errors = self.errors.len();
         let Signature { parameters, result } = self.begin_function(instance.clone())?;
         let is_incomplete = |ty| self.types.finalize(ty) != self.types.deep_resolve(ty);
         if parameters.iter().chain([&result]).any(is_incomplete) {
-            return Err(syntax.at.error("a signature must have all of its types, as in `Option<u32>`"));
+            return Err(syntax
+                .at
+                .error("a signature must have all of its types, as in `Option<u32>`"));
         }
 
         let checked = self.check_body(&syntax.parameters, &parameters, block, &result);
@@ -48,7 +52,10 @@ impl<'a> TypeChecker<'a> {
         self.errors.extend(ownership_errors);
         self.write_back(instance.at)?;
         let body = self.instrument_function(syntax, body, &result)?;
-        Ok(Function::Interpreted { slots: self.body.slots, body })
+        Ok(Function::Interpreted {
+            slots: self.body.slots,
+            body,
+        })
     }
 
     /// Resets the per-function state for `instance`, and returns its signature.
@@ -56,7 +63,11 @@ impl<'a> TypeChecker<'a> {
         let ItemRef { syntax, is_library } = instance.function;
         let is_entry = is_library && syntax.name.starts_with("entry_");
         let tracks_moves = syntax.at != SourcePosition::HIDDEN;
-        self.body = Body { is_entry, moves: MoveTracker::new(tracks_moves), ..Body::default() };
+        self.body = Body {
+            is_entry,
+            moves: MoveTracker::new(tracks_moves),
+            ..Body::default()
+        };
         self.instrumentation.begin_function();
 
         // The type arguments are concrete, but user code must find the methods that rustc would find for a type
@@ -101,12 +112,20 @@ impl<'a> TypeChecker<'a> {
         steps.push(body?);
 
         self.body.variables.truncate(outer_variables);
-        Ok(if steps.len() == 1 { steps.remove(0) } else { Expr::Block(steps) })
+        Ok(if steps.len() == 1 {
+            steps.remove(0)
+        } else {
+            Expr::Block(steps)
+        })
     }
 
     /// Looks up the implementation of a function that is declared without a body.
     fn resolve_built_in(&mut self, instance: &FnInstance<'a>) -> Result<Function> {
-        let FnInstance { function, arguments, at } = instance;
+        let FnInstance {
+            function,
+            arguments,
+            at,
+        } = instance;
         let name = &function.syntax.name;
         let native = Native::from_name(name);
         let layout = match (arguments.last(), native.and_then(Native::overridable)) {

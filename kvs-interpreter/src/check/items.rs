@@ -66,8 +66,14 @@ impl<'a> Trait<'a> {
     /// Returns the trait that declares a function.
     pub(super) fn declaring(function: ItemRef<'a, Function>) -> Option<Self> {
         let block = function.syntax.owner.as_deref()?;
-        let ImplKind::Trait { name, .. } = &block.kind else { return None };
-        Some(Self { name, block, is_library: function.is_library })
+        let ImplKind::Trait { name, .. } = &block.kind else {
+            return None;
+        };
+        Some(Self {
+            name,
+            block,
+            is_library: function.is_library,
+        })
     }
 
     /// Returns the name of a library trait, or `""` for a user trait. This keeps the built-in rules for a trait such as
@@ -120,7 +126,9 @@ impl<'a> Items<'a> {
         for head in [BOOL, OPTION, RESULT] {
             let TypeHead::Named(id) = head else { continue };
             for variant in &items.definitions[id].syntax.variants {
-                items.names.insert((LIBRARY, &variant.name), Resolution::Variant(id, variant));
+                items
+                    .names
+                    .insert((LIBRARY, &variant.name), Resolution::Variant(id, variant));
             }
         }
         Ok(items)
@@ -142,26 +150,50 @@ impl<'a> Items<'a> {
         let module_of = |module| if is_library { LIBRARY } else { module };
         for syntax in &file.types {
             let id = self.definitions.len();
-            self.define(module_of(syntax.module), &syntax.name, Resolution::Definition(id), syntax.at)?;
+            self.define(
+                module_of(syntax.module),
+                &syntax.name,
+                Resolution::Definition(id),
+                syntax.at,
+            )?;
             self.definitions.push(ItemRef { syntax, is_library });
         }
         for syntax in &file.aliases {
             let alias = ItemRef { syntax, is_library };
             self.aliases.push(alias);
             if syntax.owner.is_none() {
-                self.define(module_of(syntax.module), &syntax.name, Resolution::Alias(alias), syntax.at)?;
+                self.define(
+                    module_of(syntax.module),
+                    &syntax.name,
+                    Resolution::Alias(alias),
+                    syntax.at,
+                )?;
             }
         }
         for syntax in &file.functions {
             let function = ItemRef { syntax, is_library };
             self.functions.push(function);
             if syntax.owner.is_none() {
-                self.define(module_of(syntax.module), &syntax.name, Resolution::Function(function), syntax.at)?;
+                self.define(
+                    module_of(syntax.module),
+                    &syntax.name,
+                    Resolution::Function(function),
+                    syntax.at,
+                )?;
             }
         }
         for block in &file.impls {
             if let ImplKind::Trait { name, module, .. } = &block.kind {
-                self.define(module_of(*module), name, Resolution::Trait(Trait { name, block, is_library }), block.at)?;
+                self.define(
+                    module_of(*module),
+                    name,
+                    Resolution::Trait(Trait {
+                        name,
+                        block,
+                        is_library,
+                    }),
+                    block.at,
+                )?;
             }
         }
         Ok(())
@@ -189,19 +221,29 @@ impl<'a> Items<'a> {
 
     /// Returns the modules that enclose a position, innermost first. A block with items counts as a module.
     pub(super) fn modules_around(&self, at: SourcePosition) -> impl Iterator<Item = &'a Module> {
-        self.modules.iter().copied().filter(move |module| module.span.contains(at))
+        self.modules
+            .iter()
+            .copied()
+            .filter(move |module| module.span.contains(at))
     }
 
     /// Whether code at `use_site` may use the item that `module` defines at `item`.
     pub(super) fn is_visible(&self, module: ModuleId, item: SourcePosition, use_site: SourcePosition) -> bool {
         module == ROOT
             || self.modules_around(use_site).any(|around| around.id == module)
-            || self.public_items.iter().any(|(parent, span)| *parent == module && span.contains(item))
+            || self
+                .public_items
+                .iter()
+                .any(|(parent, span)| *parent == module && span.contains(item))
     }
 
     /// Returns all functions and methods with this name, starting with those of user code.
     pub(super) fn functions_named(&self, name: &str) -> impl Iterator<Item = ItemRef<'a, Function>> {
-        self.functions.iter().rev().filter(move |function| function.syntax.name == name).copied()
+        self.functions
+            .iter()
+            .rev()
+            .filter(move |function| function.syntax.name == name)
+            .copied()
     }
 
     /// Returns a free function of the library.
@@ -228,11 +270,18 @@ impl<'a> Items<'a> {
     /// Returns an associated type of an `impl` or a trait.
     pub(super) fn associated_type(&self, block: &Impl, name: &str) -> Option<&'a Alias> {
         let is_in_block = |alias: &Alias| alias.owner.as_deref().is_some_and(|owner| core::ptr::eq(owner, block));
-        self.aliases.iter().map(|alias| alias.syntax).find(|alias| is_in_block(alias) && alias.name == name)
+        self.aliases
+            .iter()
+            .map(|alias| alias.syntax)
+            .find(|alias| is_in_block(alias) && alias.name == name)
     }
 
     pub(super) fn definition(&self, head: TypeHead) -> Option<&'a Definition> {
-        if let TypeHead::Named(id) = head { Some(self.definitions[id].syntax) } else { None }
+        if let TypeHead::Named(id) = head {
+            Some(self.definitions[id].syntax)
+        } else {
+            None
+        }
     }
 
     /// Whether `head` is a struct or an enum that user code defines.
@@ -269,8 +318,13 @@ fn expect_distinct_methods(file: &File) -> Result<()> {
             earlier.is_in(block)
                 || (has_same_type && is_unconditional(block) && earlier.owner.as_deref().is_some_and(is_unconditional))
         };
-        if file.functions[..index].iter().any(|earlier| earlier.name == function.name && conflicts_with(earlier)) {
-            return Err(function.at.error(format!("duplicate definitions with name `{}`", function.name)));
+        if file.functions[..index]
+            .iter()
+            .any(|earlier| earlier.name == function.name && conflicts_with(earlier))
+        {
+            return Err(function
+                .at
+                .error(format!("duplicate definitions with name `{}`", function.name)));
         }
     }
     Ok(())

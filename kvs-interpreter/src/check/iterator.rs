@@ -23,7 +23,12 @@ impl<'a> TypeChecker<'a> {
         items.place = None;
 
         let method = match ty.head {
-            ITERATOR => return Ok(TypedExpr::temporary(items.expr, self.items_as_projected(&ty, ty.clone()))),
+            ITERATOR => {
+                return Ok(TypedExpr::temporary(
+                    items.expr,
+                    self.items_as_projected(&ty, ty.clone()),
+                ));
+            }
             MUT_REF if self.types.head(ty.inner()) == ITERATOR => {
                 self.dereference(&mut items);
                 return Ok(TypedExpr::temporary(items.expr, items.ty));
@@ -39,7 +44,10 @@ impl<'a> TypeChecker<'a> {
         } else {
             self.call_operator_method(items, method, None, at)?
         };
-        Ok(TypedExpr::temporary(iterator.expr, self.items_as_projected(&ty, iterator.ty)))
+        Ok(TypedExpr::temporary(
+            iterator.expr,
+            self.items_as_projected(&ty, iterator.ty),
+        ))
     }
 
     /// Whether `ty` is a user type with an `impl Iterator`.

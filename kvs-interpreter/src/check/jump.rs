@@ -38,7 +38,13 @@ pub(super) struct JumpTarget<'a> {
 
 impl JumpTarget<'_> {
     pub(super) fn unnamed(ty: &Type) -> Self {
-        Self { name: None, is_loop: false, ty: ty.clone(), is_used: false, moved: MoveSet::UNREACHABLE }
+        Self {
+            name: None,
+            is_loop: false,
+            ty: ty.clone(),
+            is_used: false,
+            moved: MoveSet::UNREACHABLE,
+        }
     }
 }
 
@@ -49,7 +55,10 @@ impl<'a> TypeChecker<'a> {
         block: &'a syntax::Expr,
         expected: &Type,
     ) -> Result<Expr> {
-        self.body.targets.push(JumpTarget { name: Some(name), ..JumpTarget::unnamed(expected) });
+        self.body.targets.push(JumpTarget {
+            name: Some(name),
+            ..JumpTarget::unnamed(expected)
+        });
         let block = self.check_branch(block, expected)?.code;
         if let Some(target) = self.body.targets.pop() {
             self.body.moves.moved.join(target.moved);
@@ -68,7 +77,11 @@ impl<'a> TypeChecker<'a> {
         let outer_variables = self.body.variables.len();
         let label = self.body.targets.len();
         let body_label = label + 1;
-        let ty = if items.is_some() { Type::unit() } else { self.types.fresh() };
+        let ty = if items.is_some() {
+            Type::unit()
+        } else {
+            self.types.fresh()
+        };
         let mut steps = Vec::new();
         let mut iteration = Vec::new();
         let mut moved = MoveSet::UNREACHABLE;
@@ -88,23 +101,42 @@ impl<'a> TypeChecker<'a> {
             let item = self.new_slot();
             steps.push(Expr::set(iterator, items));
             let bind = self.bind_slot(pattern, item, &item_type)?.unwrap_or(Expr::UNIT);
-            iteration.push(Expr::branch(Expr::Next { iterator, item }, bind, Expr::Break(label, Expr::UNIT.into())));
+            iteration.push(Expr::branch(
+                Expr::Next { iterator, item },
+                bind,
+                Expr::Break(label, Expr::UNIT.into()),
+            ));
         }
 
-        self.body.targets.push(JumpTarget { name, is_loop: true, ty: ty.clone(), is_used: items.is_some(), moved });
+        self.body.targets.push(JumpTarget {
+            name,
+            is_loop: true,
+            ty: ty.clone(),
+            is_used: items.is_some(),
+            moved,
+        });
         self.body.targets.push(JumpTarget::unnamed(&Type::unit()));
         let pass = self.check_branch(body, &Type::unit())?.code;
-        iteration.push(Expr::Labeled(body_label, self.probe(ProbeRole::Pass, at.line, pass, &Type::unit()).into()));
+        iteration.push(Expr::Labeled(
+            body_label,
+            self.probe(ProbeRole::Pass, at.line, pass, &Type::unit()).into(),
+        ));
 
         // The end of the body and each `continue` lead to the next iteration. Each `break` leads past the loop.
-        self.body.moves.moved.join(take(&mut self.body.targets[body_label].moved));
+        self.body
+            .moves
+            .moved
+            .join(take(&mut self.body.targets[body_label].moved));
         self.body.moves.note_back_edge(&start);
         self.body.moves.moved = take(&mut self.body.targets[label].moved);
         self.body.diverges |= !self.body.targets[label].is_used;
 
         self.body.targets.truncate(label);
         self.body.variables.truncate(outer_variables);
-        steps.push(Expr::Labeled(label, Expr::Loop(Expr::Block(iteration).into(), at).into()));
+        steps.push(Expr::Labeled(
+            label,
+            Expr::Loop(Expr::Block(iteration).into(), at).into(),
+        ));
         Ok(TypedExpr::temporary(Expr::Block(steps), ty))
     }
 
@@ -119,7 +151,12 @@ impl<'a> TypeChecker<'a> {
             Some(_) => target.name == name && (target.is_loop || value.is_some()),
             None => target.is_loop,
         };
-        let label = self.body.targets.iter().rposition(is_match).ok_or_else(|| at.error("this is in no such loop"))?;
+        let label = self
+            .body
+            .targets
+            .iter()
+            .rposition(is_match)
+            .ok_or_else(|| at.error("this is in no such loop"))?;
         let Some(value) = value else {
             let body_label = label + 1;
             self.note_jump(body_label);
@@ -138,7 +175,8 @@ impl<'a> TypeChecker<'a> {
             )),
             syntax::ExprKind::Path(_) | syntax::ExprKind::Integer(..) => {
                 self.suggest(QuickFix {
-                    advice: "; write `…` without a value", ..QuickFix::new(whole.span, "return")
+                    advice: "; write `…` without a value",
+                    ..QuickFix::new(whole.span, "return")
                 });
                 error
             }
@@ -172,14 +210,16 @@ impl<'a> TypeChecker<'a> {
             RESULT => (OK_TAG, RESULT.with_arguments(&self.types.fresh_many(2))),
             _ => {
                 let ty = self.type_name(&ty);
-                return Err(
-                    at.error(format!("the `?` operator can only be applied to an `Option` or a `Result`, not `{ty}`"))
-                );
+                return Err(at.error(format!(
+                    "the `?` operator can only be applied to an `Option` or a `Result`, not `{ty}`"
+                )));
             }
         };
         if !self.types.unify(&returned, &self.body.targets[RETURN].ty) {
             let returned = self.type_name(&returned);
-            return Err(at.error(format!("the `?` operator can only be used in a function that returns `{returned}`")));
+            return Err(at.error(format!(
+                "the `?` operator can only be used in a function that returns `{returned}`"
+            )));
         }
 
         let slot = self.new_slot();
@@ -190,12 +230,22 @@ impl<'a> TypeChecker<'a> {
         {
             failure = self.convert_error(slot, error, wanted, at)?;
         }
-        let arm = |pattern, body| Arm { alternatives: vec![pattern], guard: None, body };
+        let arm = |pattern, body| Arm {
+            alternatives: vec![pattern],
+            guard: None,
+            body,
+        };
         let arms = vec![
-            arm(Pattern::Data(success_tag, vec![(0, Pattern::Bind(slot))]), Expr::Variable(slot)),
+            arm(
+                Pattern::Data(success_tag, vec![(0, Pattern::Bind(slot))]),
+                Expr::Variable(slot),
+            ),
             arm(Pattern::Bind(slot), Expr::Break(RETURN, failure.into())),
         ];
-        Ok(TypedExpr::temporary(Expr::Match(value.expr.into(), arms, at), ty.inner().clone()))
+        Ok(TypedExpr::temporary(
+            Expr::Match(value.expr.into(), arms, at),
+            ty.inner().clone(),
+        ))
     }
 
     /// Returns code that converts the `Err` in `slot` from the error type `error` to `wanted`, with `From` if needed.
@@ -209,6 +259,10 @@ impl<'a> TypeChecker<'a> {
         let error = TypedExpr::temporary(Expr::Field(Expr::Variable(slot).into(), 0), error.clone());
         let converted = self.call_library(self.trait_function("from", at)?, vec![error], at)?;
         self.expect_type(&converted.ty, wanted, at)?;
-        Ok(Expr::Data { tag: ERR_TAG, fields: vec![(0, converted.expr)], base: None })
+        Ok(Expr::Data {
+            tag: ERR_TAG,
+            fields: vec![(0, converted.expr)],
+            base: None,
+        })
     }
 }

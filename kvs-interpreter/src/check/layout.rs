@@ -68,7 +68,11 @@ impl<'a> TypeChecker<'a> {
             && self.has_impl(ty, trait_ref, 0)
         {
             let arguments = vec![self.types.finalize(ty)];
-            return Ok(Layout::Override(self.require_instance(FnInstance { function: adapter, arguments, at })?));
+            return Ok(Layout::Override(self.require_instance(FnInstance {
+                function: adapter,
+                arguments,
+                at,
+            })?));
         }
 
         match ty.head {
@@ -86,17 +90,27 @@ impl<'a> TypeChecker<'a> {
                 };
                 Ok(Layout::List(item.into(), length))
             }
-            MUT_REF => Ok(Layout::Mutable(self.layout_at_depth(ty.inner(), overrides, depth + 1)?.into())),
+            MUT_REF => Ok(Layout::Mutable(
+                self.layout_at_depth(ty.inner(), overrides, depth + 1)?.into(),
+            )),
             ITERATOR | TypeHead::Function => Ok(Layout::Opaque),
             TypeHead::Variable(_) | TypeHead::IntegerVariable(_) => {
                 Err(SourcePosition::HIDDEN.error("missing generics for a type here, as in `Option<u32>`"))
             }
             TypeHead::Tuple => {
                 let tuple = Variant::for_struct(SourcePosition::HIDDEN, "", Vec::new());
-                Ok(Layout::Struct(self.variant_layout(&tuple, &ty.arguments, overrides, depth)?))
+                Ok(Layout::Struct(self.variant_layout(
+                    &tuple,
+                    &ty.arguments,
+                    overrides,
+                    depth,
+                )?))
             }
             TypeHead::Named(id) => {
-                let ItemRef { syntax: definition, is_library } = self.items.definitions[id];
+                let ItemRef {
+                    syntax: definition,
+                    is_library,
+                } = self.items.definitions[id];
                 let has_own_debug = !is_library && !definition.derives("Debug");
                 let mut variants = Vec::new();
                 for variant in &definition.variants {
@@ -104,9 +118,16 @@ impl<'a> TypeChecker<'a> {
                     let layout = self
                         .variant_layout(variant, &types, overrides, depth)
                         .map_err(|error| error.or_at(variant.at))?;
-                    variants.push(layout::Variant { has_own_debug, ..layout });
+                    variants.push(layout::Variant {
+                        has_own_debug,
+                        ..layout
+                    });
                 }
-                Ok(if definition.is_enum { Layout::Enum(variants) } else { Layout::Struct(variants.remove(0)) })
+                Ok(if definition.is_enum {
+                    Layout::Enum(variants)
+                } else {
+                    Layout::Struct(variants.remove(0))
+                })
             }
         }
     }
@@ -125,12 +146,31 @@ impl<'a> TypeChecker<'a> {
                 Some(field) => field.name.trim_start_matches("r#").into(),
                 None => index.to_string(),
             };
-            fields.push(layout::Field { name, index, layout: self.layout_at_depth(ty, overrides, depth + 1)? });
+            fields.push(layout::Field {
+                name,
+                index,
+                layout: self.layout_at_depth(ty, overrides, depth + 1)?,
+            });
         }
 
-        let Variant { at, tag, encoded_tag, is_default, .. } = *variant;
+        let Variant {
+            at,
+            tag,
+            encoded_tag,
+            is_default,
+            ..
+        } = *variant;
         let name = variant.name.clone();
         let is_plain = fields.iter().all(|field| field.layout.is_plain());
-        Ok(layout::Variant { name, at, tag, encoded_tag, is_default, has_own_debug: false, is_plain, fields })
+        Ok(layout::Variant {
+            name,
+            at,
+            tag,
+            encoded_tag,
+            is_default,
+            has_own_debug: false,
+            is_plain,
+            fields,
+        })
     }
 }

@@ -15,7 +15,10 @@ use crate::syntax::{Import, ModuleId, Path, PathRoot, ROOT, Variant};
 
 /// The library's names that a standalone file has to import, grouped by the module to import them from.
 const REQUIRED_IMPORTS: [(&str, &[&str]); 11] = [
-    ("kvs_zoo::lattice", &["DomPair", "Dot", "MapUnion", "Max", "Pair", "ReplicaId", "SetUnion"]),
+    (
+        "kvs_zoo::lattice",
+        &["DomPair", "Dot", "MapUnion", "Max", "Pair", "ReplicaId", "SetUnion"],
+    ),
     (
         "kvs_zoo::status",
         &[
@@ -35,7 +38,10 @@ const REQUIRED_IMPORTS: [(&str, &[&str]); 11] = [
     ("kvs_zoo::time", &["Time"]),
     ("kvs_zoo::values", &["ClientId", "KVStoreError", "TransactionOp"]),
     ("std::cmp", &["Ordering", "Reverse"]),
-    ("std::collections", &["BTreeSet", "BinaryHeap", "HashMap", "HashSet", "VecDeque"]),
+    (
+        "std::collections",
+        &["BTreeSet", "BinaryHeap", "HashMap", "HashSet", "VecDeque"],
+    ),
     ("std::collections::hash_map", &["Entry"]),
     ("std::fmt", &["Debug", "Display", "Formatter"]),
     ("std::hash", &["DefaultHasher", "Hash", "Hasher"]),
@@ -78,7 +84,11 @@ pub(super) enum NameKind {
 impl NameKind {
     /// Guesses from its capitalization whether a name before `::` is a type or a module.
     fn before_colons(name: &str) -> Self {
-        if name.starts_with(char::is_uppercase) { Self::Type } else { Self::Module }
+        if name.starts_with(char::is_uppercase) {
+            Self::Type
+        } else {
+            Self::Module
+        }
     }
 }
 
@@ -113,7 +123,11 @@ impl<'a> TypeChecker<'a> {
             return Ok(self.items.get(LIBRARY, name));
         }
 
-        let mut resolver = NameResolver { items: &self.items, types: &self.types, import_stack: Vec::new() };
+        let mut resolver = NameResolver {
+            items: &self.items,
+            types: &self.types,
+            import_stack: Vec::new(),
+        };
         if let Some(resolution) = resolver.resolve_path(&path.modules, name, kind, at) {
             return match resolution {
                 Resolution::Foreign(name) => Err(at.not_covered(&format!("`{name}`"))),
@@ -128,7 +142,9 @@ impl<'a> TypeChecker<'a> {
         if self.items.is_standalone
             && let Some(source) = import_path(name)
         {
-            return Err(at.error(format!("cannot find `{name}` in this scope; add `use {source}::{name};`")));
+            return Err(at.error(format!(
+                "cannot find `{name}` in this scope; add `use {source}::{name};`"
+            )));
         }
         if UNSUPPORTED_PRELUDE.contains(&name) {
             return Err(at.not_covered(&format!("`{name}`")));
@@ -140,7 +156,9 @@ impl<'a> TypeChecker<'a> {
         let is_std_glob =
             |import: &Import| import.name.is_none() && import.path.first().is_some_and(|root| root == "std");
         if found.is_none() && may_be_std_type && self.items.imports.iter().any(is_std_glob) {
-            return Err(at.error(format!("cannot find `{name}` in this scope, or the interpreter doesn't cover it")));
+            return Err(at.error(format!(
+                "cannot find `{name}` in this scope, or the interpreter doesn't cover it"
+            )));
         }
         Ok(found)
     }
@@ -174,7 +192,9 @@ impl<'a> NameResolver<'_, 'a> {
         kind: NameKind,
         at: SourcePosition,
     ) -> Option<Resolution<'a>> {
-        let Some((last, before)) = prefix.split_last() else { return self.resolve_first_segment(name, kind, at) };
+        let Some((last, before)) = prefix.split_last() else {
+            return self.resolve_first_segment(name, kind, at);
+        };
         let owner = self.resolve_owner(before, last, at)?;
         self.resolve_member(owner, name, kind)
     }
@@ -226,14 +246,19 @@ impl<'a> NameResolver<'_, 'a> {
             Resolution::Definition(id) if !matches!(kind, NameKind::Module | NameKind::Type) => {
                 let variants = &self.items.definitions[id].syntax.variants;
                 self.types.charge_for_search(variants.len());
-                Some(Resolution::Variant(id, variants.iter().find(|variant| variant.name == name)?))
+                Some(Resolution::Variant(
+                    id,
+                    variants.iter().find(|variant| variant.name == name)?,
+                ))
             }
             Resolution::ForeignModule(_) if kind == NameKind::Module => Some(Resolution::ForeignModule(name)),
             Resolution::ForeignModule(module) if UNSUPPORTED_MODULES.contains(&module) => {
                 Some(Resolution::Foreign(name))
             }
             Resolution::ForeignModule(module) => {
-                let found = self.find_in_library(&format!("{module}_{name}")).or_else(|| self.find_in_library(name));
+                let found = self
+                    .find_in_library(&format!("{module}_{name}"))
+                    .or_else(|| self.find_in_library(name));
                 found.or(Some(Resolution::Foreign(name)))
             }
             Resolution::Foreign(_) => Some(owner),
@@ -252,7 +277,11 @@ impl<'a> NameResolver<'_, 'a> {
     fn find_in_module(&mut self, id: ModuleId, name: &'a str, kind: NameKind) -> Option<Resolution<'a>> {
         // Privacy is checked only for glob imports, where it affects what a name means. Other privacy errors
         // are left to rustc.
-        let glob = self.import_stack.last().filter(|import| import.name.is_none()).map(|import| import.at);
+        let glob = self
+            .import_stack
+            .last()
+            .filter(|import| import.name.is_none())
+            .map(|import| import.at);
         let items = self.items;
         let is_visible = move |item| glob.is_none_or(|glob| items.is_visible(id, item, glob));
         if let Some((item, at)) = self.find_item(id, name, kind) {
@@ -272,8 +301,11 @@ impl<'a> NameResolver<'_, 'a> {
     /// Returns an item that the module itself defines, and its position.
     fn find_item(&self, id: ModuleId, name: &str, kind: NameKind) -> Option<(Resolution<'a>, SourcePosition)> {
         if kind == NameKind::Module {
-            let module =
-                self.items.modules.iter().find(|module| module.parent == id && module.name.as_deref() == Some(name))?;
+            let module = self
+                .items
+                .modules
+                .iter()
+                .find(|module| module.parent == id && module.name.as_deref() == Some(name))?;
             return Some((Resolution::Module(module.id), module.span.start));
         }
 

@@ -85,7 +85,10 @@ impl<'a> TypeChecker<'a> {
         match self.lookup_name(path, name, NameKind::Type, scope.is_library, at)? {
             Some(Resolution::Definition(id)) => {
                 let generics = &self.items.definitions[id].syntax.generics;
-                Ok(TypeHead::Named(id).with_arguments(&self.lower_type_arguments(segment, generics, scope, at, depth)?))
+                Ok(
+                    TypeHead::Named(id)
+                        .with_arguments(&self.lower_type_arguments(segment, generics, scope, at, depth)?),
+                )
             }
             Some(Resolution::Alias(alias)) => {
                 let arguments = self.lower_type_arguments(segment, &alias.syntax.generics, scope, at, depth)?;
@@ -132,9 +135,10 @@ impl<'a> TypeChecker<'a> {
         match arguments.len() {
             0 => Ok(self.types.fresh_many(count)),
             given if given == count => Ok(arguments),
-            given => {
-                Err(at.error(format!("the number of types that `{}` takes here is {count}, not {given}", segment.name)))
-            }
+            given => Err(at.error(format!(
+                "the number of types that `{}` takes here is {count}, not {given}",
+                segment.name
+            ))),
         }
     }
 
@@ -167,8 +171,15 @@ impl<'a> TypeChecker<'a> {
         }
 
         // A type may implement several traits that have an `Output`. Prefer the trait that the path or a bound names.
-        let bounds = scope.bounds.iter().filter(|(subject, _)| subject.name() == Some(&owner.name));
-        for bound in owner.qualifying_trait().into_iter().chain(bounds.map(|(_, bound)| bound)) {
+        let bounds = scope
+            .bounds
+            .iter()
+            .filter(|(subject, _)| subject.name() == Some(&owner.name));
+        for bound in owner
+            .qualifying_trait()
+            .into_iter()
+            .chain(bounds.map(|(_, bound)| bound))
+        {
             if let Some(obligation) = self.lower_bound(&ty, bound, scope, at, depth)?
                 && self.declares_associated_type(&obligation, name)
             {
@@ -187,7 +198,11 @@ impl<'a> TypeChecker<'a> {
         // The associated types of a generic `impl` may depend on its parameters, so the parser exports only `Self`.
         // Treat the path as `<Self as Process>::Message`.
         if let Some(self_alias) = self.items.exported_alias(&format!("{trait_name}::Self"))
-            && self.items.aliases.iter().any(|alias| alias.syntax.name == name && alias.syntax.is_in_entry())
+            && self
+                .items
+                .aliases
+                .iter()
+                .any(|alias| alias.syntax.name == name && alias.syntax.is_in_entry())
         {
             let self_type = self.expand_alias(self_alias, &[], depth)?;
             let trait_ref = self.library_trait(trait_name)?;
@@ -235,7 +250,11 @@ impl<'a> TypeChecker<'a> {
         if path.owner.is_none()
             && let Some(Resolution::Function(constant)) =
                 self.lookup_name(path, &path.last.name, NameKind::Value, scope.is_library, at)?
-            && let Function { kind: FunctionKind::Constant, body: Some(value), .. } = constant.syntax
+            && let Function {
+                kind: FunctionKind::Constant,
+                body: Some(value),
+                ..
+            } = constant.syntax
         {
             return self.eval_constant(value, &TypeScope::default(), depth + 1);
         }
@@ -244,24 +263,37 @@ impl<'a> TypeChecker<'a> {
 
     /// Lowers the types of a function's parameters and result.
     pub(super) fn lower_signature(&mut self, function: &'a Function, scope: &TypeScope<'a>) -> Result<Signature> {
-        let parameters =
-            function.parameters.iter().map(|(_, ty)| self.lower_type(ty, scope, 0)).collect::<Result<_>>()?;
+        let parameters = function
+            .parameters
+            .iter()
+            .map(|(_, ty)| self.lower_type(ty, scope, 0))
+            .collect::<Result<_>>()?;
         let result = self.lower_type(&function.result, scope, 0)?;
         Ok(Signature { parameters, result })
     }
 
     /// Returns the types of the fields of one variant of `owner`.
     pub(super) fn field_types(&mut self, owner: &Type, variant: &'a Variant) -> Result<Vec<Type>> {
-        let names = self.items.definition(owner.head).map_or(&[][..], |definition| &definition.generics.names);
+        let names = self
+            .items
+            .definition(owner.head)
+            .map_or(&[][..], |definition| &definition.generics.names);
         let mut scope = TypeScope::new(!self.items.is_user_type(owner.head), names, &owner.arguments);
         scope.parameters.push(("Self", owner.clone()));
-        self.types.charge_for_search(variant.fields.len() * SEARCH_LENGTH_PER_FIELD);
-        variant.fields.iter().map(|field| self.lower_type(&field.ty, &scope, 0)).collect()
+        self.types
+            .charge_for_search(variant.fields.len() * SEARCH_LENGTH_PER_FIELD);
+        variant
+            .fields
+            .iter()
+            .map(|field| self.lower_type(&field.ty, &scope, 0))
+            .collect()
     }
 }
 
 /// Returns the type that stands for the `N` of `[T; N]`.
 pub(super) fn length_type(length: i128, at: SourcePosition) -> Result<Type> {
-    let length = length.try_into().map_err(|_| at.not_covered("an array that is so long"))?;
+    let length = length
+        .try_into()
+        .map_err(|_| at.not_covered("an array that is so long"))?;
     Ok(TypeHead::Length(length).to_type())
 }

@@ -19,8 +19,16 @@ use crate::program::Expr;
 use crate::syntax::{self, ExprKind, Function, FunctionKind, ImplKind, Mutability, PathSegment};
 
 /// The adapters whose result is not an `ExactSizeIterator`, and so has no `len`.
-const INEXACT_ADAPTERS: [&str; 8] =
-    ["chain", "filter", "filter_map", "flat_map", "flatten", "map_while", "skip_while", "take_while"];
+const INEXACT_ADAPTERS: [&str; 8] = [
+    "chain",
+    "filter",
+    "filter_map",
+    "flat_map",
+    "flatten",
+    "map_while",
+    "skip_while",
+    "take_while",
+];
 
 /// The syntax with which a call names its function.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -160,7 +168,13 @@ impl<'a> TypeChecker<'a> {
             if ty.head == RANGE {
                 is_range_in_place = receiver.base != PlaceBase::Temporary;
                 // In Rust, a range is an iterator by itself, so this step moves nothing.
-                receiver = self.iterator_over(TypedExpr { place: None, ..receiver }, at)?;
+                receiver = self.iterator_over(
+                    TypedExpr {
+                        place: None,
+                        ..receiver
+                    },
+                    at,
+                )?;
             } else if self.is_user_iterator(&ty) {
                 // A method such as `find` takes `&mut self`, so it must advance the original iterator, and not a copy.
                 let borrows = |candidate: &MethodCandidate<'a>| {
@@ -233,11 +247,21 @@ impl<'a> TypeChecker<'a> {
         let (rank, is_visible) = match (&syntax.owner.as_ref()?.kind, is_library) {
             // A call resolves to the declaration in the trait, and is dispatched to an `impl` later.
             (ImplKind::OfTrait(_), _) => return None,
-            (ImplKind::Entry(_), _) => (if is_in_library { MethodRank::Handler } else { MethodRank::Trait }, true),
+            (ImplKind::Entry(_), _) => (
+                if is_in_library {
+                    MethodRank::Handler
+                } else {
+                    MethodRank::Trait
+                },
+                true,
+            ),
             (ImplKind::Inherent, true) => (MethodRank::Inherent, syntax.is_public || is_in_library),
             (ImplKind::Trait { .. }, true) => (MethodRank::Trait, syntax.is_public || is_in_library),
             // Generic code that calls `max` means the trait method, even if the concrete type has an inherent `max`.
-            (ImplKind::Inherent, false) => (MethodRank::Inherent, self.body.is_entry || !(is_in_library || is_generic)),
+            (ImplKind::Inherent, false) => (
+                MethodRank::Inherent,
+                self.body.is_entry || !(is_in_library || is_generic),
+            ),
             (ImplKind::Trait { .. }, false) => (MethodRank::Trait, !is_in_library),
         };
         is_visible.then_some(rank)
@@ -306,7 +330,9 @@ impl<'a> TypeChecker<'a> {
 
     /// Whether `ty` satisfies the bounds on `Self` of a [blanket](is_blanket) function. True for any other function.
     fn applies_to(&mut self, function: ItemRef<'a, Function>, ty: &Type) -> Result<bool> {
-        let Some(block) = &function.syntax.owner else { return Ok(true) };
+        let Some(block) = &function.syntax.owner else {
+            return Ok(true);
+        };
         if !is_blanket(function.syntax) {
             return Ok(true);
         }
@@ -325,8 +351,18 @@ impl<'a> TypeChecker<'a> {
     /// Chooses among the methods of several traits. rustc would take the trait that is in scope. The checker is sure of
     /// that only for the trait of the current `impl`, and for the bounds of a type parameter.
     fn break_tie<'c>(&self, fitting: &[&'c MethodCandidate<'a>], ty: &Type) -> Result<&'c MethodCandidate<'a>> {
-        let is_current = |block| self.body.scope.block.is_some_and(|current| core::ptr::eq(current, block));
-        let current = self.items.impls.iter().find(|known| is_current(known.block.syntax)).map(|known| known.trait_ref);
+        let is_current = |block| {
+            self.body
+                .scope
+                .block
+                .is_some_and(|current| core::ptr::eq(current, block))
+        };
+        let current = self
+            .items
+            .impls
+            .iter()
+            .find(|known| is_current(known.block.syntax))
+            .map(|known| known.trait_ref);
         let is_in_scope = |trait_ref: Trait<'a>| {
             if self.is_generic(ty) {
                 self.is_assumed(trait_ref)
@@ -335,14 +371,17 @@ impl<'a> TypeChecker<'a> {
             }
         };
 
-        let mut in_scope =
-            fitting.iter().filter(|candidate| Trait::declaring(candidate.instance.function).is_some_and(is_in_scope));
+        let mut in_scope = fitting
+            .iter()
+            .filter(|candidate| Trait::declaring(candidate.instance.function).is_some_and(is_in_scope));
         match (in_scope.next(), in_scope.next()) {
             (Some(only), None) => Ok(only),
             _ => {
                 let FnInstance { function, at, .. } = fitting[0].instance;
                 let name = &function.syntax.name;
-                Err(at.not_covered(&format!("choosing among several traits with `{name}`; write `Trait::{name}(…)`")))
+                Err(at.not_covered(&format!(
+                    "choosing among several traits with `{name}`; write `Trait::{name}(…)`"
+                )))
             }
         }
     }
@@ -350,12 +389,18 @@ impl<'a> TypeChecker<'a> {
 
 /// Whether the `Self` of a function is a type parameter, as in a trait or in one of the library's `impl<T> T` blocks.
 pub(super) fn is_blanket(function: &Function) -> bool {
-    function.generics.names.iter().any(|name| Some(name.as_str()) == function.owner_name())
+    function
+        .generics
+        .names
+        .iter()
+        .any(|name| Some(name.as_str()) == function.owner_name())
 }
 
 /// Whether a chain of calls makes an iterator that doesn't know its length.
 fn has_inexact_adapter(chain: &syntax::Expr) -> bool {
-    let ExprKind::Method(receiver, method, _) = &*chain.kind else { return false };
+    let ExprKind::Method(receiver, method, _) = &*chain.kind else {
+        return false;
+    };
     let keeps_length = matches!(method.name.as_str(), "map" | "cloned" | "copied" | "enumerate" | "rev");
     INEXACT_ADAPTERS.contains(&method.name.as_str()) || (keeps_length && has_inexact_adapter(receiver))
 }

@@ -82,7 +82,10 @@ pub(crate) fn library() -> Result<Vec<File>> {
         include_str!("../../library/std/map.rs"),
         include_str!("../../library/zoo.rs"),
     ];
-    texts.into_iter().map(|text| File::parse(text, SourceOrigin::Library)).collect()
+    texts
+        .into_iter()
+        .map(|text| File::parse(text, SourceOrigin::Library))
+        .collect()
 }
 
 /// Checks a set of files, and builds the [`CheckedProgram`] that runs them.
@@ -178,8 +181,15 @@ impl<'a> TypeChecker<'a> {
                 if !syntax.generics.names.is_empty() || syntax.describes {
                     continue;
                 }
-                let function = ItemRef { syntax, is_library: false };
-                checker.instances.push(FnInstance { function, arguments: Vec::new(), at: syntax.at });
+                let function = ItemRef {
+                    syntax,
+                    is_library: false,
+                };
+                checker.instances.push(FnInstance {
+                    function,
+                    arguments: Vec::new(),
+                    at: syntax.at,
+                });
             }
         }
         Ok(checker)
@@ -193,12 +203,18 @@ impl<'a> TypeChecker<'a> {
     /// Like [`entry`](Self::entry), but reports errors at `at` if the entry point doesn't fit the user code it calls.
     pub(crate) fn entry_at(&mut self, name: &str, at: SourcePosition) -> Result<FunctionId> {
         let function = self.items.library_function(name).map_err(|error| error.or_at(at))?;
-        self.require_instance(FnInstance { function, arguments: Vec::new(), at })
+        self.require_instance(FnInstance {
+            function,
+            arguments: Vec::new(),
+            at,
+        })
     }
 
     /// Returns the non-generic user function whose name is at this position.
     pub(crate) fn function_named_at(&self, at: SourcePosition) -> Option<FunctionId> {
-        self.instances.iter().position(|instance| instance.function.syntax.at == at)
+        self.instances
+            .iter()
+            .position(|instance| instance.function.syntax.at == at)
     }
 
     /// Returns the layout of the result of an [`entry`](Self::entry).

@@ -146,7 +146,10 @@ pub(super) struct MoveTracker {
 /// Places. These methods return `None` for a place that isn't tracked.
 impl MoveTracker {
     pub(super) fn new(is_enabled: bool) -> Self {
-        Self { is_enabled, ..Self::default() }
+        Self {
+            is_enabled,
+            ..Self::default()
+        }
     }
 
     fn add(&mut self, place: TrackedPlace) -> PlaceId {
@@ -159,7 +162,12 @@ impl MoveTracker {
         if !self.is_enabled {
             return None;
         }
-        let place = self.add(TrackedPlace { name: name.into(), root: PlaceRoot::Variable(slot), at, use_index: None });
+        let place = self.add(TrackedPlace {
+            name: name.into(),
+            root: PlaceRoot::Variable(slot),
+            at,
+            use_index: None,
+        });
         self.note_use(place, UseKind::Value);
         Some(place)
     }
@@ -187,7 +195,11 @@ impl MoveTracker {
             (_, Some(variant)) => format!("{}{VARIANT_SEPARATOR}{variant}.{field}", owner.name),
             (name, None) => format!("{name}.{field}"),
         };
-        Some(self.add(TrackedPlace { name, use_index: None, ..owner }))
+        Some(self.add(TrackedPlace {
+            name,
+            use_index: None,
+            ..owner
+        }))
     }
 
     /// Returns the place `*reference`.
@@ -201,8 +213,12 @@ impl MoveTracker {
             return None;
         }
 
-        let mut target =
-            TrackedPlace { name: String::new(), root: PlaceRoot::Reference(mutability), at, use_index: None };
+        let mut target = TrackedPlace {
+            name: String::new(),
+            root: PlaceRoot::Reference(mutability),
+            at,
+            use_index: None,
+        };
         if let Some(reference) = reference.map(|id| &self.places[id]) {
             target.at = reference.at;
             if !reference.name.is_empty() {
@@ -222,7 +238,12 @@ impl MoveTracker {
             return None;
         }
         let root = PlaceRoot::Index(collection.clone());
-        Some(self.add(TrackedPlace { name: String::new(), root, at, use_index: None }))
+        Some(self.add(TrackedPlace {
+            name: String::new(),
+            root,
+            at,
+            use_index: None,
+        }))
     }
 
     /// Returns the name of a place in backticks for an error message, or the word "this" if it has no name.
@@ -243,7 +264,11 @@ impl MoveTracker {
         let earlier_moves: Vec<MoveId> = self.moved.all().iter().filter(is_related).copied().collect();
         if !earlier_moves.is_empty() && self.uses.len() < USES_MAX {
             self.places[place].use_index = Some(self.uses.len());
-            self.uses.push(SuspectUse { place, kind, earlier_moves });
+            self.uses.push(SuspectUse {
+                place,
+                kind,
+                earlier_moves,
+            });
         }
     }
 
@@ -262,7 +287,9 @@ impl MoveTracker {
 
     /// Records an assignment, which makes a moved place and all of its parts usable again.
     pub(super) fn note_assignment(&mut self, place: PlaceId) {
-        let Self { moved, moves, places, .. } = self;
+        let Self {
+            moved, moves, places, ..
+        } = self;
         if let PlaceRoot::Variable(slot) = &places[place].root
             && let Some(moved) = &mut moved.0
         {
@@ -277,12 +304,18 @@ impl MoveTracker {
     }
 
     pub(super) fn snapshot(&self, slots: Slot) -> MoveSnapshot {
-        MoveSnapshot { slots, moves: self.moves.len(), assignments: self.assignments.len() }
+        MoveSnapshot {
+            slots,
+            moves: self.moves.len(),
+            assignments: self.assignments.len(),
+        }
     }
 
     /// Removes and returns the moves since `start`. This is needed when the code that is checked next runs before them.
     pub(super) fn postpone(&mut self, start: &MoveSnapshot) -> Vec<MoveId> {
-        let Some(moved) = &mut self.moved.0 else { return Vec::new() };
+        let Some(moved) = &mut self.moved.0 else {
+            return Vec::new();
+        };
         moved.split_off(moved.partition_point(|&id| id < start.moves))
     }
 
@@ -302,7 +335,11 @@ impl MoveTracker {
                 && slot < start.slots
                 && !self.assignments[start.assignments..].contains(&slot)
             {
-                self.uses.push(SuspectUse { place, kind: UseKind::Repeated, earlier_moves: vec![id] });
+                self.uses.push(SuspectUse {
+                    place,
+                    kind: UseKind::Repeated,
+                    earlier_moves: vec![id],
+                });
             }
         }
     }
@@ -337,7 +374,9 @@ impl TypeChecker<'_> {
 
     /// Returns the ownership errors of the current function, whose types must all be known.
     pub(super) fn ownership_errors(&mut self) -> Vec<Error> {
-        let MoveTracker { places, moves, uses, .. } = take(&mut self.body.moves);
+        let MoveTracker {
+            places, moves, uses, ..
+        } = take(&mut self.body.moves);
         let mut errors = Vec::new();
         for MoveOut { place, ty } in &moves {
             if !matches!(places[*place].root, PlaceRoot::Variable(_)) && !self.is_copy(ty) {
@@ -347,7 +386,12 @@ impl TypeChecker<'_> {
 
         // As in rustc, each move is reported only once.
         let mut is_handled = vec![false; moves.len()];
-        for SuspectUse { place, kind, earlier_moves } in uses {
+        for SuspectUse {
+            place,
+            kind,
+            earlier_moves,
+        } in uses
+        {
             let used = &places[place];
             for id in earlier_moves {
                 let moved = &places[moves[id].place];
@@ -371,13 +415,19 @@ impl TypeChecker<'_> {
     }
 
     fn move_out_of_borrow_error(&self, place: &TrackedPlace) -> Error {
-        let kind = if place.root == PlaceRoot::Reference(Mutability::Mutable) { "mutable" } else { "shared" };
+        let kind = if place.root == PlaceRoot::Reference(Mutability::Mutable) {
+            "mutable"
+        } else {
+            "shared"
+        };
         let what = match (&place.root, place.source_name()) {
             (PlaceRoot::Index(collection), _) => format!("index of `{}`", self.type_name(collection)),
             (_, "") => format!("a {kind} reference"),
             (_, name) => format!("`{name}` which is behind a {kind} reference"),
         };
-        place.at.error(format!("cannot move out of {what}; add `.clone()`, or borrow it with `&`"))
+        place.at.error(format!(
+            "cannot move out of {what}; add `.clone()`, or borrow it with `&`"
+        ))
     }
 
     fn use_after_move_error(&self, used: &TrackedPlace, kind: UseKind, moved: &TrackedPlace) -> Error {

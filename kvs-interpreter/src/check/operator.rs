@@ -68,11 +68,19 @@ impl<'a> TypeChecker<'a> {
         if !self.casts_to_integer(source) || !is_valid_target {
             let from = self.type_name(&value.ty);
             let to = self.type_name(&target);
-            return Err(at.error(format!("casting `{from}` as `{to}` is invalid, or the interpreter doesn't cover it")));
+            return Err(at.error(format!(
+                "casting `{from}` as `{to}` is invalid, or the interpreter doesn't cover it"
+            )));
         }
 
         let integer = self.reserve_integer(&target, at);
-        Ok(TypedExpr::temporary(Expr::Cast { operand: value.expr.into(), integer }, target))
+        Ok(TypedExpr::temporary(
+            Expr::Cast {
+                operand: value.expr.into(),
+                integer,
+            },
+            target,
+        ))
     }
 
     fn casts_to_integer(&self, source: TypeHead) -> bool {
@@ -103,8 +111,15 @@ impl<'a> TypeChecker<'a> {
             Operator::And | Operator::Or => {
                 let left = self.check_expr(left, &BOOL.to_type())?;
                 let right = self.check_skippable(right, &BOOL.to_type())?;
-                let (then, otherwise) = if let Operator::And = operator { (right, FALSE) } else { (TRUE, right) };
-                Ok(TypedExpr::temporary(Expr::branch(left, then, otherwise), BOOL.to_type()))
+                let (then, otherwise) = if let Operator::And = operator {
+                    (right, FALSE)
+                } else {
+                    (TRUE, right)
+                };
+                Ok(TypedExpr::temporary(
+                    Expr::branch(left, then, otherwise),
+                    BOOL.to_type(),
+                ))
             }
             Operator::Assign => self.check_assignment(left, right),
             Operator::Update(operator) => self.check_compound_assignment(operator, left, right, at),
@@ -134,7 +149,15 @@ impl<'a> TypeChecker<'a> {
 
         let integer = self.reserve_integer(&left.ty, at);
         let operands = [left.expr, right.expr].into();
-        Ok(TypedExpr::temporary(Expr::Arithmetic { operator, operands, integer, at }, left.ty))
+        Ok(TypedExpr::temporary(
+            Expr::Arithmetic {
+                operator,
+                operands,
+                integer,
+                at,
+            },
+            left.ty,
+        ))
     }
 
     /// Whether the operator is built in for this type. A type that is still unknown is assumed to be an integer.
@@ -194,7 +217,9 @@ impl<'a> TypeChecker<'a> {
             }
             _ => "",
         };
-        Err(at.error(format!("mismatched types: the left side is `{left}`, but the right side is `{right}`{hint}")))
+        Err(at.error(format!(
+            "mismatched types: the left side is `{left}`, but the right side is `{right}`{hint}"
+        )))
     }
 
     fn check_comparison(
@@ -226,11 +251,22 @@ impl<'a> TypeChecker<'a> {
         self.body.moves.set_use_kind(left.place, UseKind::Borrow);
         self.body.moves.set_use_kind(right.place, UseKind::Borrow);
 
-        let trait_name = if let ComparisonOp::Eq | ComparisonOp::Ne = comparison { "PartialEq" } else { "PartialOrd" };
+        let trait_name = if let ComparisonOp::Eq | ComparisonOp::Ne = comparison {
+            "PartialEq"
+        } else {
+            "PartialOrd"
+        };
         self.require_trait(&left.ty, trait_name, Some(comparison), at)?;
         let function = self.reserve_comparison(comparison, left.ty, at);
         let operands = [left.expr, right.expr].into();
-        Ok(TypedExpr::temporary(Expr::Compare { comparison, operands, function }, BOOL.to_type()))
+        Ok(TypedExpr::temporary(
+            Expr::Compare {
+                comparison,
+                operands,
+                function,
+            },
+            BOOL.to_type(),
+        ))
     }
 
     /// Unifies two types as far as a comparison requires: a `Vec<String>` can be compared with a `[&str; 2]`.

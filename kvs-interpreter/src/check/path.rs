@@ -24,8 +24,15 @@ impl<'a> TypeChecker<'a> {
                 return Ok(variable);
             }
             // A const generic parameter, such as the `N` of `[T; N]`.
-            if let Some(Type { head: TypeHead::Length(length), .. }) = self.body.scope.parameter(name) {
-                return Ok(TypedExpr::temporary(Expr::Constant(Value::Number((*length).into())), USIZE.to_type()));
+            if let Some(Type {
+                head: TypeHead::Length(length),
+                ..
+            }) = self.body.scope.parameter(name)
+            {
+                return Ok(TypedExpr::temporary(
+                    Expr::Constant(Value::Number((*length).into())),
+                    USIZE.to_type(),
+                ));
             }
         }
 
@@ -40,8 +47,16 @@ impl<'a> TypeChecker<'a> {
         let arguments = (0..slots).map(Expr::Variable).collect();
         let TypedExpr { expr: body, ty, .. } = self.finish_call(callee, arguments, at)?;
         types.push(ty);
-        let closure = Closure { first_argument: 0, slots, captures: Some(Vec::new()), body };
-        Ok(TypedExpr::temporary(Expr::Closure(closure.into()), TypeHead::Function.with_arguments(&types)))
+        let closure = Closure {
+            first_argument: 0,
+            slots,
+            captures: Some(Vec::new()),
+            body,
+        };
+        Ok(TypedExpr::temporary(
+            Expr::Closure(closure.into()),
+            TypeHead::Function.with_arguments(&types),
+        ))
     }
 
     /// Returns the struct or the variant that a path names, with its type.
@@ -52,7 +67,11 @@ impl<'a> TypeChecker<'a> {
         at: SourcePosition,
     ) -> Result<(&'a Variant, Type)> {
         match self.resolve_path(path, name_kind, at)? {
-            Callee { kind: CalleeKind::Constructor(variant), result, .. } => Ok((variant, result)),
+            Callee {
+                kind: CalleeKind::Constructor(variant),
+                result,
+                ..
+            } => Ok((variant, result)),
             _ => Err(at.error(format!("`{}` is neither a struct nor a variant", path.last.name))),
         }
     }
@@ -64,7 +83,9 @@ impl<'a> TypeChecker<'a> {
         name_kind: NameKind,
         at: SourcePosition,
     ) -> Result<Callee<'a>> {
-        let Some(owner) = &path.owner else { return self.resolve_name(path, name_kind, at) };
+        let Some(owner) = &path.owner else {
+            return self.resolve_name(path, name_kind, at);
+        };
         let name = path.last.name.as_str();
         let scope = self.body.scope.clone();
 
@@ -96,9 +117,15 @@ impl<'a> TypeChecker<'a> {
         }
         let Some(callee) = self.lookup_associated_function(&owner, name, at)? else {
             self.note_unknown_name(name, path.last.at, Namespace::Associated(&owner));
-            let is_enum = self.items.definition(owner.head).is_some_and(|definition| definition.is_enum);
-            let kind =
-                if is_enum { "variant, associated function, or constant" } else { "associated function or constant" };
+            let is_enum = self
+                .items
+                .definition(owner.head)
+                .is_some_and(|definition| definition.is_enum);
+            let kind = if is_enum {
+                "variant, associated function, or constant"
+            } else {
+                "associated function or constant"
+            };
             return Err(self.missing_item_error(&owner, kind, name, at));
         };
         self.with_turbofish(callee, &path.last)
@@ -113,8 +140,10 @@ impl<'a> TypeChecker<'a> {
         last: &'a PathSegment,
         at: SourcePosition,
     ) -> Result<Callee<'a>> {
-        let Some(function) =
-            self.items.functions_named(&last.name).find(|function| function.syntax.is_in(trait_ref.block))
+        let Some(function) = self
+            .items
+            .functions_named(&last.name)
+            .find(|function| function.syntax.is_in(trait_ref.block))
         else {
             return Err(at.not_covered(&format!("`{}::{}`", trait_ref.name, last.name)));
         };
@@ -144,7 +173,9 @@ impl<'a> TypeChecker<'a> {
                 return self.with_turbofish(callee, &path.last);
             }
             Some(Resolution::Variant(id, variant)) => {
-                let arguments = self.types.fresh_many(self.items.definitions[id].syntax.generics.names.len());
+                let arguments = self
+                    .types
+                    .fresh_many(self.items.definitions[id].syntax.generics.names.len());
                 self.apply_turbofish(&arguments, &path.last)?;
                 return self.instantiate_constructor(TypeHead::Named(id).with_arguments(&arguments), variant, at);
             }
@@ -176,8 +207,15 @@ impl<'a> TypeChecker<'a> {
     /// Applies the `::<…>` of a segment to the type parameters that the function declares, skipping
     /// those of its `impl`.
     pub(super) fn with_turbofish(&mut self, callee: Callee<'a>, segment: &'a PathSegment) -> Result<Callee<'a>> {
-        if let CalleeKind::Function(FnInstance { function, arguments, .. }) = &callee.kind {
-            let inherited = function.syntax.owner.as_ref().map_or(0, |owner| owner.generics.names.len());
+        if let CalleeKind::Function(FnInstance {
+            function, arguments, ..
+        }) = &callee.kind
+        {
+            let inherited = function
+                .syntax
+                .owner
+                .as_ref()
+                .map_or(0, |owner| owner.generics.names.len());
             self.apply_turbofish(&arguments[inherited..], segment)?;
         }
         Ok(callee)

@@ -52,8 +52,12 @@ impl<'a> TypeChecker<'a> {
         place: Option<PlaceId>,
         patterns: impl IntoIterator<Item = &'a syntax::Pattern>,
     ) {
-        let is_ignored = patterns.into_iter().all(|pattern| matches!(*pattern.kind, PatternKind::Any));
-        self.body.moves.set_use_kind(place, if is_ignored { UseKind::None } else { UseKind::Match });
+        let is_ignored = patterns
+            .into_iter()
+            .all(|pattern| matches!(*pattern.kind, PatternKind::Any));
+        self.body
+            .moves
+            .set_use_kind(place, if is_ignored { UseKind::None } else { UseKind::Match });
     }
 
     /// Checks a pattern against a type, and declares its variables.
@@ -63,7 +67,11 @@ impl<'a> TypeChecker<'a> {
         ty: &Type,
         place: Option<PlaceId>,
     ) -> Result<Pattern> {
-        let context = PatternContext { by_reference: None, first_variable: self.body.variables.len(), place };
+        let context = PatternContext {
+            by_reference: None,
+            first_variable: self.body.variables.len(),
+            place,
+        };
         self.check_subpattern(pattern, ty, context)
     }
 
@@ -77,11 +85,24 @@ impl<'a> TypeChecker<'a> {
         let at = pattern.at;
         match (&*pattern.kind, ty.head) {
             (PatternKind::Any | PatternKind::Rest, _) => Ok(Pattern::Any),
-            (PatternKind::Binding { name, is_mutable, by_reference, inner }, _) => {
-                let binding_context = PatternContext { by_reference: by_reference.or(context.by_reference), ..context };
+            (
+                PatternKind::Binding {
+                    name,
+                    is_mutable,
+                    by_reference,
+                    inner,
+                },
+                _,
+            ) => {
+                let binding_context = PatternContext {
+                    by_reference: by_reference.or(context.by_reference),
+                    ..context
+                };
                 let binding = self.check_binding(name, *is_mutable, &ty, binding_context, at)?;
                 let Some(inner) = inner else { return Ok(binding) };
-                Ok(Pattern::Both([binding, self.check_subpattern(inner, &ty, context)?].into()))
+                Ok(Pattern::Both(
+                    [binding, self.check_subpattern(inner, &ty, context)?].into(),
+                ))
             }
             // An unknown capital letter is a variable, like the `N` in a paper's pseudocode. A longer unknown name is
             // more likely a variant without its enum, and is reported below.
@@ -97,24 +118,44 @@ impl<'a> TypeChecker<'a> {
             (PatternKind::Reference(inner), MUT_REF) => {
                 let place = self.body.moves.deref_place(context.place, Mutability::Mutable, at);
                 let context = PatternContext { place, ..context };
-                Ok(Pattern::Deref(self.check_subpattern(inner, ty.inner(), context)?.into()))
+                Ok(Pattern::Deref(
+                    self.check_subpattern(inner, ty.inner(), context)?.into(),
+                ))
             }
             (PatternKind::Reference(inner), _) => {
                 let target = self.types.fresh();
                 self.expect_type(&SHARED_REF.wrap(&target), &ty, at)?;
                 let place = self.body.moves.deref_place(context.place, Mutability::Shared, at);
-                self.check_subpattern(inner, &target, PatternContext { by_reference: None, place, ..context })
+                self.check_subpattern(
+                    inner,
+                    &target,
+                    PatternContext {
+                        by_reference: None,
+                        place,
+                        ..context
+                    },
+                )
             }
 
             // All remaining patterns look through references, which changes the default binding mode.
             (_, SHARED_REF) => {
-                let context = PatternContext { by_reference: Some(Mutability::Shared), place: None, ..context };
+                let context = PatternContext {
+                    by_reference: Some(Mutability::Shared),
+                    place: None,
+                    ..context
+                };
                 self.check_subpattern(pattern, ty.inner(), context)
             }
             (_, MUT_REF) => {
                 let by_reference = context.by_reference.or(Some(Mutability::Mutable));
-                let context = PatternContext { by_reference, place: None, ..context };
-                Ok(Pattern::Deref(self.check_subpattern(pattern, ty.inner(), context)?.into()))
+                let context = PatternContext {
+                    by_reference,
+                    place: None,
+                    ..context
+                };
+                Ok(Pattern::Deref(
+                    self.check_subpattern(pattern, ty.inner(), context)?.into(),
+                ))
             }
 
             (PatternKind::Range(range), _) => {
@@ -163,7 +204,11 @@ impl<'a> TypeChecker<'a> {
         at: SourcePosition,
     ) -> Result<Pattern> {
         if let Some(place) = context.place {
-            let kind = if context.by_reference.is_some() { UseKind::Borrow } else { UseKind::Value };
+            let kind = if context.by_reference.is_some() {
+                UseKind::Borrow
+            } else {
+                UseKind::Value
+            };
             self.body.moves.note_use(place, kind);
         }
         if context.by_reference.is_none() {
@@ -175,18 +220,29 @@ impl<'a> TypeChecker<'a> {
             None => ty.clone(),
         };
         // In `A(x) | B(x)`, the second `x` reuses the variable of the first.
-        let earlier =
-            self.body.variables[context.first_variable..].iter().find(|variable| variable.name == name).cloned();
+        let earlier = self.body.variables[context.first_variable..]
+            .iter()
+            .find(|variable| variable.name == name)
+            .cloned();
         let slot = if let Some(earlier) = earlier {
             self.expect_type(&ty, &earlier.ty, at)?;
             earlier.slot
         } else {
             let slot = self.new_slot();
-            self.body.variables.push(Variable { name, slot, ty, is_mutable });
+            self.body.variables.push(Variable {
+                name,
+                slot,
+                ty,
+                is_mutable,
+            });
             self.note_declaration(at);
             slot
         };
-        Ok(if context.by_reference == Some(Mutability::Mutable) { Pattern::BindMut(slot) } else { Pattern::Bind(slot) })
+        Ok(if context.by_reference == Some(Mutability::Mutable) {
+            Pattern::BindMut(slot)
+        } else {
+            Pattern::Bind(slot)
+        })
     }
 
     fn check_or_pattern(
@@ -215,7 +271,9 @@ impl<'a> TypeChecker<'a> {
         let callee = self.resolve_path(path, NameKind::Value, at);
         if name == syntax::CURSOR {
             // Offer only capitalized names, because any other name in a pattern would declare a new variable.
-            self.analysis.completions.retain(|completion| completion.label.starts_with(char::is_uppercase));
+            self.analysis
+                .completions
+                .retain(|completion| completion.label.starts_with(char::is_uppercase));
         }
         let callee = callee?;
         if !callee.is_constant() {
@@ -287,9 +345,15 @@ impl<'a> TypeChecker<'a> {
             fields.push((index, self.check_subpattern(pattern, &field_type, context)?));
         }
 
-        let missing = variant.fields.iter().find(|field| given.iter().all(|(name, _)| *name != field.name));
+        let missing = variant
+            .fields
+            .iter()
+            .find(|field| given.iter().all(|(name, _)| *name != field.name));
         if !has_rest && let Some(field) = missing {
-            return Err(at.error(format!("pattern does not mention field `{}`; name it, or end with `..`", field.name)));
+            return Err(at.error(format!(
+                "pattern does not mention field `{}`; name it, or end with `..`",
+                field.name
+            )));
         }
         Ok(Pattern::Data(variant.tag, fields))
     }
@@ -325,10 +389,15 @@ impl<'a> TypeChecker<'a> {
         variant: Option<&Variant>,
         index: usize,
     ) -> PatternContext {
-        let is_enum = self.items.definition(owner.head).is_some_and(|definition| definition.is_enum);
+        let is_enum = self
+            .items
+            .definition(owner.head)
+            .is_some_and(|definition| definition.is_enum);
         let place = match variant {
             Some(Variant { name, fields, .. }) => {
-                self.body.moves.field_place(context.place, is_enum.then_some(name), &fields[index].name)
+                self.body
+                    .moves
+                    .field_place(context.place, is_enum.then_some(name), &fields[index].name)
             }
             None => self.body.moves.field_place(context.place, None, &index.to_string()),
         };
@@ -356,8 +425,13 @@ fn count_bindings(pattern: &syntax::Pattern) -> usize {
 }
 
 pub(super) fn has_ref_mut(pattern: &syntax::Pattern) -> bool {
-    matches!(*pattern.kind, PatternKind::Binding { by_reference: Some(Mutability::Mutable), .. })
-        || children(pattern).into_iter().any(has_ref_mut)
+    matches!(
+        *pattern.kind,
+        PatternKind::Binding {
+            by_reference: Some(Mutability::Mutable),
+            ..
+        }
+    ) || children(pattern).into_iter().any(has_ref_mut)
 }
 
 /// Whether a pattern contains a `|` that binds variables. `(x, _) | (_, x)` can match the same value in two ways.

@@ -34,7 +34,12 @@ pub(super) struct TypedExpr<'a> {
 
 impl TypedExpr<'_> {
     pub(super) fn temporary(expr: Expr, ty: Type) -> Self {
-        Self { expr, ty, base: PlaceBase::Temporary, place: None }
+        Self {
+            expr,
+            ty,
+            base: PlaceBase::Temporary,
+            place: None,
+        }
     }
 }
 
@@ -44,7 +49,11 @@ pub(super) enum PlaceBase<'a> {
     /// The result of an expression that isn't a place, such as a call.
     Temporary,
     /// A variable, or a part of a variable.
-    Variable { name: &'a str, slot: Slot, is_mutable: bool },
+    Variable {
+        name: &'a str,
+        slot: Slot,
+        is_mutable: bool,
+    },
     /// The target of a reference. It counts as shared if any reference on the way to it is shared.
     Deref(Mutability),
     /// A subslice such as `list[1..3]`. The interpreter copies the items, so a mutation would be lost.
@@ -123,7 +132,12 @@ impl<'a> TypeChecker<'a> {
     ) -> Result<()> {
         let message = match (place.base, mutation) {
             (PlaceBase::Temporary | PlaceBase::Deref(Mutability::Mutable), _) => return Ok(()),
-            (PlaceBase::Variable { slot, is_mutable: true, .. }, _) => return self.capture_mutably(slot, at),
+            (
+                PlaceBase::Variable {
+                    slot, is_mutable: true, ..
+                },
+                _,
+            ) => return self.capture_mutably(slot, at),
             (PlaceBase::Subslice, _) => return Err(at.not_covered("changing a range of a list in place")),
             (PlaceBase::Variable { name, .. }, MutationKind::Borrow) => {
                 format!("cannot borrow `{name}` as mutable, as it is not declared as mutable; write `mut {name}`")
@@ -133,7 +147,11 @@ impl<'a> TypeChecker<'a> {
             }
             (PlaceBase::Deref(_), _) => {
                 let name = self.body.moves.quoted_name(place.place);
-                let advice = if name.starts_with("`self.") { "; the method needs `&mut self`" } else { "" };
+                let advice = if name.starts_with("`self.") {
+                    "; the method needs `&mut self`"
+                } else {
+                    ""
+                };
                 match mutation {
                     MutationKind::Borrow => {
                         format!("cannot borrow {name} as mutable, as it is behind a `&` reference{advice}")
@@ -216,8 +234,9 @@ impl<'a> TypeChecker<'a> {
         expr: &syntax::Expr,
     ) -> Result<Expr> {
         let found = value.ty.clone();
-        let coerced =
-            self.coerce(value, expected, expr.at).inspect_err(|_| self.suggest_conversion(expr, &found, expected));
+        let coerced = self
+            .coerce(value, expected, expr.at)
+            .inspect_err(|_| self.suggest_conversion(expr, &found, expected));
         self.recover(coerced, Expr::UNIT)
     }
 }
@@ -226,11 +245,25 @@ impl<'a> TypeChecker<'a> {
 impl<'a> TypeChecker<'a> {
     /// Looks up the innermost variable called `name`, and records its use.
     pub(super) fn use_variable(&mut self, name: &str, at: SourcePosition) -> Option<TypedExpr<'a>> {
-        let variable = self.body.variables.iter().rfind(|variable| variable.name == name)?.clone();
+        let variable = self
+            .body
+            .variables
+            .iter()
+            .rfind(|variable| variable.name == name)?
+            .clone();
         self.capture(variable.slot);
-        let base = PlaceBase::Variable { name: variable.name, slot: variable.slot, is_mutable: variable.is_mutable };
+        let base = PlaceBase::Variable {
+            name: variable.name,
+            slot: variable.slot,
+            is_mutable: variable.is_mutable,
+        };
         let place = self.body.moves.use_variable(variable.slot, name, at);
-        Some(TypedExpr { expr: Expr::Variable(variable.slot), ty: variable.ty, base, place })
+        Some(TypedExpr {
+            expr: Expr::Variable(variable.slot),
+            ty: variable.ty,
+            base,
+            place,
+        })
     }
 
     /// Checks `owner.name`.
@@ -244,10 +277,16 @@ impl<'a> TypeChecker<'a> {
             // The reader may have written `Role.Leader` for `Role::Leader`.
             if let ExprKind::Path(_) = *owner.kind {
                 let fix = QuickFix::new(
-                    SourceSpan { end: syntax::position_after(at, name), ..owner.span },
+                    SourceSpan {
+                        end: syntax::position_after(at, name),
+                        ..owner.span
+                    },
                     &format!("…::{name}"),
                 );
-                self.suggest(QuickFix { kept: owner.span, ..fix });
+                self.suggest(QuickFix {
+                    kept: owner.span,
+                    ..fix
+                });
             }
         })?;
 
@@ -257,7 +296,8 @@ impl<'a> TypeChecker<'a> {
         } else {
             value.ty.clone()
         };
-        self.access_field(value, name, at).inspect_err(|_| self.note_unknown_name(name, at, Namespace::Members(&ty)))
+        self.access_field(value, name, at)
+            .inspect_err(|_| self.note_unknown_name(name, at, Namespace::Members(&ty)))
     }
 
     /// Accesses a field of a value, through any references and boxes around it.
@@ -275,7 +315,12 @@ impl<'a> TypeChecker<'a> {
         };
 
         let place = self.body.moves.use_field(owner.place, name);
-        Ok(TypedExpr { expr: Expr::Field(owner.expr.into(), index), ty, base: owner.base, place })
+        Ok(TypedExpr {
+            expr: Expr::Field(owner.expr.into(), index),
+            ty,
+            base: owner.base,
+            place,
+        })
     }
 
     /// Returns the index and the type of a field of a struct or a tuple.
@@ -294,7 +339,9 @@ impl<'a> TypeChecker<'a> {
 
         if ty.head == OPTION && self.has_field(ty.inner(), name) {
             let ty = self.type_name(ty);
-            return Err(at.error(format!("no field `{name}` on type `{ty}`; get at it with `if let Some(…)`")));
+            return Err(at.error(format!(
+                "no field `{name}` on type `{ty}`; get at it with `if let Some(…)`"
+            )));
         }
         Err(self.unknown_field_error(ty, name, "", at))
     }
@@ -308,7 +355,13 @@ impl<'a> TypeChecker<'a> {
         at: SourcePosition,
     ) -> Result<(usize, Type)> {
         let is_library = self.body.scope.is_library;
-        let visible = || variant.fields.iter().enumerate().filter(|(_, field)| field.is_public || is_library);
+        let visible = || {
+            variant
+                .fields
+                .iter()
+                .enumerate()
+                .filter(|(_, field)| field.is_public || is_library)
+        };
         if let Some((index, _)) = visible().find(|(_, field)| field.name == name) {
             return Ok((index, self.field_types(ty, variant)?.swap_remove(index)));
         }
@@ -318,7 +371,11 @@ impl<'a> TypeChecker<'a> {
         }
         let mut others: Vec<String> = visible().map(|(_, field)| format!("`{}`", field.name)).collect();
         // If the name is a nested field, a quick fix will show the path to it, so don't list the other fields.
-        if self.visible_fields(ty).iter().any(|(_, outer)| self.has_field(outer, name)) {
+        if self
+            .visible_fields(ty)
+            .iter()
+            .any(|(_, outer)| self.has_field(outer, name))
+        {
             others.clear();
         }
         Err(self.unknown_field_error(ty, name, &others.join(", "), at))
@@ -328,11 +385,20 @@ impl<'a> TypeChecker<'a> {
     fn unknown_field_error(&self, ty: &Type, name: &str, others: &str, at: SourcePosition) -> Error {
         let only = if others.is_empty() { "" } else { ", only " };
         // The library omits some fields of the `Server…` types of `kvs-zoo`.
-        let may_be_partial =
-            self.items.definition(ty.head).is_some_and(|definition| definition.name.starts_with("Server"))
-                && !self.items.is_user_type(ty.head);
-        let caveat = if may_be_partial { ", or the interpreter doesn't cover it" } else { "" };
-        at.error(format!("no field `{name}` on type `{}`{only}{others}{caveat}", self.type_name(ty)))
+        let may_be_partial = self
+            .items
+            .definition(ty.head)
+            .is_some_and(|definition| definition.name.starts_with("Server"))
+            && !self.items.is_user_type(ty.head);
+        let caveat = if may_be_partial {
+            ", or the interpreter doesn't cover it"
+        } else {
+            ""
+        };
+        at.error(format!(
+            "no field `{name}` on type `{}`{only}{others}{caveat}",
+            self.type_name(ty)
+        ))
     }
 
     /// Checks `list[index]`.
@@ -349,14 +415,22 @@ impl<'a> TypeChecker<'a> {
         let place = self.body.moves.index_place(&list.ty, at);
         self.dereference(&mut list);
         if self.items.is_user_type(list.ty.head) {
-            return Err(at.error(format!("cannot index into a value of type `{}`", self.type_name(&list.ty))));
+            return Err(at.error(format!(
+                "cannot index into a value of type `{}`",
+                self.type_name(&list.ty)
+            )));
         }
 
         let is_list = self.resolve_type(&list.ty, at)?.head == SLICE;
         if is_list && self.types.head(&index.ty) != RANGE {
             let index = self.coerce_or_suggest(index, &USIZE.to_type(), index_syntax)?;
             let expr = Expr::Index([list.expr, index].into(), at);
-            return Ok(TypedExpr { expr, ty: list.ty.inner().clone(), base: list.base, place });
+            return Ok(TypedExpr {
+                expr,
+                ty: list.ty.inner().clone(),
+                base: list.base,
+                place,
+            });
         }
 
         // Subslices, strings and maps go through the library's `index` methods, which return a reference.

@@ -61,7 +61,13 @@ impl<'a> TypeChecker<'a> {
         let function = self.program.functions.len();
         let is_in_closure = !self.body.closures.is_empty();
         // The layout is a placeholder until `instrument_function` knows the final type.
-        self.program.probes.push(Probe { role, line, function, is_in_closure, layout: Layout::Opaque.into() });
+        self.program.probes.push(Probe {
+            role,
+            line,
+            function,
+            is_in_closure,
+            layout: Layout::Opaque.into(),
+        });
         self.instrumentation.types.push(ty.clone());
         Expr::Probe(self.program.probes.len() - 1, expr.into())
     }
@@ -74,7 +80,14 @@ impl<'a> TypeChecker<'a> {
     }
 
     pub(super) fn probe_statement(&mut self, lines: &RangeInclusive<u32>, expr: Expr, ty: &Type) -> Expr {
-        self.probe(ProbeRole::Statement { last_line: *lines.end() }, *lines.start(), expr, ty)
+        self.probe(
+            ProbeRole::Statement {
+                last_line: *lines.end(),
+            },
+            *lines.start(),
+            expr,
+            ty,
+        )
     }
 
     /// Records that the newest variable is declared at `at`, so that it gets a probe once it has a value.
@@ -155,7 +168,11 @@ impl<'a> TypeChecker<'a> {
         }
         let first = first?;
 
-        let reported_line = if self.program.own_lines.contains(code_line) { code_line } else { first };
+        let reported_line = if self.program.own_lines.contains(code_line) {
+            code_line
+        } else {
+            first
+        };
         Some(self.probe(ProbeRole::OwnLines, first, Expr::OwnLine(reported_line), &Type::unit()))
     }
 

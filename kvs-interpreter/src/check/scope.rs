@@ -26,21 +26,38 @@ pub(super) struct TypeScope<'a> {
 
 impl<'a> TypeScope<'a> {
     pub(super) fn new(is_library: bool, names: &'a [String], arguments: &[Type]) -> Self {
-        let parameters = names.iter().map(String::as_str).zip(arguments.iter().cloned()).collect();
-        Self { is_library, parameters, block: None, bounds: &[] }
+        let parameters = names
+            .iter()
+            .map(String::as_str)
+            .zip(arguments.iter().cloned())
+            .collect();
+        Self {
+            is_library,
+            parameters,
+            block: None,
+            bounds: &[],
+        }
     }
 
     pub(super) fn parameter(&self, name: &str) -> Option<&Type> {
-        self.parameters.iter().find(|(parameter, _)| *parameter == name).map(|(_, ty)| ty)
+        self.parameters
+            .iter()
+            .find(|(parameter, _)| *parameter == name)
+            .map(|(_, ty)| ty)
     }
 }
 
 impl<'a> TypeChecker<'a> {
     /// Returns the scope of a function's signature and body.
     pub(super) fn scope_of(&mut self, instance: &FnInstance<'a>) -> Result<TypeScope<'a>> {
-        let FnInstance { function, arguments, .. } = instance;
+        let FnInstance {
+            function, arguments, ..
+        } = instance;
         let Generics { names, bounds, .. } = &function.syntax.generics;
-        let scope = TypeScope { bounds, ..TypeScope::new(function.is_library, names, arguments) };
+        let scope = TypeScope {
+            bounds,
+            ..TypeScope::new(function.is_library, names, arguments)
+        };
         match &function.syntax.owner {
             Some(block) => self.enter_impl(block, scope, 0),
             None => Ok(scope),

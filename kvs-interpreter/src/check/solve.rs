@@ -60,14 +60,20 @@ impl<'a> TypeChecker<'a> {
             return false;
         }
         let waiting = self.body.obligations.clone();
-        waiting
-            .iter()
-            .all(|obligation| obligation.trait_ref.is_none_or(|trait_ref| self.implements(&obligation.ty, trait_ref)))
+        waiting.iter().all(|obligation| {
+            obligation
+                .trait_ref
+                .is_none_or(|trait_ref| self.implements(&obligation.ty, trait_ref))
+        })
     }
 
     /// Checks right away that a type may implement a trait, without registering an obligation.
     pub(super) fn expect_trait(&mut self, ty: &Type, trait_ref: Trait<'a>, at: SourcePosition) -> Result<()> {
-        if self.implements(ty, trait_ref) { Ok(()) } else { Err(self.unsatisfied_bound_error(ty, trait_ref, &[], at)) }
+        if self.implements(ty, trait_ref) {
+            Ok(())
+        } else {
+            Err(self.unsatisfied_bound_error(ty, trait_ref, &[], at))
+        }
     }
 
     /// Runs `step` one level deeper in trait solving. Bounds can be cyclic, so this returns `None` at the depth limit.
@@ -80,7 +86,8 @@ impl<'a> TypeChecker<'a> {
 
     /// Tries to solve an obligation. Returns false if it has to stay pending.
     pub(super) fn try_solve(&mut self, obligation: &Obligation<'a>, depth: u32) -> Result<bool> {
-        self.with_depth_limit(|checker| checker.try_solve_inner(obligation, depth)).unwrap_or(Ok(false))
+        self.with_depth_limit(|checker| checker.try_solve_inner(obligation, depth))
+            .unwrap_or(Ok(false))
     }
 
     fn try_solve_inner(&mut self, obligation: &Obligation<'a>, depth: u32) -> Result<bool> {
@@ -94,7 +101,11 @@ impl<'a> TypeChecker<'a> {
         }
 
         self.apply_assumption(&ty, obligation);
-        match (obligation.library_name(), &obligation.arguments[..], &obligation.bindings[..]) {
+        match (
+            obligation.library_name(),
+            &obligation.arguments[..],
+            &obligation.bindings[..],
+        ) {
             ("FromIterator", [item], _) if !self.items.is_user_type(ty.head) => {
                 self.expect_collection(&ty, item, at)?;
             }
@@ -108,7 +119,11 @@ impl<'a> TypeChecker<'a> {
             }
             // `A: CopyOf<T>` is the library's way to say that `A` is either `T` or `&T`.
             ("CopyOf", [original], _) if !self.types.head(original).is_unknown() => {
-                self.expect_type(&self.types.peel_shared_refs(&ty), &self.types.peel_shared_refs(original), at)?;
+                self.expect_type(
+                    &self.types.peel_shared_refs(&ty),
+                    &self.types.peel_shared_refs(original),
+                    at,
+                )?;
             }
             ("CopyOf", [original], _) if ty.head != SHARED_REF => self.expect_type(&ty, original, at)?,
             ("CopyOf", ..) => return Ok(false),
@@ -120,7 +135,11 @@ impl<'a> TypeChecker<'a> {
             // The library's collections are iterable without an `impl IntoIterator`.
             (_, _, [(name @ ("Item" | "IntoIter"), bound)]) if self.impl_candidates(obligation, depth).is_empty() => {
                 let iterator = self.iterator_over(TypedExpr::temporary(Expr::UNIT, ty), at)?;
-                let expected = if *name == "Item" { ITERATOR.wrap(bound) } else { bound.clone() };
+                let expected = if *name == "Item" {
+                    ITERATOR.wrap(bound)
+                } else {
+                    bound.clone()
+                };
                 self.expect_type(&iterator.ty, &expected, at)?;
             }
             _ => return self.select_impl(obligation, depth),
@@ -131,11 +150,14 @@ impl<'a> TypeChecker<'a> {
     /// Infers the trait's arguments from a bound of the current function. With `T: Into<String>`, `into` returns a
     /// `String`, even if the concrete type behind `T` has other conversions.
     fn apply_assumption(&mut self, ty: &Type, obligation: &Obligation<'a>) {
-        let relevant: Vec<_> =
-            self.assumptions_about(ty).filter(|assumed| assumed.trait_ref == obligation.trait_ref).collect();
+        let relevant: Vec<_> = self
+            .assumptions_about(ty)
+            .filter(|assumed| assumed.trait_ref == obligation.trait_ref)
+            .collect();
         if let [only] = relevant[..] {
             let assumed = TypeHead::Tuple.with_arguments(&only.arguments);
-            self.types.unify(&assumed, &TypeHead::Tuple.with_arguments(&obligation.arguments));
+            self.types
+                .unify(&assumed, &TypeHead::Tuple.with_arguments(&obligation.arguments));
         }
     }
 
@@ -152,8 +174,12 @@ impl<'a> TypeChecker<'a> {
 
     /// If exactly one `impl` can satisfy an obligation, infers types from that `impl` and returns true.
     fn select_impl(&mut self, obligation: &Obligation<'a>, depth: u32) -> Result<bool> {
-        let [only] = self.impl_candidates(obligation, depth)[..] else { return Ok(false) };
-        let Some(scope) = self.match_impl(only, &obligation.types(), depth) else { return Ok(false) };
+        let [only] = self.impl_candidates(obligation, depth)[..] else {
+            return Ok(false);
+        };
+        let Some(scope) = self.match_impl(only, &obligation.types(), depth) else {
+            return Ok(false);
+        };
         self.types.charge(WORK_PER_IMPL);
 
         let block = only.block.syntax;
@@ -184,11 +210,17 @@ impl<'a> TypeChecker<'a> {
             return self.resolve_ambiguity(obligation);
         }
 
-        match (obligation.trait_ref, obligation.library_name(), &obligation.arguments[..]) {
+        match (
+            obligation.trait_ref,
+            obligation.library_name(),
+            &obligation.arguments[..],
+        ) {
             (_, "From", [source]) => self.expect_conversion(source, ty, *at),
             (_, "Into", [target]) => self.expect_conversion(ty, target, *at),
             (Some(trait_ref), _, []) if self.implements(ty, trait_ref) => Ok(()),
-            (_, "IntoIterator", _) => self.iterator_over(TypedExpr::temporary(Expr::UNIT, ty.clone()), *at).map(drop),
+            (_, "IntoIterator", _) => self
+                .iterator_over(TypedExpr::temporary(Expr::UNIT, ty.clone()), *at)
+                .map(drop),
             (Some(trait_ref), ..) => match obligation.operator {
                 Some(operator) => Err(self.comparison_error(ty, operator, trait_ref, *at)),
                 None => Err(self.unsatisfied_bound_error(ty, trait_ref, &obligation.arguments, *at)),
@@ -207,7 +239,9 @@ impl<'a> TypeChecker<'a> {
         if self.select_impl(obligation, 0)? {
             return Ok(());
         }
-        Err(obligation.at.error("type annotations needed: several `impl` blocks fit here"))
+        Err(obligation
+            .at
+            .error("type annotations needed: several `impl` blocks fit here"))
     }
 }
 

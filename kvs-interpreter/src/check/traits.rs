@@ -16,7 +16,16 @@ use crate::error::{Result, SourcePosition};
 use crate::syntax::{self, File, Function, Generics, ImplKind, Path, SourceOrigin, TypeKind};
 
 /// The derivable traits that affect what a program may do, and so are always enforced.
-pub(super) const DERIVES: [&str; 8] = ["Clone", "Copy", "Default", "PartialEq", "Eq", "PartialOrd", "Ord", "Hash"];
+pub(super) const DERIVES: [&str; 8] = [
+    "Clone",
+    "Copy",
+    "Default",
+    "PartialEq",
+    "Eq",
+    "PartialOrd",
+    "Ord",
+    "Hash",
+];
 
 /// The derivable traits that the interpreter can do without. They are enforced only in standalone files.
 pub(super) const CARGO_ONLY_DERIVES: [&str; 3] = ["Debug", "Serialize", "Deserialize"];
@@ -25,8 +34,17 @@ pub(super) const CARGO_ONLY_DERIVES: [&str; 3] = ["Debug", "Serialize", "Deseria
 pub(super) const ITERATOR_TRAIT: &str = "OwnIterator";
 
 /// The library traits that any type may implement. For some of them, `solve` applies stricter rules afterward.
-const UNIVERSAL_TRAITS: [&str; 9] =
-    ["Borrow", "CopyOf", "DeserializeOwned", "From", "Into", "Send", "Sized", "SliceIndex", "Sync"];
+const UNIVERSAL_TRAITS: [&str; 9] = [
+    "Borrow",
+    "CopyOf",
+    "DeserializeOwned",
+    "From",
+    "Into",
+    "Send",
+    "Sized",
+    "SliceIndex",
+    "Sync",
+];
 
 /// The header of an `impl`, with fresh inference variables for its type parameters.
 struct ImplHeader<'a> {
@@ -46,11 +64,15 @@ impl<'a> TypeChecker<'a> {
 
     /// Returns the trait that a bound names, or `None` for `Fn` and `Iterator`, which the checker models as types.
     pub(super) fn bound_trait(&self, bound: &'a syntax::Type, is_in_library: bool) -> Result<Option<Trait<'a>>> {
-        let TypeKind::Path(path) = &*bound.kind else { return Ok(None) };
+        let TypeKind::Path(path) = &*bound.kind else {
+            return Ok(None);
+        };
         match self.lookup_name(path, &path.last.name, NameKind::Type, is_in_library, bound.at)? {
             Some(Resolution::Trait(found)) => Ok(Some(found)),
             Some(_) => Ok(None),
-            None => Err(bound.at.error(format!("cannot find trait `{}` in this scope", path.last.name))),
+            None => Err(bound
+                .at
+                .error(format!("cannot find trait `{}` in this scope", path.last.name))),
         }
     }
 
@@ -68,7 +90,14 @@ impl<'a> TypeChecker<'a> {
                 ImplKind::OfTrait(path) => self.implemented_trait(path, is_library, block.at)?,
             };
 
-            let trait_impl = TraitImpl { block: ItemRef { syntax: block, is_library }, trait_ref, arguments };
+            let trait_impl = TraitImpl {
+                block: ItemRef {
+                    syntax: block,
+                    is_library,
+                },
+                trait_ref,
+                arguments,
+            };
             if !is_library && matches!(block.kind, ImplKind::OfTrait(_)) {
                 self.check_impl(trait_impl)?;
             }
@@ -97,35 +126,66 @@ impl<'a> TypeChecker<'a> {
 
     /// Checks that user code may implement the trait, and that the block has all required methods and no unknown ones.
     fn check_impl(&mut self, trait_impl: TraitImpl<'a>) -> Result<()> {
-        let TraitImpl { block: ItemRef { syntax: block, .. }, trait_ref, arguments } = trait_impl;
-        let name = if trait_ref.library_name() == ITERATOR_TRAIT { "Iterator" } else { trait_ref.name };
+        let TraitImpl {
+            block: ItemRef { syntax: block, .. },
+            trait_ref,
+            arguments,
+        } = trait_impl;
+        let name = if trait_ref.library_name() == ITERATOR_TRAIT {
+            "Iterator"
+        } else {
+            trait_ref.name
+        };
         if matches!(trait_ref.block.kind, ImplKind::Trait { is_public: false, .. }) {
-            let advice = if CARGO_ONLY_DERIVES.contains(&name) { "; derive it" } else { "" };
+            let advice = if CARGO_ONLY_DERIVES.contains(&name) {
+                "; derive it"
+            } else {
+                ""
+            };
             return Err(block.at.not_covered(&format!("an `impl` of `{name}`{advice}")));
         }
         if arguments.len() > trait_ref.arity() {
-            return Err(block.at.not_covered(&format!("an `impl` of `{name}` with another type")));
+            return Err(block
+                .at
+                .not_covered(&format!("an `impl` of `{name}` with another type")));
         }
         // Lowering the header reports any unknown types in it.
         self.fresh_impl_header(trait_impl, 0)?;
 
         self.types.charge_for_search(self.items.functions.len());
-        let members = |block| self.items.functions.iter().map(|item| item.syntax).filter(move |item| item.is_in(block));
+        let members = |block| {
+            self.items
+                .functions
+                .iter()
+                .map(|item| item.syntax)
+                .filter(move |item| item.is_in(block))
+        };
         let has_member = |block, wanted: &Function| members(block).any(|member| member.name == wanted.name);
         // The library copies values without calling `clone`, so a custom `clone` would be skipped.
         if trait_ref.library_name() == "Clone" && !members(block).all(Function::only_copies_self) {
-            return Err(block.at.not_covered("an `impl Clone` that does more than clone each field; derive it"));
+            return Err(block
+                .at
+                .not_covered("an `impl Clone` that does more than clone each field; derive it"));
         }
         if let Some(extra) = members(block).find(|member| !has_member(trait_ref.block, member)) {
-            let caveat = if trait_ref.is_library { ", or the interpreter doesn't cover it" } else { "" };
-            return Err(extra.at.error(format!("method `{}` is not a member of trait `{name}`{caveat}", extra.name)));
+            let caveat = if trait_ref.is_library {
+                ", or the interpreter doesn't cover it"
+            } else {
+                ""
+            };
+            return Err(extra.at.error(format!(
+                "method `{}` is not a member of trait `{name}`{caveat}",
+                extra.name
+            )));
         }
 
         // The first method of a library trait is required even if it has a body, which is only the derived code.
         for (index, declared) in members(trait_ref.block).enumerate() {
             let is_required = declared.body.is_none() || (trait_ref.is_library && index == 0);
             if is_required && !has_member(block, declared) {
-                return Err(block.at.error(format!("not all trait items implemented, missing: `{}`", declared.name)));
+                return Err(block
+                    .at
+                    .error(format!("not all trait items implemented, missing: `{}`", declared.name)));
             }
         }
         Ok(())
@@ -135,10 +195,16 @@ impl<'a> TypeChecker<'a> {
 /// Selecting an `impl`.
 impl<'a> TypeChecker<'a> {
     fn fresh_impl_header(&mut self, trait_impl: TraitImpl<'a>, depth: u32) -> Result<ImplHeader<'a>> {
-        let TraitImpl { block, trait_ref, arguments } = trait_impl;
+        let TraitImpl {
+            block,
+            trait_ref,
+            arguments,
+        } = trait_impl;
         let Generics { names, bounds, .. } = &block.syntax.generics;
-        let scope =
-            TypeScope { bounds, ..TypeScope::new(block.is_library, names, &self.types.fresh_many(names.len())) };
+        let scope = TypeScope {
+            bounds,
+            ..TypeScope::new(block.is_library, names, &self.types.fresh_many(names.len()))
+        };
         let scope = self.enter_impl(block.syntax, scope, depth)?;
 
         // In the scope, `Self` comes right after the type parameters.
@@ -156,7 +222,11 @@ impl<'a> TypeChecker<'a> {
     /// back what was inferred.
     pub(super) fn match_impl(&mut self, candidate: TraitImpl<'a>, types: &[Type], depth: u32) -> Option<TypeScope<'a>> {
         let ImplHeader { scope, types: header } = self.fresh_impl_header(candidate, depth).ok()?;
-        if !header.iter().zip(types).all(|(declared, wanted)| self.types.unify(declared, wanted)) {
+        if !header
+            .iter()
+            .zip(types)
+            .all(|(declared, wanted)| self.types.unify(declared, wanted))
+        {
             return None;
         }
 
@@ -194,8 +264,10 @@ impl<'a> TypeChecker<'a> {
 
             let snapshot = self.types.snapshot();
             let obligation_count = self.body.obligations.len();
-            let is_match =
-                self.with_depth_limit(|checker| checker.match_impl(candidate, types, depth)).flatten().is_some();
+            let is_match = self
+                .with_depth_limit(|checker| checker.match_impl(candidate, types, depth))
+                .flatten()
+                .is_some();
             if is_match {
                 found.push(candidate);
             }
@@ -208,20 +280,27 @@ impl<'a> TypeChecker<'a> {
     /// Whether a type has an explicit `impl` of a trait. Derives don't count.
     pub(super) fn has_impl(&mut self, ty: &Type, trait_ref: Trait<'a>, depth: u32) -> bool {
         let types = core::slice::from_ref(ty);
-        !self.matching_impls(types, depth, &|_, candidate| candidate.trait_ref == trait_ref).is_empty()
+        !self
+            .matching_impls(types, depth, &|_, candidate| candidate.trait_ref == trait_ref)
+            .is_empty()
     }
 
     /// Whether a type has an explicit `impl` of the library trait called `name`.
     pub(super) fn has_impl_named(&mut self, ty: &Type, name: &str) -> bool {
-        self.library_trait(name).is_ok_and(|trait_ref| self.has_impl(ty, trait_ref, 0))
+        self.library_trait(name)
+            .is_ok_and(|trait_ref| self.has_impl(ty, trait_ref, 0))
     }
 
     /// Returns the function that runs for a call whose types are all known.
     pub(super) fn dispatch(&mut self, called: FnInstance<'a>) -> Result<FnInstance<'a>> {
-        let Some(trait_ref) = Trait::declaring(called.function) else { return Ok(called) };
+        let Some(trait_ref) = Trait::declaring(called.function) else {
+            return Ok(called);
+        };
         let name = &called.function.syntax.name;
         let (header, method_arguments) = called.arguments.split_at(1 + trait_ref.arity());
-        let Some(&chosen) = self.matching_impls(header, 0, &|_, candidate| candidate.trait_ref == trait_ref).last()
+        let Some(&chosen) = self
+            .matching_impls(header, 0, &|_, candidate| candidate.trait_ref == trait_ref)
+            .last()
         else {
             return if trait_ref.is_library {
                 Ok(called)
@@ -230,19 +309,36 @@ impl<'a> TypeChecker<'a> {
             };
         };
         let block = chosen.block.syntax;
-        let Some(function) = self.items.functions_named(name).find(|function| function.syntax.is_in(block)) else {
+        let Some(function) = self
+            .items
+            .functions_named(name)
+            .find(|function| function.syntax.is_in(block))
+        else {
             return Ok(called);
         };
 
         // The method's type arguments are those of its `impl`, followed by those that it declares itself.
-        let mismatch = || function.syntax.at.error(format!("method `{name}` has an incompatible type for trait"));
+        let mismatch = || {
+            function
+                .syntax
+                .at
+                .error(format!("method `{name}` has an incompatible type for trait"))
+        };
         let scope = self.match_impl(chosen, header, 0).ok_or_else(mismatch)?;
-        let inherited = scope.parameters.into_iter().take(block.generics.names.len()).map(|(_, ty)| ty);
+        let inherited = scope
+            .parameters
+            .into_iter()
+            .take(block.generics.names.len())
+            .map(|(_, ty)| ty);
         let arguments: Vec<Type> = inherited.chain(method_arguments.iter().cloned()).collect();
         if arguments.len() != function.syntax.generics.names.len() {
             return Err(mismatch());
         }
-        let instance = FnInstance { function, arguments, at: called.at };
+        let instance = FnInstance {
+            function,
+            arguments,
+            at: called.at,
+        };
 
         // The caller was checked against the signature in the trait, so the `impl` must have the same signature.
         let declared = self.instantiate(called.clone())?.into_type();
@@ -275,9 +371,10 @@ impl<'a> TypeChecker<'a> {
         match self.implicit_impl(ty, trait_ref.library_name()) {
             ImplicitImpl::Always => true,
             ImplicitImpl::Never => false,
-            ImplicitImpl::IfArgumentsDo => {
-                ty.arguments.iter().all(|argument| self.implements_at_depth(argument, trait_ref, depth + 1))
-            }
+            ImplicitImpl::IfArgumentsDo => ty
+                .arguments
+                .iter()
+                .all(|argument| self.implements_at_depth(argument, trait_ref, depth + 1)),
         }
     }
 
@@ -286,7 +383,10 @@ impl<'a> TypeChecker<'a> {
         use ImplicitImpl::{Always, IfArgumentsDo, Never};
 
         let is_user_type = self.items.is_user_type(ty.head);
-        let derives = self.items.definition(ty.head).is_some_and(|definition| definition.derives(name));
+        let derives = self
+            .items
+            .definition(ty.head)
+            .is_some_and(|definition| definition.derives(name));
         if CARGO_ONLY_DERIVES.contains(&name) {
             // If the file is only a part of a store, an `impl Debug` may be in a file that the checker doesn't see.
             if !self.items.is_standalone {

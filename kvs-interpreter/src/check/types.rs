@@ -101,7 +101,11 @@ pub(super) enum TypeHead {
 
 impl TypeHead {
     pub(super) fn with_arguments(self, arguments: &[Type]) -> Type {
-        Type { head: self, arguments: arguments.into(), parameter: None }
+        Type {
+            head: self,
+            arguments: arguments.into(),
+            parameter: None,
+        }
     }
 
     /// Returns the type that has `inner` as its only argument.
@@ -224,9 +228,16 @@ impl Unifier {
             head => {
                 let mut arguments = ty.arguments;
                 if !arguments.is_empty() {
-                    arguments = arguments.iter().map(|inner| self.substitute(inner, fallback, depth + 1)).collect();
+                    arguments = arguments
+                        .iter()
+                        .map(|inner| self.substitute(inner, fallback, depth + 1))
+                        .collect();
                 }
-                Type { head, arguments, parameter: if is_final { None } else { ty.parameter } }
+                Type {
+                    head,
+                    arguments,
+                    parameter: if is_final { None } else { ty.parameter },
+                }
             }
         }
     }

@@ -48,7 +48,11 @@ impl<'a> TypeChecker<'a> {
         let index = self.program.callees.len() + self.body.writeback.callees.len();
         let at = callee.at;
         self.body.writeback.callees.push(callee);
-        Expr::Call { callee: index, arguments, at }
+        Expr::Call {
+            callee: index,
+            arguments,
+            at,
+        }
     }
 
     /// Reserves an entry in the program's table of integer types, and returns its index.
@@ -59,7 +63,10 @@ impl<'a> TypeChecker<'a> {
 
     /// Reserves an entry in the program's table of comparisons, and returns its index.
     pub(super) fn reserve_comparison(&mut self, comparison: ComparisonOp, ty: Type, at: SourcePosition) -> usize {
-        self.body.writeback.comparisons.push(PendingComparison { comparison, ty, at });
+        self.body
+            .writeback
+            .comparisons
+            .push(PendingComparison { comparison, ty, at });
         self.program.comparisons.len() + self.body.writeback.comparisons.len() - 1
     }
 
@@ -78,19 +85,25 @@ impl<'a> TypeChecker<'a> {
                 TypeHead::Integer(integer) => integer,
                 BOOL => Integer::U8,
                 _ => {
-                    return Err(at.error(format!("mismatched types: expected integer, found `{}`", self.type_name(ty))));
+                    return Err(at.error(format!(
+                        "mismatched types: expected integer, found `{}`",
+                        self.type_name(ty)
+                    )));
                 }
             });
         }
 
         // Computing the layout rejects recursive types. Dropping a value of such a type could overflow the stack.
         for (ty, at) in take(&mut self.body.writeback.constructed) {
-            self.layout(&self.types.finalize(&ty)).map_err(|error| error.or_at(at))?;
+            self.layout(&self.types.finalize(&ty))
+                .map_err(|error| error.or_at(at))?;
         }
 
         for comparison in take(&mut self.body.writeback.comparisons) {
             let function = self.comparison_method(comparison)?;
-            let id = function.map(|function| self.require_call(function, caller)).transpose()?;
+            let id = function
+                .map(|function| self.require_call(function, caller))
+                .transpose()?;
             self.program.comparisons.push(id);
         }
 
@@ -105,14 +118,24 @@ impl<'a> TypeChecker<'a> {
     fn comparison_method(&mut self, pending: PendingComparison) -> Result<Option<FnInstance<'a>>> {
         let PendingComparison { comparison, ty, at } = pending;
         let ty = self.types.finalize(&ty);
-        let native = if let ComparisonOp::Eq | ComparisonOp::Ne = comparison { Native::Eq } else { Native::PartialCmp };
-        let Some(overridable) = native.overridable() else { return Ok(None) };
+        let native = if let ComparisonOp::Eq | ComparisonOp::Ne = comparison {
+            Native::Eq
+        } else {
+            Native::PartialCmp
+        };
+        let Some(overridable) = native.overridable() else {
+            return Ok(None);
+        };
         if ty.head.is_integer() || self.layout_with_overrides(&ty, overridable, at)?.is_plain() {
             return Ok(None);
         }
 
         let function = self.trait_function(&comparison.to_string(), at)?;
-        Ok(Some(FnInstance { function, arguments: vec![ty], at }))
+        Ok(Some(FnInstance {
+            function,
+            arguments: vec![ty],
+            at,
+        }))
     }
 
     /// Adds the function that a call runs to the program, and returns its ID.
@@ -127,6 +150,9 @@ impl<'a> TypeChecker<'a> {
 
     /// Returns an instance with the final types of its arguments.
     pub(super) fn finalize_instance(&self, instance: &FnInstance<'a>) -> FnInstance<'a> {
-        FnInstance { arguments: instance.arguments.iter().map(|ty| self.types.finalize(ty)).collect(), ..*instance }
+        FnInstance {
+            arguments: instance.arguments.iter().map(|ty| self.types.finalize(ty)).collect(),
+            ..*instance
+        }
     }
 }

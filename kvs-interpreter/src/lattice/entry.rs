@@ -92,8 +92,9 @@ impl LatticeCode {
     /// Type-checks `file`. `checks` names extra methods that test a state against the updates that it has received.
     pub(super) fn new(file: &File, checks: &[String], own_lines: OwnLines, tracing: Tracing) -> Result<Self> {
         let entry_sources = LatticeEntry::VARIANTS.iter().map(|entry| String::from(entry.source()));
-        let check_sources =
-            checks.iter().map(|name| format!("{CHECK_SIGNATURE} {{ value.{name}(all, latest).err() }}"));
+        let check_sources = checks
+            .iter()
+            .map(|name| format!("{CHECK_SIGNATURE} {{ value.{name}(all, latest).err() }}"));
         let mut text = String::from(DEFAULTS);
         let mut names = Vec::new();
         for (index, source) in entry_sources.chain(check_sources).enumerate() {
@@ -106,11 +107,19 @@ impl LatticeCode {
         let files: Vec<_> = library_files()?.iter().chain([&wrappers, file]).collect();
         let mut checker = TypeChecker::new(&files)?;
         checker.observe(own_lines, tracing == Tracing::On);
-        let mut entries = names.iter().map(|name| checker.entry(name)).collect::<Result<Vec<_>>>()?;
+        let mut entries = names
+            .iter()
+            .map(|name| checker.entry(name))
+            .collect::<Result<Vec<_>>>()?;
         let checks = entries.split_off(LatticeEntry::VARIANTS.len());
         let layout = checker.layout_of("CrdtState")?;
         let program = checker.finish()?;
-        Ok(Self { program, entries, checks, layout })
+        Ok(Self {
+            program,
+            entries,
+            checks,
+            layout,
+        })
     }
 
     pub(super) fn function(&self, entry: LatticeEntry) -> FunctionId {

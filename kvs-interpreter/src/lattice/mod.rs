@@ -62,7 +62,10 @@ impl LatticeListing {
 
     /// Returns the completions for a word that starts at byte `offset` of `text`.
     pub fn complete(text: &str, offset: usize) -> Vec<Completion> {
-        library_files().ok().and_then(|files| assist::complete(files, text, offset)).unwrap_or_default()
+        library_files()
+            .ok()
+            .and_then(|files| assist::complete(files, text, offset))
+            .unwrap_or_default()
     }
 }
 
@@ -210,12 +213,17 @@ impl Lattice {
     /// Decodes a state from its [bytes](LatticeValue::bytes). Returns `None` if they are invalid.
     pub fn decode(&self, bytes: &[u8]) -> Option<LatticeValue> {
         let value = self.code.layout.decode(&mut bytes.iter().copied(), &mut Fuel::full())?;
-        Some(LatticeValue { value, bytes: bytes.into() })
+        Some(LatticeValue {
+            value,
+            bytes: bytes.into(),
+        })
     }
 
     /// Describes a state in a few words, using the type's `label` method.
     pub fn label(&self, state: &LatticeValue) -> Result<String> {
-        Ok(shortened_text(&self.call(LatticeEntry::Label, vec![state.value.clone()])?))
+        Ok(shortened_text(
+            &self.call(LatticeEntry::Label, vec![state.value.clone()])?,
+        ))
     }
 
     /// Returns the final answer of a replica in this state, if it can give one yet.
@@ -240,7 +248,10 @@ impl Lattice {
     /// Runs `Crdt::check_updates`, and returns its error message if it fails. `updates` are indexes into
     /// [`Self::updates`].
     pub fn lost_updates(&self, state: &LatticeValue, updates: &[usize]) -> Result<Option<String>> {
-        self.call_for_message(LatticeEntry::CheckUpdates, vec![state.value.clone(), self.update_list(updates)])
+        self.call_for_message(
+            LatticeEntry::CheckUpdates,
+            vec![state.value.clone(), self.update_list(updates)],
+        )
     }
 
     /// Runs the method named `check`, and returns its error message if it fails. `all` and `latest` are indexes into
@@ -298,8 +309,17 @@ impl Lattice {
             let mut host = self.host_for(&arguments);
             let MachineOutcome { result, visits, .. } =
                 machine::run(program, code.function(entry), arguments, &mut host);
-            let trace = ExprTrace { program, visits, is_complete: !result.is_err_and(|trap| trap.is_limit) };
-            for line in trace.lines(trace.own_calls().pop(), "NoServer", &|_, _, _| Vec::new(), Printer::new(names)) {
+            let trace = ExprTrace {
+                program,
+                visits,
+                is_complete: !result.is_err_and(|trap| trap.is_limit),
+            };
+            for line in trace.lines(
+                trace.own_calls().pop(),
+                "NoServer",
+                &|_, _, _| Vec::new(),
+                Printer::new(names),
+            ) {
                 // If several calls run the same line, show the values of the first call.
                 if let Err(index) = lines.binary_search_by_key(&line.line, |known| known.line) {
                     lines.insert(index, line);
@@ -332,11 +352,17 @@ impl Lattice {
     }
 
     fn update_value(&self, index: usize) -> Value {
-        self.updates.get(index).map_or(Value::UNSET, |(_, update)| update.clone())
+        self.updates
+            .get(index)
+            .map_or(Value::UNSET, |(_, update)| update.clone())
     }
 
     fn update_list(&self, updates: &[usize]) -> Value {
-        updates.iter().map(|&index| self.update_value(index)).collect::<Vec<_>>().into()
+        updates
+            .iter()
+            .map(|&index| self.update_value(index))
+            .collect::<Vec<_>>()
+            .into()
     }
 
     /// Calls an entry point that returns an `Option<String>`.
@@ -350,8 +376,12 @@ impl Lattice {
         if !self.notes.has_hash_order {
             return NoHost::default();
         }
-        let fingerprint = Value::from(arguments.to_vec()).fingerprint(0, &mut Fuel::full()).unwrap_or_default();
-        NoHost { hash_seed: u32::try_from(fingerprint >> u32::BITS).unwrap_or_default() }
+        let fingerprint = Value::from(arguments.to_vec())
+            .fingerprint(0, &mut Fuel::full())
+            .unwrap_or_default();
+        NoHost {
+            hash_seed: u32::try_from(fingerprint >> u32::BITS).unwrap_or_default(),
+        }
     }
 
     fn call(&self, entry: LatticeEntry, arguments: Vec<Value>) -> Result<Value> {
@@ -361,13 +391,18 @@ impl Lattice {
     fn run(&self, function: FunctionId, arguments: Vec<Value>) -> Result<Value> {
         let mut host = self.host_for(&arguments);
         let outcome = machine::run(&self.code.program, function, arguments, &mut host);
-        self.work.fetch_add(Fuel::full().left() - outcome.fuel.left(), Ordering::Relaxed);
+        self.work
+            .fetch_add(Fuel::full().left() - outcome.fuel.left(), Ordering::Relaxed);
         outcome.result.map_err(|trap| self.report_trap(trap))
     }
 
     fn new_state(&self, value: &Value) -> Result<LatticeValue> {
         let too_large = || self.report_trap(Trap::limit_exceeded("such a large value"));
-        let bytes = self.code.layout.encode(value, &mut Fuel::new(SIZE_MAX)).map_err(|_| too_large())?;
+        let bytes = self
+            .code
+            .layout
+            .encode(value, &mut Fuel::new(SIZE_MAX))
+            .map_err(|_| too_large())?;
         self.work.fetch_add(bytes.len(), Ordering::Relaxed);
         // Keep a decoded copy instead of `value`, in which a short slice could keep a long list alive.
         self.decode(&bytes).ok_or_else(too_large)
@@ -387,8 +422,14 @@ impl Lattice {
 /// Checks that a standalone file has everything that the interpreter needs, and no item that it would have to skip.
 fn expect_whole_lattice(file: &File) -> Result<()> {
     let needed = [
-        ("updates", "`fn updates() -> Vec<(String, Update)>`, which lists the updates to try, each with a name"),
-        ("label", "`fn label(&self) -> String`, which shows a value in a few words"),
+        (
+            "updates",
+            "`fn updates() -> Vec<(String, Update)>`, which lists the updates to try, each with a name",
+        ),
+        (
+            "label",
+            "`fn label(&self) -> String`, which shows a value in a few words",
+        ),
     ];
     if !file.implements("Crdt") {
         return Err(SourcePosition::START.error("a value that merges needs an `impl Crdt`, beside its `impl Merge`"));

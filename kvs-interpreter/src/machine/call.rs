@@ -101,7 +101,10 @@ impl<'a> Machine<'a> {
         self.fuel.burn(slots / SLOTS_PER_FUEL)?;
         self.stack.resize(start + slots, Value::UNIT);
         self.is_running.push(true);
-        Ok(StackFrame { start, number: self.is_running.len() - 1 })
+        Ok(StackFrame {
+            start,
+            number: self.is_running.len() - 1,
+        })
     }
 
     /// Evaluates the body of a function or a closure in `frame`.
@@ -124,7 +127,11 @@ impl<'a> Machine<'a> {
             copies.push(self.variable(slot)?.clone());
         }
         self.fuel.burn(copies.len())?;
-        self.closures.push(ClosureInstance { code, frame: self.frame, copies });
+        self.closures.push(ClosureInstance {
+            code,
+            frame: self.frame,
+            copies,
+        });
         Ok(Value::Handle(self.closures.len() - 1))
     }
 
@@ -135,7 +142,10 @@ impl<'a> Machine<'a> {
             frame = self.new_frame(top, code.slots)?;
         }
         let first = self.stack_index(frame, code.first_argument)?;
-        self.stack.get_mut(first..first + arguments.len()).ok_or_else(Trap::invalid)?.clone_from_slice(arguments);
+        self.stack
+            .get_mut(first..first + arguments.len())
+            .ok_or_else(Trap::invalid)?
+            .clone_from_slice(arguments);
 
         self.swap_copies(handle, frame);
         let result = self.run_body(frame, &code.body);

@@ -34,10 +34,16 @@ impl Machine<'_> {
             Layout::List(..) => return Ok(Vec::new().into()),
             Layout::Override(function) => return self.call_with_values(*function, &[]),
             Layout::Struct(variant) => variant,
-            Layout::Enum(variants) => variants.iter().find(|variant| variant.is_default).ok_or_else(Trap::invalid)?,
+            Layout::Enum(variants) => variants
+                .iter()
+                .find(|variant| variant.is_default)
+                .ok_or_else(Trap::invalid)?,
             Layout::Mutable(_) | Layout::Opaque => return Err(Trap::invalid()),
         };
-        let fields = variant.fields.iter().map(|field| self.nested(|machine| machine.default_value(&field.layout)));
+        let fields = variant
+            .fields
+            .iter()
+            .map(|field| self.nested(|machine| machine.default_value(&field.layout)));
         Ok(Value::data(variant.tag, fields.collect::<TrapResult<_>>()?))
     }
 
@@ -103,8 +109,10 @@ impl Machine<'_> {
             }
             _ => {
                 let variant = layout.variant_of(value).ok_or_else(Trap::invalid)?;
-                let fields =
-                    variant.fields.iter().map(|field| self.resolve_part(value.part(field.index)?, &field.layout));
+                let fields = variant
+                    .fields
+                    .iter()
+                    .map(|field| self.resolve_part(value.part(field.index)?, &field.layout));
                 Ok(Value::data(variant.tag, fields.collect::<TrapResult<_>>()?))
             }
         }
@@ -116,7 +124,10 @@ impl Machine<'_> {
 
     pub(super) fn debug(&mut self, value: &Value, layout: &Layout, is_pretty: bool) -> TrapResult<Value> {
         let value = self.resolve_value(value, layout)?;
-        Ok(View::new(&value, layout).debug(is_pretty, &mut self.fuel)?.as_str().into())
+        Ok(View::new(&value, layout)
+            .debug(is_pretty, &mut self.fuel)?
+            .as_str()
+            .into())
     }
 
     pub(super) fn display(&mut self, value: &Value, layout: &Layout) -> TrapResult<Value> {

@@ -46,15 +46,34 @@ impl<'a> Machine<'a> {
             Expr::Assign(operands) => self.assign(operands)?,
             Expr::Data { tag, fields, base } => self.evaluate_data(*tag, fields, base.as_deref())?,
             Expr::List(items) => self.evaluate_all(items)?.into(),
-            Expr::Arithmetic { operator, operands, integer, at } => {
+            Expr::Arithmetic {
+                operator,
+                operands,
+                integer,
+                at,
+            } => {
                 let (left, right) = self.evaluate_pair(operands)?;
-                apply_arithmetic(self.program.integers[*integer], *operator, left.number()?, right.number()?, *at)?
+                apply_arithmetic(
+                    self.program.integers[*integer],
+                    *operator,
+                    left.number()?,
+                    right.number()?,
+                    *at,
+                )?
             }
             Expr::Cast { operand, integer } => {
                 let number = self.evaluate(operand)?.number()?;
-                Value::Number(self.program.integers[*integer].wrap(number).ok_or_else(Trap::large_u128)?)
+                Value::Number(
+                    self.program.integers[*integer]
+                        .wrap(number)
+                        .ok_or_else(Trap::large_u128)?,
+                )
             }
-            Expr::Compare { comparison, operands, function } => match self.program.comparisons[*function] {
+            Expr::Compare {
+                comparison,
+                operands,
+                function,
+            } => match self.program.comparisons[*function] {
                 Some(function) => self.evaluate_call(function, &operands[..], SourcePosition::HIDDEN)?,
                 None => {
                     let (left, right) = self.evaluate_pair(operands)?;
@@ -109,7 +128,9 @@ impl<'a> Machine<'a> {
     }
 
     fn evaluate_block(&mut self, steps: &'a [Expr]) -> Flow {
-        let [first @ .., last] = steps else { return Ok(Value::UNIT) };
+        let [first @ .., last] = steps else {
+            return Ok(Value::UNIT);
+        };
         for step in first {
             self.evaluate(step)?;
         }
@@ -155,7 +176,10 @@ impl<'a> Machine<'a> {
         };
 
         // As in Rust, the listed fields are evaluated before `..base`.
-        let values = fields.iter().map(|(_, field)| self.evaluate(field)).collect::<Flow<Vec<_>>>()?;
+        let values = fields
+            .iter()
+            .map(|(_, field)| self.evaluate(field))
+            .collect::<Flow<Vec<_>>>()?;
         let mut data = self.evaluate(base)?;
         for ((index, _), value) in fields.iter().zip(values) {
             *data.part_mut(*index, &mut self.fuel)? = value;

@@ -55,7 +55,11 @@ impl IterEnd {
     }
 
     fn take<I: DoubleEndedIterator>(self, items: &mut I) -> Option<I::Item> {
-        if self == Self::Front { items.next() } else { items.next_back() }
+        if self == Self::Front {
+            items.next()
+        } else {
+            items.next_back()
+        }
     }
 }
 
@@ -72,7 +76,9 @@ impl Machine<'_> {
     /// Advances the iterator of a `for` loop, and stores the item in the variable `item`. Returns `false` at the end.
     pub(super) fn next_into(&mut self, iterator: Slot, item: Slot) -> TrapResult<bool> {
         let handle = self.variable(iterator)?.handle()?;
-        let Some(value) = self.next(handle, IterEnd::Front)? else { return Ok(false) };
+        let Some(value) = self.next(handle, IterEnd::Front)? else {
+            return Ok(false);
+        };
         *self.variable(item)? = value;
         Ok(true)
     }
@@ -85,7 +91,9 @@ impl Machine<'_> {
             IterState::Numbers(ref mut numbers) => end.take(numbers).map(Value::Number),
             IterState::FromFn(closure) if end == IterEnd::Front => self.call_closure(closure, &[])?.to_option(),
             IterState::FromFn(_) => {
-                return Err(Trap::not_covered("going backwards over this iterator: `collect` it first"));
+                return Err(Trap::not_covered(
+                    "going backwards over this iterator: `collect` it first",
+                ));
             }
             IterState::Map { inner, closure } => match self.next(inner, end)? {
                 Some(item) => Some(self.call_closure(closure, &[item])?),
@@ -99,7 +107,11 @@ impl Machine<'_> {
             },
             IterState::Skip { inner, ref mut count } if end == IterEnd::Front => {
                 let count = core::mem::take(count);
-                if self.discard(inner, count as i128, end)? { self.next(inner, end)? } else { None }
+                if self.discard(inner, count as i128, end)? {
+                    self.next(inner, end)?
+                } else {
+                    None
+                }
             }
             // From the back, stop before reaching the items that are to be skipped.
             IterState::Skip { inner, .. } => {
@@ -116,7 +128,11 @@ impl Machine<'_> {
             IterState::Rev(inner) => self.next(inner, end.opposite())?,
             IterState::Zip(left, right) => self.next_pair(left, right, end)?,
             IterState::Chain(front, back) => {
-                let (first, second) = if end == IterEnd::Front { (front, back) } else { (back, front) };
+                let (first, second) = if end == IterEnd::Front {
+                    (front, back)
+                } else {
+                    (back, front)
+                };
                 match self.next(first, end)? {
                     None => self.next(second, end)?,
                     item => item,
@@ -132,7 +148,10 @@ impl Machine<'_> {
         let item = Value::from(self.next(handle, IterEnd::Front)?);
         let rest = self.iterator(handle)?.clone();
         let inner = self.new_iterator(rest).handle()?;
-        *self.iterator(handle)? = IterState::Peeked { inner, item: item.clone() };
+        *self.iterator(handle)? = IterState::Peeked {
+            inner,
+            item: item.clone(),
+        };
         Ok(item)
     }
 
@@ -162,7 +181,9 @@ impl Machine<'_> {
             let surplus = self.remaining(left)? - self.remaining(right)?;
             self.discard(if surplus > 0 { left } else { right }, surplus.abs(), end)?;
         }
-        let Some(first) = self.next(left, end)? else { return Ok(None) };
+        let Some(first) = self.next(left, end)? else {
+            return Ok(None);
+        };
         Ok(self.next(right, end)?.map(|second| Value::pair(first, second)))
     }
 

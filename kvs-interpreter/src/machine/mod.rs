@@ -55,7 +55,11 @@ pub(crate) struct NoHost {
 
 impl Host for NoHost {
     fn call(&mut self, call: HostCall, _: &[Value], _: &Arc<Layout>, _: &mut Fuel) -> TrapResult<Value> {
-        if call == HostCall::HashSeed { Ok(Value::Number(self.hash_seed.into())) } else { Err(Trap::invalid()) }
+        if call == HostCall::HashSeed {
+            Ok(Value::Number(self.hash_seed.into()))
+        } else {
+            Err(Trap::invalid())
+        }
     }
 }
 
@@ -104,7 +108,10 @@ pub(crate) fn run_with(
         closures: Vec::new(),
         iterators: Vec::new(),
         last_own_line: None,
-        costliest_loop: LoopCost { at: SourcePosition::HIDDEN, fuel: 0 },
+        costliest_loop: LoopCost {
+            at: SourcePosition::HIDDEN,
+            fuel: 0,
+        },
         host_calls: 0,
         calling_line: SourcePosition::HIDDEN.line,
         visits: Vec::new(),
@@ -154,13 +161,21 @@ impl Machine<'_> {
     fn descend(&mut self) -> TrapResult<()> {
         self.depth += 1;
         if self.depth > DEPTH_MAX {
-            return Err(Trap::limit_exceeded("calls that nest so deeply; does this recursion end?"));
+            return Err(Trap::limit_exceeded(
+                "calls that nest so deeply; does this recursion end?",
+            ));
         }
         self.fuel.burn(1)
     }
 
     fn finish(self, result: TrapResult<Value>, fuel_at_start: usize) -> MachineOutcome {
-        let Self { fuel, last_own_line, costliest_loop, visits, .. } = self;
+        let Self {
+            fuel,
+            last_own_line,
+            costliest_loop,
+            visits,
+            ..
+        } = self;
 
         // A limit can be hit anywhere, but a loop that has burned more than half of the fuel is the likely cause.
         let burned = fuel_at_start - fuel.left();
@@ -169,9 +184,19 @@ impl Machine<'_> {
             Err(trap) if trap.is_limit && is_loop_to_blame => Err(trap.moved_to(costliest_loop.at)),
             result => result,
         };
-        let suspect_position = last_own_line
-            .map(|line| if is_loop_to_blame { costliest_loop.at } else { SourcePosition { line, column: 1 } });
-        MachineOutcome { result, fuel, suspect_position, visits }
+        let suspect_position = last_own_line.map(|line| {
+            if is_loop_to_blame {
+                costliest_loop.at
+            } else {
+                SourcePosition { line, column: 1 }
+            }
+        });
+        MachineOutcome {
+            result,
+            fuel,
+            suspect_position,
+            visits,
+        }
     }
 }
 

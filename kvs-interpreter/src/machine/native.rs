@@ -86,14 +86,23 @@ impl Machine<'_> {
             Native::Iter => self.new_iterator(IterState::Items(first.clone(), 0..first.parts().len())),
             Native::Numbers => {
                 // The third argument is `is_inclusive`, which extends the range by one if it is true.
-                self.new_iterator(IterState::Numbers(first.number()?..second.number()?.saturating_add(third.number()?)))
+                self.new_iterator(IterState::Numbers(
+                    first.number()?..second.number()?.saturating_add(third.number()?),
+                ))
             }
             Native::FromFn => self.new_iterator(IterState::FromFn(first.handle()?)),
-            Native::Map => self.new_iterator(IterState::Map { inner: first.handle()?, closure: second.handle()? }),
-            Native::Filter => {
-                self.new_iterator(IterState::Filter { inner: first.handle()?, closure: second.handle()? })
-            }
-            Native::Skip => self.new_iterator(IterState::Skip { inner: first.handle()?, count: second.index()? }),
+            Native::Map => self.new_iterator(IterState::Map {
+                inner: first.handle()?,
+                closure: second.handle()?,
+            }),
+            Native::Filter => self.new_iterator(IterState::Filter {
+                inner: first.handle()?,
+                closure: second.handle()?,
+            }),
+            Native::Skip => self.new_iterator(IterState::Skip {
+                inner: first.handle()?,
+                count: second.index()?,
+            }),
             Native::Rev => self.new_iterator(IterState::Rev(first.handle()?)),
             Native::Zipped => self.new_iterator(IterState::Zip(first.handle()?, second.handle()?)),
             Native::Chained => self.new_iterator(IterState::Chain(first.handle()?, second.handle()?)),
@@ -133,7 +142,10 @@ impl Machine<'_> {
         let mut end = pairs.len();
         while start < end {
             let middle = start.midpoint(end);
-            match self.compare(key, pairs[middle].part(0)?, layout)?.ok_or_else(Trap::invalid)? {
+            match self
+                .compare(key, pairs[middle].part(0)?, layout)?
+                .ok_or_else(Trap::invalid)?
+            {
                 Ordering::Greater => start = middle + 1,
                 Ordering::Less => end = middle,
                 Ordering::Equal => return Ok(Value::pair(middle.into(), true.into())),
@@ -168,7 +180,11 @@ impl Machine<'_> {
             order.push((pair.part(0)?.fingerprint(seed, &mut self.fuel)?, index));
         }
         order.sort_unstable();
-        Ok(order.into_iter().map(|(_, index)| index.into()).collect::<Vec<Value>>().into())
+        Ok(order
+            .into_iter()
+            .map(|(_, index)| index.into())
+            .collect::<Vec<Value>>()
+            .into())
     }
 }
 
@@ -185,7 +201,9 @@ fn call_integer_native(native: IntegerNative, integer: Integer, left: i128, righ
         IntegerNative::MaxValue => Ok(Value::Number(integer.max())),
         IntegerNative::WidthOf => Ok(Value::Number(integer.bits().into())),
         // The shift drops the sign extension of a negative number.
-        IntegerNative::CountSetBits => Ok(Value::Number((left << (i128::BITS - integer.bits())).count_ones().into())),
+        IntegerNative::CountSetBits => Ok(Value::Number(
+            (left << (i128::BITS - integer.bits())).count_ones().into(),
+        )),
         IntegerNative::Fit => Ok(integer.contains(left).then_some(Value::Number(left)).into()),
         IntegerNative::CheckedAdd => checked(Arithmetic::Add),
         IntegerNative::CheckedSub => checked(Arithmetic::Sub),

@@ -27,7 +27,12 @@ impl<'a> Machine<'a> {
     /// Returns the body of the first arm that matches.
     pub(super) fn select_arm(&mut self, value: &'a Expr, arms: &'a [Arm], at: SourcePosition) -> Flow<&'a Expr> {
         let value = self.evaluate(value)?;
-        for Arm { alternatives, guard, body } in arms {
+        for Arm {
+            alternatives,
+            guard,
+            body,
+        } in arms
+        {
             for pattern in alternatives {
                 if !self.matches(pattern, &value, None)? {
                     continue;

@@ -50,11 +50,17 @@ impl<'a> Machine<'a> {
     pub(super) fn evaluate_place(&mut self, place: &'a Expr) -> Flow<usize> {
         let address = match place {
             Expr::Variable(slot) => PlaceAddress::Variable(self.frame, *slot),
-            Expr::Field(owner, index) => PlaceAddress::Part { owner: self.evaluate_place(owner)?, index: *index },
+            Expr::Field(owner, index) => PlaceAddress::Part {
+                owner: self.evaluate_place(owner)?,
+                index: *index,
+            },
             Expr::Index(operands, at) => {
                 let owner = self.evaluate_place(&operands[0])?;
                 let index = self.evaluate(&operands[1])?;
-                PlaceAddress::Part { owner, index: checked_index(self.load(owner)?, &index, *at)? }
+                PlaceAddress::Part {
+                    owner,
+                    index: checked_index(self.load(owner)?, &index, *at)?,
+                }
             }
             Expr::Deref(reference) => return Ok(self.evaluate(reference)?.handle()?),
             Expr::Probe(probe, place) => return self.probe_place(*probe, place),
@@ -74,7 +80,11 @@ impl<'a> Machine<'a> {
 
     /// Returns the index of a variable in the stack. Traps if the variable's function has already returned.
     pub(super) fn stack_index(&self, frame: StackFrame, slot: Slot) -> TrapResult<usize> {
-        if self.is_running[frame.number] { Ok(frame.start + slot) } else { Err(Trap::invalid()) }
+        if self.is_running[frame.number] {
+            Ok(frame.start + slot)
+        } else {
+            Err(Trap::invalid())
+        }
     }
 
     pub(super) fn load(&self, address: usize) -> TrapResult<&Value> {
@@ -86,7 +96,11 @@ impl<'a> Machine<'a> {
             PlaceAddress::Part { owner, index } => self.load(owner)?.part(index),
             PlaceAddress::Variant { owner, tag } => {
                 let value = self.load(owner)?;
-                if value.to::<Discriminant>()? == tag { Ok(value) } else { Err(Trap::invalid()) }
+                if value.to::<Discriminant>()? == tag {
+                    Ok(value)
+                } else {
+                    Err(Trap::invalid())
+                }
             }
         }
     }
@@ -106,7 +120,11 @@ impl<'a> Machine<'a> {
             }
             PlaceAddress::Variant { owner, tag } => {
                 let (value, fuel) = self.load_mut(owner)?;
-                if value.to::<Discriminant>()? == tag { Ok((value, fuel)) } else { Err(Trap::invalid()) }
+                if value.to::<Discriminant>()? == tag {
+                    Ok((value, fuel))
+                } else {
+                    Err(Trap::invalid())
+                }
             }
         }
     }

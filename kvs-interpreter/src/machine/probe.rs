@@ -28,7 +28,11 @@ impl<'a> Machine<'a> {
             (Err(Exit::Break(RETURN)), ProbeRole::Function(_)) => self.break_value.clone(),
             _ => Value::UNSET,
         };
-        let address = if let Layout::Mutable(_) = *probe.layout { value.handle().ok() } else { None };
+        let address = if let Layout::Mutable(_) = *probe.layout {
+            value.handle().ok()
+        } else {
+            None
+        };
         self.end_visit(visit, &value, address);
         result
     }
@@ -44,7 +48,9 @@ impl<'a> Machine<'a> {
     }
 
     fn value_at(&self, address: Option<usize>) -> Value {
-        address.and_then(|address| self.load(address).ok()).map_or(Value::UNSET, Value::clone)
+        address
+            .and_then(|address| self.load(address).ok())
+            .map_or(Value::UNSET, Value::clone)
     }
 
     /// Adds a visit that has no value yet, and returns its index.

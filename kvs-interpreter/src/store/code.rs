@@ -50,14 +50,29 @@ impl Listing {
         P: Process<Message: Data, Timer: Data, Options: ProcessOptions + Serialize> + DeserializeOwned,
         R: SafetyRule,
     {
-        Self { path, text, modules, compiled: Some(&ProcessTypes::<P, R>::NEW), original: OnceBox::new() }
+        Self {
+            path,
+            text,
+            modules,
+            compiled: Some(&ProcessTypes::<P, R>::NEW),
+            original: OnceBox::new(),
+        }
     }
 
     /// Creates the listing of a file that has no compiled version. The listing is never freed.
     pub(super) fn leak_standalone(path: &str, text: &str) -> &'static Self {
         let path = String::from(path).leak();
         let text = String::from(text).leak();
-        Box::leak(Self { path, text, modules: &[], compiled: None, original: OnceBox::new() }.into())
+        Box::leak(
+            Self {
+                path,
+                text,
+                modules: &[],
+                compiled: None,
+                original: OnceBox::new(),
+            }
+            .into(),
+        )
     }
 
     /// Returns the files that the text may refer to: the interpreter's library and the listing's other modules.
@@ -78,14 +93,20 @@ impl Listing {
     }
 
     fn original(&self) -> Result<&ParsedListing> {
-        self.original.get_or_init(|| Box::new(ParsedListing::new(self))).as_ref().map_err(Clone::clone)
+        self.original
+            .get_or_init(|| Box::new(ParsedListing::new(self)))
+            .as_ref()
+            .map_err(Clone::clone)
     }
 
     /// Returns the editor's completions for the word that starts at the byte `offset` of an unfinished text.
     ///
     /// There are none in a comment or a string, outside of a function, or after a value whose type is unknown.
     pub fn complete(&self, text: &str, offset: usize) -> Vec<Completion> {
-        self.dependencies().ok().and_then(|files| assist::complete(files, text, offset)).unwrap_or_default()
+        self.dependencies()
+            .ok()
+            .and_then(|files| assist::complete(files, text, offset))
+            .unwrap_or_default()
     }
 }
 
@@ -107,7 +128,10 @@ struct CompiledSource {
 impl ParsedListing {
     fn new(listing: &Listing) -> Result<Self> {
         if listing.compiled.is_none() {
-            return Ok(Self { fixed: File::parse(listing.text, SourceOrigin::Reader)?.fixed, compiled: None });
+            return Ok(Self {
+                fixed: File::parse(listing.text, SourceOrigin::Reader)?.fixed,
+                compiled: None,
+            });
         }
 
         let mut files = library()?;
@@ -116,7 +140,13 @@ impl ParsedListing {
             files.push(File::parse(module, SourceOrigin::Module)?);
         }
         let layouts = ProcessLayouts::new(&mut new_checker(&files, &main)?)?;
-        Ok(Self { fixed: main.fixed, compiled: Some(CompiledSource { dependencies: files, layouts }) })
+        Ok(Self {
+            fixed: main.fixed,
+            compiled: Some(CompiledSource {
+                dependencies: files,
+                layouts,
+            }),
+        })
     }
 }
 
@@ -145,7 +175,10 @@ pub(super) fn standalone_library() -> Result<&'static [File]> {
     static FILES: OnceBox<Vec<File>> = OnceBox::new();
     let parse = || {
         let mut files = library()?;
-        files.push(File::parse(include_str!("../../library/file.rs"), SourceOrigin::Library)?);
+        files.push(File::parse(
+            include_str!("../../library/file.rs"),
+            SourceOrigin::Library,
+        )?);
         Ok(Box::new(files))
     };
     FILES.get_or_try_init(parse).map(Vec::as_slice)
@@ -169,7 +202,11 @@ impl TypeMapping {
     fn new(own: Layout, counterpart: &Layout) -> Self {
         let projection = own.project(counterpart, Projection::Partial).ok();
         let is_unchanged = own.is_same(counterpart);
-        Self { own, projection, is_unchanged }
+        Self {
+            own,
+            projection,
+            is_unchanged,
+        }
     }
 
     /// Encodes `value` as the counterpart type, if that can represent it. `bytes` must be the value's own encoding.
@@ -241,7 +278,11 @@ impl StoreCode {
         let mut checker = new_checker(listing.dependencies()?, &file)?;
         checker.observe(own_lines, tracing == Tracing::On);
         let own = ProcessLayouts::new(&mut checker)?;
-        let counterparts = original.compiled.as_ref().map_or(&own, |source| &source.layouts).clone();
+        let counterparts = original
+            .compiled
+            .as_ref()
+            .map_or(&own, |source| &source.layouts)
+            .clone();
         let describer = match listing.compiled {
             Some(compiled) => {
                 // The compiled code has to inspect every state, whereas a message can do without its label.

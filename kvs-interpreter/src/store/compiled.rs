@@ -94,8 +94,16 @@ where
     }
 
     fn check_invariants(&self, protocol: &AnyProtocol, servers: &[&dyn InspectState]) -> InvariantResult {
-        let Some(protocol) = protocol.downcast_ref::<ProcessProtocol<P>>() else { return Ok(()) };
-        let servers: Vec<&P> = servers.iter().filter_map(|&server| (server as &dyn Any).downcast_ref()).collect();
-        protocol.invariants.iter().try_for_each(|invariant| invariant.check(&servers))
+        let Some(protocol) = protocol.downcast_ref::<ProcessProtocol<P>>() else {
+            return Ok(());
+        };
+        let servers: Vec<&P> = servers
+            .iter()
+            .filter_map(|&server| (server as &dyn Any).downcast_ref())
+            .collect();
+        protocol
+            .invariants
+            .iter()
+            .try_for_each(|invariant| invariant.check(&servers))
     }
 }

@@ -45,13 +45,22 @@ impl Execution {
                 (HostCall::SetTimer | HostCall::CancelTimer, [_, timer, after @ ..]) => {
                     timers.retain(|earlier| !earlier.timer.value.equals(timer, fuel));
                     let after = after.first().and_then(|span| span.part(0).ok()?.number().ok());
-                    timers.push(TimerCall { timer: View::new(timer, &self.code.timer.own), after });
+                    timers.push(TimerCall {
+                        timer: View::new(timer, &self.code.timer.own),
+                        after,
+                    });
                 }
                 (kind, _) if kind.writes_file() => writes.push(call),
                 _ => {}
             }
         }
-        Some(StepEffects { sent: sent_messages(&self.code, &self.calls), state, saved, writes, timers })
+        Some(StepEffects {
+            sent: sent_messages(&self.code, &self.calls),
+            state,
+            saved,
+            writes,
+            timers,
+        })
     }
 
     /// Whether both executions finished without an error, and had the same effects.
@@ -108,7 +117,11 @@ impl<'a> StepEffects<'a> {
     pub(super) fn unmatched_timer(&self, other: &Self, fuel: &mut Fuel) -> Option<View<'a>> {
         self.timers
             .iter()
-            .rfind(|own| other.call_for(own.timer, fuel).is_none_or(|theirs| theirs.after != own.after))
+            .rfind(|own| {
+                other
+                    .call_for(own.timer, fuel)
+                    .is_none_or(|theirs| theirs.after != own.after)
+            })
             .map(|call| call.timer)
     }
 

@@ -36,7 +36,11 @@ impl Execution {
         let (function, arguments) = self.code.handler(&self.before, &self.event);
         let mut host = ReplayHost(self.calls.iter());
         let MachineOutcome { result, visits, .. } = machine::run(program, function, arguments, &mut host);
-        Some(ExprTrace { program, visits, is_complete: !result.is_err_and(|trap| trap.is_limit) })
+        Some(ExprTrace {
+            program,
+            visits,
+            is_complete: !result.is_err_and(|trap| trap.is_limit),
+        })
     }
 }
 

@@ -76,7 +76,8 @@ impl Host for StepHost<'_, '_> {
                     // Encoding burns fuel in proportion to the data, so the burned fuel measures the effect's size.
                     let fuel_before = fuel.left();
                     self.perform_effect(kind, arguments, layout, fuel)?;
-                    self.usage.count_output(fuel_before - fuel.left(), self.cx.now(), fuel)?;
+                    self.usage
+                        .count_output(fuel_before - fuel.left(), self.cx.now(), fuel)?;
                     Value::UNIT
                 }
             },
@@ -95,7 +96,10 @@ impl Host for StepHost<'_, '_> {
     }
 
     fn called_from(&mut self, line: u32) {
-        self.cx.attribute_effects(self.first_effect, SourceLine::Interpreted(&self.code.listing.path, line));
+        self.cx.attribute_effects(
+            self.first_effect,
+            SourceLine::Interpreted(&self.code.listing.path, line),
+        );
     }
 }
 
@@ -105,7 +109,14 @@ impl<'a, 'b> StepHost<'a, 'b> {
         cx: &'a mut Context<'b, InterpretedServer>,
         usage: &'a mut ResourceUsage,
     ) -> Self {
-        Self { code, cx, usage, calls: Vec::new(), disk_before: None, first_effect: 0 }
+        Self {
+            code,
+            cx,
+            usage,
+            calls: Vec::new(),
+            disk_before: None,
+            first_effect: 0,
+        }
     }
 
     /// Performs a call that sends something, changes a timer, or writes to the disk.
@@ -126,14 +137,19 @@ impl<'a, 'b> StepHost<'a, 'b> {
             (HostCall::SendReply, [timing, id, response]) => {
                 let bytes = limits::encode(&code.response, response, SMALL_SIZE_MAX, "such a large reply", fuel)?;
                 let response = postcard::from_bytes(&bytes).map_err(|_| Trap::invalid())?;
-                self.sending_context(timing).reply(code.request_id.to_compiled(id, fuel)?, response);
+                self.sending_context(timing)
+                    .reply(code.request_id.to_compiled(id, fuel)?, response);
             }
             (HostCall::SendRedirect, [timing, id, to]) => {
                 let to = to.to_option().map(|to| self.checked_server(&to)).transpose()?;
-                self.sending_context(timing).redirect(code.request_id.to_compiled(id, fuel)?, to);
+                self.sending_context(timing)
+                    .redirect(code.request_id.to_compiled(id, fuel)?, to);
             }
             (HostCall::SetTimer, [_, timer, after]) => {
-                self.cx.set_timer(InterpretedPayload::timer(code, timer, fuel)?, Span::from_us(after.part(0)?.to()?));
+                self.cx.set_timer(
+                    InterpretedPayload::timer(code, timer, fuel)?,
+                    Span::from_us(after.part(0)?.to()?),
+                );
                 self.usage.start_timer(timer, fuel)?;
             }
             (HostCall::CancelTimer, [_, timer]) => {
@@ -141,7 +157,13 @@ impl<'a, 'b> StepHost<'a, 'b> {
                 self.usage.end_timer(timer, fuel);
             }
             (HostCall::Save, [_, state]) => {
-                self.cx.save(&RawBytes(limits::encode(layout, state, SIZE_MAX, "saving so much", fuel)?));
+                self.cx.save(&RawBytes(limits::encode(
+                    layout,
+                    state,
+                    SIZE_MAX,
+                    "saving so much",
+                    fuel,
+                )?));
             }
             _ => {
                 if self.cx.options().program.reference.is_some() {
@@ -164,7 +186,11 @@ impl<'a, 'b> StepHost<'a, 'b> {
 
     fn checked_server(&self, node: &Value) -> TrapResult<NodeId> {
         let node = NodeId(node.part(0)?.to()?);
-        if self.cx.servers().contains(&node) { Ok(node) } else { Err(Trap::panic(format!("{node:?} is not a server"))) }
+        if self.cx.servers().contains(&node) {
+            Ok(node)
+        } else {
+            Err(Trap::panic(format!("{node:?} is not a server")))
+        }
     }
 }
 

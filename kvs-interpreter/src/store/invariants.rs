@@ -30,7 +30,9 @@ pub const DIFFERENCE: &str = "same as the reference";
 
 /// Whether the server has violated [`DIFFERENCE`] since its last crash.
 pub fn has_differed(server: &Server) -> bool {
-    server.get::<InterpretedServer>().is_some_and(|server| server.has_differed)
+    server
+        .get::<InterpretedServer>()
+        .is_some_and(|server| server.has_differed)
 }
 
 /// Checks [`PANIC`], [`ERROR`] and [`DIFFERENCE`].
@@ -40,15 +42,29 @@ pub(super) struct StepInvariant;
 impl Invariant for StepInvariant {
     fn on_step(&mut self, step: &invariant::ObservedStep<'_>) -> InvariantResult {
         match step.state.get::<InterpretedServer>() {
-            Some(InterpretedServer { code: Err(Trap { is_panic, error, .. }), .. }) => {
+            Some(InterpretedServer {
+                code: Err(Trap { is_panic, error, .. }),
+                ..
+            }) => {
                 let has_line = error.line != SourcePosition::HIDDEN.line;
-                let what = if has_line { format!("it stops in {error}") } else { error.message.clone() };
+                let what = if has_line {
+                    format!("it stops in {error}")
+                } else {
+                    error.message.clone()
+                };
                 let name = if *is_panic { PANIC } else { ERROR };
-                Err(InvariantViolation { name, node: Some(step.node), description: what, is_user_written: true })
+                Err(InvariantViolation {
+                    name,
+                    node: Some(step.node),
+                    description: what,
+                    is_user_written: true,
+                })
             }
-            Some(InterpretedServer { has_differed: true, .. }) => {
-                violated_at(DIFFERENCE, step.node, "its step differs from that of the reference".into())
-            }
+            Some(InterpretedServer { has_differed: true, .. }) => violated_at(
+                DIFFERENCE,
+                step.node,
+                "its step differs from that of the reference".into(),
+            ),
             _ => Ok(()),
         }
     }

@@ -77,7 +77,11 @@ impl ResourceUsage {
     pub(super) fn start_timer(&mut self, timer: &Value, fuel: &mut Fuel) -> TrapResult<()> {
         self.end_timer(timer, fuel);
         self.timers.push(timer.clone());
-        if self.timers.len() > TIMERS_MAX { Err(Trap::limit_exceeded("so many timers at once")) } else { Ok(()) }
+        if self.timers.len() > TIMERS_MAX {
+            Err(Trap::limit_exceeded("so many timers at once"))
+        } else {
+            Ok(())
+        }
     }
 
     pub(super) fn end_timer(&mut self, timer: &Value, fuel: &mut Fuel) {
@@ -95,9 +99,13 @@ pub(super) fn encode(
 ) -> TrapResult<Vec<u8>> {
     // Encoding burns one unit of fuel per value or byte, so a separate budget enforces the size limit.
     let mut budget = Fuel::new(size_max);
-    let bytes = layout
-        .encode(value, &mut budget)
-        .map_err(|trap| if trap.is_limit { Trap::limit_exceeded(what) } else { trap })?;
+    let bytes = layout.encode(value, &mut budget).map_err(|trap| {
+        if trap.is_limit {
+            Trap::limit_exceeded(what)
+        } else {
+            trap
+        }
+    })?;
     fuel.burn(size_max - budget.left())?;
     Ok(bytes)
 }

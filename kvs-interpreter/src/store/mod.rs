@@ -56,19 +56,27 @@ use crate::suggestion::Completion;
 pub fn load(path: &str, text: &str) -> Result<Store, Error> {
     let listing = Listing::leak_standalone(path, text);
     let program = Program::new(listing, text, &[])?;
-    let Describer::File(file) = &program.code.describer else { unreachable!("this listing is standalone") };
+    let Describer::File(file) = &program.code.describer else {
+        unreachable!("this listing is standalone")
+    };
 
     let info = StoreInfo::named(listing.path);
     let mut defaults = file::compose(&program, file, info)?;
     defaults.custom.file = file_notes(standalone_library()?, text, &program.code.program)?;
-    defaults.protocol =
-        AnyProtocol::new(EditableProtocol { original: defaults.protocol, listing, program: Some(program) });
+    defaults.protocol = AnyProtocol::new(EditableProtocol {
+        original: defaults.protocol,
+        listing,
+        program: Some(program),
+    });
     Ok(Store::new(info, defaults))
 }
 
 /// Returns the editor's completions for the word that starts at the byte `offset` of an unfinished standalone file.
 pub fn complete(text: &str, offset: usize) -> Vec<Completion> {
-    standalone_library().ok().and_then(|files| assist::complete(files, text, offset)).unwrap_or_default()
+    standalone_library()
+        .ok()
+        .and_then(|files| assist::complete(files, text, offset))
+        .unwrap_or_default()
 }
 
 /// Attaches the source code to a compiled store, so that an edited version can be [installed](Program::install).
@@ -76,7 +84,11 @@ pub fn complete(text: &str, offset: usize) -> Vec<Completion> {
 /// The store's protocol must be the [`ProcessProtocol`](kvs_process::store::ProcessProtocol) of the listing's process.
 pub fn editable(store: &Store, listing: &'static Listing) -> Store {
     let mut defaults = store.config();
-    defaults.protocol = AnyProtocol::new(EditableProtocol { original: defaults.protocol, listing, program: None });
+    defaults.protocol = AnyProtocol::new(EditableProtocol {
+        original: defaults.protocol,
+        listing,
+        program: None,
+    });
     Store::new(**store, defaults)
 }
 

@@ -40,7 +40,11 @@ impl InterpretedPayload<PeerMessage> {
                 LabelSource::File(FilePayload::new(code, hooks, value, PayloadKind::Message, fuel)?)
             }
         };
-        Ok(Self { value: value.clone(), bytes, label_source })
+        Ok(Self {
+            value: value.clone(),
+            bytes,
+            label_source,
+        })
     }
 }
 
@@ -55,7 +59,11 @@ impl InterpretedPayload<Timer> {
                 LabelSource::File(FilePayload::new(code, hooks, value, PayloadKind::Timer, fuel)?)
             }
         };
-        Ok(Self { value: value.clone(), bytes, label_source })
+        Ok(Self {
+            value: value.clone(),
+            bytes,
+            label_source,
+        })
     }
 }
 
@@ -122,7 +130,10 @@ impl<T> LabelSource<T> {
         bytes: &[u8],
         decode: impl FnOnce(&[u8]) -> Option<T>,
     ) -> Self {
-        match mapping.encode_for_counterpart(value, bytes).and_then(|bytes| decode(&bytes)) {
+        match mapping
+            .encode_for_counterpart(value, bytes)
+            .and_then(|bytes| decode(&bytes))
+        {
             Some(compiled) => Self::Compiled(compiled),
             None => Self::VariantName(mapping.own.variant_name(value).unwrap_or("Other").into()),
         }

@@ -58,8 +58,18 @@ impl InterpretedOptions {
             Describer::File(hooks) => hooks.rule_specs(protocol),
         };
         let is_on = |spec: &OptionSpec| protocol.get(spec.name) != Some(OptionValue::Switch(false));
-        let rules = specs.into_iter().map(|spec| RuleSwitch { spec, is_on: spec.is_none_or(is_on) }).collect();
-        Self { program: program.clone(), value, rules }
+        let rules = specs
+            .into_iter()
+            .map(|spec| RuleSwitch {
+                spec,
+                is_on: spec.is_none_or(is_on),
+            })
+            .collect();
+        Self {
+            program: program.clone(),
+            value,
+            rules,
+        }
     }
 }
 
@@ -97,7 +107,11 @@ impl InterpretedServer {
         if self.code.is_err() {
             return;
         }
-        let id = StepId { node: cx.me(), incarnation: cx.incarnation(), index: self.steps };
+        let id = StepId {
+            node: cx.me(),
+            incarnation: cx.incarnation(),
+            index: self.steps,
+        };
         self.steps += 1;
 
         let program = &cx.options().program;
@@ -115,7 +129,13 @@ impl InterpretedServer {
         let ran_own_lines = runs_own_code && outcome.suspect_position.is_some();
         let may_differ = ran_own_lines || (runs_own_code && code.has_own_items);
         let after = self.finish_step(outcome, &code);
-        let own = Execution { code, before, event, calls, after };
+        let own = Execution {
+            code,
+            before,
+            event,
+            calls,
+            after,
+        };
 
         let mut differing_reference = None;
         if may_differ && let Some(reference) = &program.reference {
@@ -140,7 +160,12 @@ impl InterpretedServer {
 
     /// Stores and returns the new state, or stops the server if the step has trapped.
     fn finish_step(&mut self, outcome: MachineOutcome, code: &Arc<StoreCode>) -> TrapResult<Value> {
-        let MachineOutcome { result, mut fuel, suspect_position, .. } = outcome;
+        let MachineOutcome {
+            result,
+            mut fuel,
+            suspect_position,
+            ..
+        } = outcome;
         self.suspect_position = suspect_position.or(self.suspect_position);
         let Err(mut trap) = result.and_then(|state| self.set_state(state, code, &mut fuel)) else {
             return Ok(self.state.clone());
@@ -149,7 +174,11 @@ impl InterpretedServer {
         if let Some(suspect) = self.suspect_position {
             // A resource can run out on any line, but the cause is most likely in the code that the reader wrote.
             let hit_limit_elsewhere = trap.is_limit && !code.program.own_lines.contains(trap.error.line);
-            trap = if hit_limit_elsewhere { trap.moved_to(suspect) } else { trap.or_at(suspect) };
+            trap = if hit_limit_elsewhere {
+                trap.moved_to(suspect)
+            } else {
+                trap.or_at(suspect)
+            };
         }
         self.code = Err(trap.clone());
         Err(trap)
@@ -182,12 +211,10 @@ impl Process for InterpretedServer {
     fn boot(cx: &mut Context<'_, Self>) -> Self {
         let code = cx.options().program.code.clone();
         let mut server = Self {
-            suspect_position: code
-                .program
-                .own_lines
-                .0
-                .first()
-                .map(|lines| SourcePosition { line: lines.start, column: 1 }),
+            suspect_position: code.program.own_lines.0.first().map(|lines| SourcePosition {
+                line: lines.start,
+                column: 1,
+            }),
             code: Ok(code),
             state: Value::UNSET,
             inspectable: None,
@@ -200,7 +227,17 @@ impl Process for InterpretedServer {
         server
     }
 
-    fn on_request(&mut self, Request { id, op, called, context, .. }: Request, cx: &mut Context<'_, Self>) {
+    fn on_request(
+        &mut self,
+        Request {
+            id,
+            op,
+            called,
+            context,
+            ..
+        }: Request,
+        cx: &mut Context<'_, Self>,
+    ) {
         let Ok(code) = &self.code else { return };
         match decode(&code.request, &to_bytes(&(id, op, called, context))) {
             Some(request) => self.step(ServerEvent::Request(request), cx),
@@ -210,7 +247,13 @@ impl Process for InterpretedServer {
     }
 
     fn on_message(&mut self, from: NodeId, message: Self::Message, cx: &mut Context<'_, Self>) {
-        self.step(ServerEvent::Message { from: node_value(from), message: message.value }, cx);
+        self.step(
+            ServerEvent::Message {
+                from: node_value(from),
+                message: message.value,
+            },
+            cx,
+        );
     }
 
     fn on_timer(&mut self, timer: Self::Timer, cx: &mut Context<'_, Self>) {
@@ -220,7 +263,9 @@ impl Process for InterpretedServer {
 
     fn actions(&self) -> Vec<Self::Timer> {
         let Ok(code) = &self.code else { return Vec::new() };
-        let Some(state) = &self.inspectable else { return Vec::new() };
+        let Some(state) = &self.inspectable else {
+            return Vec::new();
+        };
 
         // The actions are encoded as the compiled timer type, which the reader may have edited.
         let fuel = &mut Fuel::full();
@@ -237,11 +282,16 @@ impl Process for InterpretedServer {
     }
 
     fn status(&self) -> ServerStatus<'_> {
-        self.inspectable.as_deref().map(InspectState::status).unwrap_or_default()
+        self.inspectable
+            .as_deref()
+            .map(InspectState::status)
+            .unwrap_or_default()
     }
 
     fn values(&self) -> ServerValues<'_> {
-        self.inspectable.as_deref().map_or(ServerValues::Hidden, InspectState::values)
+        self.inspectable
+            .as_deref()
+            .map_or(ServerValues::Hidden, InspectState::values)
     }
 
     fn describe(message: &Self::Message) -> Label<'_> {

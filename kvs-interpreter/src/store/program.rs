@@ -66,13 +66,22 @@ impl Program {
     #[must_use]
     pub fn compared_with(&self, reference: &Self) -> Self {
         let has_same_types = self.code.has_same_types(&reference.code);
-        Self { reference: Some(ReferenceCode { code: reference.code.clone(), has_same_types }), ..self.clone() }
+        Self {
+            reference: Some(ReferenceCode {
+                code: reference.code.clone(),
+                has_same_types,
+            }),
+            ..self.clone()
+        }
     }
 
     /// Returns a program that violates [`DIFFERENCE`](super::DIFFERENCE) as soon as a step differs from the reference.
     #[must_use]
     pub fn failing_at_difference(&self) -> Self {
-        Self { fails_at_difference: true, ..self.clone() }
+        Self {
+            fails_at_difference: true,
+            ..self.clone()
+        }
     }
 
     /// Returns a program that runs the reference's code for the given step, and its own code for all other steps.
@@ -80,13 +89,19 @@ impl Program {
     /// This has no effect if the two have different state, message or timer types.
     #[must_use]
     pub fn corrected_at(&self, step: StepId) -> Self {
-        Self { corrected_step: Some(step), ..self.clone() }
+        Self {
+            corrected_step: Some(step),
+            ..self.clone()
+        }
     }
 
     /// Returns a program whose servers keep a record of their [last step](super::last_step).
     #[must_use]
     pub fn recording_steps(&self) -> Self {
-        Self { records_steps: true, ..self.clone() }
+        Self {
+            records_steps: true,
+            ..self.clone()
+        }
     }
 
     /// Returns the number of steps that this program and all its copies have compared so far.
@@ -129,6 +144,8 @@ impl PartialEq for Program {
 
 impl fmt::Debug for Program {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Program").field("listing", &self.code.listing.path).finish_non_exhaustive()
+        f.debug_struct("Program")
+            .field("listing", &self.code.listing.path)
+            .finish_non_exhaustive()
     }
 }

@@ -33,7 +33,10 @@ impl Program {
         if let Some(editable) = config.protocol.downcast_ref::<EditableProtocol>()
             && ptr::eq(editable.listing, self.code.listing)
         {
-            config.protocol = AnyProtocol::new(EditableProtocol { program: Some(self.clone()), ..editable.clone() });
+            config.protocol = AnyProtocol::new(EditableProtocol {
+                program: Some(self.clone()),
+                ..editable.clone()
+            });
         }
         config
     }
@@ -54,7 +57,9 @@ impl StoreProtocol for EditableProtocol {
     }
 
     fn build(&self, config: &ClusterConfig, servers: &Arc<[NodeId]>) -> Vec<Server> {
-        let Some(program) = &self.program else { return self.original.build(config, servers) };
+        let Some(program) = &self.program else {
+            return self.original.build(config, servers);
+        };
         config.servers_running::<InterpretedServer, KeyValue>(InterpretedOptions::new(program, self), servers)
     }
 
@@ -82,7 +87,14 @@ impl StoreProtocol for EditableProtocol {
         {
             for servers in config.groups() {
                 let protocol = Arc::new(self.original.clone());
-                list.add_for(servers.clone(), CompiledInvariant { servers, compiled, protocol });
+                list.add_for(
+                    servers.clone(),
+                    CompiledInvariant {
+                        servers,
+                        compiled,
+                        protocol,
+                    },
+                );
             }
         }
     }
@@ -94,7 +106,11 @@ impl StoreProtocol for EditableProtocol {
     fn testability(&self) -> Testability {
         let compiled = self.original.testability();
         if self.program.is_some() {
-            Testability { can_encode: false, step_cost: INTERPRETED_STEP_COST, ..compiled }
+            Testability {
+                can_encode: false,
+                step_cost: INTERPRETED_STEP_COST,
+                ..compiled
+            }
         } else {
             compiled
         }

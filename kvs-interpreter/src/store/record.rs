@@ -54,7 +54,11 @@ impl StepRecord {
 
     /// Describes the most significant difference from the reference, if the step [differs](Self::differs).
     pub fn difference(&self, names: &Names) -> Option<Difference> {
-        Some(difference::describe(self.own.as_ref()?, self.reference.as_ref()?, Printer::new(names)))
+        Some(difference::describe(
+            self.own.as_ref()?,
+            self.reference.as_ref()?,
+            Printer::new(names),
+        ))
     }
 
     /// Replays the step, and returns the values to show beside each line of the functions that it called.
@@ -104,6 +108,8 @@ fn call_with_unmatched_message(
     calls.iter().copied().find(|&call| {
         let host_calls = &own.calls[trace.visits[call].calls.clone()];
         // Compare addresses, because the step may have sent several equal messages.
-        sent_messages(&own.code, host_calls).iter().any(|message| ptr::eq(message.to.value, unmatched.to.value))
+        sent_messages(&own.code, host_calls)
+            .iter()
+            .any(|message| ptr::eq(message.to.value, unmatched.to.value))
     })
 }

@@ -34,18 +34,40 @@ impl ReferenceCode {
         let code = self.code.clone();
         let Some((before, event)) = self.convert_inputs(own) else {
             let after = Err(Trap::invalid());
-            return Execution { code, before: Value::UNSET, event: ServerEvent::Boot, calls: Vec::new(), after };
+            return Execution {
+                code,
+                before: Value::UNSET,
+                event: ServerEvent::Boot,
+                calls: Vec::new(),
+                after,
+            };
         };
 
-        let mut host = DryRunHost { own, cx, disk, calls: Vec::new() };
+        let mut host = DryRunHost {
+            own,
+            cx,
+            disk,
+            calls: Vec::new(),
+        };
         let (function, arguments) = code.handler(&before, &event);
         let after = machine::run(&code.program, function, arguments, &mut host).result;
-        Execution { code, before, event, calls: host.calls, after }
+        Execution {
+            code,
+            before,
+            event,
+            calls: host.calls,
+            after,
+        }
     }
 
     /// Converts the state and the event of a step to the reference's types. Returns `None` if that is impossible, for
     /// example because the event is a kind of message that the reader has added.
-    fn convert_inputs(&self, Execution { code, before, event, .. }: &Execution) -> Option<(Value, ServerEvent)> {
+    fn convert_inputs(
+        &self,
+        Execution {
+            code, before, event, ..
+        }: &Execution,
+    ) -> Option<(Value, ServerEvent)> {
         let mut event = event.clone();
         if self.has_same_types || matches!(event, ServerEvent::Boot) {
             return Some((before.clone(), event));
@@ -142,16 +164,26 @@ impl DryRunHost<'_, '_> {
         }
 
         // If the reader's code loaded before it saved anything, it has already read the value that we need.
-        let first_access = self.own.calls.iter().find(|call| matches!(call.kind, HostCall::Load | HostCall::Save));
+        let first_access = self
+            .own
+            .calls
+            .iter()
+            .find(|call| matches!(call.kind, HostCall::Load | HostCall::Save));
         if let Some(load) = first_access
             && load.kind == HostCall::Load
         {
-            let value = load.result.to_option().map(|value| convert_saved(&value, &load.layout)).transpose()?;
+            let value = load
+                .result
+                .to_option()
+                .map(|value| convert_saved(&value, &load.layout))
+                .transpose()?;
             return Ok(value.into());
         }
 
         // We can't use `Context::load`: it would rewrite the real journal, and see what the reader's code just saved.
-        let found = Journal::<Vec<u8>, ()>::default().recover(self.disk()).map_err(|_| Trap::invalid())?;
+        let found = Journal::<Vec<u8>, ()>::default()
+            .recover(self.disk())
+            .map_err(|_| Trap::invalid())?;
         decode_saved(found.map(|(bytes, _)| bytes), layout, fuel)
     }
 }

@@ -51,7 +51,9 @@ pub(super) fn sent_messages<'a>(code: &'a StoreCode, calls: &'a [RecordedCall]) 
             syncs += 1;
         }
 
-        let [timing, to, content] = &arguments[..] else { continue };
+        let [timing, to, content] = &arguments[..] else {
+            continue;
+        };
         let (to, content) = match kind {
             HostCall::SendMessage => (View::new(to, &code.node), View::new(content, &code.message.own)),
             HostCall::SendReply => (View::new(to, &code.request_id), View::new(content, &code.response)),
@@ -63,7 +65,12 @@ pub(super) fn sent_messages<'a>(code: &'a StoreCode, calls: &'a [RecordedCall]) 
             Value::Number(WHEN_SYNCED_TAG) => SendTiming::WhenSynced(syncs),
             _ => SendTiming::AtOnce,
         };
-        sent.push(SentMessage { kind: *kind, to, content, timing });
+        sent.push(SentMessage {
+            kind: *kind,
+            to,
+            content,
+            timing,
+        });
     }
     sent
 }
@@ -97,7 +104,11 @@ impl<'a> SentMessage<'a> {
     }
 
     fn receiver(self, printer: &mut Printer<'_>) -> String {
-        let node = if self.is_to_server() { self.to } else { self.to.client_node() };
+        let node = if self.is_to_server() {
+            self.to
+        } else {
+            self.to.client_node()
+        };
         printer.brief(node, usize::MAX)
     }
 
@@ -117,7 +128,10 @@ impl<'a> SentMessage<'a> {
 
     /// Names the server to which a redirect points.
     pub(super) fn redirect_target(self, printer: &mut Printer<'_>) -> String {
-        self.content.parts().next().map_or_else(|| "any other server".into(), |node| printer.brief(node, usize::MAX))
+        self.content
+            .parts()
+            .next()
+            .map_or_else(|| "any other server".into(), |node| printer.brief(node, usize::MAX))
     }
 }
 

@@ -31,11 +31,29 @@ const HARMLESS: [&str; 15] = [
     "warn",
 ];
 /// The traits that the reader's code may derive.
-const DERIVES: [&str; 11] =
-    ["Clone", "Copy", "Debug", "Default", "Deserialize", "Eq", "Hash", "Ord", "PartialEq", "PartialOrd", "Serialize"];
+const DERIVES: [&str; 11] = [
+    "Clone",
+    "Copy",
+    "Debug",
+    "Default",
+    "Deserialize",
+    "Eq",
+    "Hash",
+    "Ord",
+    "PartialEq",
+    "PartialOrd",
+    "Serialize",
+];
 /// The options of `#[serde(…)]` that don't affect how `postcard` encodes a value.
-const HARMLESS_FOR_SERDE: [&str; 7] =
-    ["alias", "bound", "default", "deny_unknown_fields", "rename", "rename_all", "transparent"];
+const HARMLESS_FOR_SERDE: [&str; 7] = [
+    "alias",
+    "bound",
+    "default",
+    "deny_unknown_fields",
+    "rename",
+    "rename_all",
+    "transparent",
+];
 
 /// The attributes and the visibility of an item, a field or a variant.
 #[derive(Default)]
@@ -168,7 +186,11 @@ impl Parser<'_> {
         let has_parentheses = self.eat("(");
         self.eat("expected");
         self.eat("=");
-        let message = if self.peek().kind == TokenKind::Str { self.parse_string()? } else { String::new() };
+        let message = if self.peek().kind == TokenKind::Str {
+            self.parse_string()?
+        } else {
+            String::new()
+        };
         if has_parentheses {
             self.expect(")")?;
         }

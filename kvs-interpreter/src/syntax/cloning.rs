@@ -14,13 +14,17 @@ impl Function {
             return false;
         };
 
-        let is_own_type =
-            |path: &Path| path.as_name().is_some_and(|name| name == "Self" || Some(name) == self.owner_name());
+        let is_own_type = |path: &Path| {
+            path.as_name()
+                .is_some_and(|name| name == "Self" || Some(name) == self.owner_name())
+        };
         let copies = match &*value.kind {
             ExprKind::Deref(reference) => is_named(reference, "self"),
-            ExprKind::Struct { path, fields, base: None } => {
-                is_own_type(path) && fields.iter().all(|(name, value)| is_copy_of_field(value, name))
-            }
+            ExprKind::Struct {
+                path,
+                fields,
+                base: None,
+            } => is_own_type(path) && fields.iter().all(|(name, value)| is_copy_of_field(value, name)),
             ExprKind::Call(function, fields) if let ExprKind::Path(path) = &*function.kind => {
                 let mut fields = fields.iter().enumerate();
                 is_own_type(path) && fields.all(|(index, value)| is_copy_of_field(value, &index.to_string()))

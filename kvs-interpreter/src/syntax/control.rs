@@ -27,21 +27,40 @@ impl Parser<'_> {
         let kind = if self.eat("if") {
             let condition = self.parse_expr_before_block()?;
             let then = self.parse_block()?;
-            let otherwise = if self.eat("else") { Some(self.nested(Self::parse_block_like)?) } else { None };
+            let otherwise = if self.eat("else") {
+                Some(self.nested(Self::parse_block_like)?)
+            } else {
+                None
+            };
             ExprKind::If(condition, then, otherwise)
         } else if self.eat("match") {
             ExprKind::Match(self.parse_expr_before_block()?, self.nested(Self::parse_arms)?)
         } else if self.eat("loop") {
-            ExprKind::Loop { label, items: None, body: self.parse_block()? }
+            ExprKind::Loop {
+                label,
+                items: None,
+                body: self.parse_block()?,
+            }
         } else if self.eat("while") {
             // Desugar to `loop { if condition { … } else { break } }`.
             let leave = Expr::new(at, ExprKind::Break(None, Expr::unit(at)));
-            let body = Expr::new(at, ExprKind::If(self.parse_expr_before_block()?, self.parse_block()?, Some(leave)));
-            ExprKind::Loop { label, items: None, body }
+            let body = Expr::new(
+                at,
+                ExprKind::If(self.parse_expr_before_block()?, self.parse_block()?, Some(leave)),
+            );
+            ExprKind::Loop {
+                label,
+                items: None,
+                body,
+            }
         } else if self.eat("for") {
             let pattern = self.parse_pattern()?;
             self.expect("in")?;
-            ExprKind::Loop { label, items: Some((pattern, self.parse_expr_before_block()?)), body: self.parse_block()? }
+            ExprKind::Loop {
+                label,
+                items: Some((pattern, self.parse_expr_before_block()?)),
+                body: self.parse_block()?,
+            }
         } else if let Some(label) = label {
             ExprKind::Labeled(label, self.parse_block()?)
         } else {
@@ -62,13 +81,22 @@ impl Parser<'_> {
             if !is_block_like || self.is_at(",") {
                 self.expect_comma('}')?;
             }
-            arms.push(Arm { lines: Some(pattern.at.line..=self.previous_line()), pattern, guard, body });
+            arms.push(Arm {
+                lines: Some(pattern.at.line..=self.previous_line()),
+                pattern,
+                guard,
+                body,
+            });
         }
         Ok(arms)
     }
 
     pub(super) fn parse_guard(&mut self) -> Result<Option<Expr>> {
-        if self.eat("if") { self.parse_expr().map(Some) } else { Ok(None) }
+        if self.eat("if") {
+            self.parse_expr().map(Some)
+        } else {
+            Ok(None)
+        }
     }
 
     /// Parses the expression of a statement or a match arm. Also returns whether it is block-like.
@@ -115,13 +143,19 @@ impl Parser<'_> {
             if self.is_at("}") {
                 tail = Some(expr);
             } else if is_block_like || self.is_at(";") || self.has_cursor {
-                statements.push(Statement::Expr { expr, has_semicolon: self.eat(";") });
+                statements.push(Statement::Expr {
+                    expr,
+                    has_semicolon: self.eat(";"),
+                });
             } else {
                 return Err(self.expected("`;`"));
             }
         }
 
-        let lines = BlockLines { inside: at.line + 1..self.previous_line(), statements: lines };
+        let lines = BlockLines {
+            inside: at.line + 1..self.previous_line(),
+            statements: lines,
+        };
         Ok(self.with_span(at, Expr::new(at, ExprKind::Block(statements, tail, lines))))
     }
 
@@ -135,8 +169,17 @@ impl Parser<'_> {
         let pattern = self.parse_pattern()?;
         let ty = self.parse_type_after(":", TypeKind::Inferred)?;
         let value = if self.eat("=") { Some(self.parse_expr()?) } else { None };
-        let otherwise = if self.eat("else") { Some(self.parse_block()?) } else { None };
+        let otherwise = if self.eat("else") {
+            Some(self.parse_block()?)
+        } else {
+            None
+        };
         self.expect(";")?;
-        Ok(Statement::Let { pattern, ty, value, otherwise })
+        Ok(Statement::Let {
+            pattern,
+            ty,
+            value,
+            otherwise,
+        })
     }
 }

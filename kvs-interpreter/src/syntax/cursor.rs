@@ -23,7 +23,11 @@ impl File {
         let mut tokens = tokenize_unbalanced(&text, SourceOrigin::Reader).ok()?;
         let cursor = tokens.iter().position(|token| token.text == CURSOR)?;
         let end = function_end(&tokens, cursor)?;
-        tokens[end] = Token { kind: TokenKind::Eof, text: GAP, ..tokens[end] };
+        tokens[end] = Token {
+            kind: TokenKind::Eof,
+            text: GAP,
+            ..tokens[end]
+        };
         tokens.drain(cursor + 1..end);
 
         let mut parser = Parser::new(tokens, SourceOrigin::Reader);
@@ -54,13 +58,22 @@ fn function_end(tokens: &[Token<'_>], cursor: usize) -> Option<usize> {
         }
 
         match (token.text, function) {
-            ("fn", None) if index < cursor => function = Some(FunctionStart { depth, indent: line_start.column }),
+            ("fn", None) if index < cursor => {
+                function = Some(FunctionStart {
+                    depth,
+                    indent: line_start.column,
+                })
+            }
             // This brace can't end a function. It may end a parameter's pattern, as in `fn f(Point { x }: Point)`.
             ("}", _) if matches!(tokens[index + 1].text, ":" | "," | ")") => {}
             ("}", Some(start)) if index < cursor && depth <= start.depth => function = None,
             ("}", Some(start)) if index > cursor => {
                 // While a brace is missing, the depth is unreliable, so go by the indentation.
-                let is_end = if is_balanced { depth == start.depth } else { token.at.column == start.indent };
+                let is_end = if is_balanced {
+                    depth == start.depth
+                } else {
+                    token.at.column == start.indent
+                };
                 if is_end {
                     return Some(index);
                 }
@@ -81,6 +94,13 @@ fn depth_change(token: &Token<'_>) -> i32 {
 
 impl Parser<'_> {
     pub(super) fn is_at_gap(&self) -> bool {
-        matches!(self.peek(), Token { kind: TokenKind::Eof, text: GAP, .. })
+        matches!(
+            self.peek(),
+            Token {
+                kind: TokenKind::Eof,
+                text: GAP,
+                ..
+            }
+        )
     }
 }

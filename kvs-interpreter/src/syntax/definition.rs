@@ -33,7 +33,14 @@ impl Parser<'_> {
             self.parse_bounds()?;
         }
         let ty = self.parse_type_after("=", TypeKind::Inferred)?;
-        self.file.aliases.push(Alias { at, module: self.module, name, owner: owner.cloned(), generics, ty });
+        self.file.aliases.push(Alias {
+            at,
+            module: self.module,
+            name,
+            owner: owner.cloned(),
+            generics,
+            ty,
+        });
         self.expect(";")
     }
 
@@ -97,7 +104,14 @@ impl Parser<'_> {
                 return Err(at.error(format!("discriminant value `{tag}` assigned more than once")));
             }
 
-            variants.push(Variant { at, name, tag, encoded_tag, is_default, fields });
+            variants.push(Variant {
+                at,
+                name,
+                tag,
+                encoded_tag,
+                is_default,
+                fields,
+            });
             tag += 1;
             encoded_tag += 1;
             self.expect_comma('}')?;
@@ -132,7 +146,11 @@ impl Parser<'_> {
                 name = self.parse_name()?;
                 self.expect(":")?;
             }
-            fields.push(Field { name, is_public, ty: self.parse_type()? });
+            fields.push(Field {
+                name,
+                is_public,
+                ty: self.parse_type()?,
+            });
             self.expect_comma(closing)?;
         }
         Ok(fields)
@@ -185,10 +203,20 @@ impl Parser<'_> {
     /// Parses `T` or `T: Bounds`, and adds the bounds to `generics`. Lifetimes such as `'a: 'b` are parsed and dropped.
     fn parse_predicate(&mut self, generics: &mut Generics) -> Result<()> {
         self.skip_binder();
-        let subject = if self.eat_lifetime().is_some() { None } else { Some(self.parse_type()?) };
-        let bounds = if self.eat(":") { self.parse_bounds()? } else { Vec::new() };
+        let subject = if self.eat_lifetime().is_some() {
+            None
+        } else {
+            Some(self.parse_type()?)
+        };
+        let bounds = if self.eat(":") {
+            self.parse_bounds()?
+        } else {
+            Vec::new()
+        };
         if let Some(subject) = subject {
-            generics.bounds.extend(bounds.into_iter().map(|bound| (subject.clone(), bound)));
+            generics
+                .bounds
+                .extend(bounds.into_iter().map(|bound| (subject.clone(), bound)));
         }
         Ok(())
     }

@@ -111,7 +111,10 @@ impl Parser<'_> {
                 && floor < precedence
             {
                 self.advance();
-                Expr::new(at, ExprKind::Binary(operator, left, self.parse_expr_above(precedence, brace)?))
+                Expr::new(
+                    at,
+                    ExprKind::Binary(operator, left, self.parse_expr_above(precedence, brace)?),
+                )
             } else {
                 return Ok(left);
             };
@@ -133,13 +136,21 @@ impl Parser<'_> {
     /// Parses a range from its `..` or `..=` on, and desugars it to a call of the library's `new_range`.
     fn parse_range(&mut self, start: Option<Expr>, brace: Brace) -> Result<Expr> {
         let Token { text, at, .. } = self.advance();
-        let end = if self.has_operand(brace) { Some(self.parse_expr_above(Precedence::Range, brace)?) } else { None };
+        let end = if self.has_operand(brace) {
+            Some(self.parse_expr_above(Precedence::Range, brace)?)
+        } else {
+            None
+        };
         let option = |limit| match limit {
             Some(limit) => Expr::library_call(at, "Some", vec![limit]),
             None => Expr::library(at, "None"),
         };
         let is_inclusive = Expr::library(at, if text == "..=" { "true" } else { "false" });
-        Ok(Expr::library_call(at, "new_range", vec![option(start), option(end), is_inclusive]))
+        Ok(Expr::library_call(
+            at,
+            "new_range",
+            vec![option(start), option(end), is_inclusive],
+        ))
     }
 
     /// Parses an operand with its unary operators.
@@ -175,7 +186,10 @@ impl Parser<'_> {
             operand = if self.eat("?") {
                 Expr::new(at, ExprKind::Try(operand))
             } else if self.eat("(") {
-                Expr::new(operand.at, ExprKind::Call(operand, self.parse_list(')', Self::parse_expr)?))
+                Expr::new(
+                    operand.at,
+                    ExprKind::Call(operand, self.parse_list(')', Self::parse_expr)?),
+                )
             } else if self.eat("[") {
                 let index = self.parse_expr()?;
                 self.expect("]")?;
@@ -196,7 +210,11 @@ impl Parser<'_> {
         }
         let segment = self.parse_segment(PathStyle::Expr)?;
         if self.eat("(") {
-            return Ok(ExprKind::Method(operand, segment, self.parse_list(')', Self::parse_expr)?));
+            return Ok(ExprKind::Method(
+                operand,
+                segment,
+                self.parse_list(')', Self::parse_expr)?,
+            ));
         }
         Ok(ExprKind::Field(operand, segment.name))
     }
@@ -217,17 +235,27 @@ impl Parser<'_> {
         } else if self.eat("(") {
             let mut parts = self.parse_list(')', Self::parse_expr)?;
             let is_tuple = parts.len() != 1 || self.look_behind(2).text == ",";
-            Ok(if is_tuple { ExprKind::Tuple(parts) } else { *parts.remove(0).kind })
+            Ok(if is_tuple {
+                ExprKind::Tuple(parts)
+            } else {
+                *parts.remove(0).kind
+            })
         } else if self.eat("[") {
             Ok(*self.parse_array(at, ']')?.kind)
         } else if self.eat("let") {
             let pattern = self.parse_pattern()?;
             self.expect("=")?;
-            Ok(ExprKind::Matches(pattern, self.parse_expr_above(Precedence::And, brace)?))
+            Ok(ExprKind::Matches(
+                pattern,
+                self.parse_expr_above(Precedence::And, brace)?,
+            ))
         } else if self.eat("return") {
             Ok(ExprKind::Return(self.parse_operand_or_unit(at, brace)?))
         } else if self.eat("break") {
-            Ok(ExprKind::Break(self.eat_lifetime(), self.parse_operand_or_unit(at, brace)?))
+            Ok(ExprKind::Break(
+                self.eat_lifetime(),
+                self.parse_operand_or_unit(at, brace)?,
+            ))
         } else if self.eat("continue") {
             Ok(ExprKind::Continue(self.eat_lifetime()))
         } else if self.is_at_path() || self.is_at_gap() {
@@ -240,7 +268,11 @@ impl Parser<'_> {
     }
 
     fn parse_operand_or_unit(&mut self, at: SourcePosition, brace: Brace) -> Result<Expr> {
-        if self.has_operand(brace) { self.parse_expr_above(Precedence::Lowest, brace) } else { Ok(Expr::unit(at)) }
+        if self.has_operand(brace) {
+            self.parse_expr_above(Precedence::Lowest, brace)
+        } else {
+            Ok(Expr::unit(at))
+        }
     }
 
     /// Parses the contents of an array or a `vec!`, either `a, b, c` or `item; length`, and the `closing` bracket.
@@ -278,7 +310,11 @@ impl Parser<'_> {
             } else {
                 let at = self.position();
                 let name = self.parse_name()?;
-                let value = if self.eat(":") { self.parse_expr()? } else { Expr::variable(at, &name) };
+                let value = if self.eat(":") {
+                    self.parse_expr()?
+                } else {
+                    Expr::variable(at, &name)
+                };
                 fields.push((name, value));
             }
             self.expect_comma('}')?;
@@ -298,6 +334,11 @@ impl Parser<'_> {
         })?;
         let result = self.parse_type_after("->", TypeKind::Inferred)?;
         let body = self.parse_expr_above(Precedence::Lowest, brace)?;
-        Ok(ExprKind::Closure(Closure { is_move, parameters, result, body }))
+        Ok(ExprKind::Closure(Closure {
+            is_move,
+            parameters,
+            result,
+            body,
+        }))
     }
 }

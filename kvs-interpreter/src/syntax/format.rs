@@ -41,9 +41,10 @@ impl Parser<'_> {
     /// Expands the arguments of `format!` to an expression of type `String`. `line_end` is appended to the format
     /// string.
     pub(super) fn expand_format(&mut self, at: SourcePosition, closing: char, line_end: &str) -> Result<Expr> {
-        self.parse_format_args(at, closing, line_end)?.expand(format_value, |texts| {
-            Expr::library_call(at, "concat", vec![Expr::new(at, ExprKind::Array(texts)).borrowed()])
-        })
+        self.parse_format_args(at, closing, line_end)?
+            .expand(format_value, |texts| {
+                Expr::library_call(at, "concat", vec![Expr::new(at, ExprKind::Array(texts)).borrowed()])
+            })
     }
 
     /// Expands `println!` or a similar macro. The output only appears in traces, so nothing is formatted at run time.
@@ -68,8 +69,10 @@ impl Parser<'_> {
         }
         text += line_end;
 
-        let (names, arguments): (Vec<_>, Vec<_>) =
-            self.parse_list(closing, Self::parse_format_argument)?.into_iter().unzip();
+        let (names, arguments): (Vec<_>, Vec<_>) = self
+            .parse_list(closing, Self::parse_format_argument)?
+            .into_iter()
+            .unzip();
         let pieces = split_format_string(&text, &names, at)?;
         for (index, argument) in arguments.iter().enumerate() {
             if !pieces.iter().any(|piece| piece.argument_index() == Some(index)) {
@@ -112,7 +115,10 @@ fn split_format_string(mut rest: &str, names: &[Option<String>], at: SourcePosit
 
         let index = match name.trim() {
             "" => unnamed.next(),
-            name => name.parse().ok().or_else(|| names.iter().position(|given| given.as_deref() == Some(name))),
+            name => name
+                .parse()
+                .ok()
+                .or_else(|| names.iter().position(|given| given.as_deref() == Some(name))),
         };
         let source = match index {
             Some(index) if index >= names.len() => return Err(at.error("the string has more `{}` than arguments")),
@@ -130,7 +136,11 @@ fn split_format_string(mut rest: &str, names: &[Option<String>], at: SourcePosit
 impl Piece {
     /// Returns the index of the macro argument that this piece formats, if any.
     fn argument_index(&self) -> Option<usize> {
-        if let Self::Argument(ArgumentRef::Given(index), _) = self { Some(*index) } else { None }
+        if let Self::Argument(ArgumentRef::Given(index), _) = self {
+            Some(*index)
+        } else {
+            None
+        }
     }
 }
 
@@ -164,7 +174,12 @@ impl FormatArgs {
 
         // Evaluate the arguments up front: `match (&a, &b) { arguments => body }`.
         let pattern = Pattern::variable(SourcePosition::HIDDEN, ARGUMENTS, Mutability::Shared);
-        let arm = Arm { lines: None, pattern, guard: None, body };
+        let arm = Arm {
+            lines: None,
+            pattern,
+            guard: None,
+            body,
+        };
         let tuple = Expr::new(at, ExprKind::Tuple(arguments.collect()));
         Ok(Expr::new(at, ExprKind::Match(tuple, vec![arm])))
     }
@@ -187,7 +202,13 @@ fn format_value(value: Expr, spec: &str) -> Result<Expr> {
     if matches!(spec, "" | "?" | "#?") {
         return Ok(Expr::library_call(at, formatter(spec), vec![value]));
     }
-    let Some(Padding { fill, align, width, radix }) = Padding::parse(spec) else {
+    let Some(Padding {
+        fill,
+        align,
+        width,
+        radix,
+    }) = Padding::parse(spec)
+    else {
         return Err(at.not_covered(&format!("the format `{{:{spec}}}`")));
     };
     let arguments = vec![
@@ -231,6 +252,11 @@ impl Padding {
             let digit = u16::try_from(digit.to_digit(10)?).ok()?;
             width = width.checked_mul(10)?.checked_add(digit)?;
         }
-        Some(Self { fill, align, width, radix })
+        Some(Self {
+            fill,
+            align,
+            width,
+            radix,
+        })
     }
 }

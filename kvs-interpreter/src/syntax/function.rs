@@ -54,7 +54,9 @@ impl Parser<'_> {
     fn parse_constant_type(&mut self, function: &mut Function) -> Result<()> {
         // In a pattern, the parser would mistake a lowercase constant for a new variable.
         if !function.name.starts_with(char::is_uppercase) {
-            return Err(function.at.not_covered("a constant whose name doesn't begin with a capital"));
+            return Err(function
+                .at
+                .not_covered("a constant whose name doesn't begin with a capital"));
         }
         function.kind = FunctionKind::Constant;
         self.expect(":")?;
@@ -63,7 +65,10 @@ impl Parser<'_> {
     }
 
     fn parse_function_body(&mut self, function: &mut Function) -> Result<()> {
-        let is_in_trait = function.owner.as_ref().is_some_and(|owner| matches!(owner.kind, ImplKind::Trait { .. }));
+        let is_in_trait = function
+            .owner
+            .as_ref()
+            .is_some_and(|owner| matches!(owner.kind, ImplKind::Trait { .. }));
         // The library declares its built-in functions without a body.
         let is_body_optional = is_in_trait || self.file.origin == SourceOrigin::Library;
         if is_body_optional && self.eat(";") {

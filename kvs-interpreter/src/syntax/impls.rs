@@ -46,7 +46,10 @@ impl Parser<'_> {
         let at = self.position();
         let name = self.parse_name()?;
         let ty = Type::named(at, "Self");
-        let mut generics = self.parse_generics(Generics { names: vec!["Self".into()], ..Generics::default() })?;
+        let mut generics = self.parse_generics(Generics {
+            names: vec!["Self".into()],
+            ..Generics::default()
+        })?;
         // The checker assumes `Self` for an omitted trait argument, which is what traits such as `Add<Rhs = Self>`
         // need.
         if generics.defaults.iter().any(|default| default.name() != Some("Self")) {
@@ -54,7 +57,10 @@ impl Parser<'_> {
         }
 
         let mut path = Path::new(PathRoot::Here, &name);
-        path.last.arguments = generics.names[1..].iter().map(|parameter| Type::named(at, parameter)).collect();
+        path.last.arguments = generics.names[1..]
+            .iter()
+            .map(|parameter| Type::named(at, parameter))
+            .collect();
         generics.bounds.push((ty.clone(), Type::new(at, TypeKind::Path(path))));
 
         // Supertraits can be ignored, because generic code is only checked with concrete types.
@@ -62,7 +68,16 @@ impl Parser<'_> {
             self.parse_bounds()?;
         }
         self.parse_where_clause(&mut generics)?;
-        self.parse_members(Impl { at, generics, ty, kind: ImplKind::Trait { name, module: self.module, is_public } })
+        self.parse_members(Impl {
+            at,
+            generics,
+            ty,
+            kind: ImplKind::Trait {
+                name,
+                module: self.module,
+                is_public,
+            },
+        })
     }
 
     pub(super) fn parse_impl(&mut self) -> Result<()> {
@@ -91,13 +106,20 @@ impl Parser<'_> {
         let first_member = self.index;
         for ty in types {
             self.index = first_member;
-            self.parse_members(Impl { at, generics: generics.clone(), ty, kind: self.impl_kind(of_trait.as_ref()) })?;
+            self.parse_members(Impl {
+                at,
+                generics: generics.clone(),
+                ty,
+                kind: self.impl_kind(of_trait.as_ref()),
+            })?;
         }
         Ok(())
     }
 
     fn impl_kind(&self, of_trait: Option<&Path>) -> ImplKind {
-        let Some(path) = of_trait else { return ImplKind::Inherent };
+        let Some(path) = of_trait else {
+            return ImplKind::Inherent;
+        };
         match self.zoo_trait(path, &["Process", "Crdt"]) {
             Some(name) => ImplKind::Entry(name),
             None => ImplKind::OfTrait(path.clone()),
@@ -109,7 +131,11 @@ impl Parser<'_> {
     /// This can't wait for name resolution, because the parser has to skip code that the interpreter doesn't support.
     fn zoo_trait(&self, path: &Path, names: &[&'static str]) -> Option<&'static str> {
         let written = &path.last.name;
-        let import = self.file.imports.iter().rfind(|import| import.name.as_ref() == Some(written));
+        let import = self
+            .file
+            .imports
+            .iter()
+            .rfind(|import| import.name.as_ref() == Some(written));
         let (first, last) = match import {
             Some(import) if path.modules.is_empty() => (import.path.first(), import.path.last()?),
             _ => (path.modules.first(), written),
@@ -117,7 +143,10 @@ impl Parser<'_> {
         let name = *names.iter().find(|name| *name == last)?;
 
         // The file may define its own trait with the same name.
-        let is_shadowed = self.tokens.windows(2).any(|pair| pair[0].text == "trait" && pair[1].text == name);
+        let is_shadowed = self
+            .tokens
+            .windows(2)
+            .any(|pair| pair[0].text == "trait" && pair[1].text == name);
         let is_qualified = first.is_some_and(|first| first == "kvs_zoo");
         (is_qualified || !is_shadowed).then_some(name)
     }
@@ -161,7 +190,9 @@ impl Parser<'_> {
         if let ImplKind::Entry(of_trait) = block.kind
             && block.generics.names.is_empty()
         {
-            self.file.aliases.push(Alias::exported(&format!("{of_trait}::{name}"), ty));
+            self.file
+                .aliases
+                .push(Alias::exported(&format!("{of_trait}::{name}"), ty));
         }
     }
 
@@ -174,7 +205,9 @@ impl Parser<'_> {
             && let TypeKind::Path(servers) = &*server.result.kind
             && let [process] = &servers.last.arguments[..]
         {
-            self.file.aliases.push(Alias::exported("Process::Self", process.clone()));
+            self.file
+                .aliases
+                .push(Alias::exported("Process::Self", process.clone()));
         }
     }
 

@@ -98,8 +98,18 @@ impl Parser<'_> {
             self.skip_to_end_of_item();
         }
 
-        let Attributes { is_ignored, expected_panic, .. } = attributes;
-        self.file.tests.push(TestFn { at: name.at, name: name.text.into(), is_ignored, expected_panic, error });
+        let Attributes {
+            is_ignored,
+            expected_panic,
+            ..
+        } = attributes;
+        self.file.tests.push(TestFn {
+            at: name.at,
+            name: name.text.into(),
+            is_ignored,
+            expected_panic,
+            error,
+        });
     }
 
     fn parse_module(&mut self) -> Result<()> {
@@ -108,7 +118,12 @@ impl Parser<'_> {
         let name = self.parse_name()?;
         if self.is_at(";") {
             let span = SourceSpan { start: at, end: at };
-            self.file.modules.push(Module { id: ROOT, name: Some(name), parent: self.module, span });
+            self.file.modules.push(Module {
+                id: ROOT,
+                name: Some(name),
+                parent: self.module,
+                span,
+            });
             self.skip_item(start, at.not_covered("a store in several files"));
             return Ok(());
         }
@@ -134,7 +149,12 @@ impl Parser<'_> {
         self.module = parent;
         let has_items = replace(&mut self.module_has_items, parent_has_items);
         if has_items {
-            self.file.modules.push(Module { id, name, parent, span: self.span_since(id) });
+            self.file.modules.push(Module {
+                id,
+                name,
+                parent,
+                span: self.span_since(id),
+            });
         }
         Ok(parsed)
     }
@@ -167,7 +187,11 @@ impl Parser<'_> {
                 path.push(name);
             }
             if !self.eat("::") {
-                let name = if self.eat("as") { Some(self.parse_name()?) } else { path.last().cloned() };
+                let name = if self.eat("as") {
+                    Some(self.parse_name()?)
+                } else {
+                    path.last().cloned()
+                };
                 return self.add_import(at, path, name);
             }
             self.expect_short_path(&path)?;
@@ -178,7 +202,12 @@ impl Parser<'_> {
         if self.file.imports.len() >= IMPORTS_MAX {
             return Err(at.not_covered("so many imports"));
         }
-        self.file.imports.push(Import { at, module: self.module, path, name });
+        self.file.imports.push(Import {
+            at,
+            module: self.module,
+            path,
+            name,
+        });
         Ok(())
     }
 
@@ -201,6 +230,9 @@ impl Parser<'_> {
     /// Records the tokens from index `start` up to here as an item that the reader may not edit.
     pub(super) fn record_fixed_item(&mut self, start: usize) {
         let tokens = self.tokens[start..self.index].iter().map(|token| token.text).collect();
-        self.file.fixed.push(FixedItem { at: self.tokens[start].at, tokens });
+        self.file.fixed.push(FixedItem {
+            at: self.tokens[start].at,
+            tokens,
+        });
     }
 }

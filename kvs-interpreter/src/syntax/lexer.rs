@@ -56,7 +56,11 @@ pub(super) fn tokenize_unbalanced(text: &str, origin: SourceOrigin) -> Result<Ve
 
     let mut tokens = Vec::new();
     let mut rest = text;
-    let mut at = if origin == SourceOrigin::Reader { SourcePosition::START } else { SourcePosition::HIDDEN };
+    let mut at = if origin == SourceOrigin::Reader {
+        SourcePosition::START
+    } else {
+        SourcePosition::HIDDEN
+    };
     while let Some(first) = rest.chars().next() {
         let length = if first.is_whitespace() {
             first.len_utf8()
@@ -66,7 +70,11 @@ pub(super) fn tokenize_unbalanced(text: &str, origin: SourceOrigin) -> Result<Ve
             comment_length(rest).ok_or_else(|| at.error("this comment has no `*/`"))?
         } else {
             let (kind, length) = scan_token(first, rest, at)?;
-            tokens.push(Token { kind, text: &rest[..length], at });
+            tokens.push(Token {
+                kind,
+                text: &rest[..length],
+                at,
+            });
             if kind == TokenKind::Punct { 1 } else { length }
         };
         if origin == SourceOrigin::Reader {
@@ -74,7 +82,11 @@ pub(super) fn tokenize_unbalanced(text: &str, origin: SourceOrigin) -> Result<Ve
         }
         rest = &rest[length..];
     }
-    tokens.push(Token { kind: TokenKind::Eof, text: "", at });
+    tokens.push(Token {
+        kind: TokenKind::Eof,
+        text: "",
+        at,
+    });
     Ok(tokens)
 }
 
@@ -83,7 +95,10 @@ pub(crate) fn position_after(mut at: SourcePosition, text: &str) -> SourcePositi
     for character in text.chars() {
         at.column += 1;
         if character == '\n' {
-            at = SourcePosition { line: at.line + 1, column: 1 };
+            at = SourcePosition {
+                line: at.line + 1,
+                column: 1,
+            };
         }
     }
     at
@@ -114,12 +129,20 @@ fn scan_token(first: char, text: &str, at: SourcePosition) -> Result<(TokenKind,
             Ok((TokenKind::Punct, operator.map_or(1, str::len)))
         }
         ("", _) => Err(at.error(format!("Rust has no sign `{first}`"))),
-        _ => Ok((if first.is_ascii_digit() { TokenKind::Number } else { TokenKind::Word }, word)),
+        _ => Ok((
+            if first.is_ascii_digit() {
+                TokenKind::Number
+            } else {
+                TokenKind::Word
+            },
+            word,
+        )),
     }
 }
 
 fn word_length(text: &str) -> usize {
-    text.find(|character: char| !character.is_alphanumeric() && character != '_').unwrap_or(text.len())
+    text.find(|character: char| !character.is_alphanumeric() && character != '_')
+        .unwrap_or(text.len())
 }
 
 /// Returns the kind and the length of a token that starts with `'`, or `None` if it is an unterminated literal.
@@ -200,7 +223,11 @@ fn check_brackets(tokens: &[Token<'_>]) -> Result<()> {
         starts_statement = matches!(token.text, ";" | "{" | "}");
 
         match token.text {
-            "(" | "[" | "{" => open.push(OpenBracket { token, line_indent, statement_indent }),
+            "(" | "[" | "{" => open.push(OpenBracket {
+                token,
+                line_indent,
+                statement_indent,
+            }),
             ")" | "]" | "}" => {
                 let Some(opening) = open.pop() else {
                     return Err(unopened_error(misaligned_pair.map_or(token, |(_, closing)| closing)));
@@ -208,7 +235,11 @@ fn check_brackets(tokens: &[Token<'_>]) -> Result<()> {
                 let expected = partner(token.text);
                 if opening.token.text != expected {
                     let closes_outer = open.iter().any(|outer| outer.token.text == expected);
-                    return Err(if closes_outer { unclosed_error(opening.token) } else { unopened_error(token) });
+                    return Err(if closes_outer {
+                        unclosed_error(opening.token)
+                    } else {
+                        unopened_error(token)
+                    });
                 }
                 let is_aligned = line_indent == opening.line_indent || line_indent == opening.statement_indent;
                 if token.text == "}" && !is_aligned {
@@ -220,17 +251,27 @@ fn check_brackets(tokens: &[Token<'_>]) -> Result<()> {
     }
 
     match open.pop() {
-        Some(last) => Err(unclosed_error(misaligned_pair.map_or(last.token, |(opening, _)| opening))),
+        Some(last) => Err(unclosed_error(
+            misaligned_pair.map_or(last.token, |(opening, _)| opening),
+        )),
         None => Ok(()),
     }
 }
 
 fn unclosed_error(token: &Token<'_>) -> Error {
-    token.at.error(format!("this `{}` is never closed: add its `{}`", token.text, partner(token.text)))
+    token.at.error(format!(
+        "this `{}` is never closed: add its `{}`",
+        token.text,
+        partner(token.text)
+    ))
 }
 
 fn unopened_error(token: &Token<'_>) -> Error {
-    token.at.error(format!("this `{}` closes nothing: remove it, or add its `{}`", token.text, partner(token.text)))
+    token.at.error(format!(
+        "this `{}` closes nothing: remove it, or add its `{}`",
+        token.text,
+        partner(token.text)
+    ))
 }
 
 fn partner(bracket: &str) -> &'static str {

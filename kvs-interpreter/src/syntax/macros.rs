@@ -60,7 +60,10 @@ impl Parser<'_> {
         let output = self.parse_expr()?;
         self.expect_comma(closing)?;
         let text = self.expand_format(at, closing, line_end)?.borrowed();
-        Ok(Expr::new(at, ExprKind::Method(output, PathSegment::new(at, "write_str"), vec![text])))
+        Ok(Expr::new(
+            at,
+            ExprKind::Method(output, PathSegment::new(at, "write_str"), vec![text]),
+        ))
     }
 
     /// Expands `matches!(value, pattern)` to `match value { pattern => true, _ => false }`.
@@ -97,11 +100,18 @@ impl Parser<'_> {
     fn expand_assert_cmp(&mut self, comparison: ComparisonOp, at: SourcePosition, closing: char) -> Result<Expr> {
         let left = self.parse_expr()?;
         self.expect(",")?;
-        let sides = Expr::new(at, ExprKind::Tuple(vec![left.borrowed(), self.parse_expr()?.borrowed()]));
+        let sides = Expr::new(
+            at,
+            ExprKind::Tuple(vec![left.borrowed(), self.parse_expr()?.borrowed()]),
+        );
         self.expect_comma(closing)?;
 
-        let side =
-            |index: &str| Expr::new(at, ExprKind::Field(Expr::variable(SourcePosition::HIDDEN, SIDES), index.into()));
+        let side = |index: &str| {
+            Expr::new(
+                at,
+                ExprKind::Field(Expr::variable(SourcePosition::HIDDEN, SIDES), index.into()),
+            )
+        };
         let left = Expr::new(at, ExprKind::Deref(side("0")));
         let right = Expr::new(at, ExprKind::Deref(side("1")));
         let condition = Expr::new(at, ExprKind::Binary(Operator::Compare(comparison), left, right));
@@ -110,7 +120,12 @@ impl Parser<'_> {
         let body = Expr::new(at, ExprKind::If(condition, Expr::unit(at), Some(failure)));
 
         let pattern = Pattern::variable(SourcePosition::HIDDEN, SIDES, Mutability::Shared);
-        let arm = Arm { lines: None, pattern, guard: None, body };
+        let arm = Arm {
+            lines: None,
+            pattern,
+            guard: None,
+            body,
+        };
         Ok(Expr::new(at, ExprKind::Match(sides, vec![arm])))
     }
 
@@ -128,7 +143,10 @@ impl Parser<'_> {
         }
         let message = Expr::library_call(at, "concat", vec![Expr::new(at, ExprKind::Array(words)).borrowed()]);
         // Wrapping the call in a `return` tells the type checker that it diverges.
-        Ok(Expr::new(at, ExprKind::Return(Expr::library_call(at, "panic", vec![message.borrowed()]))))
+        Ok(Expr::new(
+            at,
+            ExprKind::Return(Expr::library_call(at, "panic", vec![message.borrowed()])),
+        ))
     }
 
     fn expand_dbg(&mut self, at: SourcePosition, closing: char) -> Result<Expr> {

@@ -81,13 +81,23 @@ impl<'a> Parser<'a> {
     pub(super) fn span_since(&self, start: SourcePosition) -> SourceSpan {
         let last = self.look_behind(1);
         // A punctuation token covers a single character, even if its text is a longer operator.
-        let text = if last.kind == TokenKind::Punct { &last.text[..1] } else { last.text };
-        SourceSpan { start, end: position_after(last.at, text) }
+        let text = if last.kind == TokenKind::Punct {
+            &last.text[..1]
+        } else {
+            last.text
+        };
+        SourceSpan {
+            start,
+            end: position_after(last.at, text),
+        }
     }
 
     /// Sets the span of an expression that began at `start` and has just been parsed.
     pub(super) fn with_span(&self, start: SourcePosition, expr: Expr) -> Expr {
-        Expr { span: self.span_since(start), ..expr }
+        Expr {
+            span: self.span_since(start),
+            ..expr
+        }
     }
 
     /// Consumes the next token, or all tokens of an operator. Never moves past the end of the file or the gap.
@@ -120,7 +130,11 @@ impl<'a> Parser<'a> {
 
     pub(super) fn expect(&mut self, text: &str) -> Result<()> {
         let is_optional = self.is_at_gap() || (self.has_cursor && text == ";");
-        if self.eat(text) || is_optional { Ok(()) } else { Err(self.expected(&format!("`{text}`"))) }
+        if self.eat(text) || is_optional {
+            Ok(())
+        } else {
+            Err(self.expected(&format!("`{text}`")))
+        }
     }
 
     /// Returns a syntax error for an unexpected next token. `what` describes what should have come instead.
@@ -167,7 +181,11 @@ impl<'a> Parser<'a> {
     /// Adds a level to the depth of the tree. The enclosing call of [`nested`](Self::nested) restores the depth.
     pub(super) fn descend(&mut self) -> Result<()> {
         self.depth += 1;
-        if self.depth > DEPTH_MAX { Err(self.position().not_covered("code that is nested so deeply")) } else { Ok(()) }
+        if self.depth > DEPTH_MAX {
+            Err(self.position().not_covered("code that is nested so deeply"))
+        } else {
+            Ok(())
+        }
     }
 
     /// Runs `parse` one level deeper. Fails if that exceeds [`DEPTH_MAX`].
@@ -235,10 +253,18 @@ impl<'a> Parser<'a> {
     }
 
     pub(super) fn eat_lifetime(&mut self) -> Option<String> {
-        if self.peek().kind == TokenKind::Lifetime { Some(self.advance().text.into()) } else { None }
+        if self.peek().kind == TokenKind::Lifetime {
+            Some(self.advance().text.into())
+        } else {
+            None
+        }
     }
 
     pub(super) fn parse_mutability(&mut self) -> Mutability {
-        if self.eat("mut") { Mutability::Mutable } else { Mutability::Shared }
+        if self.eat("mut") {
+            Mutability::Mutable
+        } else {
+            Mutability::Shared
+        }
     }
 }

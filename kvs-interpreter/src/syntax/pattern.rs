@@ -63,11 +63,24 @@ impl Parser<'_> {
 
     /// Parses `ref mut name @ pattern`, in which everything but the name is optional.
     fn parse_binding(&mut self) -> Result<PatternKind> {
-        let by_reference = if self.eat("ref") { Some(self.parse_mutability()) } else { None };
+        let by_reference = if self.eat("ref") {
+            Some(self.parse_mutability())
+        } else {
+            None
+        };
         let is_mutable = self.eat("mut");
         let name = self.parse_name()?;
-        let inner = if self.eat("@") { Some(self.parse_single_pattern()?) } else { None };
-        Ok(PatternKind::Binding { name, is_mutable, by_reference, inner })
+        let inner = if self.eat("@") {
+            Some(self.parse_single_pattern()?)
+        } else {
+            None
+        };
+        Ok(PatternKind::Binding {
+            name,
+            is_mutable,
+            by_reference,
+            inner,
+        })
     }
 
     /// Parses a range, a bare `..`, or a single number or character, which becomes a range of one value.
@@ -86,7 +99,11 @@ impl Parser<'_> {
         }
 
         let range = start.unwrap_or(i128::MIN)..=end.unwrap_or(i128::MAX);
-        Ok(if is_char { PatternKind::CharRange(range) } else { PatternKind::Range(range) })
+        Ok(if is_char {
+            PatternKind::CharRange(range)
+        } else {
+            PatternKind::Range(range)
+        })
     }
 
     /// Parses the number or the character at one end of a range, if there is one.
@@ -108,7 +125,10 @@ impl Parser<'_> {
     fn parse_path_pattern(&mut self) -> Result<PatternKind> {
         let path = self.parse_path(PathStyle::Expr)?;
         if self.eat("(") {
-            return Ok(PatternKind::Tuple(Some(path), self.parse_list(')', Self::parse_pattern)?));
+            return Ok(PatternKind::Tuple(
+                Some(path),
+                self.parse_list(')', Self::parse_pattern)?,
+            ));
         }
         if self.peek().text.starts_with("..") {
             return Err(self.position().not_covered("a constant in the pattern of a range"));

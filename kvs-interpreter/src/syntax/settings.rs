@@ -39,10 +39,16 @@ impl Parser<'_> {
         let mut derives = ["Clone", "Debug", "PartialEq", "Eq"].map(String::from).to_vec();
         let variants = if is_enum {
             derives.push("Copy".into());
-            self.file.aliases.push(Alias::exported("Process::Rule", Type::named(at, &name)));
+            self.file
+                .aliases
+                .push(Alias::exported("Process::Rule", Type::named(at, &name)));
             self.parse_rules()?
         } else {
-            vec![Variant::for_struct(at, &name, self.parse_list('}', Self::parse_option)?)]
+            vec![Variant::for_struct(
+                at,
+                &name,
+                self.parse_list('}', Self::parse_option)?,
+            )]
         };
 
         let generics = Generics::default();
@@ -70,7 +76,14 @@ impl Parser<'_> {
             }
             let at = self.position();
             let name = self.parse_name()?;
-            variants.push(Variant { at, name, tag, encoded_tag: tag, is_default: false, fields: Vec::new() });
+            variants.push(Variant {
+                at,
+                name,
+                tag,
+                encoded_tag: tag,
+                is_default: false,
+                fields: Vec::new(),
+            });
             self.expect("=")?;
             let rule = self.parse_setting(RULE_STRINGS)?;
             self.file.settings.push(rule);
@@ -102,12 +115,20 @@ impl Parser<'_> {
         match (option, type_name) {
             (Some(option), "bool" | "u32" | "u64" | "Span") => {
                 let default = self.parse_default(type_name)?;
-                self.file.settings.push(SettingDecl { field: Some(name.clone()), default, ..option });
+                self.file.settings.push(SettingDecl {
+                    field: Some(name.clone()),
+                    default,
+                    ..option
+                });
             }
             (None, "RuleSet") => self.expect_all("RuleSet :: default ( )")?,
             _ => return Err(at.not_covered("other options than a `bool`, a `u32`, a `Span` and a `RuleSet`")),
         }
-        Ok(Field { name, is_public: true, ty })
+        Ok(Field {
+            name,
+            is_public: true,
+            ty,
+        })
     }
 
     /// Parses `count` strings in parentheses, followed by builder calls such as `.between(1, 9)`.

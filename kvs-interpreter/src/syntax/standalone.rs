@@ -11,17 +11,25 @@ impl File {
     /// Checks that `text` imports the traits `Process` and `SyncContext` if it uses them.
     pub(crate) fn expect_imports(text: &str) -> Result<()> {
         let tokens = tokenize(text, SourceOrigin::Reader)?;
-        let is_imported =
-            |module, name| tokens.split(|token| token.text == ";").any(|statement| imports(statement, module, name));
+        let is_imported = |module, name| {
+            tokens
+                .split(|token| token.text == ";")
+                .any(|statement| imports(statement, module, name))
+        };
 
-        let unqualified = tokens.windows(2).find(|pair| pair[0].text == "impl" && pair[1].text == "Process");
+        let unqualified = tokens
+            .windows(2)
+            .find(|pair| pair[0].text == "impl" && pair[1].text == "Process");
         if let Some([_, token]) = unqualified
             && !is_imported("prelude", "Process")
         {
             return Err(missing_import(token, "kvs_zoo::prelude::*"));
         }
 
-        match tokens.iter().find(|token| ["durably_if", "when_synced"].contains(&token.text)) {
+        match tokens
+            .iter()
+            .find(|token| ["durably_if", "when_synced"].contains(&token.text))
+        {
             Some(token) if !is_imported("disk", "SyncContext") => {
                 Err(missing_import(token, "kvs_zoo::disk::SyncContext"))
             }
@@ -46,7 +54,9 @@ impl File {
     fn private_type(&self, alias_name: &str) -> Option<&Definition> {
         let alias = self.aliases.iter().find(|alias| alias.name == alias_name)?;
         let name = alias.ty.name()?;
-        self.types.iter().find(|definition| definition.name == name && !definition.has_pub)
+        self.types
+            .iter()
+            .find(|definition| definition.name == name && !definition.has_pub)
     }
 }
 
@@ -57,5 +67,7 @@ fn imports(statement: &[Token<'_>], module: &str, name: &str) -> bool {
 }
 
 fn missing_import(token: &Token<'_>, path: &str) -> Error {
-    token.at.error(format!("`{}` needs `use {path};` at the top of the file", token.text))
+    token
+        .at
+        .error(format!("`{}` needs `use {path};` at the top of the file", token.text))
 }

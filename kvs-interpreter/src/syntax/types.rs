@@ -18,7 +18,14 @@ const TYPE_TOKENS_MAX: usize = 100;
 /// The maximum number of module names in a path.
 const PATH_MAX: usize = 10;
 /// The traits that the interpreter treats as concrete types; see [`Parser::parse_impl_trait`].
-const TYPE_TRAITS: [&str; 6] = ["Fn", "FnMut", "FnOnce", "Iterator", "DoubleEndedIterator", "ExactSizeIterator"];
+const TYPE_TRAITS: [&str; 6] = [
+    "Fn",
+    "FnMut",
+    "FnOnce",
+    "Iterator",
+    "DoubleEndedIterator",
+    "ExactSizeIterator",
+];
 
 /// Where a path appears, which decides how its generic arguments are written.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -32,8 +39,17 @@ pub(super) enum PathStyle {
 impl Parser<'_> {
     pub(super) fn parse_path(&mut self, style: PathStyle) -> Result<Path> {
         self.eat("::");
-        let owner = if self.is_at("<") { Some(self.parse_qualifier()?) } else { None };
-        let mut path = Path { root: PathRoot::Here, modules: Vec::new(), owner, last: self.parse_segment(style)? };
+        let owner = if self.is_at("<") {
+            Some(self.parse_qualifier()?)
+        } else {
+            None
+        };
+        let mut path = Path {
+            root: PathRoot::Here,
+            modules: Vec::new(),
+            owner,
+            last: self.parse_segment(style)?,
+        };
         while self.eat("::") {
             let previous = core::mem::replace(&mut path.last, self.parse_segment(style)?);
             let name = previous.name.as_str();
@@ -73,7 +89,11 @@ impl Parser<'_> {
     }
 
     pub(super) fn expect_short_path(&self, names: &[String]) -> Result<()> {
-        if names.len() > PATH_MAX { Err(self.position().not_covered("a path that is so long")) } else { Ok(()) }
+        if names.len() > PATH_MAX {
+            Err(self.position().not_covered("a path that is so long"))
+        } else {
+            Ok(())
+        }
     }
 
     pub(super) fn parse_segment(&mut self, style: PathStyle) -> Result<PathSegment> {
@@ -103,12 +123,20 @@ impl Parser<'_> {
     pub(super) fn parse_type(&mut self) -> Result<Type> {
         let start = self.index;
         let ty = Type::new(self.position(), self.nested(Self::parse_type_kind)?);
-        if self.index - start > TYPE_TOKENS_MAX { Err(ty.at.not_covered("a type that is so long")) } else { Ok(ty) }
+        if self.index - start > TYPE_TOKENS_MAX {
+            Err(ty.at.not_covered("a type that is so long"))
+        } else {
+            Ok(ty)
+        }
     }
 
     /// Parses an optional annotation such as `: Type` or `-> Type`. Returns `otherwise` if `prefix` isn't next.
     pub(super) fn parse_type_after(&mut self, prefix: &str, otherwise: TypeKind) -> Result<Type> {
-        if self.eat(prefix) { self.parse_type() } else { Ok(Type::new(self.position(), otherwise)) }
+        if self.eat(prefix) {
+            self.parse_type()
+        } else {
+            Ok(Type::new(self.position(), otherwise))
+        }
     }
 
     fn parse_type_kind(&mut self) -> Result<TypeKind> {
@@ -119,7 +147,11 @@ impl Parser<'_> {
             Ok(TypeKind::Inferred)
         } else if self.eat("(") {
             let mut types = self.parse_list(')', Self::parse_type)?;
-            Ok(if self.was_parenthesized(types.len()) { *types.remove(0).kind } else { TypeKind::Tuple(types) })
+            Ok(if self.was_parenthesized(types.len()) {
+                *types.remove(0).kind
+            } else {
+                TypeKind::Tuple(types)
+            })
         } else if self.eat("[") {
             self.parse_list_type()
         } else if self.peek().kind == TokenKind::Number {
@@ -146,11 +178,18 @@ impl Parser<'_> {
         if self.eat(";") {
             let at = self.position();
             let is_inferred = self.eat("_");
-            let length = if is_inferred { TypeKind::Inferred } else { TypeKind::Length(Arc::new(self.parse_expr()?)) };
+            let length = if is_inferred {
+                TypeKind::Inferred
+            } else {
+                TypeKind::Length(Arc::new(self.parse_expr()?))
+            };
             arguments.push(Type::new(at, length));
         }
         self.expect("]")?;
-        let mut path = Path::new(PathRoot::Expansion, if arguments.len() == 1 { "Slice" } else { "Array" });
+        let mut path = Path::new(
+            PathRoot::Expansion,
+            if arguments.len() == 1 { "Slice" } else { "Array" },
+        );
         path.last.arguments = arguments;
         Ok(TypeKind::Path(path))
     }
@@ -168,11 +207,15 @@ impl Parser<'_> {
             return Ok(*bounds.remove(0).kind);
         }
 
-        let Some(generics) = &mut self.generics else { return Err(at.not_covered("`impl` with this trait here")) };
+        let Some(generics) = &mut self.generics else {
+            return Err(at.not_covered("`impl` with this trait here"));
+        };
         let name = format!("impl {}", generics.names.len());
         let parameter = Type::named(at, &name);
         generics.names.push(name);
-        generics.bounds.extend(bounds.into_iter().map(|bound| (parameter.clone(), bound)));
+        generics
+            .bounds
+            .extend(bounds.into_iter().map(|bound| (parameter.clone(), bound)));
         Ok(*parameter.kind)
     }
 

@@ -26,14 +26,20 @@ impl Store {
                 files.push(File::parse(&read(module), SourceOrigin::Module).unwrap());
             }
         }
-        Self { files, text: without_switches(&read(name)) }
+        Self {
+            files,
+            text: without_switches(&read(name)),
+        }
     }
 
     /// Returns Raft's text with code in `on_ask_vote`, and the line in which that code begins.
     fn with(&self, code: &str) -> (String, usize) {
         let (before, rest) = self.text.split_once("let is_behind").unwrap();
         (
-            format!("{before}{}let is_behind{rest}", [code, "\n"].concat().replace('\n', "\n        ")),
+            format!(
+                "{before}{}let is_behind{rest}",
+                [code, "\n"].concat().replace('\n', "\n        ")
+            ),
             before.lines().count(),
         )
     }
@@ -52,10 +58,30 @@ impl Store {
 
 #[test]
 fn plain_listings_have_no_switches_and_no_errors() {
-    for name in ["copies", "database", "lsm", "one_server", "paxos", "quorums", "raft", "shards", "time", "two_phase"] {
+    for name in [
+        "copies",
+        "database",
+        "lsm",
+        "one_server",
+        "paxos",
+        "quorums",
+        "raft",
+        "shards",
+        "time",
+        "two_phase",
+    ] {
         let store = Store::new(name);
-        for rest in ["cx.rule", "Rule::", "ANCHOR", "mistake", "if true", "|| true", "{ true }", "durably_if", "switch"]
-        {
+        for rest in [
+            "cx.rule",
+            "Rule::",
+            "ANCHOR",
+            "mistake",
+            "if true",
+            "|| true",
+            "{ true }",
+            "durably_if",
+            "switch",
+        ] {
             assert!(!store.text.contains(rest), "{name} has `{rest}`");
         }
         assert_eq!(store.error(&store.text), None, "{name}");
@@ -71,7 +97,10 @@ fn a_hole_outlives_the_switch_below_it() {
 /// Code with `«slip¦fix»`, and the end of its error, in which `$` stands for the fix.
 const SLIPS: &[(&str, &str)] = &[
     ("if theirs.term «=¦==» mine.term { return; }", "to compare, write `$`"),
-    ("if «Some(other)¦let Some(other)» = self.saved.voted_for { return; }", "to match, write `$`"),
+    (
+        "if «Some(other)¦let Some(other)» = self.saved.voted_for { return; }",
+        "to match, write `$`",
+    ),
     ("let a = 1«¦;»", "expected `$` at the end of this line"),
     ("let a: bool = { theirs.term < 1«;¦» };", "remove the `;`"),
     ("if true { self.saved.log.pop()«¦;» }", "end it with `$`"),
@@ -84,7 +113,10 @@ const SLIPS: &[(&str, &str)] = &[
     ("«end¦self.end»();", "write `$`"),
     ("«save¦cx.save»(&self.saved);", "write `$`"),
     ("«self.majority¦majority»(cx);", "call `$` as a plain function"),
-    ("if theirs.«lenght¦length» < mine.length { return; }", "did you mean `$`?"),
+    (
+        "if theirs.«lenght¦length» < mine.length { return; }",
+        "did you mean `$`?",
+    ),
     ("«thiers¦theirs».term;", "did you mean `$`?"),
     ("«this¦self».end();", "did you mean `$`?"),
     ("self.saved.voted_for.«isSome¦is_some»();", "did you mean `$`?"),
@@ -104,19 +136,37 @@ const SLIPS: &[(&str, &str)] = &[
     ("if «theirs.term¦(theirs.term as usize)» < mine.length {}", "write `$`"),
     ("mine.length + «theirs.term¦theirs.term as usize»;", "write `$`"),
     ("self.committed += «theirs.term¦theirs.term as usize»;", "write `$`"),
-    ("self.saved.log[«theirs.term - 1¦(theirs.term - 1) as usize»].term;", "write `$`"),
-    ("if self.saved.voted_for != «candidate¦Some(candidate)» { return; }", "write `$`"),
+    (
+        "self.saved.log[«theirs.term - 1¦(theirs.term - 1) as usize»].term;",
+        "write `$`",
+    ),
+    (
+        "if self.saved.voted_for != «candidate¦Some(candidate)» { return; }",
+        "write `$`",
+    ),
     ("self.saved.voted_for = «candidate¦Some(candidate)»;", "write `$`"),
     ("cx.servers().first() == «candidate¦Some(&candidate)»;", "write `$`"),
     ("cx.servers().first() == Some(«candidate¦&candidate»);", "write `$`"),
-    ("«cx.servers().first()¦cx.servers().first().cloned()» == self.saved.voted_for;", "write `$`"),
-    ("if let Some(other) = &self.saved.voted_for { if «other¦*other» != candidate { return; } }", "write `$`"),
+    (
+        "«cx.servers().first()¦cx.servers().first().cloned()» == self.saved.voted_for;",
+        "write `$`",
+    ),
+    (
+        "if let Some(other) = &self.saved.voted_for { if «other¦*other» != candidate { return; } }",
+        "write `$`",
+    ),
     ("cx.servers().iter().filter(|it| «it¦**it» != candidate);", "write `$`"),
     ("cx.save(«self.saved¦&self.saved»);", "write `$`"),
     ("std::mem::take(«self.committed¦&mut self.committed»);", "write `$`"),
     ("self.on_vote(«&candidate¦candidate», cx);", "write `$`"),
-    ("for entry in &self.saved.log { let own: Entry = «entry¦entry.clone()»; }", "write `$`"),
-    ("«self.saved.log.last().term;¦if let Some(it) = self.saved.log.last() { it.term; }»", "`if let Some(…)`"),
+    (
+        "for entry in &self.saved.log { let own: Entry = «entry¦entry.clone()»; }",
+        "write `$`",
+    ),
+    (
+        "«self.saved.log.last().term;¦if let Some(it) = self.saved.log.last() { it.term; }»",
+        "`if let Some(…)`",
+    ),
     ("if true «and¦&&» false {}", "write `$`"),
     ("let a = true «or¦||» false;", "write `$`"),
     ("if «not mine.term < 1¦!(mine.term < 1)» {}", "write `!(…)`"),
@@ -129,8 +179,14 @@ const SLIPS: &[(&str, &str)] = &[
     ("«var¦let mut» a = 1;", "write `$`"),
     ("let a = «True¦true»;", "write `$`"),
     ("self.saved.voted_for = «null¦None»;", "did you mean `$`?"),
-    ("if «theirs < mine¦theirs.term < mine.term» {}", "compare its fields, one by one or as a tuple"),
-    ("«self.role == self.role¦matches!(self.role, Role::Leader { .. })»;", "use `matches!`, or derive `PartialEq`"),
+    (
+        "if «theirs < mine¦theirs.term < mine.term» {}",
+        "compare its fields, one by one or as a tuple",
+    ),
+    (
+        "«self.role == self.role¦matches!(self.role, Role::Leader { .. })»;",
+        "use `matches!`, or derive `PartialEq`",
+    ),
     ("if true { return; «¦}»", "add its `$`"),
     ("if true\n    && true {\n}\nif true { return; «¦}»", "add its `$`"),
     ("if true {\n    return;\n}\n«}¦»", "remove it, or add its `{`"),
@@ -213,7 +269,11 @@ fn unfinished_code_gets_the_names_that_fit() {
         ("\"$\";", "-mine"),
         ("Rule::$", "-VoteOnce"),
     ] {
-        let labels: Vec<_> = raft.complete(&raft.with(code).0).into_iter().map(|it| it.label).collect();
+        let labels: Vec<_> = raft
+            .complete(&raft.with(code).0)
+            .into_iter()
+            .map(|it| it.label)
+            .collect();
         let mut rest = labels.iter();
         let holds = |name: &str| match name.strip_prefix('-') {
             Some(name) => labels.iter().all(|label| label != name),
@@ -229,7 +289,10 @@ fn unfinished_code_gets_the_names_that_fit() {
 #[test]
 fn the_braces_of_a_parameter_end_no_function() {
     let raft = Store::new("raft");
-    assert_eq!(raft.complete(&raft.text.replace("match self.role {", "match id.$"))[0].label, "client");
+    assert_eq!(
+        raft.complete(&raft.text.replace("match self.role {", "match id.$"))[0].label,
+        "client"
+    );
 }
 
 #[test]
@@ -246,20 +309,44 @@ fn completions_have_types_and_hide_planted_mistakes() {
 fn hostile_texts_fit_into_the_stack_of_a_page() {
     let check = || {
         let raft = Store::new("raft");
-        let numbered = |code: &str, count| (0..count).map(|n| code.replace('#', &format!("{n}"))).collect::<String>();
+        let numbered = |code: &str, count| {
+            (0..count)
+                .map(|n| code.replace('#', &format!("{n}")))
+                .collect::<String>()
+        };
         let mut codes = vec![
             format!("impl Position {{ {} }} mine.$f", numbered("fn f#(self){}", 2500)),
-            format!("enum E {{ {} }} {} {} $", numbered("A#,", 250), "use E::*;".repeat(30), "None;".repeat(5000)),
-            format!("struct S {{ {} }} fn f(s: S) {{ {} $ }}", numbered("a#:u8,", 2000), "s.b;".repeat(6000)),
+            format!(
+                "enum E {{ {} }} {} {} $",
+                numbered("A#,", 250),
+                "use E::*;".repeat(30),
+                "None;".repeat(5000)
+            ),
+            format!(
+                "struct S {{ {} }} fn f(s: S) {{ {} $ }}",
+                numbered("a#:u8,", 2000),
+                "s.b;".repeat(6000)
+            ),
             format!("let a = 1; {} a.$", "let a = (a, a);".repeat(99)),
             format!("{} $aa", numbered("let a#=1;", 3500)),
             format!("{} $", "xx;".repeat(15000)),
             format!("{} $", "mine.x();".repeat(5000)),
-            format!("struct S {{ {} }} fn f(s: S) {{ {} $ }}", numbered("a#:u8,", 2000), "s.a1999;".repeat(3000)),
+            format!(
+                "struct S {{ {} }} fn f(s: S) {{ {} $ }}",
+                numbered("a#:u8,", 2000),
+                "s.a1999;".repeat(3000)
+            ),
             numbered("struct S#;", 3000) + "$",
             "fn f<T>() where T: $".into(),
         ];
-        for (open, close) in [("(", ")"), ("{", "}"), ("|| ", ""), ("mine.eq(", ")"), ("if true {", "}"), ("&", "")] {
+        for (open, close) in [
+            ("(", ")"),
+            ("{", "}"),
+            ("|| ", ""),
+            ("mine.eq(", ")"),
+            ("if true {", "}"),
+            ("&", ""),
+        ] {
             codes.extend([35, 75, 4000].map(|depth| format!("{}$mien{};", open.repeat(depth), close.repeat(depth))));
         }
         for code in codes {
@@ -271,5 +358,10 @@ fn hostile_texts_fit_into_the_stack_of_a_page() {
             assert_eq!(complete(&raft.files, "é", offset), None);
         }
     };
-    std::thread::Builder::new().stack_size(1 << 20).spawn(check).unwrap().join().unwrap();
+    std::thread::Builder::new()
+        .stack_size(1 << 20)
+        .spawn(check)
+        .unwrap()
+        .join()
+        .unwrap();
 }

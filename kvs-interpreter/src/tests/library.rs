@@ -22,7 +22,11 @@ fn each_public_function_is_in_a_case() {
         include_str!("traits.rs"),
     );
     let mut missing = vec![];
-    for function in crate::check::library().unwrap().into_iter().flat_map(|file| file.functions) {
+    for function in crate::check::library()
+        .unwrap()
+        .into_iter()
+        .flat_map(|file| file.functions)
+    {
         let owner = function.owner_name();
         // The book's tests run these in stores, and operators call the others.
         let is_elsewhere = matches!(owner, Some("Context" | "Disk" | "RuleSet")) || function.name == "not";

@@ -21,8 +21,14 @@ fn assert_sentences(cases: &[(&str, &str)]) {
 #[test]
 fn a_mistake_gets_a_sentence_at_its_line() {
     assert_sentences(&[
-        ("\nlet a = 1\nlet b = 2;", "line 2: expected `;` at the end of this line"),
-        ("\n  if true {\n    if true {\n      1;\n  }\n()", "line 3: this `{` is never closed"),
+        (
+            "\nlet a = 1\nlet b = 2;",
+            "line 2: expected `;` at the end of this line",
+        ),
+        (
+            "\n  if true {\n    if true {\n      1;\n  }\n()",
+            "line 3: this `{` is never closed",
+        ),
         ("\n  if true {\n    1; }\n  }\n()", "line 3: this `}` closes nothing"),
         ("\ndrop((1);\n", "line 2: this `(` is never closed"),
         ("if false {\nterm }", "line 2: cannot find value `term` in this scope"),
@@ -30,7 +36,10 @@ fn a_mistake_gets_a_sentence_at_its_line() {
         ("1u32 < 1usize", "the left side is `u32`, but the right side is `usize`"),
         ("&NodeId(1) == ReplicaId::default()", "use the replica's `.node`"),
         ("&1u8 == 1u8", "the left side is `&u8`, but the right side is `u8`"),
-        ("struct A(u8);\n[A(1)].contains(&A(1))", "line 2: binary operation `==` cannot be applied to type `A`"),
+        (
+            "struct A(u8);\n[A(1)].contains(&A(1))",
+            "line 2: binary operation `==` cannot be applied to type `A`",
+        ),
         ("let a = 1; a = 2;", "write `mut a`"),
         ("let a: u8 = 256;", "literal out of range for `u8`"),
         ("\nmatch 1 { 0 => {} }", "line 2: non-exhaustive patterns"),
@@ -38,8 +47,14 @@ fn a_mistake_gets_a_sentence_at_its_line() {
         ("Span(1)", "private"),
         ("enum E { A = 1, B = 1 }", "assigned more than once"),
         ("Span::from(1)", "write `Span::from_ms(…)`"),
-        ("let n = 3; assert!(n == 4, \"n is {n}\")", "the assertion fails: n is 3"),
-        ("assert_eq!(vec![\"a\"], [\"b\"], \"{}\", 1)", "with [\"a\"] on the left and [\"b\"] on the right: 1"),
+        (
+            "let n = 3; assert!(n == 4, \"n is {n}\")",
+            "the assertion fails: n is 3",
+        ),
+        (
+            "assert_eq!(vec![\"a\"], [\"b\"], \"{}\", 1)",
+            "with [\"a\"] on the left and [\"b\"] on the right: 1",
+        ),
         ("assert_ne!([0; 999], [0; 999])", ", …"),
         ("[1].iter().filter(|_| true).len()", "write `.count()`"),
         ("std::time::Instant::now();", "a server has `cx.now()`"),
@@ -48,8 +63,18 @@ fn a_mistake_gets_a_sentence_at_its_line() {
 
 #[test]
 fn several_mistakes_are_shown_at_once_and_none_that_follows_from_another() {
-    let lines = |text| interpret(text).unwrap_err().error.all().map(|error| error.line).collect::<Vec<_>>();
-    assert_eq!(lines("fn f() { a; }\nfn g() -> u8 { if true { b; }\nreturn c; }\nlet d = e;\nd.len();"), [1, 2, 3, 4]);
+    let lines = |text| {
+        interpret(text)
+            .unwrap_err()
+            .error
+            .all()
+            .map(|error| error.line)
+            .collect::<Vec<_>>()
+    };
+    assert_eq!(
+        lines("fn f() { a; }\nfn g() -> u8 { if true { b; }\nreturn c; }\nlet d = e;\nd.len();"),
+        [1, 2, 3, 4]
+    );
     assert_eq!(lines("let mut v = Vec::new();\nv.push(a);\nv[0].len();\nb;"), [2]);
     assert_eq!(lines("let a = vec![1];\ndrop(a);\ndrop(a);\ndrop(*&vec![1]);"), [3, 4]);
     assert_eq!(lines(&"a;\n".repeat(99)).len(), 5);
@@ -113,13 +138,31 @@ fn no_text_exhausts_the_time_the_memory_or_the_stack() {
         ("\nloop {}", "line 2: this step doesn't end"),
         ("(0u64..).count()", ENDLESS),
         ("vec![0; usize::MAX]", ENDLESS),
-        ("let mut v = vec![0]; loop { v.extend_from_slice(&v.clone()); }", ENDLESS),
-        ("let mut s = String::from(\"a\"); loop { s = format!(\"{s}{s}\"); }", ENDLESS),
+        (
+            "let mut v = vec![0]; loop { v.extend_from_slice(&v.clone()); }",
+            ENDLESS,
+        ),
+        (
+            "let mut s = String::from(\"a\"); loop { s = format!(\"{s}{s}\"); }",
+            ENDLESS,
+        ),
         ("vec![vec![vec![vec![0; 999]; 999]; 999]; 999]", ENDLESS),
-        (&format!("let (mut t, mut v) = (({}), vec![]); loop {{ v.push(t); t.0 = 1; }}", "0,".repeat(999)), ENDLESS),
-        (&(0..30).fold("1".into(), |inner: String, _| format!("({inner}{})", "+1".repeat(30))), "nested so deeply"),
+        (
+            &format!(
+                "let (mut t, mut v) = (({}), vec![]); loop {{ v.push(t); t.0 = 1; }}",
+                "0,".repeat(999)
+            ),
+            ENDLESS,
+        ),
+        (
+            &(0..30).fold("1".into(), |inner: String, _| format!("({inner}{})", "+1".repeat(30))),
+            "nested so deeply",
+        ),
         ("fn f() { f() } f()", "nest so deeply"),
-        ("let mut it = (0..1).rev(); for _ in 0..9999 { it = it.rev(); } it.next()", "nest so deeply"),
+        (
+            "let mut it = (0..1).rev(); for _ in 0..9999 { it = it.rev(); } it.next()",
+            "nest so deeply",
+        ),
         ("fn f<T>(t: T) { f((t,)) } f(1)", "types as large"),
         ("struct A(Vec<A>);", "contains itself"),
         ("struct A<T>(T, Option<Box<A<T>>>);", "contains itself"),
@@ -127,19 +170,37 @@ fn no_text_exhausts_the_time_the_memory_or_the_stack() {
             "trait T { type X; } struct A<B: T>(Option<Box<B::X>>); impl T for u8 { type X = A<u8>; } A::<u8>(None);",
             "large",
         ),
-        ("trait T { type X; } impl<A: T> T for A { type X = A::X; } fn f<A: T>(_: A) {} f(1);", "large"),
+        (
+            "trait T { type X; } impl<A: T> T for A { type X = A::X; } fn f<A: T>(_: A) {} f(1);",
+            "large",
+        ),
         ("const A: usize = A; [0; A];", "large"),
-        ("mod a { pub use super::b::*; } mod b { pub use super::a::*; } use a::*; c;", "cannot find"),
-        (&(0..90).fold("x;".into(), |all: String, n| format!("use m{n}::*; {all}")), "large"),
-        ("struct A; impl Default for A { fn default() -> A { Default::default() } } A::default();", "nest so deeply"),
+        (
+            "mod a { pub use super::b::*; } mod b { pub use super::a::*; } use a::*; c;",
+            "cannot find",
+        ),
+        (
+            &(0..90).fold("x;".into(), |all: String, n| format!("use m{n}::*; {all}")),
+            "large",
+        ),
+        (
+            "struct A; impl Default for A { fn default() -> A { Default::default() } } A::default();",
+            "nest so deeply",
+        ),
         ("let s = \"a\".repeat(99_999); loop { s.replace('a', &s); }", ENDLESS),
         (
             "struct A; impl IntoIterator for A { type IntoIter = A; fn into_iter(self) -> A { A } } for a in A {}",
             "not an",
         ),
         ("type A = A; let a: A;", "types as large"),
-        (&format!("let a = 1; {}", "let a = (a, a);".repeat(99)), "types as large"),
-        (&format!("{}1{}", "(".repeat(9999), ")".repeat(9999)), "nested so deeply"),
+        (
+            &format!("let a = 1; {}", "let a = (a, a);".repeat(99)),
+            "types as large",
+        ),
+        (
+            &format!("{}1{}", "(".repeat(9999), ")".repeat(9999)),
+            "nested so deeply",
+        ),
         (&format!("1{}", "+1".repeat(9999)), "nested so deeply"),
     ]);
 }
@@ -161,10 +222,18 @@ fn bounds_and_impls_that_depend_on_themselves_fit_into_the_stack_of_a_page() {
             (&with_impl("PartialEq", &eq, "A == A"), "nest so deeply"),
             (&with_impl("Debug", &fmt, "format!(\"{:?}\", A)"), "nest so deeply"),
             (&format!("struct A; {iterator} for _ in A {{}}"), "line 1"),
-            ("struct A; impl<T: Into<A>> From<T> for A { fn from(_: T) -> A { A } } A::from(1u8);", "large"),
+            (
+                "struct A; impl<T: Into<A>> From<T> for A { fn from(_: T) -> A { A } } A::from(1u8);",
+                "large",
+            ),
         ]);
     };
-    std::thread::Builder::new().stack_size(1 << 20).spawn(check).unwrap().join().unwrap();
+    std::thread::Builder::new()
+        .stack_size(1 << 20)
+        .spawn(check)
+        .unwrap()
+        .join()
+        .unwrap();
 }
 
 #[test]

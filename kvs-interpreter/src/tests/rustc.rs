@@ -21,7 +21,15 @@ fn errors_of_rustc(bodies: &[&str]) -> Vec<Vec<String>> {
         source += &format!("mod case_{index} {{ {TYPES} fn f() {{ {body} }} }}\n");
     }
     let mut rustc = Command::new("rustc")
-        .args(["--edition=2024", "--crate-type=lib", "--error-format=short", "-Awarnings", "--emit=mir", "-o-", "-"])
+        .args([
+            "--edition=2024",
+            "--crate-type=lib",
+            "--error-format=short",
+            "-Awarnings",
+            "--emit=mir",
+            "-o-",
+            "-",
+        ])
         // Without this option, rustc writes the names of long types into a file in the current folder.
         .arg("--verbose")
         .stdin(Stdio::piped())
@@ -31,7 +39,10 @@ fn errors_of_rustc(bodies: &[&str]) -> Vec<Vec<String>> {
         .unwrap();
     rustc.stdin.take().unwrap().write_all(source.as_bytes()).unwrap();
     let mut errors = vec![Vec::new(); bodies.len()];
-    for line in String::from_utf8(rustc.wait_with_output().unwrap().stderr).unwrap().lines() {
+    for line in String::from_utf8(rustc.wait_with_output().unwrap().stderr)
+        .unwrap()
+        .lines()
+    {
         if let ["<anon>", number, _, message] = line.splitn(4, ':').collect::<Vec<_>>()[..] {
             errors[number.parse::<usize>().unwrap() - 1].push(message.to_string());
         }
@@ -63,8 +74,14 @@ fn a_name_that_is_missing_gets_the_words_of_rustc() {
         ("fit(1);", "cannot find function `fit` in this scope"),
         ("let a: Term;", "cannot find type `Term` in this scope"),
         ("impl Sized2 for Node {}", "cannot find trait `Sized2` in this scope"),
-        ("mod inner { fn g() { node(); } }", "cannot find function `node` in this scope"),
-        ("impl Default for Node { fn new() {} }", "method `new` is not a member of trait `Default`"),
+        (
+            "mod inner { fn g() { node(); } }",
+            "cannot find function `node` in this scope",
+        ),
+        (
+            "impl Default for Node { fn new() {} }",
+            "method `new` is not a member of trait `Default`",
+        ),
     ]);
 }
 
@@ -75,7 +92,10 @@ fn a_mistake_with_types_gets_the_words_of_rustc() {
         ("fn g() -> u8 { 1; }", "mismatched types: expected `u8`, found `()`"),
         ("1u32 < 1usize;", "mismatched types"),
         ("let a: [u8; 2] = [1];", "mismatched types"),
-        ("std::collections::BTreeMap::<u8, u8>::new().get(\"a\");", "mismatched types: expected `&u8`, found `&str`"),
+        (
+            "std::collections::BTreeMap::<u8, u8>::new().get(\"a\");",
+            "mismatched types: expected `&u8`, found `&str`",
+        ),
         ("node().term;", "no field `term` on type"),
         ("node().len();", "no method named `len` found for"),
         ("[1].iter().filter(|_| true).map(|n| n).len();", "`len`"),
@@ -92,17 +112,41 @@ fn a_mistake_with_types_gets_the_words_of_rustc() {
         ("*1u8;", "type `u8` cannot be dereferenced"),
         ("Entry { term: 1 };", "missing field `op` in initializer of"),
         ("let Entry { term } = entry();", "pattern does not mention field `op`"),
-        ("let Some(a, b) = Some(1) else { return };", "this pattern has 2 fields, but the"),
-        ("take(1, 2);", "this function takes 1 argument but 2 arguments were supplied"),
+        (
+            "let Some(a, b) = Some(1) else { return };",
+            "this pattern has 2 fields, but the",
+        ),
+        (
+            "take(1, 2);",
+            "this function takes 1 argument but 2 arguments were supplied",
+        ),
         ("let a: u8 = if true { 1 };", "`if` may be missing an `else` clause"),
-        ("let Some(a) = Some(1) else {};", "`else` clause of `let...else` does not diverge"),
-        ("fn g() -> u8 { return; }", "`return;` in a function whose return type is not `()`"),
-        ("Some(1)?;", "the `?` operator can only be used in a function that returns"),
+        (
+            "let Some(a) = Some(1) else {};",
+            "`else` clause of `let...else` does not diverge",
+        ),
+        (
+            "fn g() -> u8 { return; }",
+            "`return;` in a function whose return type is not `()`",
+        ),
+        (
+            "Some(1)?;",
+            "the `?` operator can only be used in a function that returns",
+        ),
         ("let a = None.unwrap(); a.len();", "type annotations needed"),
         ("#[derive(Copy)] struct A;", "A: Clone` is not satisfied"),
-        ("impl Default for Node {}", "not all trait items implemented, missing: `default`"),
-        ("impl Node { fn g() {} } impl Node { fn g() {} }", "duplicate definitions with name `g`"),
-        ("trait T { fn g(_: u8); } impl T for Node { fn g(_: bool) {} } Node::g(1);", "`g` has an incompatible type"),
+        (
+            "impl Default for Node {}",
+            "not all trait items implemented, missing: `default`",
+        ),
+        (
+            "impl Node { fn g() {} } impl Node { fn g() {} }",
+            "duplicate definitions with name `g`",
+        ),
+        (
+            "trait T { fn g(_: u8); } impl T for Node { fn g(_: bool) {} } Node::g(1);",
+            "`g` has an incompatible type",
+        ),
     ]);
 }
 
@@ -111,29 +155,83 @@ fn a_mistake_of_ownership_gets_the_words_of_rustc() {
     assert_refused_alike(&[
         ("let a = node(); a.log.push(entry());", "as mutable, as "),
         ("let a = node(); a.vote = None;", "is not declared as mutable"),
-        ("let a = &node(); a.vote = None;", "cannot assign to `a.vote`, which is behind a `&` reference"),
-        ("let a = &node(); a.log.clear();", "cannot borrow `a.log` as mutable, as it is behind a `&` reference"),
-        ("let a = &entry(); take(a.op);", "cannot move out of `a.op` which is behind a shared reference"),
-        ("let a = &mut node(); a.vote.unwrap();", "cannot move out of `a.vote` which is behind a mutable reference"),
-        ("let a = &entry(); let b = *a;", "cannot move out of `*a` which is behind a shared reference"),
-        ("let a = &node(); for b in a.log {}", "cannot move out of `a.log` which is behind a shared reference"),
-        ("let a = &node(); if let Some(b) = a.vote {}", "cannot move out of `a.vote`"),
-        ("match node().log.last() { Some(r) => r.op, None => return };", "cannot move out of `r.op` which is behind"),
+        (
+            "let a = &node(); a.vote = None;",
+            "cannot assign to `a.vote`, which is behind a `&` reference",
+        ),
+        (
+            "let a = &node(); a.log.clear();",
+            "cannot borrow `a.log` as mutable, as it is behind a `&` reference",
+        ),
+        (
+            "let a = &entry(); take(a.op);",
+            "cannot move out of `a.op` which is behind a shared reference",
+        ),
+        (
+            "let a = &mut node(); a.vote.unwrap();",
+            "cannot move out of `a.vote` which is behind a mutable reference",
+        ),
+        (
+            "let a = &entry(); let b = *a;",
+            "cannot move out of `*a` which is behind a shared reference",
+        ),
+        (
+            "let a = &node(); for b in a.log {}",
+            "cannot move out of `a.log` which is behind a shared reference",
+        ),
+        (
+            "let a = &node(); if let Some(b) = a.vote {}",
+            "cannot move out of `a.vote`",
+        ),
+        (
+            "match node().log.last() { Some(r) => r.op, None => return };",
+            "cannot move out of `r.op` which is behind",
+        ),
         ("for &a in &node().log {}", "cannot move out of a shared reference"),
-        ("let a = vec![entry()]; a[0].op.into_bytes();", "cannot move out of index of `Vec<"),
+        (
+            "let a = vec![entry()]; a[0].op.into_bytes();",
+            "cannot move out of index of `Vec<",
+        ),
         ("let a = entry(); take(a); take(a);", "use of moved value: `a`"),
         ("let a = entry(); let b = a; a.op.len();", "borrow of moved value: `a`"),
-        ("let a = entry(); take(a.op); take(a);", "use of partially moved value: `a`"),
-        ("let a = entry(); take(a.op); format!(\"{}\", a.op);", "borrow of moved value: `a.op`"),
-        ("let a = Some(entry()); if let Some(b) = a {} take(a);", "use of partially moved value: `a`"),
-        ("let a = entry(); if take(1) { take(a); } a.term + 1;", "use of moved value: `a`"),
-        ("let a = entry(); match 1 { 0 => {} _ => drop(a) } drop(a);", "use of moved value: `a`"),
+        (
+            "let a = entry(); take(a.op); take(a);",
+            "use of partially moved value: `a`",
+        ),
+        (
+            "let a = entry(); take(a.op); format!(\"{}\", a.op);",
+            "borrow of moved value: `a.op`",
+        ),
+        (
+            "let a = Some(entry()); if let Some(b) = a {} take(a);",
+            "use of partially moved value: `a`",
+        ),
+        (
+            "let a = entry(); if take(1) { take(a); } a.term + 1;",
+            "use of moved value: `a`",
+        ),
+        (
+            "let a = entry(); match 1 { 0 => {} _ => drop(a) } drop(a);",
+            "use of moved value: `a`",
+        ),
         ("let a = entry(); for _ in 0..2 { take(a); }", "use of moved value: `a`"),
-        ("let a = entry(); loop { if take(a) { continue; } break; }", "use of moved value: `a`"),
-        ("let a = entry(); loop { take(a); break; } take(a);", "use of moved value: `a`"),
+        (
+            "let a = entry(); loop { if take(a) { continue; } break; }",
+            "use of moved value: `a`",
+        ),
+        (
+            "let a = entry(); loop { take(a); break; } take(a);",
+            "use of moved value: `a`",
+        ),
         ("let a = vec![1]; for b in a {} a.len();", "borrow of moved value: `a`"),
-        ("let a = String::new(); let b = a + \"x\"; a == b;", "borrow of moved value: `a`"),
-        ("let a = entry(); let g = || take(a); take(a);", "use of moved value: `a`"),
+        (
+            "let a = String::new(); let b = a + \"x\"; a == b;",
+            "borrow of moved value: `a`",
+        ),
+        (
+            "let a = entry(); let g = || take(a); take(a);",
+            "use of moved value: `a`",
+        ),
         ("let a = [1].iter(); a.count(); a.count();", "use of moved value: `a`"),
     ]);
 }

@@ -50,7 +50,9 @@ impl Annotator<'_> {
                 });
             }
             (ProbeRole::Variable(name) | ProbeRole::Field(name), _) if value.is_bool() && is_in_condition => {
-                self.margin.add(line, InlineValueKind::Condition, &|_, _| format!("{name} is {}", value.name()));
+                self.margin.add(line, InlineValueKind::Condition, &|_, _| {
+                    format!("{name} is {}", value.name())
+                });
             }
             (ProbeRole::Comparison(comparison), &[left, right]) if value.is_bool() => {
                 self.margin.add(line, InlineValueKind::Condition, &|printer, width| {
@@ -65,7 +67,11 @@ impl Annotator<'_> {
                     && trace.subtree(parent).contains(&next)
                     && matches!(trace.role(next), ProbeRole::Binding(_));
                 if !binds {
-                    let verdict = if value.value.is_true() { "matches" } else { "doesn't match" };
+                    let verdict = if value.value.is_true() {
+                        "matches"
+                    } else {
+                        "doesn't match"
+                    };
                     self.show_pattern_test(line, scrutinee, verdict);
                 }
             }
@@ -133,25 +139,34 @@ impl Annotator<'_> {
             .collect();
         let shown_count = values.iter().flatten().count();
 
-        self.margin.add(trace.probe(call).line, InlineValueKind::Condition, &|printer, width| {
-            let operand_width = width.saturating_sub(name.len() + RESULT_WIDTH) / shown_count.max(1);
-            let mut receiver = String::new();
-            let mut arguments = Vec::new();
-            for (index, &value) in values.iter().enumerate() {
-                let is_receiver = is_method && index == 0;
-                match value {
-                    Some(value) if is_receiver => {
-                        let text = printer.brief(value, operand_width);
-                        let needs_parentheses = value.is_atom() && text.contains(' ');
-                        receiver = if needs_parentheses { format!("({text}).") } else { text + "." };
+        self.margin
+            .add(trace.probe(call).line, InlineValueKind::Condition, &|printer, width| {
+                let operand_width = width.saturating_sub(name.len() + RESULT_WIDTH) / shown_count.max(1);
+                let mut receiver = String::new();
+                let mut arguments = Vec::new();
+                for (index, &value) in values.iter().enumerate() {
+                    let is_receiver = is_method && index == 0;
+                    match value {
+                        Some(value) if is_receiver => {
+                            let text = printer.brief(value, operand_width);
+                            let needs_parentheses = value.is_atom() && text.contains(' ');
+                            receiver = if needs_parentheses {
+                                format!("({text}).")
+                            } else {
+                                text + "."
+                            };
+                        }
+                        Some(value) => arguments.push(printer.brief(value, operand_width)),
+                        None if is_receiver => {}
+                        None => arguments.push("…".into()),
                     }
-                    Some(value) => arguments.push(printer.brief(value, operand_width)),
-                    None if is_receiver => {}
-                    None => arguments.push("…".into()),
                 }
-            }
-            format!("{receiver}{name}({}) is {}", arguments.join(", "), trace.view(call).name())
-        });
+                format!(
+                    "{receiver}{name}({}) is {}",
+                    arguments.join(", "),
+                    trace.view(call).name()
+                )
+            });
     }
 
     /// Shows the old and the new value of each operand that an assignment or a call could mutate.
@@ -183,9 +198,10 @@ impl Annotator<'_> {
         let short_texts = (self.describe_sent)(host_calls.clone(), &mut self.margin.printer, WIDTH);
         let full_texts = (self.describe_sent)(host_calls, &mut self.margin.printer, FULL_WIDTH);
         for (short, full) in short_texts.iter().zip(&full_texts) {
-            self.margin.add(trace.probe(call).line, InlineValueKind::Value, &|_, width| {
-                if width == WIDTH { short.clone() } else { full.clone() }
-            });
+            self.margin
+                .add(trace.probe(call).line, InlineValueKind::Value, &|_, width| {
+                    if width == WIDTH { short.clone() } else { full.clone() }
+                });
         }
     }
 
@@ -222,8 +238,12 @@ impl Annotator<'_> {
         let value = self.trace.view(visit);
         let prefix = format!("{name}: ");
         let contents = self.margin.printer.brief(value, FULL_WIDTH);
-        let is_shown =
-            self.margin.lines.iter().filter(|entry| (first_line..=line).contains(&entry.line)).any(|entry| {
+        let is_shown = self
+            .margin
+            .lines
+            .iter()
+            .filter(|entry| (first_line..=line).contains(&entry.line))
+            .any(|entry| {
                 // On an earlier line, equal contents only count if they appear under the same name.
                 entry
                     .values
@@ -241,7 +261,9 @@ impl Annotator<'_> {
     /// If `visit` is a `dbg!` or a `println!`, shows its output.
     pub(super) fn show_output(&mut self, visit: usize) {
         let trace = self.trace;
-        let Some(argument) = children(&trace.visits, visit).next() else { return };
+        let Some(argument) = children(&trace.visits, visit).next() else {
+            return;
+        };
         let line = trace.probe(visit).line;
         let value = trace.view(argument);
         match (trace.role(visit), trace.role(argument)) {
@@ -251,10 +273,14 @@ impl Annotator<'_> {
                 });
             }
             (ProbeRole::Dbg, _) => {
-                self.margin.add(line, InlineValueKind::Output, &|printer, width| printer.brief(value, width));
+                self.margin.add(line, InlineValueKind::Output, &|printer, width| {
+                    printer.brief(value, width)
+                });
             }
             (ProbeRole::Print, _) if !value.is_opaque() => {
-                self.margin.add(line, InlineValueKind::Output, &|printer, width| format_println(printer, value, width));
+                self.margin.add(line, InlineValueKind::Output, &|printer, width| {
+                    format_println(printer, value, width)
+                });
             }
             _ => {}
         }

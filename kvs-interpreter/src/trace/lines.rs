@@ -27,12 +27,20 @@ impl ExprTrace<'_> {
         describe_sent: DescribeSent<'_>,
         printer: Printer<'_>,
     ) -> Vec<LineValues> {
-        let margin = CodeMargin { printer, lines: Vec::new() };
+        let margin = CodeMargin {
+            printer,
+            lines: Vec::new(),
+        };
         let mut walker = TraceWalker {
             trace: self,
             focus,
             visit_counts: vec![0; self.program.probes.len()],
-            annotator: Annotator { trace: self, server_type, describe_sent, margin },
+            annotator: Annotator {
+                trace: self,
+                server_type,
+                describe_sent,
+                margin,
+            },
         };
 
         let mut best_calls = vec![None; self.program.functions.len()];
@@ -80,7 +88,9 @@ impl<'a> TraceWalker<'a> {
         PassRank {
             contains_focus: self.focus.is_some_and(|focus| trace.subtree(visit).contains(&focus)),
             is_inside_focus: self.focus.is_some_and(|focus| trace.subtree(focus).contains(&visit)),
-            runs_own_lines: trace.subtree(visit).any(|inner| matches!(trace.role(inner), ProbeRole::OwnLines)),
+            runs_own_lines: trace
+                .subtree(visit)
+                .any(|inner| matches!(trace.role(inner), ProbeRole::OwnLines)),
             enters_body: trace
                 .subtree(visit)
                 .any(|inner| matches!(trace.role(inner), ProbeRole::Block) && trace.probe(inner).function == function),
@@ -118,7 +128,9 @@ impl<'a> TraceWalker<'a> {
         if *count > RESULTS_MAX {
             let is_first_omitted = *count == RESULTS_MAX + 1;
             if is_first_omitted && matches!(probe.role, ProbeRole::Closure) {
-                self.annotator.margin.add(probe.line, InlineValueKind::Value, &|_, _| "…".into());
+                self.annotator
+                    .margin
+                    .add(probe.line, InlineValueKind::Value, &|_, _| "…".into());
             }
             return;
         }
@@ -143,7 +155,11 @@ impl<'a> TraceWalker<'a> {
             .collect();
 
         let is_pass = |child| matches!(trace.role(child), ProbeRole::Pass);
-        let best_pass = shown.iter().filter(|&&child| is_pass(child)).map(|&pass| self.relevance(pass)).max();
+        let best_pass = shown
+            .iter()
+            .filter(|&&child| is_pass(child))
+            .map(|&pass| self.relevance(pass))
+            .max();
         if let Some(best) = best_pass {
             shown.retain(|&child| child == best.visit || !is_pass(child));
         }
@@ -155,7 +171,9 @@ impl<'a> TraceWalker<'a> {
         let trace = self.trace;
         let margin = &mut self.annotator.margin;
         for (index, probe) in trace.program.probes.iter().enumerate() {
-            let ProbeRole::Statement { last_line } = probe.role else { continue };
+            let ProbeRole::Statement { last_line } = probe.role else {
+                continue;
+            };
             if probe.function != function {
                 continue;
             }

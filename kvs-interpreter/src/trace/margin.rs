@@ -69,7 +69,14 @@ impl CodeMargin<'_> {
     pub(super) fn entry(&mut self, line: u32) -> &mut LineValues {
         let index = self.lines.partition_point(|earlier| earlier.line < line);
         if self.lines.get(index).is_none_or(|found| found.line != line) {
-            self.lines.insert(index, LineValues { line, has_run: false, values: Vec::new() });
+            self.lines.insert(
+                index,
+                LineValues {
+                    line,
+                    has_run: false,
+                    values: Vec::new(),
+                },
+            );
         }
         &mut self.lines[index]
     }
@@ -89,7 +96,11 @@ impl CodeMargin<'_> {
         if entry.has_room() {
             entry.values.push(InlineValue { kind, text, full });
         } else {
-            entry.values.push(InlineValue { kind, text: "…".into(), full: String::new() });
+            entry.values.push(InlineValue {
+                kind,
+                text: "…".into(),
+                full: String::new(),
+            });
         }
     }
 }

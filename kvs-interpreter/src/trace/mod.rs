@@ -70,7 +70,11 @@ impl ExprTrace<'_> {
 
     /// If `visit` covers the whole body of a function, returns the function's name.
     fn function_name(&self, visit: usize) -> Option<&str> {
-        if let ProbeRole::Function(name) = self.role(visit) { Some(name) } else { None }
+        if let ProbeRole::Function(name) = self.role(visit) {
+            Some(name)
+        } else {
+            None
+        }
     }
 
     fn calls_of(&self, name: Option<&str>) -> impl Iterator<Item = usize> {

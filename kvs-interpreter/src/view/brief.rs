@@ -36,7 +36,10 @@ struct DetailLevel {
 impl DetailLevel {
     /// Returns the level for the contents of a pair of brackets.
     fn nested(self) -> Self {
-        Self { depth: self.depth.saturating_sub(1), ..self }
+        Self {
+            depth: self.depth.saturating_sub(1),
+            ..self
+        }
     }
 
     /// Whether the field of `view` at `index` is a request ID that this level leaves out.
@@ -54,16 +57,76 @@ impl DetailLevel {
 
 /// The levels to try, from the most detailed to the shortest.
 const DETAILS: [DetailLevel; 10] = [
-    DetailLevel { has_ids: true, has_all_names: true, fields: 12, items: 12, depth: 9 },
-    DetailLevel { has_ids: false, has_all_names: true, fields: 12, items: 6, depth: 9 },
-    DetailLevel { has_ids: false, has_all_names: false, fields: 12, items: 6, depth: 9 },
-    DetailLevel { has_ids: false, has_all_names: false, fields: 12, items: 2, depth: 9 },
-    DetailLevel { has_ids: false, has_all_names: false, fields: 12, items: 1, depth: 9 },
-    DetailLevel { has_ids: false, has_all_names: false, fields: 12, items: 1, depth: 2 },
-    DetailLevel { has_ids: false, has_all_names: false, fields: 4, items: 1, depth: 2 },
-    DetailLevel { has_ids: false, has_all_names: false, fields: 3, items: 1, depth: 2 },
-    DetailLevel { has_ids: false, has_all_names: false, fields: 2, items: 1, depth: 1 },
-    DetailLevel { has_ids: false, has_all_names: false, fields: 0, items: 1, depth: 0 },
+    DetailLevel {
+        has_ids: true,
+        has_all_names: true,
+        fields: 12,
+        items: 12,
+        depth: 9,
+    },
+    DetailLevel {
+        has_ids: false,
+        has_all_names: true,
+        fields: 12,
+        items: 6,
+        depth: 9,
+    },
+    DetailLevel {
+        has_ids: false,
+        has_all_names: false,
+        fields: 12,
+        items: 6,
+        depth: 9,
+    },
+    DetailLevel {
+        has_ids: false,
+        has_all_names: false,
+        fields: 12,
+        items: 2,
+        depth: 9,
+    },
+    DetailLevel {
+        has_ids: false,
+        has_all_names: false,
+        fields: 12,
+        items: 1,
+        depth: 9,
+    },
+    DetailLevel {
+        has_ids: false,
+        has_all_names: false,
+        fields: 12,
+        items: 1,
+        depth: 2,
+    },
+    DetailLevel {
+        has_ids: false,
+        has_all_names: false,
+        fields: 4,
+        items: 1,
+        depth: 2,
+    },
+    DetailLevel {
+        has_ids: false,
+        has_all_names: false,
+        fields: 3,
+        items: 1,
+        depth: 2,
+    },
+    DetailLevel {
+        has_ids: false,
+        has_all_names: false,
+        fields: 2,
+        items: 1,
+        depth: 1,
+    },
+    DetailLevel {
+        has_ids: false,
+        has_all_names: false,
+        fields: 0,
+        items: 1,
+        depth: 0,
+    },
 ];
 
 /// How a node is written: as `Lima`, `n2` or `NodeId(2)`.
@@ -84,18 +147,28 @@ pub(crate) struct Printer<'a> {
 
 impl<'a> Printer<'a> {
     pub(crate) fn new(names: &'a Names) -> Self {
-        Self { nodes: NodeStyle::Named(names), ..Self::with_ids() }
+        Self {
+            nodes: NodeStyle::Named(names),
+            ..Self::with_ids()
+        }
     }
 
     /// Creates a printer for text in which names are unavailable. It writes a node as `NodeId(2)`, and a request as
     /// `#3`.
     pub(crate) fn without_names() -> Self {
-        Self { nodes: NodeStyle::Unnamed, ..Self::with_ids() }
+        Self {
+            nodes: NodeStyle::Unnamed,
+            ..Self::with_ids()
+        }
     }
 
     /// Creates a printer that writes nodes as `n2`, so that [`Names::replace_ids`] can fill in their names later.
     pub(crate) fn with_ids() -> Self {
-        Self { nodes: NodeStyle::Ids, fuel: Fuel::for_comparing(), text: String::new() }
+        Self {
+            nodes: NodeStyle::Ids,
+            fuel: Fuel::for_comparing(),
+            text: String::new(),
+        }
     }
 
     /// Writes as much of a value as fits into about `width` characters.
@@ -107,7 +180,11 @@ impl<'a> Printer<'a> {
     pub(crate) fn contrasted(&mut self, view: View<'_>, other: View<'_>, width: usize) -> String {
         let is_different = !other.is_opaque() && !view.is_like(other, &mut self.fuel);
         // The lowest level shows nothing but the difference, so skip it if there is none.
-        let levels = if is_different { &DETAILS[..] } else { &DETAILS[..DETAILS.len() - 1] };
+        let levels = if is_different {
+            &DETAILS[..]
+        } else {
+            &DETAILS[..DETAILS.len() - 1]
+        };
         for &detail in levels {
             self.text.clear();
             self.write(view, is_different.then_some(other), detail);
@@ -151,7 +228,11 @@ impl<'a> Printer<'a> {
         } else if view.is_atom() {
             self.text += &self.atom(view);
         } else if let Some((kind, items)) = view.collection() {
-            let key_separator = if view.library_struct() == "VectorClock" { " " } else { ": " };
+            let key_separator = if view.library_struct() == "VectorClock" {
+                " "
+            } else {
+                ": "
+            };
             let other_items = other.and_then(View::collection).map(|(_, items)| items);
             self.write_items(kind, items, other_items, key_separator, detail);
         } else if let Layout::Enum(_) = view.layout {
@@ -210,13 +291,21 @@ impl<'a> Printer<'a> {
             let fits = detail.depth > 0 && index < detail.fields && !is_hidden_id;
             if is_differing || is_wrapper || fits {
                 self.write_comma(start);
-                let part = if detail.has_ids || is_differing { part } else { without_id(part) };
+                let part = if detail.has_ids || is_differing {
+                    part
+                } else {
+                    without_id(part)
+                };
                 if let Some(name) = view.field_name(index)
                     && detail.shows_name(name, part)
                 {
                     self.text.extend([name, " "]);
                 }
-                let counterpart = if is_differing { other.map(|other| other.counterpart(view, index)) } else { None };
+                let counterpart = if is_differing {
+                    other.map(|other| other.counterpart(view, index))
+                } else {
+                    None
+                };
                 self.write(part, counterpart, inner);
             } else if !(has_names && is_hidden_id) {
                 self.write_ellipsis(start);
@@ -245,7 +334,11 @@ impl<'a> Printer<'a> {
         detail: DetailLevel,
     ) {
         let differing = other.and_then(|other| list.next_difference(other, 0, &mut self.fuel));
-        let count = if detail.depth == 0 && other.is_none() { 0 } else { detail.items.min(list.len()) };
+        let count = if detail.depth == 0 && other.is_none() {
+            0
+        } else {
+            detail.items.min(list.len())
+        };
         let first = differing.unwrap_or(usize::MAX).min(list.len() - count);
         let inner = detail.nested();
 
@@ -255,7 +348,11 @@ impl<'a> Printer<'a> {
         for index in first..first + count {
             self.write_comma(start);
             let item = list.part(index);
-            let other = if differing == Some(index) { other.map(|other| other.part(index)) } else { None };
+            let other = if differing == Some(index) {
+                other.map(|other| other.part(index))
+            } else {
+                None
+            };
             if kind == Collection::List {
                 self.write(item, other, inner);
             } else {
@@ -295,7 +392,11 @@ impl<'a> Printer<'a> {
 /// Reduces a struct that consists of a request ID and an operation to the operation. Other values are unchanged.
 fn without_id(entry: View<'_>) -> View<'_> {
     let is_pair = matches!(entry.layout, Layout::Struct(_)) && entry.len() == 2;
-    if is_pair && entry.part(0).is_request_id() && entry.part(1).is_operation() { entry.part(1) } else { entry }
+    if is_pair && entry.part(0).is_request_id() && entry.part(1).is_operation() {
+        entry.part(1)
+    } else {
+        entry
+    }
 }
 
 pub(super) fn unquoted(text: View<'_>) -> String {
@@ -304,7 +405,9 @@ pub(super) fn unquoted(text: View<'_>) -> String {
 
 /// Cuts a text off after `width` characters.
 pub(crate) fn shortened(text: &str, width: usize) -> String {
-    text.char_indices().nth(width).map_or_else(|| text.into(), |(end, _)| format!("{}…", &text[..end]))
+    text.char_indices()
+        .nth(width)
+        .map_or_else(|| text.into(), |(end, _)| format!("{}…", &text[..end]))
 }
 
 /// Formats a duration in milliseconds without trailing zeros, as in `1.5 ms`.

@@ -30,7 +30,11 @@ impl Printer<'_> {
             return brief;
         }
         let values = self.values_only(view, Brackets::Omitted);
-        if values.chars().count() <= OVERFLOW_FACTOR * width { values } else { brief }
+        if values.chars().count() <= OVERFLOW_FACTOR * width {
+            values
+        } else {
+            brief
+        }
     }
 
     /// Formats fields as a sequence of words. For example, `{ version: (1, 2), value: "milk", dirty: true }` becomes
@@ -39,7 +43,11 @@ impl Printer<'_> {
         if let Some((kind, items)) = view.collection() {
             let items: Vec<_> = items.parts().map(|item| self.item_values(kind, item)).collect();
             let text = items.join(", ");
-            return if brackets == Brackets::Needed || text.is_empty() { format!("[{text}]") } else { text };
+            return if brackets == Brackets::Needed || text.is_empty() {
+                format!("[{text}]")
+            } else {
+                text
+            };
         }
         if view.is_atom() || view.len() == 0 {
             return self.brief(view, WIDTH);
@@ -61,7 +69,11 @@ impl Printer<'_> {
             }
         }
         let text = words.join(" ");
-        if brackets == Brackets::Needed && words.len() > 1 { format!("({text})") } else { text }
+        if brackets == Brackets::Needed && words.len() > 1 {
+            format!("({text})")
+        } else {
+            text
+        }
     }
 
     fn item_values(&mut self, kind: Collection, item: View<'_>) -> String {

@@ -20,18 +20,35 @@ use crate::layout::Layout;
 impl<'a> View<'a> {
     /// Formats the value with `{:?}`, or with `{:#?}` if `is_pretty`.
     pub(crate) fn debug(self, is_pretty: bool, fuel: &mut Fuel) -> TrapResult<String> {
-        let view = DebugView { view: self, is_exact: true };
-        let mut output = MeteredWriter { text: String::new(), fuel, trap: None };
-        let result = if is_pretty { write!(output, "{view:#?}") } else { write!(output, "{view:?}") };
+        let view = DebugView {
+            view: self,
+            is_exact: true,
+        };
+        let mut output = MeteredWriter {
+            text: String::new(),
+            fuel,
+            trap: None,
+        };
+        let result = if is_pretty {
+            write!(output, "{view:#?}")
+        } else {
+            write!(output, "{view:?}")
+        };
         match result {
             Ok(()) => Ok(output.text),
-            Err(fmt::Error) => Err(output.trap.unwrap_or_else(|| Trap::not_covered("`{:?}` for this value"))),
+            Err(fmt::Error) => Err(output
+                .trap
+                .unwrap_or_else(|| Trap::not_covered("`{:?}` for this value"))),
         }
     }
 
     /// Formats the value [leniently](Self::lenient), and cuts the text off with `…` if it exceeds `bytes_max`.
     pub(crate) fn lenient_text(self, bytes_max: usize) -> String {
-        let mut output = MeteredWriter { text: String::new(), fuel: &mut Fuel::new(bytes_max), trap: None };
+        let mut output = MeteredWriter {
+            text: String::new(),
+            fuel: &mut Fuel::new(bytes_max),
+            trap: None,
+        };
         if write!(output, "{:?}", self.lenient()).is_err() {
             output.text.push('…');
         }
@@ -52,14 +69,25 @@ impl<'a> View<'a> {
 
     /// Returns a `Debug` implementation that accepts any value, but may differ from the compiled program's output.
     pub(crate) fn lenient(self) -> impl Debug + 'a {
-        DebugView { view: self, is_exact: false }
+        DebugView {
+            view: self,
+            is_exact: false,
+        }
     }
 
     /// Whether the compiled program might print something else, because the type doesn't derive `Debug`, or the
     /// interpreter's library declares it with different fields.
     fn may_differ_from_compiled(self) -> bool {
-        const INCOMPLETE: [&str; 8] =
-            ["PhantomData", "Range", "Request", "RuleSet", "TooLong", "Utf8Error", "fmt_Error", "postcard_Error"];
+        const INCOMPLETE: [&str; 8] = [
+            "PhantomData",
+            "Range",
+            "Request",
+            "RuleSet",
+            "TooLong",
+            "Utf8Error",
+            "fmt_Error",
+            "postcard_Error",
+        ];
         INCOMPLETE.contains(&self.library_struct())
             || self.variant().is_some_and(|variant| variant.has_own_debug)
             || self.is_opaque()
@@ -75,7 +103,10 @@ struct DebugView<'a> {
 
 impl DebugView<'_> {
     fn part(self, index: usize) -> Self {
-        Self { view: self.view.part(index), ..self }
+        Self {
+            view: self.view.part(index),
+            ..self
+        }
     }
 
     fn parts(self) -> impl Iterator<Item = Self> {
@@ -90,13 +121,18 @@ impl DebugView<'_> {
         if self.view.is_unit() {
             return f.write_str("()");
         }
-        let Some((kind, list)) = self.view.collection() else { return self.fmt_derived(f) };
+        let Some((kind, list)) = self.view.collection() else {
+            return self.fmt_derived(f);
+        };
 
         let items = Self { view: list, ..self }.parts();
         match kind {
             Collection::List => f.debug_list().entries(items).finish(),
             Collection::Set => f.debug_set().entries(items.map(|pair| pair.part(0))).finish(),
-            Collection::Map => f.debug_map().entries(items.map(|pair| (pair.part(0), pair.part(1)))).finish(),
+            Collection::Map => f
+                .debug_map()
+                .entries(items.map(|pair| (pair.part(0), pair.part(1))))
+                .finish(),
         }
     }
 

@@ -36,7 +36,10 @@ pub(crate) enum Collection {
 
 impl<'a> View<'a> {
     /// A placeholder for a part that doesn't exist or can't be inspected.
-    pub(crate) const ABSENT: View<'static> = View { value: &Value::UNSET, layout: &Layout::Opaque };
+    pub(crate) const ABSENT: View<'static> = View {
+        value: &Value::UNSET,
+        layout: &Layout::Opaque,
+    };
 
     pub(crate) fn new(value: &'a Value, layout: &'a Layout) -> Self {
         match (value, layout) {
@@ -66,8 +69,12 @@ impl<'a> View<'a> {
 
     /// Recognizes an enum of the library by its first variant, because layouts don't record the names of enums.
     fn is_library_enum(self, first_variant: &str) -> bool {
-        let Layout::Enum(variants) = self.layout else { return false };
-        variants.first().is_some_and(|variant| variant.at == SourcePosition::HIDDEN && variant.name == first_variant)
+        let Layout::Enum(variants) = self.layout else {
+            return false;
+        };
+        variants
+            .first()
+            .is_some_and(|variant| variant.at == SourcePosition::HIDDEN && variant.name == first_variant)
     }
 
     pub(crate) fn is_bool(self) -> bool {
@@ -89,12 +96,20 @@ impl<'a> View<'a> {
     }
 
     pub(crate) fn is_unit(self) -> bool {
-        self.variant().is_some_and(|variant| variant.name.is_empty() && variant.fields.is_empty())
+        self.variant()
+            .is_some_and(|variant| variant.name.is_empty() && variant.fields.is_empty())
     }
 
     /// Whether the value is absent, or has no contents worth showing, like a closure or the server's `Context`.
     pub(crate) fn is_opaque(self) -> bool {
-        const OPAQUE: [&str; 6] = ["Context", "DefaultHasher", "Disk", "Formatter", "OccupiedEntry", "VacantEntry"];
+        const OPAQUE: [&str; 6] = [
+            "Context",
+            "DefaultHasher",
+            "Disk",
+            "Formatter",
+            "OccupiedEntry",
+            "VacantEntry",
+        ];
         matches!(self.layout, Layout::Opaque) || OPAQUE.contains(&self.library_struct())
     }
 
@@ -129,9 +144,15 @@ impl<'a> View<'a> {
     pub(crate) fn part(self, index: usize) -> Self {
         let layout = match self.layout {
             Layout::List(item, _) => Some(&**item),
-            _ => self.variant().and_then(|variant| Some(&variant.fields.get(index)?.layout)),
+            _ => self
+                .variant()
+                .and_then(|variant| Some(&variant.fields.get(index)?.layout)),
         };
-        self.value.parts().get(index).zip(layout).map_or(View::ABSENT, |(value, layout)| Self::new(value, layout))
+        self.value
+            .parts()
+            .get(index)
+            .zip(layout)
+            .map_or(View::ABSENT, |(value, layout)| Self::new(value, layout))
     }
 
     pub(crate) fn parts(self) -> impl Iterator<Item = Self> {
@@ -170,7 +191,9 @@ impl<'a> View<'a> {
         } else if self.field_name(index) == name {
             self.part(index)
         } else {
-            (0..self.len()).find(|&own| self.field_name(own) == name).map_or(View::ABSENT, |own| self.part(own))
+            (0..self.len())
+                .find(|&own| self.field_name(own) == name)
+                .map_or(View::ABSENT, |own| self.part(own))
         }
     }
 
@@ -199,7 +222,11 @@ impl<'a> View<'a> {
             }
             (Layout::List(..), Layout::List(..)) => self.len() == other.len() && self.has_parts_of(other, fuel),
             (Layout::Struct(_), Layout::Struct(_)) | (Layout::Enum(_), Layout::Enum(_)) => {
-                let (wide, narrow) = if self.len() < other.len() { (other, self) } else { (self, other) };
+                let (wide, narrow) = if self.len() < other.len() {
+                    (other, self)
+                } else {
+                    (self, other)
+                };
                 self.name() == other.name() && wide.has_parts_of(narrow, fuel)
             }
             _ => false,

@@ -26,7 +26,12 @@ pub struct Mistake {
 impl Mistake {
     /// Creates a mistake at the start of a line of the scene.
     pub fn new(line: u32, message: impl Display) -> Self {
-        Self { file: None, line, column: 1, message: message.to_string() }
+        Self {
+            file: None,
+            line,
+            column: 1,
+            message: message.to_string(),
+        }
     }
 
     /// Converts an error that the interpreter has found in the file at `path`. If it has found several errors, the
@@ -36,13 +41,23 @@ impl Mistake {
         for further in error.further {
             message = format!("{message}\n{}", Self::in_file(path, further));
         }
-        Self { file: Some(path.into()), line: error.line, column: error.column, message }
+        Self {
+            file: Some(path.into()),
+            line: error.line,
+            column: error.column,
+            message,
+        }
     }
 }
 
 impl Display for Mistake {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { file, line, column, message } = self;
+        let Self {
+            file,
+            line,
+            column,
+            message,
+        } = self;
         match file {
             Some(file) => write!(f, "{file}:{line}:{column}: {message}"),
             None => write!(f, "line {line} of the schedule: {message}"),
@@ -52,7 +67,10 @@ impl Display for Mistake {
 
 impl From<ParseError> for Mistake {
     fn from(ParseError { line, column, problem }: ParseError) -> Self {
-        Self { column, ..Self::new(line, problem) }
+        Self {
+            column,
+            ..Self::new(line, problem)
+        }
     }
 }
 

@@ -73,7 +73,10 @@ pub fn load_store(path: &str, text: &str, library: &Library) -> Result<Store, Mi
     // Web workers receive the store's name as part of a URL, where these characters have a special meaning.
     if path.contains(['?', '#']) {
         let mistake = Mistake::new(1, "the path of a store must not contain `?` or `#`");
-        return Err(Mistake { file: Some(path.into()), ..mistake });
+        return Err(Mistake {
+            file: Some(path.into()),
+            ..mistake
+        });
     }
 
     let file = library
@@ -88,7 +91,9 @@ pub fn load_store(path: &str, text: &str, library: &Library) -> Result<Store, Mi
 /// bug. So unless the scene causes that bug by switching a safety rule off, it gets a variant of the store that runs
 /// the hole's starting code.
 fn link_store(scene: &str, read: ReadFile<'_>, library: &Library) -> Result<String, Mistake> {
-    let Some(reference) = FileReference::store(scene) else { return Ok(scene.into()) };
+    let Some(reference) = FileReference::store(scene) else {
+        return Ok(scene.into());
+    };
     let mut file = AuthorFile::new(reference.path, &reference.read(read)?, AuthorFileKind::Store);
     let store = load_store(reference.path, &file.text, library)?;
     let linked = reference.replace_path(store.name, scene);
@@ -106,8 +111,13 @@ fn link_store(scene: &str, read: ReadFile<'_>, library: &Library) -> Result<Stri
 
     let hole_line = line_number("hole", scene);
     let draft = Draft::from_hole(hole, &file.text).map_err(|error| Mistake::new(hole_line, error))?;
-    file.kind = AuthorFileKind::Variant { original: config.name().into(), text: draft.text() };
-    let variant = library.load(file).map_err(|error| mistake_in_draft(&error, &draft, hole_line, scene))?;
+    file.kind = AuthorFileKind::Variant {
+        original: config.name().into(),
+        text: draft.text(),
+    };
+    let variant = library
+        .load(file)
+        .map_err(|error| mistake_in_draft(&error, &draft, hole_line, scene))?;
     Ok(reference.replace_path(&variant.name, scene))
 }
 
@@ -120,10 +130,16 @@ fn link_attack(
 ) -> Result<String, Mistake> {
     let text = attack.read(read)?;
     if store_name(scene) != store_name(&text) || has_keyword("lattice", scene) {
-        return Err(Mistake::new(attack.line, "an attack must run the same servers, with the same name after `zoo`"));
+        return Err(Mistake::new(
+            attack.line,
+            "an attack must run the same servers, with the same name after `zoo`",
+        ));
     }
 
-    let in_attack = |mistake| Mistake { file: Some(attack.path.into()), ..mistake };
+    let in_attack = |mistake| Mistake {
+        file: Some(attack.path.into()),
+        ..mistake
+    };
     let linked = link_store(&text, read, library).map_err(in_attack)?;
     let schedule = Schedule::parse(&linked, library.catalog()).map_err(|error| in_attack(error.into()))?;
     Scene::new(&schedule, library).map_err(|error| in_attack(error.into()))?;
@@ -148,7 +164,10 @@ impl<'a> FileReference<'a> {
                 Some(quoted) => quoted.split_once('"')?.0,
                 None => line.rest.split_whitespace().next()?,
             };
-            Some(Self { line: line.number, path })
+            Some(Self {
+                line: line.number,
+                path,
+            })
         })
     }
 
@@ -162,7 +181,9 @@ impl<'a> FileReference<'a> {
         if !has_keyword("lattice", scene) {
             return None;
         }
-        Self::all("listing", scene).next().filter(|listing| library.lattice(listing.path).is_none())
+        Self::all("listing", scene)
+            .next()
+            .filter(|listing| library.lattice(listing.path).is_none())
     }
 
     fn read(self, read: ReadFile<'_>) -> Result<String, Mistake> {
@@ -181,7 +202,13 @@ impl<'a> FileReference<'a> {
     fn replace_path(self, name: &str, scene: &str) -> String {
         (1..)
             .zip(scene.split_inclusive('\n'))
-            .map(|(number, line)| if number == self.line { line.replacen(self.path, name, 1) } else { line.into() })
+            .map(|(number, line)| {
+                if number == self.line {
+                    line.replacen(self.path, name, 1)
+                } else {
+                    line.into()
+                }
+            })
             .collect()
     }
 }

@@ -36,8 +36,12 @@ pub(super) enum DraftKind {
 impl Review {
     /// Runs the checks of this module. Does nothing if the scene has no code to edit.
     pub(super) fn check_hole(&self) -> Result<(), Mistake> {
-        let Ok(mut workbench) = Workbench::new(&self.scene) else { return Ok(()) };
-        let Some(source) = SourceFile::from_scene(&self.scene) else { return Ok(()) };
+        let Ok(mut workbench) = Workbench::new(&self.scene) else {
+            return Ok(());
+        };
+        let Some(source) = SourceFile::from_scene(&self.scene) else {
+            return Ok(());
+        };
         if scene_slug(&self.scene).is_empty() {
             let message =
                 "a reader's code is saved under the scene's `title`, so it needs one with a Latin letter or a digit";
@@ -69,8 +73,16 @@ impl Review {
             line: line_number("hole", &self.text),
         }];
         for (line, suggestion) in zip(keyword_lines("suggestion", &self.text), &exercise.hole.suggestions) {
-            let kind = if suggestion.answer.is_right { DraftKind::RightSuggestion } else { DraftKind::WrongSuggestion };
-            drafts.push(AuthorDraft { draft: exercise.with_suggestion(suggestion), kind, line: line.number });
+            let kind = if suggestion.answer.is_right {
+                DraftKind::RightSuggestion
+            } else {
+                DraftKind::WrongSuggestion
+            };
+            drafts.push(AuthorDraft {
+                draft: exercise.with_suggestion(suggestion),
+                kind,
+                line: line.number,
+            });
         }
         drafts
     }
@@ -91,7 +103,10 @@ fn draw_lattice(workbench: &mut Workbench) -> Result<&LatticeView, HoleError> {
     if let Some(error) = workbench.error() {
         return Err(HoleError::InvalidLattice(error));
     }
-    workbench.session().and_then(|session| session.view()).ok_or(HoleError::NoFigure)
+    workbench
+        .session()
+        .and_then(|session| session.view())
+        .ok_or(HoleError::NoFigure)
 }
 
 /// Checks that following the hints wins a lattice's puzzle, in no more moves than the full solution takes.
@@ -106,11 +121,17 @@ fn win_with_hints(workbench: &mut Workbench) -> Result<(), HoleError> {
     }
 
     let view = draw_lattice(workbench)?;
-    if view.is_won { Ok(()) } else { Err(HoleError::NoWinningRun) }
+    if view.is_won {
+        Ok(())
+    } else {
+        Err(HoleError::NoWinningRun)
+    }
 }
 
 fn ask_for_help(help: Help, workbench: &mut Workbench) -> Result<(), TaskError> {
-    let Some(task) = workbench.solve_task(help) else { return Ok(()) };
+    let Some(task) = workbench.solve_task(help) else {
+        return Ok(());
+    };
     execute_task(task, workbench)
 }
 

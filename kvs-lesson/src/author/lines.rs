@@ -19,9 +19,15 @@ pub(super) struct KeywordLine<'a> {
 /// Returns all lines of `text` that begin with `keyword`.
 pub(super) fn keyword_lines<'a>(keyword: &'a str, text: &'a str) -> impl Iterator<Item = KeywordLine<'a>> {
     (1..).zip(text.lines()).filter_map(move |(number, line)| {
-        let rest = line.trim_start_matches(BYTE_ORDER_MARK).trim_start().strip_prefix(keyword)?;
+        let rest = line
+            .trim_start_matches(BYTE_ORDER_MARK)
+            .trim_start()
+            .strip_prefix(keyword)?;
         let is_whole_word = keyword == CODE_PREFIX || rest.starts_with([' ', '\t', '"']);
-        is_whole_word.then_some(KeywordLine { number, rest: rest.trim_start() })
+        is_whole_word.then_some(KeywordLine {
+            number,
+            rest: rest.trim_start(),
+        })
     })
 }
 

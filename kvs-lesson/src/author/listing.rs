@@ -32,15 +32,24 @@ impl Review {
 
 /// Checks the listing of a scene, if it has one. `text` is the scene's source text.
 pub(super) fn check_listing(scene: &Scene, text: &str) -> Result<(), Mistake> {
-    let Some(listing) = &scene.header.listing else { return Ok(()) };
+    let Some(listing) = &scene.header.listing else {
+        return Ok(());
+    };
     let at_listing = |message| Mistake::new(line_number("listing", text), message);
 
     if let Some(source) = SourceFile::from_scene(scene) {
-        if let Some(name) = listing.functions.iter().find(|name| !is_defined(name, listing, source.text())) {
+        if let Some(name) = listing
+            .functions
+            .iter()
+            .find(|name| !is_defined(name, listing, source.text()))
+        {
             return Err(at_listing(format!("{} has no function `{name}`", source.path())));
         }
     } else if let Some(file) = scene.library.file(scene.config().name()) {
-        return Err(at_listing(format!("the listing must name the file of the store, \"{}\"", file.path)));
+        return Err(at_listing(format!(
+            "the listing must name the file of the store, \"{}\"",
+            file.path
+        )));
     }
 
     if let Some(hole) = &listing.hole {
@@ -68,7 +77,9 @@ fn check_hole_references(hole: &Hole, scene: &Scene, text: &str) -> Result<(), M
     let mut folds = Vec::new();
     if let Some(source) = SourceFile::from_scene(scene) {
         for (line, fold) in zip(keyword_lines("fold", text), &hole.folds) {
-            let code = source.excerpt(&fold.lines).map_err(|error| Mistake::new(line.number, error))?;
+            let code = source
+                .excerpt(&fold.lines)
+                .map_err(|error| Mistake::new(line.number, error))?;
             folds.push((line, code));
         }
     }
@@ -87,7 +98,10 @@ fn check_hole_references(hole: &Hole, scene: &Scene, text: &str) -> Result<(), M
     let changes = hole.suggestions.iter().flat_map(|suggestion| &suggestion.changes);
     for (line, CodeReplacement { old, .. }) in zip(keyword_lines("also", text), changes) {
         if count_outside_hole(old) == 0 {
-            return Err(Mistake::new(line.number, format!("the file has no `{old}` outside of the hole")));
+            return Err(Mistake::new(
+                line.number,
+                format!("the file has no `{old}` outside of the hole"),
+            ));
         }
     }
     Ok(())
@@ -108,7 +122,14 @@ pub(super) fn mistake_in_draft(error: &Error, draft: &Draft, block_start: u32, s
 
     // The faulty line is not part of the scene, so quote it, and blame the block as a whole.
     let text = draft.text();
-    let code = text.lines().nth(error.line.saturating_sub(1) as usize).unwrap_or_default().trim();
-    let message = format!("with this code in the hole, the file has an error at `{code}`: {}", error.message);
+    let code = text
+        .lines()
+        .nth(error.line.saturating_sub(1) as usize)
+        .unwrap_or_default()
+        .trim();
+    let message = format!(
+        "with this code in the hole, the file has an error at `{code}`: {}",
+        error.message
+    );
     Mistake::new(block_start, message)
 }

@@ -62,7 +62,11 @@ impl Review {
         let schedule = Schedule::parse(text, library.catalog())?;
         let scene = Scene::new(&schedule, library)?;
         check_on_open(&schedule, &scene, text)?;
-        Ok(Self { text: text.into(), schedule, scene: scene.into() })
+        Ok(Self {
+            text: text.into(),
+            schedule,
+            scene: scene.into(),
+        })
     }
 
     /// Creates a mistake at the first line that begins with `keyword`.

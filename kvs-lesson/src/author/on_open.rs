@@ -91,7 +91,10 @@ fn check_names(schedule: &Schedule, file: &AuthorFile, text: &str) -> Result<(),
         let line = keyword_lines(keyword, text)
             .find(|line| line.rest.contains(name))
             .map_or(line_number(keyword, text), |line| line.number);
-        Err(Mistake::new(line, format!("{} has no message or timer `{name}`", file.path)))
+        Err(Mistake::new(
+            line,
+            format!("{} has no message or timer `{name}`", file.path),
+        ))
     };
 
     let header = &schedule.header;
@@ -123,7 +126,10 @@ fn check_names(schedule: &Schedule, file: &AuthorFile, text: &str) -> Result<(),
 fn check_hole_is_testable(scene: &Scene, file: &AuthorFile, text: &str) -> Result<(), Mistake> {
     let config = scene.config();
     if scene.header.hole().is_some() && config.claims().is_empty() && !config.testability().has_invariants {
-        let message = format!("a hole needs something to test: add `.claiming(…)` to `server` in {}", file.path);
+        let message = format!(
+            "a hole needs something to test: add `.claiming(…)` to `server` in {}",
+            file.path
+        );
         return Err(Mistake::new(line_number("hole", text), message));
     }
     Ok(())
@@ -133,7 +139,11 @@ fn check_hole_is_testable(scene: &Scene, file: &AuthorFile, text: &str) -> Resul
 fn check_code_runs(schedule: &Schedule, scene: &Scene, file: &AuthorFile, text: &str) -> Result<(), Mistake> {
     for (part_schedule, part) in zip(schedule.parts(), &scene.parts) {
         // A part that expects a violation may be showing the panic on purpose.
-        if part_schedule.lines.iter().any(|line| matches!(line.statement, Statement::ExpectViolation(_))) {
+        if part_schedule
+            .lines
+            .iter()
+            .any(|line| matches!(line.statement, Statement::ExpectViolation(_)))
+        {
             continue;
         }
 

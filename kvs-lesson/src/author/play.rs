@@ -45,7 +45,9 @@ impl Review {
         // Create this reader outside of the loop, so that a part without a task is played, too.
         let mut idle_reader = new_reader()?;
         for (index, line) in lines.iter().enumerate() {
-            let Statement::Task(task) = &line.statement else { continue };
+            let Statement::Task(task) = &line.statement else {
+                continue;
+            };
             let at_task = |error| Mistake::new(line.number, error);
             check_show_me(new_reader()?, task).map_err(at_task)?;
             expect_no_win(&mut idle_reader).map_err(at_task)?;
@@ -65,7 +67,9 @@ fn play_until_task(scene: &Rc<Scene>, part_index: usize) -> Result<SimulatedRead
     // Skip the games in which the reader puts operations in order, but make sure that none of them starts out solved.
     while let Some(game) = reader.playthrough().game() {
         if game.is_valid() {
-            return Err(PlayError::GameAlreadySolved { task: game.task().text.clone() });
+            return Err(PlayError::GameAlreadySolved {
+                task: game.task().text.clone(),
+            });
         }
         reader.step(SceneStep::Next)?;
     }
@@ -93,7 +97,10 @@ fn answer_question(reader: &mut SimulatedReader) -> Result<(), PlayError> {
 
     let text_below = reader.playthrough().text_below();
     if !text_below.has_reasons {
-        let question = text_below.question.map(|question| question.text.clone()).unwrap_or_default();
+        let question = text_below
+            .question
+            .map(|question| question.text.clone())
+            .unwrap_or_default();
         return Err(PlayError::QuestionWithoutOutcome { question });
     }
     Ok(())
@@ -110,7 +117,9 @@ fn check_show_me(mut reader: SimulatedReader, task: &Task) -> Result<(), PlayErr
         reader.playthrough().state() != PassageState::Playing
     })?;
     if !has_met_goals {
-        return Err(PlayError::GoalsNeverMet { unmet_goal: describe_unmet_goal(task, &reader.player) });
+        return Err(PlayError::GoalsNeverMet {
+            unmet_goal: describe_unmet_goal(task, &reader.player),
+        });
     }
 
     if reader.playthrough().text_below().question.is_some() {
@@ -122,7 +131,9 @@ fn check_show_me(mut reader: SimulatedReader, task: &Task) -> Result<(), PlayErr
 fn expect_no_win(reader: &mut SimulatedReader) -> Result<(), PlayError> {
     let has_won = reader.watch(MAX_WAIT_MS, &mut SimulatedReader::has_won)?;
     if has_won {
-        return Err(PlayError::WonByWaiting { last_requests: describe_last_requests(&reader.player) });
+        return Err(PlayError::WonByWaiting {
+            last_requests: describe_last_requests(&reader.player),
+        });
     }
     Ok(())
 }
@@ -131,7 +142,9 @@ fn expect_win(reader: &mut SimulatedReader, task: &Task) -> Result<(), PlayError
     let has_won = reader.watch(MAX_WAIT_MS, &mut SimulatedReader::has_won)?;
     if !has_won {
         // The same solution has worked for "Show me", so blame the slower timing.
-        return Err(PlayError::SolutionIsRace { unmet_goal: describe_unmet_goal(task, &reader.player) });
+        return Err(PlayError::SolutionIsRace {
+            unmet_goal: describe_unmet_goal(task, &reader.player),
+        });
     }
     Ok(())
 }
@@ -149,9 +162,18 @@ fn describe_unmet_goal(task: &Task, player: &Player) -> String {
 fn describe_last_requests(player: &Player) -> String {
     let mut requests = Vec::new();
     for client in player.config().client_ids() {
-        let Some(operation) = player.last_operation_of(client) else { continue };
-        let outcome = operation.ended.as_ref().map_or("pending".into(), |ended| ended.outcome.to_string());
-        requests.push(format!("{}: {} → {outcome}", player.names().name(operation.client()), operation.op()));
+        let Some(operation) = player.last_operation_of(client) else {
+            continue;
+        };
+        let outcome = operation
+            .ended
+            .as_ref()
+            .map_or("pending".into(), |ended| ended.outcome.to_string());
+        requests.push(format!(
+            "{}: {} → {outcome}",
+            player.names().name(operation.client()),
+            operation.op()
+        ));
     }
     format!("at {}, the last requests are [{}]", player.now(), requests.join("; "))
 }

@@ -60,7 +60,9 @@ fn win_with_solution(reader: &mut SimulatedReader, puzzle: &Puzzle) -> Result<()
         if attempt.is_won() {
             return Err(PuzzleError::MoveAfterWin(number));
         }
-        let offered = attempt.closest_move(&wanted.action).ok_or(PuzzleError::MoveNotOffered(number))?;
+        let offered = attempt
+            .closest_move(&wanted.action)
+            .ok_or(PuzzleError::MoveNotOffered(number))?;
         reader.step(SceneStep::Turn(Turn::Move(offered)))?;
     }
 
@@ -81,7 +83,10 @@ fn check_fix(reader: &mut SimulatedReader) -> Result<(), PuzzleError> {
         && setting.values.len() == 2
         && let Some(position) = reader.playthrough().control_position(0, &reader.player)
     {
-        reader.step(SceneStep::SetControl { control: 0, position: 1 - position })?;
+        reader.step(SceneStep::SetControl {
+            control: 0,
+            position: 1 - position,
+        })?;
         if !attempt(reader)?.is_repelled() {
             return Err(PuzzleError::IneffectiveFix);
         }

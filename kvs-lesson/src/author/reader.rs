@@ -39,7 +39,11 @@ impl SimulatedReader {
 
         let mut playthrough = Playthrough::new(scene);
         let _changes = playthrough.begin(&mut player)?;
-        Ok(Self { player, wants_reduced_motion: false, playthrough })
+        Ok(Self {
+            player,
+            wants_reduced_motion: false,
+            playthrough,
+        })
     }
 
     /// The reader's progress through the scene.
@@ -69,12 +73,16 @@ impl SimulatedReader {
 
     /// Interacts with the picture of the cluster, for example to crash a server or cut a link.
     pub fn act(&mut self, input: Input) -> Result<(), CommandError> {
-        self.playthrough.apply(Command::Input(input), &mut self.player).map(drop)
+        self.playthrough
+            .apply(Command::Input(input), &mut self.player)
+            .map(drop)
     }
 
     /// In a scene that follows one request through the cluster, goes to the step of that request at `position`.
     pub fn show_step(&mut self, position: usize) -> Result<(), CommandError> {
-        self.playthrough.apply(Command::ShowStep(position), &mut self.player).map(drop)
+        self.playthrough
+            .apply(Command::ShowStep(position), &mut self.player)
+            .map(drop)
     }
 
     /// Passes on a report from a search that the scene has started. In the playground, a web worker sends these.
@@ -101,13 +109,22 @@ impl SimulatedReader {
     /// Lets the scene play until it ends or needs the reader's input, and returns its state. If that takes more than a
     /// minute, gives up and returns [`PassageState::Playing`].
     pub fn watch_passages(&mut self) -> Result<PassageState, CommandError> {
-        self.watch(MAX_WAIT_MS, &mut |reader| reader.playthrough.state() != PassageState::Playing)?;
+        self.watch(MAX_WAIT_MS, &mut |reader| {
+            reader.playthrough.state() != PassageState::Playing
+        })?;
         Ok(self.playthrough.state())
     }
 
     fn play_frame(&mut self) -> Result<(), CommandError> {
         // Unlike in a browser, a frame may take as long to compute as it needs.
         let mut has_time = || true;
-        self.playthrough.advance(FRAME_MS.into(), self.wants_reduced_motion, &mut self.player, &mut has_time).map(drop)
+        self.playthrough
+            .advance(
+                FRAME_MS.into(),
+                self.wants_reduced_motion,
+                &mut self.player,
+                &mut has_time,
+            )
+            .map(drop)
     }
 }

@@ -55,14 +55,21 @@ fn wait_for_span(reader: &mut SimulatedReader, span: Span) -> Result<(), PlayErr
 
     let end = reader.player.now() + span;
     let has_passed = reader.watch(MAX_WAIT_MS, &mut |reader| reader.player.now() >= end)?;
-    if has_passed { Ok(()) } else { Err(PlayError::WaitTooLong) }
+    if has_passed {
+        Ok(())
+    } else {
+        Err(PlayError::WaitTooLong)
+    }
 }
 
 /// Waits until `expectation` holds or the task is won. A timeout is not an error, because only the task's goals count.
 fn wait_for_expectation(reader: &mut SimulatedReader, expectation: &Statement) -> Result<(), PlayError> {
     let mut checker = GoalChecker::default();
     reader.watch(EXPECTATION_TIMEOUT_MS, &mut |reader| {
-        reader.has_won() || checker.unmet_goal(slice::from_ref(expectation), &reader.player).is_none()
+        reader.has_won()
+            || checker
+                .unmet_goal(slice::from_ref(expectation), &reader.player)
+                .is_none()
     })?;
     Ok(())
 }
@@ -72,7 +79,12 @@ fn click_slowly(reader: &mut SimulatedReader, lines: &[Line]) -> Result<usize, P
     reader.wait(CLICK_DELAY_MS)?;
     let lines_done = click(reader, lines)?;
 
-    if let Statement::Call { client, expect: Some(_), .. } = lines[lines_done - 1].statement {
+    if let Statement::Call {
+        client,
+        expect: Some(_),
+        ..
+    } = lines[lines_done - 1].statement
+    {
         reader.wait(FRAME_MS)?;
         reader.watch(MAX_WAIT_MS, &mut |reader| is_idle(reader, client))?;
     }
@@ -107,9 +119,14 @@ fn executes_first_lines(button: &SceneButton, lines: &[Line]) -> bool {
         return false;
     }
     zip(&button.statements, lines).all(|(statement, line)| match (statement, &line.statement) {
-        (Statement::Call { client, call, .. }, Statement::Call { client: wanted_client, call: wanted_call, .. }) => {
-            client == wanted_client && call == wanted_call
-        }
+        (
+            Statement::Call { client, call, .. },
+            Statement::Call {
+                client: wanted_client,
+                call: wanted_call,
+                ..
+            },
+        ) => client == wanted_client && call == wanted_call,
         (statement, wanted) => statement == wanted,
     })
 }
@@ -124,7 +141,10 @@ fn find_control_change(scene: &Scene, statement: &Statement) -> Option<SceneStep
             (Control::Slider(slider), _) => slider.positions.iter().position(|(_, effect)| effect == statement)?,
             _ => return None,
         };
-        Some(SceneStep::SetControl { control: index, position })
+        Some(SceneStep::SetControl {
+            control: index,
+            position,
+        })
     })
 }
 
@@ -132,10 +152,20 @@ fn find_control_change(scene: &Scene, statement: &Statement) -> Option<SceneStep
 fn stage_input(reader: &SimulatedReader, statement: &Statement) -> Result<Input, PlayError> {
     match statement {
         Statement::Call { client, call, .. } => {
-            let input = Input::Call { client: *client, call: call.clone() };
+            let input = Input::Call {
+                client: *client,
+                call: call.clone(),
+            };
             let stage_options = reader.playthrough().stage_options(&reader.player);
-            let has_button = stage_options.buttons.iter().any(|button| button.input(&reader.player) == input);
-            if has_button { Ok(input) } else { Err(PlayError::NoButtonForRequest) }
+            let has_button = stage_options
+                .buttons
+                .iter()
+                .any(|button| button.input(&reader.player) == input);
+            if has_button {
+                Ok(input)
+            } else {
+                Err(PlayError::NoButtonForRequest)
+            }
         }
         Statement::Act(input) if needs_no_button(input) => Ok(input.clone()),
         _ => Err(PlayError::NotClickable),
@@ -144,9 +174,17 @@ fn stage_input(reader: &SimulatedReader, statement: &Statement) -> Result<Input,
 
 fn needs_no_button(input: &Input) -> bool {
     use Input::{Crash, Cut, Heal, HealAll, Pause, Restart, Resume};
-    matches!(input, Cut(Links::Between(_)) | Heal(_) | HealAll | Crash(_) | Restart(_) | Pause(_) | Resume(_))
+    matches!(
+        input,
+        Cut(Links::Between(_)) | Heal(_) | HealAll | Crash(_) | Restart(_) | Pause(_) | Resume(_)
+    )
 }
 
 fn is_idle(reader: &SimulatedReader, client: NodeId) -> bool {
-    reader.player.world().node(client).as_client().is_some_and(ClientNode::is_idle)
+    reader
+        .player
+        .world()
+        .node(client)
+        .as_client()
+        .is_some_and(ClientNode::is_idle)
 }

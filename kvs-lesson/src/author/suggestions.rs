@@ -24,7 +24,9 @@ pub struct SearchEffort<'a> {
 impl Review {
     /// Checks that the right suggestions pass, and that the wrong suggestions and a store's starting code fail.
     pub fn try_suggestions(&self, effort: SearchEffort<'_>) -> Vec<Mistake> {
-        let Ok(mut workbench) = Workbench::new(&self.scene) else { return Vec::new() };
+        let Ok(mut workbench) = Workbench::new(&self.scene) else {
+            return Vec::new();
+        };
         let mut mistakes = Vec::new();
         if let Err(mistake) = self.compare_starting_code(workbench.exercise()) {
             mistakes.push(mistake);
@@ -37,7 +39,9 @@ impl Review {
             }
 
             workbench.edit(draft);
-            let result = self.run_tests(&mut workbench, kind, effort).and_then(|()| check_verdict(&workbench, kind));
+            let result = self
+                .run_tests(&mut workbench, kind, effort)
+                .and_then(|()| check_verdict(&workbench, kind));
             if let Err(error) = result {
                 // Failures are formatted for the playground. Reduce the message to one line without bold markup.
                 let message = error.to_string().replace("**", "").replace('\n', " ");
@@ -71,8 +75,19 @@ impl Review {
         }
 
         let is_author_store = self.scene.library.file(self.scene.config().name()).is_some();
-        let scenes = if is_author_store { Vec::new() } else { effort.scenes.into() };
-        execute_task(WorkerTask::Test { code: code.clone(), attack: Vec::new(), scenes }, workbench)?;
+        let scenes = if is_author_store {
+            Vec::new()
+        } else {
+            effort.scenes.into()
+        };
+        execute_task(
+            WorkerTask::Test {
+                code: code.clone(),
+                attack: Vec::new(),
+                scenes,
+            },
+            workbench,
+        )?;
 
         // Code that matches the reference answer normally skips the random search. That is fine for the book's stores,
         // which have their own tests, but an author's reference answer may itself be wrong.
@@ -126,5 +141,8 @@ fn failure_headline(workbench: &Workbench) -> Result<Option<String>, HoleError> 
 }
 
 fn verdict(workbench: &Workbench) -> Result<&TestVerdict, HoleError> {
-    workbench.test().and_then(|test| test.verdict.as_ref()).ok_or(HoleError::NoVerdict)
+    workbench
+        .test()
+        .and_then(|test| test.verdict.as_ref())
+        .ok_or(HoleError::NoVerdict)
 }

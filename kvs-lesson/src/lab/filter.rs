@@ -17,7 +17,10 @@ pub(crate) struct MessageFilter {
 impl MessageFilter {
     /// Narrows the filter to one kind of message. For messages between servers, `kind` is the name of an enum variant.
     pub(crate) fn kind(self, kind: &'static str) -> Self {
-        Self { kind: Some(kind), ..self }
+        Self {
+            kind: Some(kind),
+            ..self
+        }
     }
 
     pub(super) fn to_pattern(self) -> Pattern {
@@ -31,17 +34,27 @@ impl MessageFilter {
 
 /// Matches all messages from `server`.
 pub(crate) fn sent_by(server: TestServer) -> MessageFilter {
-    MessageFilter { from: Some(server), ..MessageFilter::default() }
+    MessageFilter {
+        from: Some(server),
+        ..MessageFilter::default()
+    }
 }
 
 /// Matches the messages from one server to another, in that direction only.
 pub(crate) fn link(from: TestServer, to: TestServer) -> MessageFilter {
-    MessageFilter { to: Some(to), ..sent_by(from) }
+    MessageFilter {
+        to: Some(to),
+        ..sent_by(from)
+    }
 }
 
 /// Matches the requests from clients to `server`.
 pub(crate) fn requests_to(server: TestServer) -> MessageFilter {
-    MessageFilter { to: Some(server), ..MessageFilter::default() }.kind("Request")
+    MessageFilter {
+        to: Some(server),
+        ..MessageFilter::default()
+    }
+    .kind("Request")
 }
 
 /// Matches all replies to clients.

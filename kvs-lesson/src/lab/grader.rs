@@ -62,7 +62,9 @@ impl Test {
 impl Lab {
     /// Returns all tests in order, each with the number of its part, counting from 1.
     pub fn tests(&self) -> impl Iterator<Item = (usize, &'static Test)> + use<> {
-        (1..).zip(self.parts).flat_map(|(number, part)| part.tests.iter().map(move |test| (number, test)))
+        (1..)
+            .zip(self.parts)
+            .flat_map(|(number, part)| part.tests.iter().map(move |test| (number, test)))
     }
 
     /// Runs a scripted test, and returns `None` if it passes. For a random test, returns the search for the caller to
@@ -99,17 +101,31 @@ impl Lab {
     ) -> Result<Option<Summary>, LabFailure> {
         // `protect` records the names of the servers for its report of a hang, so it has to see the largest cluster
         // that any test uses.
-        let mut config = ClusterConfig { servers: SERVERS_MAX, ..config.clone() };
+        let mut config = ClusterConfig {
+            servers: SERVERS_MAX,
+            ..config.clone()
+        };
         protect(&mut config);
 
-        let Some(mut search) = self.start(test, &config, seed)? else { return Ok(None) };
+        let Some(mut search) = self.start(test, &config, seed)? else {
+            return Ok(None);
+        };
         search.runs = runs.unwrap_or(search.runs);
         match search.run_on_threads(Limits::default(), &mut |_| {}) {
             SearchVerdict::Passed(summary) => Ok(Some(*summary)),
-            SearchVerdict::Failed { counterexample, nondeterminism: None, .. } => Err(LabFailure::Run(counterexample)),
-            SearchVerdict::Failed { counterexample, nondeterminism: Some(reason), .. } => Err(LabFailure::Invalid(
-                format!("{}\nThe run can't be shown, because {reason}.", counterexample.describe()),
-            )),
+            SearchVerdict::Failed {
+                counterexample,
+                nondeterminism: None,
+                ..
+            } => Err(LabFailure::Run(counterexample)),
+            SearchVerdict::Failed {
+                counterexample,
+                nondeterminism: Some(reason),
+                ..
+            } => Err(LabFailure::Invalid(format!(
+                "{}\nThe run can't be shown, because {reason}.",
+                counterexample.describe()
+            ))),
             SearchVerdict::Invalid(reason) => Err(LabFailure::Invalid(reason)),
         }
     }

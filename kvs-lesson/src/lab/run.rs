@@ -56,7 +56,13 @@ impl TestRun {
         let mut checks = RunCheck::new(CheckTarget::Goal(Guarantee::Linearizability), &config).with_invariants(true);
         let runner = Runner::new(Recording::new(config, setup.seed), &mut checks);
 
-        let mut run = Self { runner, checks, connected, is_manual: false, requests_sent: 0 };
+        let mut run = Self {
+            runner,
+            checks,
+            connected,
+            is_manual: false,
+            requests_sent: 0,
+        };
         run.check_step()?;
         Ok(run)
     }
@@ -73,7 +79,11 @@ impl TestRun {
 
     /// Fails the test with `reason` unless `condition` holds.
     pub(crate) fn ensure(&self, condition: bool, reason: impl Into<String>) -> ScriptResult {
-        if condition { Ok(()) } else { Err(self.fail(reason.into())) }
+        if condition {
+            Ok(())
+        } else {
+            Err(self.fail(reason.into()))
+        }
     }
 
     /// Builds the error for a failed assertion, which includes the run so far.
@@ -135,7 +145,10 @@ impl TestRun {
     fn call(&mut self, client_index: u32, server: TestServer, op: KVSOperation) -> ScriptResult {
         // Clients are numbered after the servers.
         let client = NodeId(self.runner.config().servers + client_index);
-        self.act(Input::Call { client, call: Call { op, to: Some(server.0) }.into() })
+        self.act(Input::Call {
+            client,
+            call: Call { op, to: Some(server.0) }.into(),
+        })
     }
 
     fn act(&mut self, input: Input) -> ScriptResult {
@@ -144,9 +157,14 @@ impl TestRun {
     }
 
     fn check_step(&mut self) -> ScriptResult {
-        self.checks.after_step(&self.runner).map_err(|violation| self.failure(violation))?;
+        self.checks
+            .after_step(&self.runner)
+            .map_err(|violation| self.failure(violation))?;
         let is_within_limit = self.runner.replay().progress() <= STEPS_MAX;
-        self.ensure(is_within_limit, "the run has too many events: are timers too short, or do servers send too much?")
+        self.ensure(
+            is_within_limit,
+            "the run has too many events: are timers too short, or do servers send too much?",
+        )
     }
 
     fn failure(&self, violation: Violation) -> LabFailure {
@@ -158,7 +176,10 @@ impl TestRun {
 impl TestRun {
     /// Fires a timer early. Fails the test if the timer isn't running.
     pub(crate) fn fire(&mut self, server: TestServer, timer: &str) -> ScriptResult {
-        match self.act(Input::Fire { node: server.0, timer: timer.into() }) {
+        match self.act(Input::Fire {
+            node: server.0,
+            timer: timer.into(),
+        }) {
             Ok(()) => self.end_step(),
             Err(LabFailure::Invalid(_)) => Err(self.fail(format!("{server} has no timer `{timer}` running"))),
             Err(failure) => Err(failure),
@@ -268,7 +289,9 @@ impl TestRun {
         }
 
         let servers = join_names(&self.connected, ", ");
-        Err(self.fail(format!("no progress: {servers} are connected, but none serves `{op}` in {PROGRESS_TIMEOUT}")))
+        Err(self.fail(format!(
+            "no progress: {servers} are connected, but none serves `{op}` in {PROGRESS_TIMEOUT}"
+        )))
     }
 
     /// Ends a test by checking that the cluster still serves a read and a write of `x`, and that the whole history is
@@ -276,8 +299,13 @@ impl TestRun {
     pub(crate) fn finish(&mut self) -> ScriptResult {
         self.serve(&get("x"))?;
         self.serve(&put("x", "last"))?;
-        self.checks.judge(&self.runner).map_err(|violation| self.failure(violation))?;
-        self.ensure(!self.checks.is_undecided(), "the grader can't decide whether these replies are linearizable")
+        self.checks
+            .judge(&self.runner)
+            .map_err(|violation| self.failure(violation))?;
+        self.ensure(
+            !self.checks.is_undecided(),
+            "the grader can't decide whether these replies are linearizable",
+        )
     }
 
     /// Sends a request, and runs until it is answered or times out. Returns `None` if the simulation runs out of events

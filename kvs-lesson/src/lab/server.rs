@@ -23,5 +23,9 @@ impl fmt::Display for TestServer {
 
 /// Lists servers for a failure message, as in `S2 and S3`.
 pub(crate) fn join_names(servers: &[TestServer], separator: &str) -> String {
-    servers.iter().map(TestServer::to_string).collect::<Vec<_>>().join(separator)
+    servers
+        .iter()
+        .map(TestServer::to_string)
+        .collect::<Vec<_>>()
+        .join(separator)
 }

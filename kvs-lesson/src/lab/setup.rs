@@ -38,11 +38,24 @@ pub(crate) struct TestSetup {
 
 impl TestSetup {
     pub(crate) fn new(submitted: &ClusterConfig, routing: RoutingOptions, seed: u32) -> Self {
-        let ClusterConfig { store, protocol, custom, .. } = submitted.clone();
+        let ClusterConfig {
+            store,
+            protocol,
+            custom,
+            ..
+        } = submitted.clone();
         let snapshot_after = protocol.get(SNAPSHOT_AFTER).is_some().then_some(NO_SNAPSHOTS);
-        let mut config = ClusterConfig { store, routing, ..ClusterConfig::without_retries(protocol) };
+        let mut config = ClusterConfig {
+            store,
+            routing,
+            ..ClusterConfig::without_retries(protocol)
+        };
         config.custom.guard = custom.guard;
-        Self { config, snapshot_after, seed: u64::from(seed) * RUNS_PER_SEED }
+        Self {
+            config,
+            snapshot_after,
+            seed: u64::from(seed) * RUNS_PER_SEED,
+        }
     }
 
     pub(crate) fn with_servers(&self, count: u32) -> Self {
@@ -65,14 +78,20 @@ impl TestSetup {
     }
 
     pub(crate) fn with_snapshot_after(&self, entries: usize) -> Self {
-        Self { snapshot_after: Some(entries), ..self.clone() }
+        Self {
+            snapshot_after: Some(entries),
+            ..self.clone()
+        }
     }
 
     /// Builds the configuration for the given number of clients.
     ///
     /// Fails if the store lacks an option that the test needs, or is declared in a way that would disable a check.
     pub(crate) fn build_config(&self, clients: u32) -> Result<ClusterConfig, LabFailure> {
-        let mut config = ClusterConfig { clients, ..self.config.clone() };
+        let mut config = ClusterConfig {
+            clients,
+            ..self.config.clone()
+        };
         if let Some(entries) = self.snapshot_after {
             config.set(SNAPSHOT_AFTER, &entries.to_string()).map_err(|_| {
                 LabFailure::Invalid(format!("the lab needs the option `{SNAPSHOT_AFTER}` of its skeleton"))
@@ -80,20 +99,32 @@ impl TestSetup {
         }
 
         if config.protocol.survives(&config) != Some(Survives::AnyMinority) {
-            return Err(LabFailure::invalid("in this lab, `server` must say `surviving(Survives::AnyMinority)`"));
+            return Err(LabFailure::invalid(
+                "in this lab, `server` must say `surviving(Survives::AnyMinority)`",
+            ));
         }
         if !config.has_clients() {
-            return Err(LabFailure::invalid("in this lab, `server` must not say `without_clients()`"));
+            return Err(LabFailure::invalid(
+                "in this lab, `server` must not say `without_clients()`",
+            ));
         }
         Ok(config)
     }
 
     /// Configures a search for a run that isn't linearizable, breaks an invariant, or stalls.
     pub(crate) fn search(&self, runs: u32) -> Result<Search, LabFailure> {
-        let mut search =
-            Search::new(self.build_config(CLIENTS_MIN)?, CheckTarget::Goal(Guarantee::Linearizability), &[]);
+        let mut search = Search::new(
+            self.build_config(CLIENTS_MIN)?,
+            CheckTarget::Goal(Guarantee::Linearizability),
+            &[],
+        );
         // A search normally varies some options from run to run. Keep the values that the test has chosen.
         search.settings.varied.clear();
-        Ok(Search { first_seed: self.seed, runs, runs_after_stall: 0, ..search })
+        Ok(Search {
+            first_seed: self.seed,
+            runs,
+            runs_after_stall: 0,
+            ..search
+        })
     }
 }

@@ -115,7 +115,11 @@ impl Playthrough {
         }
 
         if self.is_locked() {
-            self.state = if self.is_at_task() { PassageState::ReadersTurn } else { PassageState::End };
+            self.state = if self.is_at_task() {
+                PassageState::ReadersTurn
+            } else {
+                PassageState::End
+            };
         }
         self.record_action(changes);
     }
@@ -175,13 +179,20 @@ impl Playthrough {
     }
 
     fn answer(&mut self, choice: usize, player: &mut Player) -> Result<Changes, CommandError> {
-        let is_offered = self.text_below().question.is_some_and(|question| choice < question.answers.len());
+        let is_offered = self
+            .text_below()
+            .question
+            .is_some_and(|question| choice < question.answers.len());
         if !is_offered || self.chosen_answer.is_some() {
             return Ok(Changes::default());
         }
 
         self.chosen_answer = Some(choice);
-        if self.state == PassageState::Asking { self.play_passage(player) } else { Ok(Changes::PLAYBACK) }
+        if self.state == PassageState::Asking {
+            self.play_passage(player)
+        } else {
+            Ok(Changes::PLAYBACK)
+        }
     }
 
     /// Shows an ordering game. If `index` is past the last game, the stage plays the run that the games were about.
@@ -192,7 +203,9 @@ impl Playthrough {
 
     /// Takes a turn in the puzzle. If the puzzle is then won, records who gets the credit.
     fn take_turn(&mut self, turn: Turn) -> Changes {
-        let Some(RunDiagram::Moves(attempt)) = &mut self.puzzle else { return Changes::default() };
+        let Some(RunDiagram::Moves(attempt)) = &mut self.puzzle else {
+            return Changes::default();
+        };
         let credit = match turn {
             Turn::ShowMe => Some(Success::Author),
             Turn::Move(_) | Turn::Exchange(_) | Turn::Restore(_) => Some(Success::Reader),
@@ -216,11 +229,15 @@ impl Playthrough {
         position: usize,
         player: &mut Player,
     ) -> Result<Changes, CommandError> {
-        let Some(RunDiagram::Moves(attempt)) = &mut self.puzzle else { return Ok(Changes::default()) };
+        let Some(RunDiagram::Moves(attempt)) = &mut self.puzzle else {
+            return Ok(Changes::default());
+        };
         let Some(Control::Setting(setting)) = self.scene.header.controls.get(control) else {
             return Ok(Changes::default());
         };
-        let Some(value) = setting.values.get(position) else { return Ok(Changes::default()) };
+        let Some(value) = setting.values.get(position) else {
+            return Ok(Changes::default());
+        };
 
         let mut config = attempt.play().runner().config().clone();
         config.set(setting.option, value)?;
@@ -236,11 +253,17 @@ impl Playthrough {
 
     /// Passes a step on to the experiment, and replays the scene if the step has switched a rule.
     fn step_experiment(&mut self, step: ExperimentStep, player: &mut Player) -> Result<Changes, CommandError> {
-        let Some(experiment) = &mut self.experiment else { return Ok(Changes::PLAYBACK) };
+        let Some(experiment) = &mut self.experiment else {
+            return Ok(Changes::PLAYBACK);
+        };
         let old_config = experiment.config().clone();
         experiment.step(step)?;
         let new_config = experiment.config().clone();
-        if new_config == old_config { Ok(Changes::PLAYBACK) } else { self.replay_with(new_config, player) }
+        if new_config == old_config {
+            Ok(Changes::PLAYBACK)
+        } else {
+            self.replay_with(new_config, player)
+        }
     }
 
     /// Replays the scene with another configuration: the reader's moves in a puzzle, or else the author's first run.

@@ -48,7 +48,9 @@ impl Playthrough {
         }
 
         // The reader hasn't touched the slider, so it stays where the author last put it.
-        let earlier_cues = self.current_part().passages[..self.passage].iter().flat_map(|passage| &passage.cues);
+        let earlier_cues = self.current_part().passages[..self.passage]
+            .iter()
+            .flat_map(|passage| &passage.cues);
         let mut latest = slider.start;
         for cue in earlier_cues.chain(self.past_cues(player.now())) {
             if let CueEffect::Slider { control, position } = cue.effect
@@ -61,7 +63,9 @@ impl Playthrough {
     }
 
     pub(super) fn press_button(&mut self, index: usize, player: &mut Player) -> Result<Changes, CommandError> {
-        let Some(button) = self.scene.header.buttons.get(index) else { return Ok(Changes::default()) };
+        let Some(button) = self.scene.header.buttons.get(index) else {
+            return Ok(Changes::default());
+        };
         let command = to_command(&button.statements, player)?;
         self.apply(command, player)
     }
@@ -73,9 +77,13 @@ impl Playthrough {
         player: &mut Player,
     ) -> Result<Changes, CommandError> {
         match self.scene.header.controls.get(control) {
-            Some(Control::Setting(setting)) if let Some(value) = setting.values.get(position) => {
-                self.apply(Command::SetOption { name: setting.option, value: value.clone() }, player)
-            }
+            Some(Control::Setting(setting)) if let Some(value) = setting.values.get(position) => self.apply(
+                Command::SetOption {
+                    name: setting.option,
+                    value: value.clone(),
+                },
+                player,
+            ),
             Some(Control::Slider(slider)) if let Some((_, statement)) = slider.positions.get(position) => {
                 let command = to_command(slice::from_ref(statement), player)?;
                 let changes = self.apply(command, player)?;
@@ -91,12 +99,16 @@ impl Playthrough {
 fn to_command(statements: &[Statement], player: &Player) -> Result<Command, CommandError> {
     match statements {
         [Statement::Act(input)] => Ok(Command::Input(input.clone())),
-        [Statement::Call { client, call, .. }] => {
-            Ok(Command::Input(Input::Call { client: *client, call: call.clone() }))
-        }
+        [Statement::Call { client, call, .. }] => Ok(Command::Input(Input::Call {
+            client: *client,
+            call: call.clone(),
+        })),
         // The inputs of other statements depend on the state of the run, so it takes a replay to find them.
         _ => {
-            let lines: Vec<String> = statements.iter().map(|statement| statement.text(player.names())).collect();
+            let lines: Vec<String> = statements
+                .iter()
+                .map(|statement| statement.text(player.names()))
+                .collect();
             let command = statements::parse_command(player, &lines.join("\n"))
                 .map_err(|error| CommandError::Statements(error.to_string()))?;
             match command {
@@ -114,9 +126,13 @@ fn to_command(statements: &[Statement], player: &Player) -> Result<Command, Comm
 pub fn slider_clock_offset(slider: &Slider, player: &Player) -> Option<f64> {
     // Any position other than zero reveals the scale: `number` units are `offset_us` microseconds.
     let (number, statement) = slider.positions.iter().find(|(number, _)| *number != 0)?;
-    let Statement::Act(Input::Clock { node, offset_us }) = statement else { return None };
+    let Statement::Act(Input::Clock { node, offset_us }) = statement else {
+        return None;
+    };
 
     let current_us = player.world().clock_offset_us(*node);
-    let tenths = current_us.checked_mul(i64::from(*number) * 10)?.checked_div(*offset_us)?;
+    let tenths = current_us
+        .checked_mul(i64::from(*number) * 10)?
+        .checked_div(*offset_us)?;
     Some(tenths as f64 / 10.0)
 }

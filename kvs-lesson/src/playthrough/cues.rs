@@ -21,7 +21,10 @@ impl Playthrough {
         } else {
             self.scene.stage_options(player, &mut self.past_cues(player.now()))
         };
-        StageOptions { is_locked: self.is_locked(), ..options }
+        StageOptions {
+            is_locked: self.is_locked(),
+            ..options
+        }
     }
 
     /// Returns the part of the picture that the author has most recently highlighted in this passage.
@@ -42,6 +45,9 @@ impl Playthrough {
             PassageState::ReadersTurn => self.success == Some(Success::Author),
             PassageState::Playing | PassageState::Waiting | PassageState::End => true,
         };
-        self.current_passage().cues.iter().filter(move |cue| cue.is_initial || (shows_author_run && cue.at <= now))
+        self.current_passage()
+            .cues
+            .iter()
+            .filter(move |cue| cue.is_initial || (shows_author_run && cue.at <= now))
     }
 }

@@ -40,25 +40,38 @@ impl RunDiagram {
         let (recording, _) = share::decode(&found.run, catalog)?;
         Ok(match &found.attack {
             Some(attack) => Self::Moves(Attempt::solved(attack.puzzle(&recording, header).into()).into()),
-            None => Self::Steps { recording: recording.into(), found: found.clone().into(), shown: found.steps.len() },
+            None => Self::Steps {
+                recording: recording.into(),
+                found: found.clone().into(),
+                shown: found.steps.len(),
+            },
         })
     }
 
     /// Returns the attempt, if the run is made of moves.
     pub fn attempt(&self) -> Option<&Attempt> {
-        if let Self::Moves(attempt) = self { Some(attempt) } else { None }
+        if let Self::Moves(attempt) = self {
+            Some(attempt)
+        } else {
+            None
+        }
     }
 
     /// Whether the picture is a space-time diagram rather than a server's disk.
     pub fn is_space_time(&self) -> bool {
-        self.attempt().is_none_or(|attempt| attempt.puzzle().figure() == Figure::Time)
+        self.attempt()
+            .is_none_or(|attempt| attempt.puzzle().figure() == Figure::Time)
     }
 
     /// Returns the picture.
     pub fn board(&self) -> Board {
         match self {
             Self::Moves(attempt) => attempt.board(),
-            Self::Steps { recording, found, shown } => {
+            Self::Steps {
+                recording,
+                found,
+                shown,
+            } => {
                 let instants = found.steps.iter().map(|step| step.at).collect();
                 Board::from_steps(Recording::clone(recording), instants, found.culprit.clone(), *shown)
             }
@@ -77,7 +90,12 @@ impl RunDiagram {
     /// Returns the caption of each step, including the setup.
     pub fn captions(&self) -> Vec<&str> {
         match self {
-            Self::Moves(attempt) => attempt.story().steps.iter().map(StoryStep::text_without_rules).collect(),
+            Self::Moves(attempt) => attempt
+                .story()
+                .steps
+                .iter()
+                .map(StoryStep::text_without_rules)
+                .collect(),
             Self::Steps { found, .. } => found.steps.iter().map(|step| step.text.as_str()).collect(),
         }
     }
@@ -116,7 +134,11 @@ impl RunDiagram {
 
         let awaits_first_move = self.shown_len() == self.setup_len() && self.attempt().is_some_and(Attempt::can_move);
         if awaits_first_move {
-            let instruction = if self.is_space_time() { INSTRUCTION } else { INSTRUCTION_ON_DISK };
+            let instruction = if self.is_space_time() {
+                INSTRUCTION
+            } else {
+                INSTRUCTION_ON_DISK
+            };
             return instruction.into();
         }
 
@@ -154,22 +176,36 @@ impl RunDiagram {
             return format!("**The failure shows up in {place}:** {}", self.captions()[culprit.step]);
         };
 
-        let mistake = format!("**The mistake is in {place}:** {} {action}.", self.names().name(culprit.node));
+        let mistake = format!(
+            "**The mistake is in {place}:** {} {action}.",
+            self.names().name(culprit.node)
+        );
         let repeats = self.mistakes_after(culprit.step);
-        if repeats.is_empty() { mistake } else { format!("{mistake} It is repeated in {}.", list(repeats)) }
+        if repeats.is_empty() {
+            mistake
+        } else {
+            format!("{mistake} It is repeated in {}.", list(repeats))
+        }
     }
 
     /// Names the moves after `step` in which a disabled rule would have acted, leaving out the setup.
     fn mistakes_after(&self, step: usize) -> Vec<String> {
-        let Some(attempt) = self.attempt() else { return Vec::new() };
+        let Some(attempt) = self.attempt() else {
+            return Vec::new();
+        };
         let steps = &attempt.story().steps;
         let first = self.setup_len().max(step + 1);
-        (first..steps.len()).filter(|&later| steps[later].rule.is_some()).map(|later| self.step_name(later)).collect()
+        (first..steps.len())
+            .filter(|&later| steps[later].rule.is_some())
+            .map(|later| self.step_name(later))
+            .collect()
     }
 
     /// Returns a name such as "move 3". The numbering starts after the setup.
     fn step_name(&self, step: usize) -> String {
-        let Some(index) = step.checked_sub(self.setup_len()) else { return "the setup".into() };
+        let Some(index) = step.checked_sub(self.setup_len()) else {
+            return "the setup".into();
+        };
         let noun = if self.attempt().is_some() { "move" } else { "step" };
         format!("{noun} {}", index + 1)
     }

@@ -32,7 +32,9 @@ impl Playthrough {
             return Changes::default();
         }
         let passage = &self.scene.parts[self.part].passages[self.passage];
-        let PassageText::Task(task) = &passage.text else { return Changes::default() };
+        let PassageText::Task(task) = &passage.text else {
+            return Changes::default();
+        };
 
         self.was_won |= self.success.is_some();
         self.must_recheck_goals = false;

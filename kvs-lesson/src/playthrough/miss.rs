@@ -39,7 +39,10 @@ impl Shortfall {
     }
 
     fn with_goal(fact: String, goal: &str) -> Self {
-        Self { fact, goal: Some(goal.into()) }
+        Self {
+            fact,
+            goal: Some(goal.into()),
+        }
     }
 }
 
@@ -59,7 +62,10 @@ fn find_shortfall(goal: &Statement, task_start: Time, player: &Player) -> Option
         Statement::ExpectAgree(true) => Shortfall::new("The servers don't agree".into()),
         Statement::ExpectAgree(false) => Shortfall::new("The servers agree".into()),
         Statement::ExpectMark { mark, node } => Shortfall::new(format!("{} has not reported “{mark}”", name(node))),
-        Statement::ExpectVerdict { guarantee, holds: false } => Shortfall::new(describe_unbroken(*guarantee)),
+        Statement::ExpectVerdict {
+            guarantee,
+            holds: false,
+        } => Shortfall::new(describe_unbroken(*guarantee)),
         Statement::ExpectVerdict { guarantee, holds: true } => {
             Shortfall::with_goal(format!("The guarantee “{}” is broken", guarantee.title()), "to keep it")
         }
@@ -82,13 +88,18 @@ fn last_request_shortfall(
     };
 
     Some(match expected {
-        ExpectedOutcome::Ok if matches!(op, KVSOperation::Get(_)) => {
-            Shortfall::with_goal(format!("{name}'s last request was a read"), "to end with a confirmed write")
-        }
-        ExpectedOutcome::Values(_) if op.is_write() => {
-            Shortfall::with_goal(format!("{name}'s last request was a write"), &describe_expected(expected))
-        }
-        _ => Shortfall::with_goal(format!("{name} got {}", describe_outcome(outcome)?), &describe_expected(expected)),
+        ExpectedOutcome::Ok if matches!(op, KVSOperation::Get(_)) => Shortfall::with_goal(
+            format!("{name}'s last request was a read"),
+            "to end with a confirmed write",
+        ),
+        ExpectedOutcome::Values(_) if op.is_write() => Shortfall::with_goal(
+            format!("{name}'s last request was a write"),
+            &describe_expected(expected),
+        ),
+        _ => Shortfall::with_goal(
+            format!("{name} got {}", describe_outcome(outcome)?),
+            &describe_expected(expected),
+        ),
     })
 }
 
@@ -126,12 +137,20 @@ fn describe_expected(expected: &ExpectedOutcome) -> String {
 }
 
 fn describe_entry(key: &Key, values: &[Value]) -> String {
-    if values.is_empty() { format!("no value for `{key}`") } else { format!("`{key} = {}`", DisplayValues(values)) }
+    if values.is_empty() {
+        format!("no value for `{key}`")
+    } else {
+        format!("`{key} = {}`", DisplayValues(values))
+    }
 }
 
 fn quote_values(values: &[Value]) -> String {
     if values.is_empty() {
         return "no value".into();
     }
-    values.iter().map(|value| format!("“{value}”")).collect::<Vec<_>>().join(" and ")
+    values
+        .iter()
+        .map(|value| format!("“{value}”"))
+        .collect::<Vec<_>>()
+        .join(" and ")
 }

@@ -118,12 +118,19 @@ impl Playthrough {
     /// printed figure.
     pub fn new(scene: Rc<Scene>) -> Self {
         let has_task = scene.parts[0].task().is_some();
-        let puzzle = scene.puzzle.clone().map(|puzzle| RunDiagram::Moves(Attempt::new(puzzle).into()));
+        let puzzle = scene
+            .puzzle
+            .clone()
+            .map(|puzzle| RunDiagram::Moves(Attempt::new(puzzle).into()));
         let shows_solution = has_task && puzzle.is_none();
         Self {
             part: 0,
             passage: scene.parts[0].last_index(),
-            state: if has_task { PassageState::ReadersTurn } else { PassageState::End },
+            state: if has_task {
+                PassageState::ReadersTurn
+            } else {
+                PassageState::End
+            },
             has_begun: false,
             chosen_answer: None,
             success: shows_solution.then_some(Success::Author),
@@ -149,7 +156,11 @@ impl Playthrough {
     /// The state of the current passage. A puzzle counts as waiting while it shows a caption of its setup.
     pub fn state(&self) -> PassageState {
         let is_in_puzzle_setup = self.attempt().is_some_and(|attempt| attempt.caption().is_some());
-        if is_in_puzzle_setup { PassageState::Waiting } else { self.state }
+        if is_in_puzzle_setup {
+            PassageState::Waiting
+        } else {
+            self.state
+        }
     }
 
     /// Who has completed the task, or `None` if it is still open.
@@ -179,7 +190,9 @@ impl Playthrough {
 
     /// Whether the last of the scene's ordering games is shown.
     pub fn is_last_game(&self) -> bool {
-        self.active_game.as_ref().is_some_and(|active| active.index + 1 == self.scene.games.len())
+        self.active_game
+            .as_ref()
+            .is_some_and(|active| active.index + 1 == self.scene.games.len())
     }
 
     /// The puzzle that is shown in place of the stage, if any.
@@ -227,7 +240,10 @@ impl Playthrough {
         let has_answered = self.chosen_answer.is_some();
 
         let first_unanswered = if has_answered { self.passage + 1 } else { self.passage };
-        if part.passages[first_unanswered..].iter().any(|passage| matches!(passage.text, PassageText::Ask(_))) {
+        if part.passages[first_unanswered..]
+            .iter()
+            .any(|passage| matches!(passage.text, PassageText::Ask(_)))
+        {
             return true;
         }
 
@@ -254,11 +270,16 @@ impl Playthrough {
 
         let Passage { recording, from, .. } = self.current_passage();
         let splits_cluster = |input: &Input| {
-            let Input::Cut(Links::Between(sides)) = input else { return false };
+            let Input::Cut(Links::Between(sides)) = input else {
+                return false;
+            };
             let nodes = sides.concat();
             recording.config.server_ids().all(|server| nodes.contains(&server))
         };
-        recording.inputs().iter().any(|(moment, input)| moment.time >= *from && splits_cluster(input))
+        recording
+            .inputs()
+            .iter()
+            .any(|(moment, input)| moment.time >= *from && splits_cluster(input))
     }
 
     fn is_task_open(&self) -> bool {

@@ -65,7 +65,9 @@ impl Playthrough {
     /// Whether `figure` currently matters more than the stage.
     fn prefers_figure(&self, figure: Figure) -> bool {
         let buttons = &self.scene.header.buttons;
-        let has_stage_buttons = buttons.iter().any(|button| matches!(button.statements[..], [Statement::Call { .. }]));
+        let has_stage_buttons = buttons
+            .iter()
+            .any(|button| matches!(button.statements[..], [Statement::Call { .. }]));
 
         // The reader drives these figures with the controls below them, and needs the stage only if it has buttons.
         if matches!(figure, Figure::Lanes | Figure::Load | Figure::Ring) && !has_stage_buttons {

@@ -88,7 +88,12 @@ impl Playthrough {
     /// Starts playing the author's statements of the current passage.
     pub(super) fn play_passage(&mut self, player: &mut Player) -> Result<Changes, CommandError> {
         self.state = PassageState::Playing;
-        let Passage { recording, plays_from, to, .. } = self.current_passage();
+        let Passage {
+            recording,
+            plays_from,
+            to,
+            ..
+        } = self.current_passage();
         if plays_from >= to {
             return self.end_passage(player);
         }
@@ -106,7 +111,11 @@ impl Playthrough {
 
         if self.passage == self.current_part().last_index() {
             self.success = self.has_task().then_some(Success::Author);
-            self.state = if self.has_task() { PassageState::ReadersTurn } else { PassageState::End };
+            self.state = if self.has_task() {
+                PassageState::ReadersTurn
+            } else {
+                PassageState::End
+            };
         } else if self.current_part().waits_after(self.passage) {
             self.state = PassageState::Waiting;
         } else {
@@ -138,5 +147,9 @@ fn pause_at(recording: &Recording, at: Time, player: &mut Player) -> Result<Chan
 
 /// Lets time run at the start of a task, unless something is under way that the reader may want to prevent.
 pub(super) fn play_if_quiet(player: &mut Player) -> Result<Changes, CommandError> {
-    player.apply(if player.is_quiet() { Command::Play } else { Command::Pause })
+    player.apply(if player.is_quiet() {
+        Command::Play
+    } else {
+        Command::Pause
+    })
 }

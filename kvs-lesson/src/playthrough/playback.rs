@@ -85,7 +85,9 @@ impl Playthrough {
         let span = if path::has_steps_left(player) {
             player.simulated_time(elapsed_ms).min(to.since(player.now()))
         } else {
-            self.current_part().pace.simulated_time(plays_from..to, player.now(), elapsed_ms)
+            self.current_part()
+                .pace
+                .simulated_time(plays_from..to, player.now(), elapsed_ms)
         };
 
         let inputs_before = player.inputs_done();
@@ -116,7 +118,11 @@ impl Playthrough {
             was_busy |= !is_quiet;
 
             let next_instant = player.next_instant().unwrap_or(deadline).max(player.now());
-            let target = if is_quiet { next_instant.min(deadline) } else { next_instant };
+            let target = if is_quiet {
+                next_instant.min(deadline)
+            } else {
+                next_instant
+            };
             changes = changes.and(player.apply(Command::Seek(target))?);
             player.finish_seek();
             changes = changes.and(self.check_task(player));

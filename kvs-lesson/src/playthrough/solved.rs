@@ -43,7 +43,11 @@ impl Playthrough {
         }
 
         let answer = question.answers.get(below.chosen?)?;
-        Some(if answer.is_right { Success::Reader } else { Success::Author })
+        Some(if answer.is_right {
+            Success::Reader
+        } else {
+            Success::Author
+        })
     }
 
     fn last_question(&self) -> Option<&Question> {

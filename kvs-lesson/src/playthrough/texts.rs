@@ -63,17 +63,27 @@ impl Playthrough {
         } else {
             TextBelow::during_passage(&self.current_passage().text, self.chosen_answer)
         };
-        TextBelow { miss: self.miss.as_deref(), was_won: self.was_won, ..below }
+        TextBelow {
+            miss: self.miss.as_deref(),
+            was_won: self.was_won,
+            ..below
+        }
     }
 
     fn passage_id(&self) -> PassageId {
-        PassageId { part: self.part, index: self.passage }
+        PassageId {
+            part: self.part,
+            index: self.passage,
+        }
     }
 }
 
 /// Returns every text that can appear above the stage.
 pub fn reserved_texts_above(scene: &Scene) -> Vec<TextAbove<'_>> {
-    visible_passages(scene).into_iter().map(|id| TextAbove::new(scene, id)).collect()
+    visible_passages(scene)
+        .into_iter()
+        .map(|id| TextAbove::new(scene, id))
+        .collect()
 }
 
 /// Returns the texts for which room is reserved below the stage.
@@ -99,7 +109,10 @@ fn visible_passages(scene: &Scene) -> Vec<PassageId> {
     let mut ids = Vec::new();
     for (part_index, part) in scene.parts.iter().enumerate() {
         for index in FIRST_PASSAGE..part.passages.len() {
-            ids.push(PassageId { part: part_index, index });
+            ids.push(PassageId {
+                part: part_index,
+                index,
+            });
         }
     }
     ids
@@ -108,8 +121,11 @@ fn visible_passages(scene: &Scene) -> Vec<PassageId> {
 impl<'a> TextAbove<'a> {
     fn new(scene: &'a Scene, id: PassageId) -> Self {
         let passages = &scene.parts[id.part].passages;
-        let mut above =
-            Self { is_second_part: id.part > 0, is_other_ending: scene.has_other_ending(), ..Self::default() };
+        let mut above = Self {
+            is_second_part: id.part > 0,
+            is_other_ending: scene.has_other_ending(),
+            ..Self::default()
+        };
         if let PassageText::Say(caption) = &passages[id.index - 1].text {
             above.caption = Some(caption);
         }
@@ -129,14 +145,21 @@ impl<'a> TextBelow<'a> {
             PassageText::Ask(question) => Some(question),
             _ => None,
         };
-        Self { question, chosen, ..Self::default() }
+        Self {
+            question,
+            chosen,
+            ..Self::default()
+        }
     }
 
     /// Returns the texts once a passage has played, or once its task is completed.
     fn after_passage(scene: &'a Scene, id: PassageId, chosen: Option<usize>, success: Success) -> Self {
         let part = &scene.parts[id.part];
         let text = &part.passages[id.index].text;
-        let mut below = Self { has_reasons: chosen.is_some(), ..Self::during_passage(text, chosen) };
+        let mut below = Self {
+            has_reasons: chosen.is_some(),
+            ..Self::during_passage(text, chosen)
+        };
         if let PassageText::Task(task) = text {
             below.done = Some((success, task.done.as_deref().unwrap_or_default()));
             below.question = part.last_question.as_ref();

@@ -142,7 +142,10 @@ impl Attempt {
 
     /// Returns the index and text of the setup caption that is shown, or `None` once it is the reader's turn.
     pub fn caption(&self) -> Option<(usize, &str)> {
-        self.puzzle.captions.get(self.captions_read).map(|caption| (self.captions_read, caption.text.as_str()))
+        self.puzzle
+            .captions
+            .get(self.captions_read)
+            .map(|caption| (self.captions_read, caption.text.as_str()))
     }
 
     /// Whether the whole run reaches the goals.
@@ -165,7 +168,10 @@ impl Attempt {
     pub fn culprit(&self) -> Option<Culprit> {
         let WeakPoint { move_id, culprit } = self.weak_point.as_ref()?;
         let step = self.play.moves().position(|made| made.id == *move_id)?;
-        Some(Culprit { step, ..culprit.clone() })
+        Some(Culprit {
+            step,
+            ..culprit.clone()
+        })
     }
 
     /// Returns how many of the reader's moves are impossible with the current configuration.
@@ -187,17 +193,29 @@ impl Attempt {
 
     /// Returns the buttons that work at the moment that is shown.
     pub fn offers(&self) -> Vec<Offer> {
-        if self.can_move() { self.puzzle.offers(&self.shown) } else { Vec::new() }
+        if self.can_move() {
+            self.puzzle.offers(&self.shown)
+        } else {
+            Vec::new()
+        }
     }
 
     /// Returns the messages that wait at the moment that is shown, oldest first.
     pub fn inbox(&self) -> Vec<WaitingMessage> {
-        if self.can_move() || self.caption().is_some() { self.puzzle.inbox(&self.shown) } else { Vec::new() }
+        if self.can_move() || self.caption().is_some() {
+            self.puzzle.inbox(&self.shown)
+        } else {
+            Vec::new()
+        }
     }
 
     /// Returns the available move that best matches `wanted`, a move from another run such as the author's.
     pub fn closest_move(&self, wanted: &MoveInput) -> Option<MoveInput> {
-        if self.can_move() { self.puzzle.closest_move(wanted, &self.shown) } else { None }
+        if self.can_move() {
+            self.puzzle.closest_move(wanted, &self.shown)
+        } else {
+            None
+        }
     }
 
     /// Replays the reader's moves with another configuration, for example with a safety rule switched on.
@@ -236,7 +254,9 @@ impl Attempt {
 
     /// Delivers a message and then its reply, unless the message already decides the puzzle.
     fn exchange(&mut self, name: MessageName) {
-        let Some(mut next) = self.try_move(MoveInput::Message(Fate::Deliver, name)) else { return };
+        let Some(mut next) = self.try_move(MoveInput::Message(Fate::Deliver, name)) else {
+            return;
+        };
         if let Some(reply) = self.puzzle.reply_delivery(&next)
             && !self.puzzle.is_decided(&next)
         {
@@ -284,8 +304,9 @@ impl Attempt {
             // A story only checks the guarantees that the store claims. If the goal was to break another guarantee, the
             // story must be told that the run fails.
             let goals = &self.puzzle.task.goals;
-            let breaks_guarantee =
-                goals.iter().any(|goal| matches!(goal, Statement::ExpectVerdict { holds: false, .. }));
+            let breaks_guarantee = goals
+                .iter()
+                .any(|goal| matches!(goal, Statement::ExpectVerdict { holds: false, .. }));
             if self.story.culprit.is_none() && breaks_guarantee {
                 self.story = Story::from_checked_moves(&self.play, self.setup_len, Some(self.play.runner().now()));
             }

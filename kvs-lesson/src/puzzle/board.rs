@@ -17,7 +17,11 @@ impl Puzzle {
     /// has any always uses the space-time diagram.
     pub fn figure(&self) -> Figure {
         let has_messages = self.config.servers > 1 || self.header.network.holds_clients(&self.config);
-        if self.header.figure == Some(Figure::Disk) && !has_messages { Figure::Disk } else { Figure::Time }
+        if self.header.figure == Some(Figure::Disk) && !has_messages {
+            Figure::Disk
+        } else {
+            Figure::Time
+        }
     }
 }
 
@@ -32,7 +36,13 @@ impl Attempt {
             _ => None,
         };
         let is_locked = self.caption().is_some();
-        let controls = Controls { inbox: self.inbox(), offers: self.offers(), hinted, pages_turned: None, is_locked };
+        let controls = Controls {
+            inbox: self.inbox(),
+            offers: self.offers(),
+            hinted,
+            pages_turned: None,
+            is_locked,
+        };
 
         let moves = MoveOptions {
             instants: self.story().steps.iter().map(|step| step.at.time).collect(),
@@ -56,7 +66,10 @@ impl Turn {
     pub fn press(board: &mut Board, attribute: &str, index: usize) -> Option<Self> {
         let Controls { inbox, offers, .. } = board.controls()?;
         match attribute {
-            "data-deliver" => Some(Self::Move(MoveInput::Message(Fate::Deliver, inbox.get(index)?.name.clone()))),
+            "data-deliver" => Some(Self::Move(MoveInput::Message(
+                Fate::Deliver,
+                inbox.get(index)?.name.clone(),
+            ))),
             "data-exchange" => Some(Self::Exchange(inbox.get(index)?.name.clone())),
             "data-offer" => Some(Self::Move(offers.get(index)?.action.clone())),
             _ => {

@@ -33,8 +33,10 @@ impl Puzzle {
             if self.is_won(&play) {
                 return Some(play);
             }
-            let newest =
-                self.deliverable(&play).into_iter().rfind(|message| message.info.name.origin >= request_move)?;
+            let newest = self
+                .deliverable(&play)
+                .into_iter()
+                .rfind(|message| message.info.name.origin >= request_move)?;
             let delivery = MoveInput::Message(Fate::Deliver, newest.info.name.clone());
             play.act(delivery);
         }

@@ -35,13 +35,18 @@ impl Puzzle {
         let count = play.moves().len();
         for kept in (setup_len..=count).rev() {
             let position = play.restarted().after(play.moves().take(kept));
-            let Some(plan) = self.winning_suffix(&position) else { continue };
+            let Some(plan) = self.winning_suffix(&position) else {
+                continue;
+            };
             if kept < count {
                 return Hint::GoBack(count - kept);
             }
 
             let plan = self.shorten(&position, plan);
-            return Hint::Move { action: plan[0].clone(), moves_to_win: plan.len() };
+            return Hint::Move {
+                action: plan[0].clone(),
+                moves_to_win: plan.len(),
+            };
         }
         Hint::NoWay
     }
@@ -51,7 +56,9 @@ impl Puzzle {
         let permutations = server_permutations(position.runner().config().servers);
         for start in (0..self.solution.len()).rev() {
             for permutation in &permutations {
-                let suffix = self.solution[start..].iter().map(|next| permute_servers(&next.action, permutation));
+                let suffix = self.solution[start..]
+                    .iter()
+                    .map(|next| permute_servers(&next.action, permutation));
                 if let Some(plan) = self.try_plan(position, suffix) {
                     return Some(plan);
                 }
@@ -80,7 +87,9 @@ impl Puzzle {
         let mut play = position.clone();
         let mut made = Vec::new();
         for wanted in plan {
-            let Some(action) = self.closest_move(&wanted, &play) else { continue };
+            let Some(action) = self.closest_move(&wanted, &play) else {
+                continue;
+            };
             let was_made = play.act(action.clone());
             if was_made {
                 made.push(action);
@@ -104,7 +113,11 @@ fn server_permutations(servers: u32) -> Vec<Vec<NodeId>> {
         permutations.push((0..servers).map(|server| NodeId((server + shift) % servers)).collect());
     }
     for shift in 0..servers {
-        permutations.push((0..servers).map(|server| NodeId((servers - server + shift) % servers)).collect());
+        permutations.push(
+            (0..servers)
+                .map(|server| NodeId((servers - server + shift) % servers))
+                .collect(),
+        );
     }
     permutations
 }

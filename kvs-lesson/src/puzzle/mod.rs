@@ -58,7 +58,9 @@ impl Puzzle {
     ///
     /// Returns the first line that fails, or the line of the task if the author's solution doesn't reach the goals.
     pub fn new(schedule: &Schedule) -> Result<Option<Self>, LineError> {
-        let Some(task) = schedule.puzzle().cloned() else { return Ok(None) };
+        let Some(task) = schedule.puzzle().cloned() else {
+            return Ok(None);
+        };
         let mut puzzle = Self {
             config: schedule.config.clone(),
             header: schedule.header.clone(),
@@ -78,13 +80,20 @@ impl Puzzle {
             }
 
             // The moves above the task are the setup, and the moves below it are the solution.
-            let moves = if task_line.is_some() { &mut puzzle.solution } else { &mut puzzle.setup };
+            let moves = if task_line.is_some() {
+                &mut puzzle.solution
+            } else {
+                &mut puzzle.setup
+            };
             while let Some(made) = copy_next_move(interpreter.runner(), &mut play) {
                 push_move(moves, made);
             }
 
             match &line.statement {
-                Statement::Say(text) => puzzle.captions.push(SetupCaption { text: text.clone(), end: 0 }),
+                Statement::Say(text) => puzzle.captions.push(SetupCaption {
+                    text: text.clone(),
+                    end: 0,
+                }),
                 Statement::Task(_) => task_line = Some(line.number),
                 _ => {}
             }
@@ -127,7 +136,12 @@ impl Puzzle {
         Self {
             config: attack.runner().config().clone(),
             header,
-            task: Task { text: String::new(), goals: [goal].into(), done: None, is_puzzle: true },
+            task: Task {
+                text: String::new(),
+                goals: [goal].into(),
+                done: None,
+                is_puzzle: true,
+            },
             setup: Vec::new(),
             captions: Vec::new(),
             solution: attack.moves().cloned().collect(),
@@ -170,7 +184,10 @@ impl Puzzle {
 /// Makes the next move of the author's run in `play`. Returns `None` if there is no such move, or if it is impossible.
 fn copy_next_move<'a>(author: &Runner, play: &'a mut Play) -> Option<&'a Move> {
     // Each move has its own instant. The first input at that instant is the move, and the others follow from it.
-    let (_, input) = author.inputs().iter().find(|(moment, _)| moment.time == play.runner().now())?;
+    let (_, input) = author
+        .inputs()
+        .iter()
+        .find(|(moment, _)| moment.time == play.runner().now())?;
     let action = play.to_move_input(input)?;
     let was_made = play.act(action);
     if was_made { play.moves().last() } else { None }
@@ -182,7 +199,10 @@ fn push_move(moves: &mut Vec<Move>, next: &Move) {
         && let Some(last) = moves.last_mut()
         && last.action == MoveInput::Input(Input::Crash(node))
     {
-        *last = Move { id: next.id, action: MoveInput::Reboot(node) };
+        *last = Move {
+            id: next.id,
+            action: MoveInput::Reboot(node),
+        };
     } else {
         moves.push(next.clone());
     }
@@ -193,22 +213,37 @@ fn push_move(moves: &mut Vec<Move>, next: &Move) {
 fn allowed_moves(attack: &Play, scene_moves: &[AllowedMove]) -> Vec<AllowedMove> {
     let mut moves = Vec::new();
     for made in attack.moves() {
-        let MoveInput::Input(Input::Fire { node, timer }) = &made.action else { continue };
+        let MoveInput::Input(Input::Fire { node, timer }) = &made.action else {
+            continue;
+        };
         let label = scene_moves
             .iter()
             .filter_map(|allowed| allowed.timer.as_ref())
             .find(|button| button.name == *timer)
             .map_or_else(|| timer.to_lowercase(), |button| button.label.clone());
         // An empty list stands for all servers.
-        let nodes = if attack.runner().config().is_server(*node) { Vec::new() } else { vec![*node] };
+        let nodes = if attack.runner().config().is_server(*node) {
+            Vec::new()
+        } else {
+            vec![*node]
+        };
 
-        let allowed = AllowedMove { timer: Some(TimerButton { name: timer.clone(), label }), nodes };
+        let allowed = AllowedMove {
+            timer: Some(TimerButton {
+                name: timer.clone(),
+                label,
+            }),
+            nodes,
+        };
         if !moves.contains(&allowed) {
             moves.push(allowed);
         }
     }
 
-    let reboot_any_server = AllowedMove { timer: None, nodes: Vec::new() };
+    let reboot_any_server = AllowedMove {
+        timer: None,
+        nodes: Vec::new(),
+    };
     moves.push(reboot_any_server);
     moves
 }
@@ -217,9 +252,18 @@ fn allowed_moves(attack: &Play, scene_moves: &[AllowedMove]) -> Vec<AllowedMove>
 fn request_buttons(attack: &Play) -> Vec<SceneButton> {
     let mut buttons = Vec::new();
     for made in attack.moves() {
-        let MoveInput::Input(Input::Call { client, call }) = &made.action else { continue };
-        let request = Statement::Call { client: *client, call: call.clone(), expect: None };
-        let button = SceneButton { label: None, statements: vec![request] };
+        let MoveInput::Input(Input::Call { client, call }) = &made.action else {
+            continue;
+        };
+        let request = Statement::Call {
+            client: *client,
+            call: call.clone(),
+            expect: None,
+        };
+        let button = SceneButton {
+            label: None,
+            statements: vec![request],
+        };
         if !buttons.contains(&button) {
             buttons.push(button);
         }

@@ -29,7 +29,12 @@ impl Puzzle {
         for allowed in &self.header.allowed_moves {
             offers.extend(world.node_ids().filter_map(|node| node_offer(allowed, node, play)));
         }
-        offers.extend(self.header.buttons.iter().filter_map(|button| button_offer(button, play)));
+        offers.extend(
+            self.header
+                .buttons
+                .iter()
+                .filter_map(|button| button_offer(button, play)),
+        );
         offers
     }
 
@@ -66,7 +71,9 @@ impl Puzzle {
                 term: info.term,
                 is_ignored: caused_no_messages(&after, id) && node_state(play, name.to) == node_state(&after, name.to),
                 is_answered: self.reply_delivery(&after).is_some(),
-                is_superseded: messages.iter().any(|other| other.id > id && same_link_and_kind(&other.info.name, name)),
+                is_superseded: messages
+                    .iter()
+                    .any(|other| other.id > id && same_link_and_kind(&other.info.name, name)),
             });
         }
         inbox
@@ -76,7 +83,9 @@ impl Puzzle {
     /// move that delivers this reply.
     pub(super) fn reply_delivery(&self, play: &Play) -> Option<MoveInput> {
         let last = play.moves().last()?;
-        let MoveInput::Message(Fate::Deliver, request) = &last.action else { return None };
+        let MoveInput::Message(Fate::Deliver, request) = &last.action else {
+            return None;
+        };
 
         let mut new_messages = self.deliverable(play);
         new_messages.retain(|message| message.info.name.origin == last.id);
@@ -112,21 +121,33 @@ impl Puzzle {
 /// Returns the button that reboots `node` or fires one of its timers, if `allowed` currently applies to that node.
 fn node_offer(allowed: &AllowedMove, node: NodeId, play: &Play) -> Option<Offer> {
     let world = play.runner().world();
-    let is_allowed =
-        if allowed.nodes.is_empty() { play.runner().config().is_server(node) } else { allowed.nodes.contains(&node) };
+    let is_allowed = if allowed.nodes.is_empty() {
+        play.runner().config().is_server(node)
+    } else {
+        allowed.nodes.contains(&node)
+    };
     if !is_allowed || !world.is_up(node) {
         return None;
     }
     let Some(TimerButton { name, label }) = &allowed.timer else {
-        return Some(Offer { node: Some(node), label: "reboot".into(), action: MoveInput::Reboot(node) });
+        return Some(Offer {
+            node: Some(node),
+            label: "reboot".into(),
+            action: MoveInput::Reboot(node),
+        });
     };
 
     let armed_timers = world.timers(node).into_iter().map(|(timer, _)| timer);
-    let can_fire = armed_timers.chain(world.node(node).actions()).any(|timer| timer.name().eq_ignore_ascii_case(name));
+    let can_fire = armed_timers
+        .chain(world.node(node).actions())
+        .any(|timer| timer.name().eq_ignore_ascii_case(name));
     can_fire.then(|| Offer {
         node: Some(node),
         label: label.clone(),
-        action: MoveInput::Input(Input::Fire { node, timer: name.clone() }),
+        action: MoveInput::Input(Input::Fire {
+            node,
+            timer: name.clone(),
+        }),
     })
 }
 
@@ -137,17 +158,27 @@ pub(super) fn button_offer(button: &SceneButton, play: &Play) -> Option<Offer> {
             if !may_send(*client, call, play) {
                 return None;
             }
-            let call = Call { op: call.op.clone(), to: call.to.or_else(|| play.leader()) };
+            let call = Call {
+                op: call.op.clone(),
+                to: call.to.or_else(|| play.leader()),
+            };
             Some(Offer {
                 node: Some(*client),
                 label: button.label.clone().unwrap_or_else(|| call.op.to_string()),
-                action: MoveInput::Input(Input::Call { client: *client, call: call.into() }),
+                action: MoveInput::Input(Input::Call {
+                    client: *client,
+                    call: call.into(),
+                }),
             })
         }
         [Statement::Act(input)] => {
             let action = MoveInput::Input(input.clone());
             let is_possible = play.clone().act(action.clone());
-            is_possible.then(|| Offer { node: None, label: button.label.clone().unwrap_or_default(), action })
+            is_possible.then(|| Offer {
+                node: None,
+                label: button.label.clone().unwrap_or_default(),
+                action,
+            })
         }
         _ => None,
     }
@@ -166,8 +197,15 @@ fn may_send(client: NodeId, call: &Call, play: &Play) -> bool {
 /// Whether the receiver sent nothing when the last move of `play` delivered the message `id`.
 fn caused_no_messages(play: &Play, id: Sequence) -> bool {
     // Some messages, such as replies to clients, are delivered automatically. They would show up as further inputs.
-    let delivery = Input::Message { id, fate: Fate::Deliver };
-    let is_last_input = play.runner().inputs().last().is_some_and(|(_, input)| *input == delivery);
+    let delivery = Input::Message {
+        id,
+        fate: Fate::Deliver,
+    };
+    let is_last_input = play
+        .runner()
+        .inputs()
+        .last()
+        .is_some_and(|(_, input)| *input == delivery);
 
     let last_move = play.moves().last().map(|made| made.id);
     is_last_input && play.waiting().all(|(.., info)| Some(info.name.origin) != last_move)
@@ -187,7 +225,19 @@ fn same_link_and_kind(a: &MessageName, b: &MessageName) -> bool {
 }
 
 fn same_client_and_operation(a: &MoveInput, b: &MoveInput) -> bool {
-    let MoveInput::Input(Input::Call { client: client_a, call: call_a }) = a else { return false };
-    let MoveInput::Input(Input::Call { client: client_b, call: call_b }) = b else { return false };
+    let MoveInput::Input(Input::Call {
+        client: client_a,
+        call: call_a,
+    }) = a
+    else {
+        return false;
+    };
+    let MoveInput::Input(Input::Call {
+        client: client_b,
+        call: call_b,
+    }) = b
+    else {
+        return false;
+    };
     client_a == client_b && call_a.op == call_b.op
 }

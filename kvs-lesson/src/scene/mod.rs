@@ -90,7 +90,9 @@ impl Scene {
     /// Returns the store's configuration as the author has set it, without the changes that a puzzle's run makes to the
     /// links and disks.
     pub fn config(&self) -> &ClusterConfig {
-        self.puzzle.as_ref().map_or(self.parts[0].config(), |puzzle| &puzzle.config)
+        self.puzzle
+            .as_ref()
+            .map_or(self.parts[0].config(), |puzzle| &puzzle.config)
     }
 
     /// Returns the recording of the first part, and the time at which it ends.
@@ -124,7 +126,11 @@ impl Scene {
                 // Clients are numbered after the servers, so their IDs shift if a fix or a setting changes the number
                 // of servers.
                 let client = NodeId(client.0 - self.parts[0].config().servers + player.config().servers);
-                buttons.push(RequestButton { client, call: call.clone(), label: button.label.clone() });
+                buttons.push(RequestButton {
+                    client,
+                    call: call.clone(),
+                    label: button.label.clone(),
+                });
             }
         }
         buttons
@@ -133,7 +139,9 @@ impl Scene {
     /// Returns the picture that stands for the scene if there is room for only one.
     pub fn main_picture(&self) -> StillKind {
         let puzzle_figure = self.puzzle.as_deref().map(Puzzle::figure);
-        puzzle_figure.or(self.header.figure).map_or(StillKind::Stage, StillKind::Figure)
+        puzzle_figure
+            .or(self.header.figure)
+            .map_or(StillKind::Stage, StillKind::Figure)
     }
 
     /// Returns the pictures that the scene has on a page: its puzzle, or else the stage and its figure.
@@ -150,7 +158,9 @@ impl Scene {
     /// Whether the second part is an alternative ending rather than a fix, that is, whether its configuration is the
     /// same.
     pub fn has_other_ending(&self) -> bool {
-        self.parts.get(1).is_some_and(|part| part.config() == self.parts[0].config())
+        self.parts
+            .get(1)
+            .is_some_and(|part| part.config() == self.parts[0].config())
     }
 
     /// Whether any part has a task.
@@ -173,8 +183,14 @@ fn order_games(schedule: &Schedule, passage: &Passage) -> Result<Vec<OrderGame>,
         player.finish_seek();
         let Some(puzzle) = order::OrderPuzzle::new(order, &player) else {
             let expected = "2 to 8 puts of different values and gets of one value, for `order`".into();
-            let problem = LineProblem::Expected { expected, found: "another history".into() };
-            return Err(LineError { line: schedule.lines.last().map_or(1, |line| line.number), problem });
+            let problem = LineProblem::Expected {
+                expected,
+                found: "another history".into(),
+            };
+            return Err(LineError {
+                line: schedule.lines.last().map_or(1, |line| line.number),
+                problem,
+            });
         };
         games.push(OrderGame::new(puzzle));
     }
@@ -206,8 +222,11 @@ fn distinct_requests(schedule: &Schedule) -> Vec<(NodeId, KVSOperation)> {
     }
 
     // Drop writes to keys that the scene never reads, such as filler entries in a log. They would only distract.
-    let read_keys: Vec<Key> =
-        requests.iter().filter(|(_, op)| !op.is_write()).filter_map(|(_, op)| op.key().cloned()).collect();
+    let read_keys: Vec<Key> = requests
+        .iter()
+        .filter(|(_, op)| !op.is_write())
+        .filter_map(|(_, op)| op.key().cloned())
+        .collect();
     if !read_keys.is_empty() {
         requests.retain(|(_, op)| op.key().is_none_or(|key| read_keys.contains(key)));
     }
@@ -216,7 +235,10 @@ fn distinct_requests(schedule: &Schedule) -> Vec<(NodeId, KVSOperation)> {
 
 /// Returns the key that all requests use, unless there are several or the key is [short](SHORT_KEY_LEN).
 fn only_key(schedule: &Schedule) -> Option<Key> {
-    let author_statements = schedule.parts().flat_map(|part| &part.lines).map(|line| &line.statement);
+    let author_statements = schedule
+        .parts()
+        .flat_map(|part| &part.lines)
+        .map(|line| &line.statement);
     let mut keys: Vec<&Key> = Vec::new();
     for statement in author_statements.chain(button_statements(schedule)) {
         match statement {

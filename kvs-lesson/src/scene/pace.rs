@@ -39,7 +39,11 @@ impl Pace {
     /// around each change of a server's data.
     pub(super) fn new(outcome: &ScheduleOutcome) -> Self {
         let inputs = outcome.recording.inputs().iter().map(|(moment, _)| moment.time);
-        let answers = outcome.history.operations().iter().filter_map(|operation| Some(operation.ended.as_ref()?.at));
+        let answers = outcome
+            .history
+            .operations()
+            .iter()
+            .filter_map(|operation| Some(operation.ended.as_ref()?.at));
         let mut boundaries: Vec<Time> = inputs.chain(answers).flat_map(|at| [at, at + FLIGHT_TIME]).collect();
         boundaries.extend(event_boundaries(outcome));
         boundaries.sort();
@@ -61,7 +65,11 @@ impl Pace {
             let us_per_ms = us_between(segment.start, segment.end) / playback_ms(segment);
             let needed_ms = us_between(reached, segment.end) / us_per_ms;
             if needed_ms > left_ms {
-                #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "less than a passage")]
+                #[expect(
+                    clippy::cast_possible_truncation,
+                    clippy::cast_sign_loss,
+                    reason = "less than a passage"
+                )]
                 let part = Span::from_us((left_ms * us_per_ms) as u64);
                 reached += part;
                 break;
@@ -93,7 +101,10 @@ impl Observer for DeliveryObserver {
     fn on_event(&mut self, _now: Time, event: WorldEvent<'_>) {
         match event {
             WorldEvent::Delivered { to, .. } => self.receiver = Some(to),
-            WorldEvent::Lost { why: LossReason::Dropped, .. } => self.has_dropped = true,
+            WorldEvent::Lost {
+                why: LossReason::Dropped,
+                ..
+            } => self.has_dropped = true,
             _ => {}
         }
     }
@@ -106,7 +117,12 @@ fn event_boundaries(outcome: &ScheduleOutcome) -> Vec<Time> {
     let mut step = DeliveryObserver::default();
     let mut replay = Replay::new(recording, &mut step);
     let server_data = |replay: &Replay, node: NodeId| replay.sim().world().node(node).as_server().map(Server::lines);
-    let mut data_by_node: Vec<_> = replay.sim().world().node_ids().map(|node| server_data(&replay, node)).collect();
+    let mut data_by_node: Vec<_> = replay
+        .sim()
+        .world()
+        .node_ids()
+        .map(|node| server_data(&replay, node))
+        .collect();
 
     let mut boundaries = Vec::new();
     for _ in 0..EVENTS_MAX {
@@ -181,7 +197,9 @@ mod tests {
     #[test]
     fn shows_how_gossip_heals_a_replica() {
         let text = "zoo replicated\ncut R1 | R2 R3\nput x=1 -> R1 expect ok\nrun 2s\nheal\nsettle";
-        let outcome = Schedule::parse(text, &kvs_core::catalog::built_in()).expect("it is valid").run(&mut ());
+        let outcome = Schedule::parse(text, &kvs_core::catalog::built_in())
+            .expect("it is valid")
+            .run(&mut ());
         let healed = outcome.recording.inputs().last().expect("the partition heals").0.time;
         let pace = Pace::new(&outcome);
         let healing_ms = watched_ms(&pace, healed, outcome.end);

@@ -111,11 +111,17 @@ impl ScenePart {
                 Statement::Say(caption) => PassageText::Say(caption),
                 Statement::Task(task) => PassageText::Task(task),
                 // A task is always the last passage, so a question after it doesn't start another one.
-                Statement::Ask { question: text, answers } if matches!(current.text, PassageText::Task(_)) => {
+                Statement::Ask {
+                    question: text,
+                    answers,
+                } if matches!(current.text, PassageText::Task(_)) => {
                     last_question = Some(Question { text, answers });
                     return;
                 }
-                Statement::Ask { question: text, answers } => PassageText::Ask(Question { text, answers }),
+                Statement::Ask {
+                    question: text,
+                    answers,
+                } => PassageText::Ask(Question { text, answers }),
                 _ => {
                     current.add(statement, runner, header);
                     return;
@@ -134,11 +140,19 @@ impl ScenePart {
         if passages.is_empty() {
             // The schedule has no texts. Give it an empty setup, and show everything from the first input on.
             passages.push(Passage::new(PassageText::None, Time::ZERO, &empty));
-            current.from = outcome.recording.inputs().first().map_or(Time::ZERO, |(moment, _)| moment.time);
+            current.from = outcome
+                .recording
+                .inputs()
+                .first()
+                .map_or(Time::ZERO, |(moment, _)| moment.time);
             current.plays_from = current.from;
         }
         passages.push(current);
-        Ok(Self { passages, last_question, pace: Pace::new(&outcome) })
+        Ok(Self {
+            passages,
+            last_question,
+            pace: Pace::new(&outcome),
+        })
     }
 
     /// Returns the last passage.
@@ -157,7 +171,11 @@ impl ScenePart {
 
     /// Returns the task with which the part ends, if any.
     pub fn task(&self) -> Option<&Task> {
-        if let PassageText::Task(task) = &self.last().text { Some(task) } else { None }
+        if let PassageText::Task(task) = &self.last().text {
+            Some(task)
+        } else {
+            None
+        }
     }
 
     /// Whether the reader has to press "Next" after the passage at `index`, which must not be the last one. A caption
@@ -171,7 +189,14 @@ impl ScenePart {
 impl Passage {
     /// Creates an empty passage that continues `recording`.
     fn new(text: PassageText, from: Time, recording: &Recording) -> Self {
-        Self { text, from, plays_from: from, to: from, recording: recording.clone(), cues: Vec::new() }
+        Self {
+            text,
+            from,
+            plays_from: from,
+            to: from,
+            recording: recording.clone(),
+            cues: Vec::new(),
+        }
     }
 
     /// Adds a statement that has just been executed.
@@ -193,7 +218,11 @@ impl Passage {
 
         if let Some(effect) = effect {
             let is_initial = self.to == self.from && runner.inputs().len() == self.recording.inputs().len();
-            self.cues.push(Cue { at: self.to, is_initial, effect });
+            self.cues.push(Cue {
+                at: self.to,
+                is_initial,
+                effect,
+            });
         }
     }
 }
@@ -202,9 +231,15 @@ impl Passage {
 fn slider_effect(statement: &Statement, header: &SceneHeader) -> Option<CueEffect> {
     for (index, control) in header.controls.iter().enumerate() {
         if let Control::Slider(slider) = control
-            && let Some(position) = slider.positions.iter().position(|(_, candidate)| candidate == statement)
+            && let Some(position) = slider
+                .positions
+                .iter()
+                .position(|(_, candidate)| candidate == statement)
         {
-            return Some(CueEffect::Slider { control: index, position });
+            return Some(CueEffect::Slider {
+                control: index,
+                position,
+            });
         }
     }
     None

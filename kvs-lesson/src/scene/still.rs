@@ -23,7 +23,11 @@ const PANEL_WIDTH_MIN: f64 = 340.0;
 /// The distance between panels, in pixels.
 const GAP: f64 = 16.0;
 /// The picture of a request's path. It is larger than the default, because the arrows need room.
-const PATH_STILL: Still<'static> = Still { pictures: &[StillKind::Stage], width: 960.0, height: 480.0 };
+const PATH_STILL: Still<'static> = Still {
+    pictures: &[StillKind::Stage],
+    width: 960.0,
+    height: 480.0,
+};
 /// The text that stands in for the pictures of a scene about a lattice.
 const LATTICE_NOTICE: &str = "This lattice is computed from its code, so only the playground can draw it.";
 
@@ -57,7 +61,10 @@ impl FromStr for StillKind {
 impl StillKind {
     /// Whether the picture shows the history of the run rather than a single moment.
     fn shows_history(self) -> bool {
-        !matches!(self, Self::Stage | Self::Figure(Figure::Logs | Figure::Ring | Figure::Disk))
+        !matches!(
+            self,
+            Self::Stage | Self::Figure(Figure::Logs | Figure::Ring | Figure::Disk)
+        )
     }
 }
 
@@ -103,7 +110,11 @@ impl<'a> Still<'a> {
 
     /// Returns a still of the default size.
     pub fn new(pictures: &'a [StillKind]) -> Self {
-        Self { pictures, width: Self::DEFAULT_WIDTH.into(), height: Self::DEFAULT_HEIGHT.into() }
+        Self {
+            pictures,
+            width: Self::DEFAULT_WIDTH.into(),
+            height: Self::DEFAULT_HEIGHT.into(),
+        }
     }
 
     /// Draws the given moments of one of a scene's parts as an SVG file.
@@ -147,7 +158,10 @@ impl<'a> Still<'a> {
 
         let mut panels = Vec::new();
         for row in passages.chunks(columns) {
-            let captioned: Vec<_> = row.iter().map(|passage| StillPanel::with_caption(&passage.text, width)).collect();
+            let captioned: Vec<_> = row
+                .iter()
+                .map(|passage| StillPanel::with_caption(&passage.text, width))
+                .collect();
             let caption_height = max_height(&captioned);
             for (passage, mut panel) in row.iter().zip(captioned) {
                 let caption = panel.description.clone();
@@ -188,7 +202,9 @@ impl<'a> Still<'a> {
         let mut panel = StillPanel::new(PATH_STILL.width);
         panel.add(stage.draw_path(), stage.height(), "The path of the request.".into());
 
-        let steps = (1..).zip(&path.steps).map(|(number, step)| format!("{number}. {}", step.sentence));
+        let steps = (1..)
+            .zip(&path.steps)
+            .map(|(number, step)| format!("{number}. {}", step.sentence));
         for sentence in steps.chain([path.conclusion.clone()]) {
             panel.add_caption(&sentence.replace(['*', '`'], ""));
         }
@@ -211,7 +227,11 @@ impl<'a> Still<'a> {
 
         let height = (top - GAP).ceil();
         let has_stage = self.pictures.contains(&StillKind::Stage);
-        let styles = if has_stage { stage::STYLES.concat() } else { figure::STYLES.into() };
+        let styles = if has_stage {
+            stage::STYLES.concat()
+        } else {
+            figure::STYLES.into()
+        };
         let mut text = String::new();
         element("svg")
             .with("xmlns", "http://www.w3.org/2000/svg")
@@ -223,7 +243,12 @@ impl<'a> Still<'a> {
             .children(title.map(|title| element("title").text(title)))
             .child(element("style").text(styles))
             // The colors are designed for a white background, so the file brings its own in case the page is dark.
-            .child(element("rect").at("width", self.width).at("height", height).with("fill", "#fff"))
+            .child(
+                element("rect")
+                    .at("width", self.width)
+                    .at("height", height)
+                    .with("fill", "#fff"),
+            )
             .children(groups)
             .print(&mut text);
         text
@@ -239,9 +264,17 @@ impl<'a> Still<'a> {
         // Figures show the notes only if there is no stage to show them.
         let mut notes = Vec::new();
         if !self.pictures.contains(&StillKind::Stage) {
-            for cue in passages.iter().flat_map(|passage| &passage.cues).filter(|cue| cue.at <= at) {
+            for cue in passages
+                .iter()
+                .flat_map(|passage| &passage.cues)
+                .filter(|cue| cue.at <= at)
+            {
                 if let CueEffect::Note(node, text) = &cue.effect {
-                    notes.push(FigureNote { time: cue.at, node: *node, text });
+                    notes.push(FigureNote {
+                        time: cue.at,
+                        node: *node,
+                        text,
+                    });
                 }
             }
         }
@@ -274,8 +307,13 @@ impl<'a> Still<'a> {
                 }
                 StillKind::Figure(figure) => {
                     let StageOptions { hidden, card, .. } = options;
-                    let figure_options =
-                        FigureOptions { hidden, card, notes, is_file: true, ..FigureOptions::new(width, self.height) };
+                    let figure_options = FigureOptions {
+                        hidden,
+                        card,
+                        notes,
+                        is_file: true,
+                        ..FigureOptions::new(width, self.height)
+                    };
                     let drawing = match board.filter(|board| board.figure() == *figure) {
                         Some(board) => board.draw_still(width, self.height),
                         None => figure::draw(*figure, player, &figure_options),
@@ -289,7 +327,12 @@ impl<'a> Still<'a> {
 
 impl StillPanel {
     fn new(width: f64) -> Self {
-        Self { elements: Vec::new(), width, height: 0.0, description: Vec::new() }
+        Self {
+            elements: Vec::new(),
+            width,
+            height: 0.0,
+            description: Vec::new(),
+        }
     }
 
     fn with_caption(text: &PassageText, width: f64) -> Self {
@@ -313,7 +356,8 @@ impl StillPanel {
         // A picture's styles are written for a web page, and librsvg would stretch the picture over the whole file. A
         // nested `svg` element keeps it at its size.
         let frame = element("svg").at("width", self.width).at("height", height);
-        self.elements.push(translated_group(0.0, self.height).child(frame.child(picture)));
+        self.elements
+            .push(translated_group(0.0, self.height).child(frame.child(picture)));
         self.height += height;
         self.description.push(description);
     }
@@ -321,7 +365,11 @@ impl StillPanel {
 
 /// Removes everything interactive from the stage, since nothing can be pressed in a file.
 fn without_controls(options: &StageOptions) -> StageOptions {
-    StageOptions { buttons: Vec::new(), is_locked: true, ..options.clone() }
+    StageOptions {
+        buttons: Vec::new(),
+        is_locked: true,
+        ..options.clone()
+    }
 }
 
 fn max_height(panels: &[StillPanel]) -> f64 {

@@ -25,12 +25,22 @@ impl Dispatcher {
     /// Begins a search. Fails if its configuration can't be decoded, or if the store can't be checked for its goal.
     pub fn new(search: SearchJob, catalog: &Catalog) -> Result<Self, TaskError> {
         let driver = search.without_code(catalog)?.start().map_err(TaskError::untestable)?;
-        Ok(Self { search, driver: Some(driver) })
+        Ok(Self {
+            search,
+            driver: Some(driver),
+        })
     }
 
     /// Takes over the search of a standalone file, which a worker has [begun](crate::workbench::WorkerTask::Begin).
     pub fn for_file(code: Submission, lab: Option<LabTest>, driver: Driver) -> Self {
-        Self { search: SearchJob { code: Some(code), lab, ..SearchJob::default() }, driver: Some(driver) }
+        Self {
+            search: SearchJob {
+                code: Some(code),
+                lab,
+                ..SearchJob::default()
+            },
+            driver: Some(driver),
+        }
     }
 
     /// Records the results of a worker's last job, and returns its next job, or `None` if there is no work left for it.
@@ -42,7 +52,11 @@ impl Dispatcher {
             return Some(Job::Conclude(self.search.clone(), Box::new(self.driver.take()?)));
         }
 
-        let size = if self.search.code.is_some() { INTERPRETED_BATCH_SIZE } else { BATCH_SIZE };
+        let size = if self.search.code.is_some() {
+            INTERPRETED_BATCH_SIZE
+        } else {
+            BATCH_SIZE
+        };
         Some(Job::Simulate(self.search.clone(), driver.next_batch(size)?))
     }
 

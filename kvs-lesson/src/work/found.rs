@@ -53,7 +53,12 @@ impl FoundRun {
         let counterexample = with_readable_data(shrunk, requests);
         let attack = reduce(&counterexample).map(|attack| with_scene_requests(attack, requests));
 
-        let Counterexample { violation, recording, at, .. } = &counterexample;
+        let Counterexample {
+            violation,
+            recording,
+            at,
+            ..
+        } = &counterexample;
         let Story { steps, culprit, .. } = Story::new(&counterexample);
         let what = match &attack {
             Some((_, reduced)) => reduced.outcome(),
@@ -61,7 +66,11 @@ impl FoundRun {
         };
         // For causal consistency, use the checker's own message, because only it names the missed dependency.
         let is_causal = violation.property.guarantee() == Some(Guarantee::CausalConsistency);
-        let outcome = if is_causal { counterexample.summary() } else { counterexample.outcome() };
+        let outcome = if is_causal {
+            counterexample.summary()
+        } else {
+            counterexample.outcome()
+        };
 
         Self {
             run: share::encode(recording, *at),
@@ -131,10 +140,16 @@ impl FoundAttack {
 
     /// Returns a puzzle whose solution is this attack. `run` is the recording that the attack was reduced from.
     pub fn puzzle(&self, run: &Recording, header: &SceneHeader) -> Puzzle {
-        let config = ClusterConfig { clients: self.clients, ..run.config.clone() };
+        let config = ClusterConfig {
+            clients: self.clients,
+            ..run.config.clone()
+        };
         let play = Play::new(&config, run.seed, self.network.clone()).after(&self.moves);
         let goal = match self.target.clone() {
-            AttackTarget::Guarantee(guarantee) => Statement::ExpectVerdict { guarantee, holds: false },
+            AttackTarget::Guarantee(guarantee) => Statement::ExpectVerdict {
+                guarantee,
+                holds: false,
+            },
             AttackTarget::Invariant(name) => Statement::ExpectViolation(name),
         };
         Puzzle::from_attack(&play, goal, header)
@@ -154,6 +169,10 @@ pub struct FoundStep {
 
 impl From<StoryStep> for FoundStep {
     fn from(StoryStep { text, at, rule, .. }: StoryStep) -> Self {
-        Self { text, at: at.time, rule: rule.and_then(source_location) }
+        Self {
+            text,
+            at: at.time,
+            rule: rule.and_then(source_location),
+        }
     }
 }

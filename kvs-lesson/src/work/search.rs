@@ -105,7 +105,11 @@ impl SearchJob {
             // isn't needed here, because the workbench can point to the cause of a stall.
             search.runs_after_stall = 0;
         }
-        Ok(Search { first_seed: self.seed.into(), runs: self.runs, ..search })
+        Ok(Search {
+            first_seed: self.seed.into(),
+            runs: self.runs,
+            ..search
+        })
     }
 
     /// Builds the search, calls `work` on it, and translates the progress and the verdict into reports.
@@ -122,22 +126,31 @@ impl SearchJob {
         let verdict = work(&search, &mut |progress| {
             report(match progress {
                 SearchProgress::Searching(runs) => JobReport::Searching(runs),
-                SearchProgress::Shrinking { shrinking, .. } => {
-                    JobReport::Shrinking { tried: shrinking.tried, inputs: shrinking.inputs }
-                }
+                SearchProgress::Shrinking { shrinking, .. } => JobReport::Shrinking {
+                    tried: shrinking.tried,
+                    inputs: shrinking.inputs,
+                },
             });
             true
         });
 
         let result = match verdict {
             SearchVerdict::Passed(summary) => JobReport::NoViolation(summary.runs, describe_coverage(&summary)),
-            SearchVerdict::Failed { counterexample, runs, nondeterminism: Some(why), .. } => JobReport::Refused(
-                format!("run {runs} fails: {}. It can't be shown, because {why}", counterexample.describe()),
-            ),
-            SearchVerdict::Failed { counterexample, runs, .. } if let Some(code) = &self.code => {
-                explain_failure(code, *counterexample, runs, library, report)
-            }
-            SearchVerdict::Failed { counterexample, runs, .. } => {
+            SearchVerdict::Failed {
+                counterexample,
+                runs,
+                nondeterminism: Some(why),
+                ..
+            } => JobReport::Refused(format!(
+                "run {runs} fails: {}. It can't be shown, because {why}",
+                counterexample.describe()
+            )),
+            SearchVerdict::Failed {
+                counterexample, runs, ..
+            } if let Some(code) = &self.code => explain_failure(code, *counterexample, runs, library, report),
+            SearchVerdict::Failed {
+                counterexample, runs, ..
+            } => {
                 let varied = search.settings.describe_varied_options(&counterexample);
                 JobReport::Found(FoundRun {
                     varied_options: varied,

@@ -37,7 +37,10 @@ impl TestState {
 
     /// Returns how many runs a phase has made, or `None` if it hasn't passed.
     pub fn runs_of(&self, phase: TestPhase) -> Option<u32> {
-        self.passed.iter().find(|(passed, _)| *passed == phase).map(|(_, runs)| *runs)
+        self.passed
+            .iter()
+            .find(|(passed, _)| *passed == phase)
+            .map(|(_, runs)| *runs)
     }
 }
 
@@ -135,10 +138,16 @@ impl Bench {
     /// Returns the values to show beside the code for the current step. Lines that were edited since the test get none.
     pub fn values(&self) -> Vec<LineValues> {
         if let Some(session) = self.session().filter(|session| !session.is_stale()) {
-            return session.view().and_then(|view| view.values.clone()).map(|(_, lines)| lines).unwrap_or_default();
+            return session
+                .view()
+                .and_then(|view| view.values.clone())
+                .map(|(_, lines)| lines)
+                .unwrap_or_default();
         }
         let Some(test) = &self.test else { return Vec::new() };
-        let Some(replay) = test.traced_run() else { return Vec::new() };
+        let Some(replay) = test.traced_run() else {
+            return Vec::new();
+        };
 
         let mut values = replay.steps[test.step].values.clone();
         follow_edit(&mut values, &test.code.draft.text(), &self.draft.text());
@@ -164,20 +173,33 @@ impl Bench {
 
     /// Returns the current code, in the form that is sent to workers.
     pub fn submission(&self) -> Submission {
-        Submission { scene: self.scene.clone(), chapter: self.chapter.clone(), draft: self.draft.clone() }
+        Submission {
+            scene: self.scene.clone(),
+            chapter: self.chapter.clone(),
+            draft: self.draft.clone(),
+        }
     }
 
     /// Returns the task that finds a hint or a solution for a lattice's puzzle. `None` if the code is not a lattice.
     pub fn solve_task(&self, help: Help) -> Option<WorkerTask> {
         let session = self.session.as_ref()?;
-        Some(WorkerTask::Solve(self.submission(), session.moves()[..session.shown()].into(), help))
+        Some(WorkerTask::Solve(
+            self.submission(),
+            session.moves()[..session.shown()].into(),
+            help,
+        ))
     }
 
     /// Resets the test results, and returns the code to send in a task such as [`WorkerTask::Test`].
     pub fn begin_test(&mut self) -> Submission {
         let code = self.submission();
-        self.test =
-            Some(TestState { code: code.clone(), passed: Vec::new(), verdict: None, lattice_verdict: None, step: 0 });
+        self.test = Some(TestState {
+            code: code.clone(),
+            passed: Vec::new(),
+            verdict: None,
+            lattice_verdict: None,
+            step: 0,
+        });
         code
     }
 
@@ -195,7 +217,12 @@ impl Bench {
         if let Some(session) = self.session() {
             let moves = session.moves().into();
             let shown = session.shown();
-            return Some(WorkerTask::View { code: self.submission(), moves, shown, size });
+            return Some(WorkerTask::View {
+                code: self.submission(),
+                moves,
+                shown,
+                size,
+            });
         }
         let test = self.test.as_ref()?;
         Some(WorkerTask::Draw {

@@ -16,7 +16,10 @@ impl<'a> WorkBudget<'a> {
     pub(super) fn new(program: &'a Program, operations: u32) -> Self {
         // Reset the program's counter, so that earlier work isn't charged to this budget.
         program.take_work();
-        Self { program, operations_left: operations }
+        Self {
+            program,
+            operations_left: operations,
+        }
     }
 
     /// Deducts the work done since the last call, and returns whether any budget remains.

@@ -45,25 +45,41 @@ impl Chapter {
         let mut rules = Vec::new();
         let mut own_number = None;
         for schedule in schedules_of(scene.config().name(), scenes, scene.library.catalog()) {
-            let Some(ChapterRole::Rule { number, topic }) = schedule.header.chapter_role.clone() else { continue };
+            let Some(ChapterRole::Rule { number, topic }) = schedule.header.chapter_role.clone() else {
+                continue;
+            };
             if schedule.header == scene.header {
                 own_number = Some(number);
             }
             let name = slug(schedule.header.title.as_deref()?);
-            rules.push(Rule { number, topic, name, answer: None, schedule: schedule.to_string() });
+            rules.push(Rule {
+                number,
+                topic,
+                name,
+                answer: None,
+                schedule: schedule.to_string(),
+            });
         }
         rules.sort_unstable_by_key(|rule| rule.number);
 
         let own = rules.iter().position(|rule| Some(rule.number) == own_number);
         let is_ending = scene.header.chapter_role == Some(ChapterRole::All) && !rules.is_empty();
-        (own.is_some() || is_ending).then(|| Self { rules, open: own.unwrap_or(0), own })
+        (own.is_some() || is_ending).then(|| Self {
+            rules,
+            open: own.unwrap_or(0),
+            own,
+        })
     }
 
     /// Fills in the reader's answers. Rules that come after the current scene are left unanswered.
     #[must_use]
     pub fn with_answers(mut self, answer_to: impl Fn(&Rule) -> Option<Answer>) -> Self {
         for index in 0..self.rules.len() {
-            self.rules[index].answer = if self.is_later(index) { None } else { answer_to(&self.rules[index]) };
+            self.rules[index].answer = if self.is_later(index) {
+                None
+            } else {
+                answer_to(&self.rules[index])
+            };
         }
         self
     }
@@ -80,7 +96,9 @@ impl Chapter {
 
     /// Returns the text that the editor shows in place of the rule at `index` while it is folded.
     pub fn label(&self, index: usize) -> String {
-        let Rule { number, topic, answer, .. } = &self.rules[index];
+        let Rule {
+            number, topic, answer, ..
+        } = &self.rules[index];
         if self.is_later(index) {
             format!("rule {number}, which comes later")
         } else if answer.is_some() {

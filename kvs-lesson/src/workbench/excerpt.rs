@@ -16,7 +16,10 @@ pub(super) fn find_excerpt(excerpt: &Excerpt, file: &str) -> Result<Range<usize>
     let find_line = |prefix: &str, mut among: Range<usize>| {
         among
             .find(|&index| lines[index].trim_start().starts_with(prefix))
-            .ok_or_else(|| ExerciseError::UnknownLine { function: function.clone(), prefix: prefix.into() })
+            .ok_or_else(|| ExerciseError::UnknownLine {
+                function: function.clone(),
+                prefix: prefix.into(),
+            })
     };
 
     let Range { mut start, mut end } = find_body(function, &lines)?;
@@ -34,7 +37,9 @@ pub(super) fn find_excerpt(excerpt: &Excerpt, file: &str) -> Result<Range<usize>
 /// Returns the indexes of the lines inside the first function called `name`. Falls back to an anchor with that name.
 fn find_body(name: &str, lines: &[&str]) -> Result<Range<usize>, ExerciseError> {
     let patterns = [format!("fn {name}("), format!("fn {name}<")];
-    let signature = lines.iter().position(|line| patterns.iter().any(|pattern| code_of(line).contains(pattern)));
+    let signature = lines
+        .iter()
+        .position(|line| patterns.iter().any(|pattern| code_of(line).contains(pattern)));
     match signature {
         Some(signature) => {
             function_body(signature, lines).ok_or_else(|| ExerciseError::UnformattedFunction(name.into()))
@@ -58,7 +63,11 @@ fn function_body(signature: usize, lines: &[&str]) -> Option<Range<usize>> {
 
 /// Returns the indexes of the lines between the two comments of the mdBook anchor called `name`.
 fn anchor_body(name: &str, lines: &[&str]) -> Option<Range<usize>> {
-    let find_comment = |keyword| lines.iter().position(|line| line.trim() == format!("// {keyword}: {name}"));
+    let find_comment = |keyword| {
+        lines
+            .iter()
+            .position(|line| line.trim() == format!("// {keyword}: {name}"))
+    };
     Some(find_comment("ANCHOR")? + 1..find_comment("ANCHOR_END")?)
 }
 

@@ -41,7 +41,11 @@ pub struct Draft {
 impl Draft {
     /// Wraps a standalone file, which is treated as one big hole.
     pub fn whole(text: &str) -> Self {
-        Self { before: String::new(), code: text.strip_suffix('\n').unwrap_or(text).into(), after: String::new() }
+        Self {
+            before: String::new(),
+            code: text.strip_suffix('\n').unwrap_or(text).into(),
+            after: String::new(),
+        }
     }
 
     /// Returns the whole file.
@@ -59,7 +63,11 @@ impl Draft {
     pub(crate) fn from_hole(hole: &Hole, file: &str) -> Result<Self, ExerciseError> {
         let Range { start, end } = find_excerpt(&hole.lines, file)?;
         let code = indented(&hole.code, indent_of(&file[start..]));
-        Ok(Self { before: file[..start].into(), code, after: file[end..].into() })
+        Ok(Self {
+            before: file[..start].into(),
+            code,
+            after: file[end..].into(),
+        })
     }
 
     /// Returns the file with [`PLACEHOLDER`] in place of the hole's code.
@@ -70,7 +78,11 @@ impl Draft {
     /// Puts `code` in place of the [`PLACEHOLDER`] in `text`. Returns `None` if there is no placeholder.
     fn fill_placeholder(text: &str, code: String) -> Option<Self> {
         let (before, after) = text.split_once(PLACEHOLDER)?;
-        Some(Self { before: before.into(), code, after: after.into() })
+        Some(Self {
+            before: before.into(),
+            code,
+            after: after.into(),
+        })
     }
 }
 
@@ -121,7 +133,12 @@ impl Exercise {
             Some(rule) => rule.listing(catalog),
             None => scene.header.listing.clone(),
         };
-        let Some(ShownCode { file, functions, hole: Some(hole) }) = listing else {
+        let Some(ShownCode {
+            file,
+            functions,
+            hole: Some(hole),
+        }) = listing
+        else {
             return Err(ExerciseError::NoHole);
         };
 
@@ -144,19 +161,36 @@ impl Exercise {
 
         let config = with_all_rules(scene.config());
         let solution = solution_index(&hole)?;
-        Ok(Self { source, functions, hole, config, start, folds, rules, solution, indent })
+        Ok(Self {
+            source,
+            functions,
+            hole,
+            config,
+            start,
+            folds,
+            rules,
+            solution,
+            indent,
+        })
     }
 
     /// Returns the book's file with these lines in its hole.
     pub fn with_code(&self, lines: &[String]) -> Draft {
-        Draft { code: indented(lines, self.indent), ..self.start.clone() }
+        Draft {
+            code: indented(lines, self.indent),
+            ..self.start.clone()
+        }
     }
 
     /// Returns the file with one of the author's suggestions applied.
     pub fn with_suggestion(&self, suggestion: &Suggestion) -> Draft {
         let mut draft = self.with_code(&suggestion.code);
         for CodeReplacement { old, new } in &suggestion.changes {
-            let part = if draft.before.contains(old) { &mut draft.before } else { &mut draft.after };
+            let part = if draft.before.contains(old) {
+                &mut draft.before
+            } else {
+                &mut draft.after
+            };
             *part = part.replacen(old, new, 1);
         }
         draft
@@ -176,25 +210,42 @@ impl Exercise {
             return draft;
         }
 
-        let changes = patch.lines().filter(|line| line.starts_with(['+', '-'])).skip(PATCH_HEADER_LINES);
+        let changes = patch
+            .lines()
+            .filter(|line| line.starts_with(['+', '-']))
+            .skip(PATCH_HEADER_LINES);
         let mut comment = vec!["// These changes of yours no longer fit the book's file:".into()];
         comment.extend(changes.map(|line| format!("// {line}")));
-        Draft { code: format!("{code}\n{}", indented(&comment, self.indent)), ..self.start.clone() }
+        Draft {
+            code: format!("{code}\n{}", indented(&comment, self.indent)),
+            ..self.start.clone()
+        }
     }
 
     /// Extracts the reader's changes from a draft.
     pub fn answer(&self, draft: &Draft) -> Answer {
         let old = self.start.with_placeholder();
         let new = draft.with_placeholder();
-        let patch = if old == new { String::new() } else { diff(&old, &new).to_string() };
-        Answer { code: draft.code.clone(), patch }
+        let patch = if old == new {
+            String::new()
+        } else {
+            diff(&old, &new).to_string()
+        };
+        Answer {
+            code: draft.code.clone(),
+            patch,
+        }
     }
 
     /// Returns the line numbers that count as the reader's code: the hole, added lines, and the neighbors of deleted
     /// lines.
     pub fn own_lines(&self, draft: &Draft) -> Vec<Range<u32>> {
         // Both texts get the same code in the hole, so that the diff only has the changes outside of it.
-        let old = Draft { code: draft.code.clone(), ..self.start.clone() }.text();
+        let old = Draft {
+            code: draft.code.clone(),
+            ..self.start.clone()
+        }
+        .text();
         let new = draft.text();
 
         let mut own = vec![draft.hole()];
@@ -239,8 +290,13 @@ struct RuleText {
 
 impl Scaffold {
     fn for_hole(source: SourceFile, hole: &Hole) -> Result<Self, ExerciseError> {
-        let text = source.with_markers(slice::from_ref(hole))?.replace(&hole_marker(0), PLACEHOLDER);
-        Ok(Self { text, rules: Vec::new() })
+        let text = source
+            .with_markers(slice::from_ref(hole))?
+            .replace(&hole_marker(0), PLACEHOLDER);
+        Ok(Self {
+            text,
+            rules: Vec::new(),
+        })
     }
 
     /// Fills in the answers to all rules of a chapter, except for the open rule.
@@ -259,7 +315,10 @@ impl Scaffold {
             };
             let filled = format!("{heading}{code}\n");
             text = text.replace(&hole_marker(index), &filled);
-            rule_texts.push(RuleText { blank: heading + PLACEHOLDER, filled });
+            rule_texts.push(RuleText {
+                blank: heading + PLACEHOLDER,
+                filled,
+            });
         }
 
         // Apply the changes that the answers make outside of their holes. A patch is skipped if it no longer applies,
@@ -270,7 +329,9 @@ impl Scaffold {
             }
             let Some(answer) = &rule.answer else { continue };
             // The patch was made against a file that had the placeholder in this rule's hole.
-            let Some(changed) = apply_patch(&text.replace(filled, blank), &answer.patch) else { continue };
+            let Some(changed) = apply_patch(&text.replace(filled, blank), &answer.patch) else {
+                continue;
+            };
             let changed = changed.replace(blank, filled);
             if rule_texts.iter().all(|rule| changed.contains(&rule.filled)) {
                 text = changed;
@@ -287,7 +348,10 @@ impl Scaffold {
 
 /// Returns the index of the book's answer, which is the first suggestion that is marked as right.
 fn solution_index(hole: &Hole) -> Result<usize, ExerciseError> {
-    hole.suggestions.iter().position(|suggestion| suggestion.answer.is_right).ok_or(ExerciseError::NoSolution)
+    hole.suggestions
+        .iter()
+        .position(|suggestion| suggestion.answer.is_right)
+        .ok_or(ExerciseError::NoSolution)
 }
 
 fn apply_patch(text: &str, patch: &str) -> Option<String> {
@@ -305,7 +369,9 @@ pub(super) fn with_all_rules(config: &ClusterConfig) -> ClusterConfig {
 }
 
 fn diff<'a>(old: &'a str, new: &'a str) -> Patch<'a, str> {
-    DiffOptions::new().set_context_len(PATCH_CONTEXT_LINES as usize).create_patch(old, new)
+    DiffOptions::new()
+        .set_context_len(PATCH_CONTEXT_LINES as usize)
+        .create_patch(old, new)
 }
 
 fn indented(lines: &[String], indent: &str) -> String {

@@ -39,11 +39,17 @@ pub(super) struct FailingRun {
 
 impl FailingRun {
     pub(super) fn timed(counterexample: Counterexample) -> Self {
-        Self { counterexample, play: None }
+        Self {
+            counterexample,
+            play: None,
+        }
     }
 
     pub(super) fn from_moves(play: Play, counterexample: Counterexample) -> Self {
-        Self { counterexample, play: Some(play) }
+        Self {
+            counterexample,
+            play: Some(play),
+        }
     }
 
     /// Checks all invariants and guarantees on a run of moves. Returns `None` if they hold.
@@ -64,7 +70,8 @@ impl FailingRun {
     /// Returns when the first unanswered request was sent, or `None` if the run is not a stall.
     pub(super) fn stall_start(&self) -> Option<Time> {
         let Counterexample { evidence, at, .. } = &self.counterexample;
-        self.is_stall().then(|| evidence.first().map_or(*at, |request| request.called))
+        self.is_stall()
+            .then(|| evidence.first().map_or(*at, |request| request.called))
     }
 
     /// Describes the violation in a sentence or two of Markdown.
@@ -73,7 +80,11 @@ impl FailingRun {
         if self.counterexample.recording.config.has_custom_crdt() && !self.is_stall() {
             return lattice_headline(&report);
         }
-        let sentences: Vec<String> = report.lines().take(HEADLINE_LINES).map(|line| sentence(line.trim())).collect();
+        let sentences: Vec<String> = report
+            .lines()
+            .take(HEADLINE_LINES)
+            .map(|line| sentence(line.trim()))
+            .collect();
         sentences.join(" ")
     }
 
@@ -107,13 +118,20 @@ impl FailingRun {
 
     /// Returns the error with which the reader's lattice has stopped at the failing replica, if any.
     pub(super) fn lattice_panic(&self) -> Option<Error> {
-        let Counterexample { violation, recording, at, .. } = &self.counterexample;
+        let Counterexample {
+            violation,
+            recording,
+            at,
+            ..
+        } = &self.counterexample;
         if !recording.config.has_custom_crdt() {
             return None;
         }
         let node = violation.node?;
         let runner = Runner::until(recording.clone(), *at);
-        let StorageRef::Lattice(store) = runner.world().node(node).as_server()?.storage() else { return None };
+        let StorageRef::Lattice(store) = runner.world().node(node).as_server()?.storage() else {
+            return None;
+        };
         store.iter().find_map(|(_, value)| error_in(value))
     }
 
@@ -136,13 +154,19 @@ impl FailingRun {
         if culprit == open {
             return None;
         }
-        tester.with_chapter(Chapter { open: *culprit, ..tester.chapter.clone() })
+        tester.with_chapter(Chapter {
+            open: *culprit,
+            ..tester.chapter.clone()
+        })
     }
 
     /// Whether the run fails with the reader's answers to the rules that `keep` selects, and the book's answers to the
     /// rest. Returns `None` if that combination doesn't compile.
     fn fails_with_answers(&self, tester: &Tester, keep: &dyn Fn(&Rule) -> bool) -> Option<bool> {
-        let chapter = tester.chapter.clone().with_answers(|rule| if keep(rule) { rule.answer.clone() } else { None });
+        let chapter = tester
+            .chapter
+            .clone()
+            .with_answers(|rule| if keep(rule) { rule.answer.clone() } else { None });
         let programs = tester.with_chapter(chapter)?.programs?;
         Some(self.fails_with(&programs.reader))
     }
@@ -155,13 +179,22 @@ impl FailingRun {
         if tester.scene.is_none() {
             // With no answer to compare with, the best guess is the last step before the check failed. In a stall,
             // even that step means nothing.
-            return if self.is_stall() { None } else { steps.len().checked_sub(1) };
+            return if self.is_stall() {
+                None
+            } else {
+                steps.len().checked_sub(1)
+            };
         }
 
-        let suspects: Vec<usize> = (0..steps.len()).filter(|&index| steps[index].record.differs()).collect();
+        let suspects: Vec<usize> = (0..steps.len())
+            .filter(|&index| steps[index].record.differs())
+            .collect();
         if let Some(start) = self.stall_start() {
-            let during_stall: Vec<usize> =
-                suspects.iter().copied().filter(|&index| steps[index].time() >= start).collect();
+            let during_stall: Vec<usize> = suspects
+                .iter()
+                .copied()
+                .filter(|&index| steps[index].time() >= start)
+                .collect();
             return most_repeated(&during_stall, steps, names).or(suspects.last().copied());
         }
         if is_from_interpreter(&self.counterexample) || suspects.len() == 1 {
@@ -174,7 +207,11 @@ impl FailingRun {
         let compared = &tester.programs.as_ref()?.compared;
         let earlier_count = suspects.partition_point(|&index| steps[index].time() < self.counterexample.at);
         let (earlier, at_end) = suspects.split_at(earlier_count);
-        let mut candidates = earlier.iter().rev().take(SUSPECTS_MAX).chain(at_end.iter().take(SUSPECTS_MAX));
+        let mut candidates = earlier
+            .iter()
+            .rev()
+            .take(SUSPECTS_MAX)
+            .chain(at_end.iter().take(SUSPECTS_MAX));
         let cause = candidates.find(|&&index| !self.fails_with(&compared.corrected_at(steps[index].record.id)));
         cause.or(suspects.first()).copied()
     }
@@ -187,8 +224,11 @@ pub(super) fn is_from_interpreter(counterexample: &Counterexample) -> bool {
 
 /// Returns the first of the `suspects`, which are indexes into `steps`, that shows the most frequent difference.
 fn most_repeated(suspects: &[usize], steps: &[RecordedStep], names: &Names) -> Option<usize> {
-    let differences: Vec<_> =
-        suspects.iter().take(STALL_SAMPLE_MAX).map(|&index| steps[index].record.difference(names)).collect();
+    let differences: Vec<_> = suspects
+        .iter()
+        .take(STALL_SAMPLE_MAX)
+        .map(|&index| steps[index].record.difference(names))
+        .collect();
     let frequency = |difference| differences.iter().filter(|other| *other == difference).count();
     // `max_by_key` would return the last of several equal elements.
     let (index, _) = zip(suspects, &differences).min_by_key(|(_, difference)| Reverse(frequency(*difference)))?;
@@ -197,7 +237,9 @@ fn most_repeated(suspects: &[usize], steps: &[RecordedStep], names: &Names) -> O
 
 /// Formats the report on a lattice: its first line in bold, and the states in the following lines as code.
 fn lattice_headline(report: &str) -> String {
-    let mut lines = report.lines().map(|line| line.split_whitespace().collect::<Vec<_>>().join(" "));
+    let mut lines = report
+        .lines()
+        .map(|line| line.split_whitespace().collect::<Vec<_>>().join(" "));
     let mut headline = format!("**{}**", sentence(&lines.next().unwrap_or_default()));
     for line in lines {
         headline += &format!("\n`{line}`");

@@ -57,16 +57,25 @@ impl Tester {
 
     /// Rebuilds the search that [`begin_file_test`](Self::begin_file_test) has started, possibly in another worker.
     pub(crate) fn file_search(&self, test: Option<&LabTest>) -> Result<Search, TaskError> {
-        let search = self.play_or_prepare(test).map_err(|failure| TaskError::Untestable(failure.reason()))?;
+        let search = self
+            .play_or_prepare(test)
+            .map_err(|failure| TaskError::Untestable(failure.reason()))?;
         search.ok_or(TaskError::NoRandomRuns)
     }
 
     /// Plays a scripted test, and returns `None` if it passes. For any other test, returns the search to run.
     fn play_or_prepare(&self, test: Option<&LabTest>) -> Result<Option<Search>, LabFailure> {
-        let Some(test) = test else { return Ok(Some(self.default_search())) };
-        let (lab, test) = test.find().ok_or_else(|| LabFailure::Invalid("the lab has no such test".into()))?;
+        let Some(test) = test else {
+            return Ok(Some(self.default_search()));
+        };
+        let (lab, test) = test
+            .find()
+            .ok_or_else(|| LabFailure::Invalid("the lab has no such test".into()))?;
         let search = lab.start(test, &self.config, LAB_SEED)?;
         // The search doesn't need to shrink a failing run, because `Tester::explain` does.
-        Ok(search.map(|search| Search { shrinks: false, ..search }))
+        Ok(search.map(|search| Search {
+            shrinks: false,
+            ..search
+        }))
     }
 }

@@ -47,7 +47,10 @@ impl Tester {
         let programs = self.programs.as_ref().ok_or(TaskError::NoScene)?;
 
         if !attack.is_empty() {
-            if let Some(failure) = self.failure_in(&SceneRun { scene: own_scene, moves: Some(attack) }) {
+            if let Some(failure) = self.failure_in(&SceneRun {
+                scene: own_scene,
+                moves: Some(attack),
+            }) {
                 return Ok(self.explain_run(failure, reply));
             }
             reply(TaskReply::Passed(TestPhase::Attack, 1));
@@ -57,7 +60,10 @@ impl Tester {
         let mut difference = None;
         let mut passed = Vec::new();
         for scene in iter::once(own_scene.clone()).chain(self.other_scenes(own_scene, schedules).map(Rc::new)) {
-            let run = SceneRun { scene: &scene, moves: None };
+            let run = SceneRun {
+                scene: &scene,
+                moves: None,
+            };
             // Only the first difference is kept. Until there is one, the strict run also proves that nothing fails.
             if let Some(violation) = difference.take().or_else(|| run.find_violation(Some(&strict))) {
                 if let Some(failure) = self.failure_in(&run) {
@@ -69,7 +75,10 @@ impl Tester {
             }
             passed.push(scene);
         }
-        reply(TaskReply::Passed(TestPhase::Scenes, u32::try_from(passed.len()).unwrap_or(u32::MAX)));
+        reply(TaskReply::Passed(
+            TestPhase::Scenes,
+            u32::try_from(passed.len()).unwrap_or(u32::MAX),
+        ));
 
         let variations = Variations::new(&passed, &self.sizes);
         let Some(difference) = difference.or_else(|| variations.find_difference(&strict)) else {
@@ -99,7 +108,9 @@ impl Tester {
             .flat_map(|file| Schedule::parse(&file.text, catalog));
         let from_book =
             schedules_of(self.config.name(), schedules, catalog).filter(|other| other.header != own_scene.header);
-        attacks.chain(from_book).flat_map(|schedule| Scene::new(&schedule, &self.library))
+        attacks
+            .chain(from_book)
+            .flat_map(|schedule| Scene::new(&schedule, &self.library))
     }
 
     /// Repeats `run` with the reader's code, and returns the failure if that code is to blame for one.
@@ -114,8 +125,13 @@ impl Tester {
 
     /// Checks whether a fresh cluster of any size stalls, which often happens if the code rejects too many messages.
     fn find_simple_stall(&self) -> Option<Counterexample> {
-        let resized = self.sizes.iter().filter_map(|servers| self.config.with_servers(*servers));
-        iter::once(self.config.clone()).chain(resized).find_map(|config| self.stall_at_start(&config))
+        let resized = self
+            .sizes
+            .iter()
+            .filter_map(|servers| self.config.with_servers(*servers));
+        iter::once(self.config.clone())
+            .chain(resized)
+            .find_map(|config| self.stall_at_start(&config))
     }
 
     /// Checks that a fresh cluster answers requests, first without faults, and then with a minority of servers down.

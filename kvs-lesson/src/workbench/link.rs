@@ -43,8 +43,12 @@ impl AnswerLink {
 
     /// Decodes the answer for `scene` from a URL. Returns `Ok(None)` if the URL has no answer for this scene.
     pub fn from_url(address: &str, scene: &Scene) -> Result<Option<Self>, InvalidAnswerLink> {
-        let Some((_, fragment)) = address.split_once('#') else { return Ok(None) };
-        let Some((_, data)) = fragment.split_once(&data_prefix(scene)) else { return Ok(None) };
+        let Some((_, fragment)) = address.split_once('#') else {
+            return Ok(None);
+        };
+        let Some((_, data)) = fragment.split_once(&data_prefix(scene)) else {
+            return Ok(None);
+        };
         let link: Self = decode_data(data).ok_or(InvalidAnswerLink)?;
 
         let lines = link.answer.code.lines().count() + link.answer.patch.lines().count();
@@ -73,5 +77,9 @@ pub fn scene_slug(scene: &Scene) -> String {
 /// Turns a title such as `Two votes!` into `two-votes`.
 pub(super) fn slug(title: &str) -> String {
     let words = title.split(|character: char| !character.is_ascii_alphanumeric());
-    words.filter(|word| !word.is_empty()).collect::<Vec<_>>().join("-").to_ascii_lowercase()
+    words
+        .filter(|word| !word.is_empty())
+        .collect::<Vec<_>>()
+        .join("-")
+        .to_ascii_lowercase()
 }

@@ -57,7 +57,11 @@ use crate::scene::Scene;
 /// Returns a cluster whose three servers and clients are named like those of a standalone file. It provides the names
 /// without loading the reader's code.
 pub fn naming_config() -> ClusterConfig {
-    ClusterConfig { servers: 3, clients: 3, ..kvs_core::stores::replicated::store().with_plain_names().config() }
+    ClusterConfig {
+        servers: 3,
+        clients: 3,
+        ..kvs_core::stores::replicated::store().with_plain_names().config()
+    }
 }
 
 /// Where the text in the editor comes from.
@@ -112,13 +116,24 @@ impl Workbench {
         let is_lattice = scene.header.lattice.is_some();
         let mut bench = Bench::new(Some(schedule), draft, is_lattice);
         bench.chapter = chapter;
-        Ok(Self { library: scene.library.clone(), exercise, origin, bench })
+        Ok(Self {
+            library: scene.library.clone(),
+            exercise,
+            origin,
+            bench,
+        })
     }
 
     /// Takes over the test results of `other` if they are for the same program text. Otherwise, clears the results.
     pub fn adopt_test(&mut self, other: Self) {
-        let matching = other.bench.test.filter(|test| test.code.draft.text() == self.draft().text());
-        self.bench.test = matching.map(|test| TestState { code: self.submission(), ..test });
+        let matching = other
+            .bench
+            .test
+            .filter(|test| test.code.draft.text() == self.draft().text());
+        self.bench.test = matching.map(|test| TestState {
+            code: self.submission(),
+            ..test
+        });
     }
 
     /// The stores and files that the scene can refer to.
@@ -143,7 +158,9 @@ impl Workbench {
     pub fn answer_to_keep(&self) -> Option<Answer> {
         let kept = &self.chapter().open_rule()?.answer;
         let is_revisiting = self.chapter().is_revisiting();
-        let kept_was_typed = kept.as_ref().is_some_and(|kept| origin_of(kept, &self.exercise) == TextOrigin::Reader);
+        let kept_was_typed = kept
+            .as_ref()
+            .is_some_and(|kept| origin_of(kept, &self.exercise) == TextOrigin::Reader);
         match self.origin {
             TextOrigin::Reader => Some(self.answer()),
             TextOrigin::Suggestion(_) if is_revisiting || !kept_was_typed => Some(self.answer()),
@@ -158,7 +175,9 @@ impl Workbench {
 
     /// Whether the text in the editor is the saved answer of the open rule.
     pub fn is_kept(&self) -> bool {
-        self.chapter().open_rule().is_some_and(|rule| rule.answer == Some(self.answer()))
+        self.chapter()
+            .open_rule()
+            .is_some_and(|rule| rule.answer == Some(self.answer()))
     }
 
     /// Saves an answer for the open rule, and returns the previous answer.
@@ -185,7 +204,11 @@ impl Workbench {
         let mut text = self.draft().text();
         for (index, rule) in self.chapter().rules.iter().enumerate() {
             let is_open = index == self.chapter().open;
-            let is_readers = if is_open { !self.origin.is_books_answer() } else { rule.answer.is_some() };
+            let is_readers = if is_open {
+                !self.origin.is_books_answer()
+            } else {
+                rule.answer.is_some()
+            };
             let author = if is_readers { "yours" } else { "the book's" };
             text = text.replacen(&rule.heading(), &format!("{} ({author})", rule.heading()), 1);
         }

@@ -50,7 +50,11 @@ impl DebuggedRun {
         (width, height): (u32, u32),
     ) -> Result<Picture, TaskError> {
         let recording = self.recording(tester, catalog)?;
-        let header = tester.scene.as_ref().map(|scene| scene.header.clone()).unwrap_or_default();
+        let header = tester
+            .scene
+            .as_ref()
+            .map(|scene| scene.header.clone())
+            .unwrap_or_default();
         let stops: Vec<CursorStop> = self.positions.iter().map(|position| position.stop).collect();
         let runner = self.replay_to(step, &recording);
 
@@ -65,10 +69,18 @@ impl DebuggedRun {
         let mistake = self.mistake.map(|index| stops[index]);
         let circle = mistake.and_then(|stop| self.circle_around(stop));
         let shows_people = header.shows_people || self.holds_clients || recording.config.servers == 1;
-        let moves =
-            self.move_times.clone().map(|instants| MoveOptions { instants, shows_people, ..MoveOptions::default() });
+        let moves = self.move_times.clone().map(|instants| MoveOptions {
+            instants,
+            shows_people,
+            ..MoveOptions::default()
+        });
         let world = if shows_disk { None } else { Some(runner.world()) };
-        let cursor = StepCursor { stops: &stops, chosen: stops[step], circled: mistake, world };
+        let cursor = StepCursor {
+            stops: &stops,
+            chosen: stops[step],
+            circled: mistake,
+            world,
+        };
         let options = FigureOptions {
             card: &header.card,
             circle: circle.as_ref(),
@@ -79,8 +91,11 @@ impl DebuggedRun {
 
         let player = player_at(&recording, self.until);
         let diagram = figure::draw(Figure::Time, &player, &options);
-        let margins =
-            diagram.axis.as_ref().map(|axis| figure::draw_margins(&player, &options, axis)).unwrap_or_default();
+        let margins = diagram
+            .axis
+            .as_ref()
+            .map(|axis| figure::draw_margins(&player, &options, axis))
+            .unwrap_or_default();
 
         let mut svg = String::new();
         for drawing in iter::once(&diagram).chain(&margins).chain(&disk) {
@@ -93,8 +108,14 @@ impl DebuggedRun {
     fn recording(&self, tester: &Tester, catalog: &Catalog) -> Result<Recording, TaskError> {
         // Try the tester's store first, because a standalone file isn't in the catalog. A run that comes from another
         // scene may use a different store.
-        let own_config = tester.config.store.as_ref().and_then(|store| self.config.decode_as(store));
-        let config = own_config.or_else(|| catalog.decode(&self.config)).ok_or(TaskError::UnknownStore)?;
+        let own_config = tester
+            .config
+            .store
+            .as_ref()
+            .and_then(|store| self.config.decode_as(store));
+        let config = own_config
+            .or_else(|| catalog.decode(&self.config))
+            .ok_or(TaskError::UnknownStore)?;
 
         let mut recording = Recording::new(config, self.seed);
         recording.swap_tail(0, self.inputs.clone());
@@ -121,8 +142,17 @@ impl DebuggedRun {
     }
 
     fn circle_around(&self, mistake: CursorStop) -> Option<Circle> {
-        let tone = if self.has_failed { CircleTone::Bad } else { CircleTone::Neutral };
-        Some(Circle { at: mistake.at, node: mistake.marked?, label: None, tone })
+        let tone = if self.has_failed {
+            CircleTone::Bad
+        } else {
+            CircleTone::Neutral
+        };
+        Some(Circle {
+            at: mistake.at,
+            node: mistake.marked?,
+            label: None,
+            tone,
+        })
     }
 }
 
@@ -145,10 +175,20 @@ pub struct Picture {
 
 impl Picture {
     fn new(svg: String, diagram: &Drawing, stops: &[CursorStop]) -> Self {
-        let Some(axis) = &diagram.axis else { return Self { svg, runs_down: false, positions: Vec::new() } };
+        let Some(axis) = &diagram.axis else {
+            return Self {
+                svg,
+                runs_down: false,
+                positions: Vec::new(),
+            };
+        };
         #[expect(clippy::cast_possible_truncation, reason = "coordinates are small")]
         let positions = stops.iter().map(|stop| axis.position_of_stop(stop) as i32).collect();
-        Self { svg, runs_down: axis.runs_down, positions }
+        Self {
+            svg,
+            runs_down: axis.runs_down,
+            positions,
+        }
     }
 
     /// Returns the index of the step that is nearest to a point.

@@ -106,9 +106,21 @@ impl<'a> RunTracer<'a> {
             Some(play) => Story::from_moves(play, 0),
             None => Story::new(counterexample),
         };
-        let story_times =
-            story.steps.iter().map(|step| step.at.time).take_while(|time| *time <= counterexample.at).collect();
-        Self { failure, recorded, tester, names, mistake, story, story_times }
+        let story_times = story
+            .steps
+            .iter()
+            .map(|step| step.at.time)
+            .take_while(|time| *time <= counterexample.at)
+            .collect();
+        Self {
+            failure,
+            recorded,
+            tester,
+            names,
+            mistake,
+            story,
+            story_times,
+        }
     }
 
     fn trace(&self) -> TracedRun {
@@ -138,7 +150,9 @@ impl<'a> RunTracer<'a> {
             servers: self.larger_cluster_size(),
             steps,
             run,
-            panic: mistake.and_then(|step| step.record.trap.clone()).or_else(|| self.failure.lattice_panic()),
+            panic: mistake
+                .and_then(|step| step.record.trap.clone())
+                .or_else(|| self.failure.lattice_panic()),
             rule: self.tester.chapter.open,
         }
     }
@@ -156,7 +170,9 @@ impl<'a> RunTracer<'a> {
             return Time::ZERO..=stall_start.map_or(end, |start| start + CONTEXT);
         }
 
-        let Some(mistake) = self.mistake.map(|index| self.recorded[index].time()) else { return Time::ZERO..=end };
+        let Some(mistake) = self.mistake.map(|index| self.recorded[index].time()) else {
+            return Time::ZERO..=end;
+        };
         let is_long = self.failure.play.is_none() && self.story.steps.len() > SHORT_STORY_MAX;
         match stall_start {
             Some(start) => shortly_before(start.min(mistake))..=start.max(mistake) + CONTEXT,
@@ -167,9 +183,15 @@ impl<'a> RunTracer<'a> {
 
     /// Selects the recorded steps to show: mainly those near the mistake, or near the end if no step is to blame.
     fn code_steps(&self, window: &RangeInclusive<Time>) -> Vec<(StepPosition, TracedStep)> {
-        let center = self.mistake.unwrap_or_else(|| self.recorded.partition_point(|step| step.time() <= *window.end()));
+        let center = self
+            .mistake
+            .unwrap_or_else(|| self.recorded.partition_point(|step| step.time() <= *window.end()));
         let shows_full_run = self.failure.play.is_some() || (!self.has_reference() && center <= FULL_RUN_STEPS_MAX);
-        let neighbors = if shows_full_run { FULL_RUN_STEPS_MAX } else { NEIGHBORS_MAX };
+        let neighbors = if shows_full_run {
+            FULL_RUN_STEPS_MAX
+        } else {
+            NEIGHBORS_MAX
+        };
         let traces_full_story = !self.has_reference() && self.story_times.len() <= FULL_RUN_STEPS_MAX;
 
         let mut steps = Vec::new();
@@ -212,8 +234,20 @@ impl<'a> RunTracer<'a> {
     }
 
     fn caption_step(&self, progress: u64, at: Time, caption: &str) -> (StepPosition, TracedStep) {
-        let inputs = self.failure.counterexample.recording.inputs().partition_point(|(moment, _)| moment.time <= at);
-        let position = StepPosition { progress, stop: CursorStop { at, inputs, marked: None } };
+        let inputs = self
+            .failure
+            .counterexample
+            .recording
+            .inputs()
+            .partition_point(|(moment, _)| moment.time <= at);
+        let position = StepPosition {
+            progress,
+            stop: CursorStop {
+                at,
+                inputs,
+                marked: None,
+            },
+        };
         let step = TracedStep {
             when: self.describe_time(at),
             caption: caption.into(),
@@ -226,7 +260,11 @@ impl<'a> RunTracer<'a> {
 
     /// Returns the index of the move that is made at `time`. Always `None` in a timed run.
     fn move_at(&self, time: Time) -> Option<usize> {
-        if self.failure.play.is_some() { self.story_times.binary_search(&time).ok() } else { None }
+        if self.failure.play.is_some() {
+            self.story_times.binary_search(&time).ok()
+        } else {
+            None
+        }
     }
 
     fn describe_time(&self, time: Time) -> String {

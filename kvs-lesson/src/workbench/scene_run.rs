@@ -65,5 +65,9 @@ impl SceneRun<'_> {
 /// Client IDs follow the server IDs, so they shift if the cluster has more or fewer servers than the scene.
 pub(super) fn scene_requests(scene: &Scene, config: &ClusterConfig) -> Vec<(NodeId, KVSOperation)> {
     let renumber = |client: NodeId| NodeId(client.0 - scene.config().servers + config.servers);
-    scene.requests.iter().map(|(client, op)| (renumber(*client), op.clone())).collect()
+    scene
+        .requests
+        .iter()
+        .map(|(client, op)| (renumber(*client), op.clone()))
+        .collect()
 }

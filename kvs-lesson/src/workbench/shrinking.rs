@@ -66,7 +66,11 @@ impl Tester {
         };
         let is_standalone_server = self.scene.is_none() && self.programs.is_some();
         if counterexample.violation.property == Property::Progress {
-            let steps = if self.scene.is_some() { STALL_STEPS } else { FILE_STALL_STEPS };
+            let steps = if self.scene.is_some() {
+                STALL_STEPS
+            } else {
+                FILE_STALL_STEPS
+            };
             FailingRun::timed(shrink_within(&counterexample, steps, &requests))
         } else if is_standalone_server {
             self.minimize_in_rounds(counterexample)
@@ -101,7 +105,9 @@ impl Tester {
             Some(reduced) => reduced,
             None => {
                 let thorough = shrink_within(&rough, THOROUGH_STEPS, requests);
-                let Some(reduced) = reduce(&thorough) else { return FailingRun::timed(thorough) };
+                let Some(reduced) = reduce(&thorough) else {
+                    return FailingRun::timed(thorough);
+                };
                 reduced
             }
         };
@@ -110,8 +116,11 @@ impl Tester {
         let reduced = rename_data(reduced, requests);
         // `with_scene_requests` extends a run until a client sees the failure. But a run that only differs from the
         // book's answer must end at that difference.
-        let (play, counterexample) =
-            if is_from_interpreter(original) { reduced } else { with_scene_requests(reduced, requests) };
+        let (play, counterexample) = if is_from_interpreter(original) {
+            reduced
+        } else {
+            with_scene_requests(reduced, requests)
+        };
         let run = FailingRun::from_moves(play, counterexample);
 
         // A move can fire a timer early. If the store relies on its timers, such moves may break even the book's

@@ -38,7 +38,12 @@ impl SourceFile {
         if scene.header.lattice.is_some() {
             let listing = library
                 .lattice(name)
-                .or_else(|| library.file(name).map(|file| LatticeListing { path: &file.path, text: &file.text }))
+                .or_else(|| {
+                    library.file(name).map(|file| LatticeListing {
+                        path: &file.path,
+                        text: &file.text,
+                    })
+                })
                 .ok_or(ExerciseError::MissingLatticeFile)?;
             return Ok(Self {
                 kind: SourceKind::Lattice(listing),
@@ -49,9 +54,15 @@ impl SourceFile {
         let listing = kvs_interpreter::listing(scene.config()).ok_or_else(|| not_editable(scene))?;
         let name_matches = listing.path == name || listing.path.ends_with(&format!("/{name}"));
         if !name_matches {
-            return Err(ExerciseError::WrongFile { store: scene.config().name().into(), path: listing.path });
+            return Err(ExerciseError::WrongFile {
+                store: scene.config().name().into(),
+                path: listing.path,
+            });
         }
-        Ok(Self { kind: SourceKind::Process(listing), is_author_file: library.file(listing.path).is_some() })
+        Ok(Self {
+            kind: SourceKind::Process(listing),
+            is_author_file: library.file(listing.path).is_some(),
+        })
     }
 
     pub(crate) fn path(self) -> &'static str {
@@ -94,7 +105,9 @@ impl SourceFile {
         let mut marked = String::new();
         let mut copied_until = 0;
         for (index, range) in ranges {
-            marked += original.get(copied_until..range.start).ok_or(ExerciseError::OverlappingHoles)?;
+            marked += original
+                .get(copied_until..range.start)
+                .ok_or(ExerciseError::OverlappingHoles)?;
             // Keep the marker indented for now, because `clean` finds the end of a switch by its indentation.
             marked += indent_of(&original[range.start..]);
             marked += &hole_marker(index);
@@ -109,7 +122,9 @@ impl SourceFile {
     fn clean(self, text: &str) -> String {
         if self.is_author_file {
             // The switches stay, because removing them relies on conventions that only the book's files follow.
-            text.split_inclusive('\n').filter(|line| !line.trim_start().starts_with("// ANCHOR")).collect()
+            text.split_inclusive('\n')
+                .filter(|line| !line.trim_start().starts_with("// ANCHOR"))
+                .collect()
         } else {
             without_switches(text)
         }
@@ -135,5 +150,8 @@ fn not_editable(scene: &Scene) -> ExerciseError {
         .filter(|store| kvs_interpreter::listing(&store.config()).is_some())
         .map(|store| store.name)
         .collect();
-    ExerciseError::StoreNotEditable { store: scene.config().name().into(), editable }
+    ExerciseError::StoreNotEditable {
+        store: scene.config().name().into(),
+        editable,
+    }
 }

@@ -59,26 +59,40 @@ impl RecordedStep {
 ///
 /// Returns no steps for a lattice, because its servers aren't interpreted.
 pub(super) fn record_steps(recording: &Recording, until: Time, tester: &Tester) -> Vec<RecordedStep> {
-    let Some(programs) = &tester.programs else { return Vec::new() };
+    let Some(programs) = &tester.programs else {
+        return Vec::new();
+    };
     let mut trace = Trace::default();
-    let mut runner = Runner::new(with_program(recording, &programs.compared.recording_steps()), &mut trace);
+    let mut runner = Runner::new(
+        with_program(recording, &programs.compared.recording_steps()),
+        &mut trace,
+    );
     let mut last_seen: Vec<(NodeId, Option<StepId>)> = runner.config().server_ids().map(|id| (id, None)).collect();
     let mut steps = Vec::new();
 
     loop {
         for (server, last_id) in &mut last_seen {
-            let Some(record) = runner.world().node(*server).as_server().and_then(last_step) else { continue };
+            let Some(record) = runner.world().node(*server).as_server().and_then(last_step) else {
+                continue;
+            };
             if *last_id == Some(record.id) {
                 continue;
             }
             *last_id = Some(record.id);
 
             if record.ran_own_lines || record.differs() || record.trap.is_some() {
-                let stop = CursorStop { at: runner.now(), inputs: runner.inputs().len(), marked: Some(*server) };
+                let stop = CursorStop {
+                    at: runner.now(),
+                    inputs: runner.inputs().len(),
+                    marked: Some(*server),
+                };
                 steps.push(RecordedStep {
                     server: *server,
                     record: record.clone(),
-                    position: StepPosition { progress: runner.replay().progress(), stop },
+                    position: StepPosition {
+                        progress: runner.replay().progress(),
+                        stop,
+                    },
                     trigger: find_trigger(&trace),
                 });
             }

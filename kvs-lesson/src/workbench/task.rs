@@ -183,7 +183,12 @@ impl WorkerTask {
                 Ok(mut model) => TaskReply::Tested(model.judge(library, reply)),
                 Err(error) => TaskReply::Tested(TestVerdict::Error(code_error(error)?)),
             },
-            Self::View { code, moves, shown, size } => {
+            Self::View {
+                code,
+                moves,
+                shown,
+                size,
+            } => {
                 let view = match LatticeModel::load(&code, library) {
                     Ok(mut model) => model.view(&moves, shown, size).map(Box::new),
                     Err(error) => Err(code_error(error)?),
@@ -229,6 +234,9 @@ fn complete(store: Option<&str>, text: &str, offset: usize, library: &Library) -
 }
 
 fn find_listing(store: &str, library: &Library) -> Result<&'static Listing, TaskError> {
-    let listing = library.catalog().find(store).and_then(|store| kvs_interpreter::listing(&store.config()));
+    let listing = library
+        .catalog()
+        .find(store)
+        .and_then(|store| kvs_interpreter::listing(&store.config()));
     listing.ok_or_else(|| TaskError::StoreNotEditable(store.into()))
 }

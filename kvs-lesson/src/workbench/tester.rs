@@ -85,10 +85,19 @@ impl Tester {
         }
 
         let config = kvs_interpreter::load(&name, text)?.with_plain_names().config();
-        let Some(listing) = kvs_interpreter::listing(&config) else { unreachable!("a loaded store is editable") };
+        let Some(listing) = kvs_interpreter::listing(&config) else {
+            unreachable!("a loaded store is editable")
+        };
         let reader = Program::new(listing, text, &[Draft::whole(text).hole()])?;
-        let programs = ServerPrograms { compared: reader.clone(), reader, reference: None };
-        Ok(Self { programs: Some(programs), ..Self::from_config(config, library) })
+        let programs = ServerPrograms {
+            compared: reader.clone(),
+            reader,
+            reference: None,
+        };
+        Ok(Self {
+            programs: Some(programs),
+            ..Self::from_config(config, library)
+        })
     }
 
     /// Returns a tester that runs `config` as it is, without replacing the code of its servers.
@@ -109,7 +118,9 @@ impl Tester {
         exercise: Exercise,
         draft: &Draft,
     ) -> Result<Self, TaskError> {
-        let SourceKind::Process(listing) = exercise.source.kind else { return Err(TaskError::NoServers) };
+        let SourceKind::Process(listing) = exercise.source.kind else {
+            return Err(TaskError::NoServers);
+        };
         let solution = exercise.with_solution();
         if let Some(rule) = chapter.rules.get_mut(chapter.open) {
             rule.answer = (*draft != solution).then(|| exercise.answer(draft));
@@ -124,7 +135,11 @@ impl Tester {
             scene: Some(scene.clone()),
             config: exercise.config,
             sizes: exercise.hole.cluster_sizes,
-            programs: Some(ServerPrograms { reader, reference: Some(reference), compared }),
+            programs: Some(ServerPrograms {
+                reader,
+                reference: Some(reference),
+                compared,
+            }),
             chapter,
         })
     }
@@ -145,7 +160,10 @@ impl Tester {
     /// Returns a search for violations of the store's claims. It makes the same runs as `hunt(&server()).check_all()`
     /// does in a compiled test.
     pub(super) fn default_search(&self) -> Search {
-        Search { shrinks: false, ..Search::new(self.config.clone(), CheckTarget::Claims, &[]) }
+        Search {
+            shrinks: false,
+            ..Search::new(self.config.clone(), CheckTarget::Claims, &[])
+        }
     }
 
     /// Returns a copy of `config` whose servers run the reader's code.

@@ -61,7 +61,10 @@ impl<'a> Variations<'a> {
             let play = base.vary(&mut random);
             // Servers remember whether they have differed, which saves replaying most runs with checks.
             let world = play.runner().world();
-            let any_differed = world.node_ids().filter_map(|node| world.node(node).as_server()).any(has_differed);
+            let any_differed = world
+                .node_ids()
+                .filter_map(|node| world.node(node).as_server())
+                .any(has_differed);
             if any_differed
                 && let Some(run) = FailingRun::check(play)
                 && is_from_interpreter(&run.counterexample)
@@ -78,7 +81,11 @@ impl<'a> Variations<'a> {
         let differing = difference.play.as_ref()?;
         let config = differing.runner().config();
         // Time stands still in a puzzle, so a lease would never expire. Skip stores that rely on their clocks.
-        if config.claims().iter().any(|claim| claim.ended_by.contains(&Fault::Drift)) {
+        if config
+            .claims()
+            .iter()
+            .any(|claim| claim.ended_by.contains(&Fault::Drift))
+        {
             return None;
         }
 
@@ -91,7 +98,11 @@ impl<'a> Variations<'a> {
         let bases = self.base_runs(reader);
         let mut random = Stream::new(FAILURE_SEED, StreamPurpose::Workload);
         let unlucky = self.scenes.iter().filter_map(|scene| unlucky_solution(scene, reader));
-        let varied = bases.iter().flat_map(|base| [&near_difference, base]).cycle().map(|base| base.vary(&mut random));
+        let varied = bases
+            .iter()
+            .flat_map(|base| [&near_difference, base])
+            .cycle()
+            .map(|base| base.vary(&mut random));
 
         let mut budget = WorkBudget::new(reader, PHASE_WORK);
         for play in unlucky.chain(varied) {
@@ -115,12 +126,20 @@ impl<'a> Variations<'a> {
         for scene in self.scenes {
             let solution = SceneRun { scene, moves: None };
             if let Some(play) = solution.play(&config_for(scene)) {
-                bases.push(BaseRun { play, requests: scene.requests.clone() });
+                bases.push(BaseRun {
+                    play,
+                    requests: scene.requests.clone(),
+                });
             }
         }
 
-        let Some(own_scene) = self.scenes.first().filter(|scene| scene.puzzle.is_some()) else { return bases };
-        let resized = self.sizes.iter().filter_map(|servers| config_for(own_scene).with_servers(*servers));
+        let Some(own_scene) = self.scenes.first().filter(|scene| scene.puzzle.is_some()) else {
+            return bases;
+        };
+        let resized = self
+            .sizes
+            .iter()
+            .filter_map(|servers| config_for(own_scene).with_servers(*servers));
         // The scene's own size needs an empty run, too, because its puzzle may deliver some messages automatically.
         let empty_runs = resized.chain([config_for(own_scene)]).map(|config| BaseRun {
             play: Play::new(&config, 1, ManualNetwork::default()),
@@ -154,5 +173,8 @@ fn unlucky_solution(scene: &Scene, program: &Program) -> Option<Play> {
 }
 
 fn with_spare_clients(config: ClusterConfig) -> ClusterConfig {
-    ClusterConfig { clients: config.clients.max(CLIENTS_MIN), ..config }
+    ClusterConfig {
+        clients: config.clients.max(CLIENTS_MIN),
+        ..config
+    }
 }

@@ -68,7 +68,11 @@ fn with_test(text: &str) -> String {
         }
         None => "hunt(&server()).check_all()".into(),
     };
-    let warning = if text.contains("HashMap") || text.contains("HashSet") { HASH_ORDER_WARNING } else { "" };
+    let warning = if text.contains("HashMap") || text.contains("HashSet") {
+        HASH_ORDER_WARNING
+    } else {
+        ""
+    };
     format!("{text}\n{warning}#[test]\nfn {TEST_NAME}() {{\n    println!(\"{{}}\", {search}.unwrap());\n}}\n")
 }
 
@@ -77,7 +81,9 @@ fn lattice_type_name(text: &str) -> Option<&str> {
     if !LatticeListing::is_lattice(text) {
         return None;
     }
-    let rest_of_line = text.lines().find_map(|line| line.trim_start().strip_prefix("impl Crdt for "))?;
+    let rest_of_line = text
+        .lines()
+        .find_map(|line| line.trim_start().strip_prefix("impl Crdt for "))?;
     rest_of_line.split([' ', '{']).next()
 }
 

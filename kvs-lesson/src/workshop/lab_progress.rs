@@ -22,7 +22,11 @@ impl LabProgress {
         let first = lab.tests().take_while(|(test_part, _)| *test_part < part).count();
         let count = lab.tests().count();
         let order = (first..count).chain(0..first).collect();
-        Self { lab, order, passed: Vec::new() }
+        Self {
+            lab,
+            order,
+            passed: Vec::new(),
+        }
     }
 
     /// Like [`new`](Self::new), but only postpones the random tests of earlier parts. Their scripted tests still run
@@ -38,13 +42,20 @@ impl LabProgress {
             }
         }
         order.extend(postponed);
-        Self { lab, order, passed: Vec::new() }
+        Self {
+            lab,
+            order,
+            passed: Vec::new(),
+        }
     }
 
     /// Returns the current test, which is running or has failed. Returns `None` once all tests have passed.
     pub fn current_test(&self) -> Option<LabTest> {
         let index = *self.order.get(self.passed.len())?;
-        Some(LabTest { lab: self.lab.name.into(), index })
+        Some(LabTest {
+            lab: self.lab.name.into(),
+            index,
+        })
     }
 
     /// Returns the number of the part that the current test belongs to.

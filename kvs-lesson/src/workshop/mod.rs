@@ -34,10 +34,26 @@ struct Starter {
 }
 
 const STARTERS: [Starter; 6] = [
-    Starter { name: "store.rs", title: "Three copies, and a bug", text: include_str!("../../templates/store.rs") },
-    Starter { name: "primary.rs", title: "A primary with backups", text: include_str!("../../templates/primary.rs") },
-    Starter { name: "gossip.rs", title: "Gossip, with a bug", text: include_str!("../../templates/gossip.rs") },
-    Starter { name: "lattice.rs", title: "A value that merges", text: include_str!("../../templates/lattice.rs") },
+    Starter {
+        name: "store.rs",
+        title: "Three copies, and a bug",
+        text: include_str!("../../templates/store.rs"),
+    },
+    Starter {
+        name: "primary.rs",
+        title: "A primary with backups",
+        text: include_str!("../../templates/primary.rs"),
+    },
+    Starter {
+        name: "gossip.rs",
+        title: "Gossip, with a bug",
+        text: include_str!("../../templates/gossip.rs"),
+    },
+    Starter {
+        name: "lattice.rs",
+        title: "A value that merges",
+        text: include_str!("../../templates/lattice.rs"),
+    },
     Starter {
         name: "followers.rs",
         title: "A leader and followers, as in PostgreSQL",
@@ -80,26 +96,43 @@ pub struct WorkshopFile {
 impl WorkshopFile {
     /// Imports a text from a disk or a link, and normalizes its name and line endings. Fails if it is too long.
     pub fn new(name: &str, text: &str) -> Result<Self, OpenFileError> {
-        let text = text.trim_start_matches(BYTE_ORDER_MARK).replace("\r\n", "\n").replace('\r', "\n");
+        let text = text
+            .trim_start_matches(BYTE_ORDER_MARK)
+            .replace("\r\n", "\n")
+            .replace('\r', "\n");
         if text.encode_utf16().count() > LENGTH_MAX || text.lines().count() > LINES_MAX {
             return Err(OpenFileError::TooLong);
         }
-        Ok(Self { name: sanitize_name(name), text, lab: None })
+        Ok(Self {
+            name: sanitize_name(name),
+            text,
+            lab: None,
+        })
     }
 
     /// Exports the program on a scene's workbench, including the reader's answers, as a standalone file.
     pub fn from_workbench(bench: &Workbench) -> Self {
         let (path, listing) = bench.program();
-        let text =
-            bench.library().programs().and_then(|programs| (programs.with_listing)(path, &listing)).unwrap_or(listing);
+        let text = bench
+            .library()
+            .programs()
+            .and_then(|programs| (programs.with_listing)(path, &listing))
+            .unwrap_or(listing);
         let name = path.rsplit('/').next().unwrap_or(path);
-        Self { name: sanitize_name(name), text, lab: None }
+        Self {
+            name: sanitize_name(name),
+            text,
+            lab: None,
+        }
     }
 
     /// Renames the file. Characters that can't be part of a crate name become underscores.
     #[must_use]
     pub fn with_name(self, name: &str) -> Self {
-        Self { name: sanitize_name(name), ..self }
+        Self {
+            name: sanitize_name(name),
+            ..self
+        }
     }
 
     /// Replaces the source code.
@@ -131,9 +164,19 @@ fn sanitize_name(name: &str) -> String {
         .trim_end_matches(".rs")
         .chars()
         .take(NAME_MAX)
-        .map(|character| if character.is_ascii_alphanumeric() { character.to_ascii_lowercase() } else { '_' })
+        .map(|character| {
+            if character.is_ascii_alphanumeric() {
+                character.to_ascii_lowercase()
+            } else {
+                '_'
+            }
+        })
         .collect();
-    if stem.is_empty() { "store.rs".into() } else { format!("{stem}.rs") }
+    if stem.is_empty() {
+        "store.rs".into()
+    } else {
+        format!("{stem}.rs")
+    }
 }
 
 /// A file that a reader can start from.
@@ -157,7 +200,11 @@ impl Template {
 pub fn templates(library: &Library) -> Vec<Template> {
     let mut all = Vec::new();
     let mut add = |group, name: &str, title, text: &str, lab: Option<&str>| {
-        let file = WorkshopFile { name: name.into(), text: text.into(), lab: lab.map(String::from) };
+        let file = WorkshopFile {
+            name: name.into(),
+            text: text.into(),
+            lab: lab.map(String::from),
+        };
         all.push(Template { group, title, file });
     };
 
@@ -165,11 +212,23 @@ pub fn templates(library: &Library) -> Vec<Template> {
         add("Templates", name, title, text, None);
     }
     for lab in crate::lab::LABS {
-        add("Labs", &format!("{}_lab.rs", lab.name), lab.title, lab.skeleton, Some(lab.name));
+        add(
+            "Labs",
+            &format!("{}_lab.rs", lab.name),
+            lab.title,
+            lab.skeleton,
+            Some(lab.name),
+        );
     }
     if let Some(programs) = library.programs() {
         for program in (programs.all)() {
-            add("The book's finished programs", program.file_name, program.title, &program.text, None);
+            add(
+                "The book's finished programs",
+                program.file_name,
+                program.title,
+                &program.text,
+                None,
+            );
         }
     }
     all

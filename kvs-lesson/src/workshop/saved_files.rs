@@ -67,7 +67,11 @@ pub struct SavedFiles {
 impl SavedFiles {
     /// Opens the files in `storage`. The library contributes some of the templates.
     pub fn new(storage: Box<dyn BrowserStorage>, library: &Library) -> Self {
-        Self { storage, templates: templates(library), unsaved: BTreeMap::new() }
+        Self {
+            storage,
+            templates: templates(library),
+            unsaved: BTreeMap::new(),
+        }
     }
 
     /// Returns the files that a reader can start from.
@@ -79,7 +83,10 @@ impl SavedFiles {
     pub fn files(&self) -> Vec<SavedFile> {
         let keys = self.storage.keys();
         let ids = keys.iter().filter_map(|key| key.strip_prefix(KEY_PREFIX)?.parse().ok());
-        let mut files: Vec<SavedFile> = ids.chain(self.unsaved.keys().copied()).filter_map(|id| self.get(id)).collect();
+        let mut files: Vec<SavedFile> = ids
+            .chain(self.unsaved.keys().copied())
+            .filter_map(|id| self.get(id))
+            .collect();
         files.sort_unstable_by_key(|saved| Reverse(saved.edited_ms));
         files
     }
@@ -95,8 +102,14 @@ impl SavedFiles {
     /// Opens the most recently edited file, or the first template if there are no files.
     pub fn latest(&self) -> OpenFile {
         match self.files().into_iter().next() {
-            Some(SavedFile { id, file, .. }) => OpenFile { file, origin: FileOrigin::Saved(id) },
-            None => OpenFile { file: self.templates[0].file.clone(), origin: FileOrigin::Template },
+            Some(SavedFile { id, file, .. }) => OpenFile {
+                file,
+                origin: FileOrigin::Saved(id),
+            },
+            None => OpenFile {
+                file: self.templates[0].file.clone(),
+                origin: FileOrigin::Template,
+            },
         }
     }
 
@@ -108,14 +121,27 @@ impl SavedFiles {
         }
         match address.split_once('/') {
             Some(("file", id)) => {
-                let saved = id.parse().ok().and_then(|id| self.get(id)).ok_or(OpenFileError::NotFound)?;
-                Ok(OpenFile { file: saved.file, origin: FileOrigin::Saved(saved.id) })
+                let saved = id
+                    .parse()
+                    .ok()
+                    .and_then(|id| self.get(id))
+                    .ok_or(OpenFileError::NotFound)?;
+                Ok(OpenFile {
+                    file: saved.file,
+                    origin: FileOrigin::Saved(saved.id),
+                })
             }
             Some(("link", data)) => {
                 let WorkshopFile { name, text, lab } = decode_data(data).ok_or(OpenFileError::DamagedLink)?;
                 // A link can contain anything, so validate its name and text like those of any imported file.
-                let file = WorkshopFile { lab, ..WorkshopFile::new(&name, &text)? };
-                Ok(OpenFile { file, origin: FileOrigin::Imported })
+                let file = WorkshopFile {
+                    lab,
+                    ..WorkshopFile::new(&name, &text)?
+                };
+                Ok(OpenFile {
+                    file,
+                    origin: FileOrigin::Imported,
+                })
             }
             _ => {
                 let template = self
@@ -123,7 +149,10 @@ impl SavedFiles {
                     .iter()
                     .find(|template| template.address() == address)
                     .ok_or(OpenFileError::UnknownTemplate)?;
-                Ok(OpenFile { file: template.file.clone(), origin: FileOrigin::Template })
+                Ok(OpenFile {
+                    file: template.file.clone(),
+                    origin: FileOrigin::Template,
+                })
             }
         }
     }
@@ -144,9 +173,19 @@ impl SavedFiles {
             if !was_unsaved {
                 id = self.new_id(now_ms);
             }
-            self.unsaved.insert(id, SavedFile { id, edited_ms: now_ms, file: file.clone() });
+            self.unsaved.insert(
+                id,
+                SavedFile {
+                    id,
+                    edited_ms: now_ms,
+                    file: file.clone(),
+                },
+            );
         }
-        *open = OpenFile { file, origin: FileOrigin::Saved(id) };
+        *open = OpenFile {
+            file,
+            origin: FileOrigin::Saved(id),
+        };
 
         if !is_stored {
             Some("This browser can't save your file. To keep it, download it or copy a link.")
@@ -169,13 +208,17 @@ impl SavedFiles {
 
     /// Returns the ID of the open file, unless another tab has changed or deleted it.
     fn id_if_unchanged(&self, open: &OpenFile) -> Option<u64> {
-        let FileOrigin::Saved(id) = open.origin else { return None };
+        let FileOrigin::Saved(id) = open.origin else {
+            return None;
+        };
         (self.get(id)?.file == open.file).then_some(id)
     }
 
     /// Returns the first unused ID, counting up from the current time.
     fn new_id(&self, now_ms: u64) -> u64 {
-        (now_ms..u64::MAX).find(|id| self.get(*id).is_none()).unwrap_or_default()
+        (now_ms..u64::MAX)
+            .find(|id| self.get(*id).is_none())
+            .unwrap_or_default()
     }
 }
 

@@ -5,6 +5,7 @@
 mod compiled;
 
 #[allow(unreachable_pub, reason = "each is a file by itself")]
+#[rustfmt::skip] // Tests edit these files as text.
 mod solutions {
     pub mod independent;
     pub mod paxos;
@@ -13,6 +14,7 @@ mod solutions {
 
 #[path = "../../skeletons"]
 #[allow(unreachable_pub, unused, reason = "a skeleton doesn't use all that it gets")]
+#[rustfmt::skip] // Tests edit these files as text.
 mod skeletons {
     pub mod paxos;
     pub mod raft;
@@ -41,7 +43,11 @@ fn replaced(text: &str, old: &str, new: &str) -> String {
 fn planted(text: &str, changes: &[impl Debug]) -> ClusterConfig {
     println!("With {changes:?}:");
     let list: Vec<_> = changes.iter().map(|change| format!("Change::{change:?}")).collect();
-    load(&replaced(text, "&[Change] = &[]", &format!("&[Change] = &[{}]", list.join(", "))))
+    load(&replaced(
+        text,
+        "&[Change] = &[]",
+        &format!("&[Change] = &[{}]", list.join(", ")),
+    ))
 }
 
 fn raft_with(changes: &[Change]) -> ClusterConfig {
@@ -53,13 +59,19 @@ fn paxos_with(changes: &[solutions::paxos::Change]) -> ClusterConfig {
 }
 
 fn named(lab: &Lab, name: &str) -> &'static Test {
-    lab.tests().map(|(_, test)| test).find(|test| test.name == name).unwrap()
+    lab.tests()
+        .map(|(_, test)| test)
+        .find(|test| test.name == name)
+        .unwrap()
 }
 
 #[track_caller]
 fn assert_passes_scripts(lab: &Lab, last_part: usize, config: &ClusterConfig, seeds: RangeInclusive<u32>) {
     for seed in seeds {
-        for (_, test) in lab.tests().filter(|(part, test)| *part <= last_part && !test.is_random()) {
+        for (_, test) in lab
+            .tests()
+            .filter(|(part, test)| *part <= last_part && !test.is_random())
+        {
             assert_passes(lab, test, config, seed);
         }
     }
@@ -93,14 +105,24 @@ fn the_stores_of_the_chapters_pass_the_scripts() {
 fn a_file_gets_the_same_verdicts_as_text_and_compiled() {
     for (lab, text, compiled, passes) in [
         (&RAFT, load(RAFT.skeleton), skeletons::raft::server().try_into(), false),
-        (&PAXOS, load(PAXOS.skeleton), skeletons::paxos::server().try_into(), false),
+        (
+            &PAXOS,
+            load(PAXOS.skeleton),
+            skeletons::paxos::server().try_into(),
+            false,
+        ),
         (&RAFT, raft_with(&[]), solutions::planted::server().try_into(), true),
         (&PAXOS, paxos_with(&[]), solutions::paxos::server().try_into(), true),
     ] {
         let compiled = compiled.unwrap();
         for test in lab.parts[0].tests {
             let reason = |store| lab.grade(test, store, 1, None).err().map(|failure| failure.reason());
-            assert_eq!((reason(&text), reason(&compiled).is_none()), (reason(&compiled), passes), "{}", test.name);
+            assert_eq!(
+                (reason(&text), reason(&compiled).is_none()),
+                (reason(&compiled), passes),
+                "{}",
+                test.name
+            );
         }
     }
 }
@@ -108,8 +130,18 @@ fn a_file_gets_the_same_verdicts_as_text_and_compiled() {
 #[test]
 fn a_file_cannot_pass_by_claiming_less() {
     for (old, new, test, words) in [
-        ("Survives::AnyMinority", "Survives::TransientFaults", "random_crashes", "must say `surviving"),
-        (".claiming(linearizable)", ".without_clients()", "random_crashes", "without_clients"),
+        (
+            "Survives::AnyMinority",
+            "Survives::TransientFaults",
+            "random_crashes",
+            "must say `surviving",
+        ),
+        (
+            ".claiming(linearizable)",
+            ".without_clients()",
+            "random_crashes",
+            "without_clients",
+        ),
         ("snapshot-after", "compact-after", "short_logs", "needs the option"),
     ] {
         assert_fails(&RAFT, test, &load(&replaced(INDEPENDENT, old, new)), words);
@@ -133,7 +165,12 @@ fn the_scripts_allow_other_correct_rafts() {
         &[AnswersMismatchAtOnce],
         &[GoesBackToTheStart, OneEntryAtATime],
         &[BeginsWithNoOp, OneEntryAtATime],
-        &[BeginsWithNoOp, OneEntryAtATime, SendsOnlyWithHeartbeats, AnswersMismatchAtOnce],
+        &[
+            BeginsWithNoOp,
+            OneEntryAtATime,
+            SendsOnlyWithHeartbeats,
+            AnswersMismatchAtOnce,
+        ],
     ] {
         assert_passes_scripts(&RAFT, 6, &raft_with(changes), 1..=1);
     }
@@ -144,7 +181,14 @@ fn the_scripts_allow_other_correct_rafts() {
 fn a_part_needs_nothing_of_later_ones() {
     use Change::*;
     let mut naive = kvs_book::raft::server();
-    for rule in ["keep-vote", "sync-first", "compare-logs", "check-previous", "drop-conflicts", "own-term"] {
+    for rule in [
+        "keep-vote",
+        "sync-first",
+        "compare-logs",
+        "check-previous",
+        "drop-conflicts",
+        "own-term",
+    ] {
         naive = naive.option(rule, "off");
     }
     assert_passes_scripts(&RAFT, 2, &naive.try_into().unwrap(), 1..=10);
@@ -197,7 +241,12 @@ fn raft_fails_without_any_of_its_fourteen_rules() {
         ("own-term", "figure_8", "without entry"),
         ("reads-in-log", "old_leader_reads", "not linearizable"),
     ] {
-        assert_fails(&RAFT, test, &kvs_book::raft::server().option(rule, "off").try_into().unwrap(), words);
+        assert_fails(
+            &RAFT,
+            test,
+            &kvs_book::raft::server().option(rule, "off").try_into().unwrap(),
+            words,
+        );
     }
 }
 
@@ -211,8 +260,16 @@ fn raft_fails_with_other_mistakes_of_safety() {
         (&[KeepsOldVotes], "old_vote", "only S3 has voted"),
         (&[KeepsOldCopies], "old_copies", "only 2 of 5"),
         (&[HeartbeatClearsVote, BeginsWithNoOp], "vote_stays", "and so does"),
-        (&[CommitsUncheckedEntries, GoesBackToTheStart, OneEntryAtATime], "unchecked_commit", "another one there"),
-        (&[CountsOldEntries, BeginsWithNoOp, OneEntryAtATime], "figure_8_in_batches", "its own term"),
+        (
+            &[CommitsUncheckedEntries, GoesBackToTheStart, OneEntryAtATime],
+            "unchecked_commit",
+            "another one there",
+        ),
+        (
+            &[CountsOldEntries, BeginsWithNoOp, OneEntryAtATime],
+            "figure_8_in_batches",
+            "its own term",
+        ),
         (&[NoDisk], "entries_survive", "loses a committed entry"),
         (&[DoesNotSaveTerm], "term_survives", "forgets that term"),
         (&[SavesOnlyLongerLogs], "repair_survives", "a different log"),
@@ -242,8 +299,16 @@ fn raft_fails_on_one_server_and_with_mistakes_of_liveness() {
         (&[ReplacedLeaderHasNoTimer], "leads_again", "none serves"),
         (&[CandidateTriesOnce], "split_vote", "elects no leader"),
         (&[AnyCandidateRestartsTimer], "timer_runs_on", "that it must refuse"),
-        (&[OldCandidateRestartsTimer], "timer_runs_on", "request from an earlier term"),
-        (&[OldLeaderRestartsTimer], "timer_runs_on", "heartbeat from an earlier term"),
+        (
+            &[OldCandidateRestartsTimer],
+            "timer_runs_on",
+            "request from an earlier term",
+        ),
+        (
+            &[OldLeaderRestartsTimer],
+            "timer_runs_on",
+            "heartbeat from an earlier term",
+        ),
         (&[LaterTermRestartsTimer], "refused_candidate", "whose log is behind"),
         (&[NeverSendsEarlierEntries], "wrong_beginning", "still lacks"),
         (&[BroadcastsAtEachReply], "first_leader", "messages are in flight"),
@@ -279,22 +344,44 @@ fn paxos_fails_without_any_of_its_rules() {
 #[test]
 fn a_report_tells_a_snapshot_from_a_loss() {
     let store = raft_with(&[Change::DoesNotSaveLeadersSnapshot]);
-    let report = RAFT.grade(named(&RAFT, "far_behind"), &store, 1, None).unwrap_err().to_string();
-    assert!(report.contains("S1 compacts its log") && !report.contains("drops"), "{report}");
-    assert!(report.contains("S1: leader in term 1, log [], committed up to 2"), "{report}");
+    let report = RAFT
+        .grade(named(&RAFT, "far_behind"), &store, 1, None)
+        .unwrap_err()
+        .to_string();
+    assert!(
+        report.contains("S1 compacts its log") && !report.contains("drops"),
+        "{report}"
+    );
+    assert!(
+        report.contains("S1: leader in term 1, log [], committed up to 2"),
+        "{report}"
+    );
 }
 
 /// The browser tests follow these links.
 #[test]
 fn the_instructions_list_each_test_with_its_part_and_link() {
     for lab in LABS {
-        let path = format!("{}/../book/src/reference/{}-lab.md", env!("CARGO_MANIFEST_DIR"), lab.name);
+        let path = format!(
+            "{}/../book/src/reference/{}-lab.md",
+            env!("CARGO_MANIFEST_DIR"),
+            lab.name
+        );
         let text = std::fs::read_to_string(path).unwrap().replace(".md#", ".html#");
         for (number, part) in (1..).zip(lab.parts) {
-            let links: Vec<_> =
-                part.tests.iter().map(|test| format!("[`{}`](../{})", test.name, test.section)).collect();
-            let row = text.lines().find(|line| line.starts_with(&format!("| {number}. {} |", part.title))).unwrap();
-            assert!(row.ends_with(&format!("| {} |", links.join(", "))), "{row}\nshould list {links:?}");
+            let links: Vec<_> = part
+                .tests
+                .iter()
+                .map(|test| format!("[`{}`](../{})", test.name, test.section))
+                .collect();
+            let row = text
+                .lines()
+                .find(|line| line.starts_with(&format!("| {number}. {} |", part.title)))
+                .unwrap();
+            assert!(
+                row.ends_with(&format!("| {} |", links.join(", "))),
+                "{row}\nshould list {links:?}"
+            );
         }
     }
 }

@@ -81,7 +81,10 @@ pub trait ClientLibrary: Boxable + Inspect {
     ) -> Vec<KVSOperation> {
         let key = cx.random_below(traffic.keys) + 1;
         let is_read = cx.random_below(100) < traffic.reads_percent;
-        connection.generate_operation(key, is_read, cx.me()).into_iter().collect()
+        connection
+            .generate_operation(key, is_read, cx.me())
+            .into_iter()
+            .collect()
     }
 
     /// Returns the user's call that caused the pending request. None if no request is pending, or if the library sent

@@ -94,11 +94,20 @@ pub struct ClientNode {
 impl ClientNode {
     /// Creates a plain client that has not started.
     pub(crate) fn new(options: ClientOptions, router: ClientRouter, workload: Workload) -> Self {
-        Self::from_parts(Connection::new(options, router, workload), AnyLibrary::new(Plain).into())
+        Self::from_parts(
+            Connection::new(options, router, workload),
+            AnyLibrary::new(Plain).into(),
+        )
     }
 
     fn from_parts(connection: Connection, unused_library: Arc<AnyLibrary>) -> Self {
-        Self { connection, library: AnyLibrary::clone(&unused_library), unused_library, traffic: None, open: None }
+        Self {
+            connection,
+            library: AnyLibrary::clone(&unused_library),
+            unused_library,
+            traffic: None,
+            open: None,
+        }
     }
 
     /// Replaces the client's library.
@@ -191,8 +200,11 @@ impl ClientNode {
         };
 
         let mut detached = DetachedNode::new(Vec::new());
-        let mut cx =
-            detached.context(host.reborrow(), |message, _| message, |timer| Timer::new(timer, ClientTimer::label));
+        let mut cx = detached.context(
+            host.reborrow(),
+            |message, _| message,
+            |timer| Timer::new(timer, ClientTimer::label),
+        );
         self.step(event, &mut cx);
     }
 
@@ -280,7 +292,9 @@ impl ClientNode {
             return;
         }
         for op in self.library.random_operations(traffic, &mut self.connection, cx) {
-            self.connection.waiting_calls_mut.push_back(Arc::new(Call { op, to: None }));
+            self.connection
+                .waiting_calls_mut
+                .push_back(Arc::new(Call { op, to: None }));
         }
     }
 
@@ -289,7 +303,9 @@ impl ClientNode {
         for number in (1..=keys).filter(|number| (number - 1) % clients.max(1) == index) {
             let value = Value::abridged(&format!("{}.{number}", me.0));
             let op = KVSOperation::Put(numbered_key(number), value);
-            self.connection.waiting_calls_mut.push_back(Arc::new(Call { op, to: None }));
+            self.connection
+                .waiting_calls_mut
+                .push_back(Arc::new(Call { op, to: None }));
         }
     }
 }

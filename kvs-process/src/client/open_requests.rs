@@ -88,13 +88,16 @@ impl OpenRequests {
         self.last_session += 1;
         let connection = Connection::new(template.options.clone(), template.router.clone(), template.workload);
         let client = ClientNode::from_parts(connection, library.clone()).in_session(self.last_session);
-        self.sessions.insert(self.last_session, Session { client, retry_at: None });
+        self.sessions
+            .insert(self.last_session, Session { client, retry_at: None });
         self.last_session
     }
 
     /// Passes an event to a session. If the session sets its retry timer, queues the deadline instead.
     pub(super) fn step(&mut self, number: u32, event: ClientEvent, cx: &mut Context<'_, ClientNode>) {
-        let Some(session) = self.sessions.get_mut(&number) else { return };
+        let Some(session) = self.sessions.get_mut(&number) else {
+            return;
+        };
         let was_busy = session.client.is_busy();
         let mut effects = Vec::new();
         session.client.step(event, &mut cx.collecting(&mut effects));
@@ -129,7 +132,10 @@ impl OpenRequests {
     /// Retries all requests that are due, and sets the timer for the next deadline.
     pub(super) fn on_retry(&mut self, cx: &mut Context<'_, ClientNode>) {
         while let Some((at, number)) = self.retries.front().copied() {
-            let is_current = self.sessions.get(&number).is_some_and(|session| session.retry_at == Some(at));
+            let is_current = self
+                .sessions
+                .get(&number)
+                .is_some_and(|session| session.retry_at == Some(at));
             if is_current && at > cx.now() {
                 cx.set_timer(ClientTimer::OpenRetry, at.since(cx.now()));
                 return;
@@ -179,13 +185,22 @@ impl ClientNode {
 
         let session = open.acquire_session(&self.connection, &self.unused_library);
         let message = message::Message::Invoke(Arc::new(Call { op, to: None }));
-        open.step(session, Event::Receive { from: NodeId::OUTSIDE, message }, cx);
+        open.step(
+            session,
+            Event::Receive {
+                from: NodeId::OUTSIDE,
+                message,
+            },
+            cx,
+        );
     }
 }
 
 /// If the event is a reply to a request of open traffic, returns the number of that request's session.
 pub(super) fn addressed_session(event: &ClientEvent) -> Option<u32> {
-    let Event::Receive { message, .. } = event else { return None };
+    let Event::Receive { message, .. } = event else {
+        return None;
+    };
     let session = message.replied_to()?.client.session;
     (session >= ClientId::FIRST_OPEN_SESSION).then_some(session)
 }

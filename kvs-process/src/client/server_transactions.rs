@@ -48,14 +48,20 @@ impl ClientLibrary for ServerTransactions {
     }
 
     fn on_timeout(&mut self, connection: &mut Connection, cx: &mut Context<'_, ClientNode>) {
-        let Some(pending) = connection.retry(self, cx) else { return };
+        let Some(pending) = connection.retry(self, cx) else {
+            return;
+        };
 
         // Start a new session even if only a read has timed out, so that a delayed begin or abort from this session
         // can't affect a later transaction.
         connection.start_session();
         self.is_in_transaction = false;
 
-        let outcome = if pending.request.op.is_write() { Outcome::Maybe } else { Outcome::Unavailable };
+        let outcome = if pending.request.op.is_write() {
+            Outcome::Maybe
+        } else {
+            Outcome::Unavailable
+        };
         connection.report(pending.request.id, outcome, cx);
     }
 
@@ -74,7 +80,10 @@ impl ClientLibrary for ServerTransactions {
         if cx.random_below(COMMIT_ONE_IN) == 0 {
             return vec![KVSOperation::Transaction(TransactionOp::Commit)];
         }
-        connection.generate_operation(key, is_read, cx.me()).into_iter().collect()
+        connection
+            .generate_operation(key, is_read, cx.me())
+            .into_iter()
+            .collect()
     }
 
     fn is_in_transaction(&self) -> bool {

@@ -32,7 +32,10 @@ impl<K, V> ChunkedMap<K, V> {
 impl<K: Ord + Clone, V: Clone> ChunkedMap<K, V> {
     /// Returns the lower bound and the entries of the chunk that a key belongs in. None if the map is empty.
     fn chunk(&self, key: &K) -> Option<(&K, &SortedMap<K, V>)> {
-        self.chunks.range(..=key).next_back().or_else(|| self.chunks.first_key_value())
+        self.chunks
+            .range(..=key)
+            .next_back()
+            .or_else(|| self.chunks.first_key_value())
     }
 
     /// Returns the value of a key.
@@ -58,7 +61,9 @@ impl<K: Ord + Clone, V: Clone> ChunkedMap<K, V> {
         }
 
         // The chunk has overflowed, so split it in half.
-        let Some(middle) = chunk.keys().nth(CHUNK_MAX / 2).cloned() else { return };
+        let Some(middle) = chunk.keys().nth(CHUNK_MAX / 2).cloned() else {
+            return;
+        };
         let upper = chunk.split_off(&middle);
         let lower = core::mem::take(chunk);
 
@@ -79,7 +84,9 @@ impl<K: Ord + Clone, V: Clone> ChunkedMap<K, V> {
         }
 
         let bound = bound.clone();
-        let Some(chunk) = self.chunks.get_mut(&bound) else { return };
+        let Some(chunk) = self.chunks.get_mut(&bound) else {
+            return;
+        };
         chunk.remove(key);
         if chunk.is_empty() {
             self.chunks.remove(&bound);
@@ -88,7 +95,12 @@ impl<K: Ord + Clone, V: Clone> ChunkedMap<K, V> {
 
     /// Keeps only the entries for whose keys `keep` returns true.
     pub fn retain(&mut self, keep: impl Fn(&K) -> bool) {
-        let removed: Vec<K> = self.iter().map(|(key, _)| key).filter(|key| !keep(key)).cloned().collect();
+        let removed: Vec<K> = self
+            .iter()
+            .map(|(key, _)| key)
+            .filter(|key| !keep(key))
+            .cloned()
+            .collect();
         for key in &removed {
             self.remove(key);
         }
@@ -97,7 +109,9 @@ impl<K: Ord + Clone, V: Clone> ChunkedMap<K, V> {
 
 impl<K, V> Default for ChunkedMap<K, V> {
     fn default() -> Self {
-        Self { chunks: SortedMap::new() }
+        Self {
+            chunks: SortedMap::new(),
+        }
     }
 }
 

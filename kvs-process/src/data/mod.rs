@@ -39,7 +39,11 @@ pub const BROKEN_CONTRACT: &str = "broken contract: ";
 /// # Panics
 ///
 /// Always panics. A [`Guard`](crate::store::Guard) catches it.
-#[expect(clippy::panic, clippy::needless_pass_by_value, reason = "callers make the reason for this call")]
+#[expect(
+    clippy::panic,
+    clippy::needless_pass_by_value,
+    reason = "callers make the reason for this call"
+)]
 pub fn fail(reason: String) -> ! {
     panic!("{BROKEN_CONTRACT}{reason}")
 }
@@ -65,7 +69,9 @@ pub fn decode<T: DeserializeOwned>(bytes: &[u8]) -> T {
     let name = type_name::<T>();
     match postcard::take_from_bytes(bytes) {
         Ok((value, [])) => value,
-        Ok(_) => fail(format!("can't decode a `{name}`: the value was saved with another, longer type")),
+        Ok(_) => fail(format!(
+            "can't decode a `{name}`: the value was saved with another, longer type"
+        )),
         Err(error) => fail(format!("can't decode a `{name}`: {error}")),
     }
 }
@@ -75,7 +81,10 @@ pub fn decode<T: DeserializeOwned>(bytes: &[u8]) -> T {
 pub fn encode<T: Data>(value: &T) -> Encoded {
     let bytes = to_bytes(value);
     decode::<T>(&bytes);
-    Encoded { bytes: bytes.into(), text: format!("{value:?}").into() }
+    Encoded {
+        bytes: bytes.into(),
+        text: format!("{value:?}").into(),
+    }
 }
 
 #[cfg(test)]

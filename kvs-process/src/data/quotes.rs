@@ -10,12 +10,25 @@ use alloc::string::String;
 pub const PUNCTUATION: [&str; 8] = ["->", "|", "=", "{", "}", ",", ":", "*"];
 
 /// Keywords that a schedule allows in place of a value. A value with the same spelling needs quotes.
-const RESERVED: [&str; 9] =
-    ["none", "ok", "unknown", "unknown-closed", "unavailable", "nothing", "pending", "refused", "expect"];
+const RESERVED: [&str; 9] = [
+    "none",
+    "ok",
+    "unknown",
+    "unknown-closed",
+    "unavailable",
+    "nothing",
+    "pending",
+    "refused",
+    "expect",
+];
 
 /// Returns the text, in quotes if it could be taken for something else: `none`, `{a, b}` or `a b`.
 pub fn quoted(text: &str) -> Cow<'_, str> {
-    if is_bare(text) { text.into() } else { in_quotes(text).into() }
+    if is_bare(text) {
+        text.into()
+    } else {
+        in_quotes(text).into()
+    }
 }
 
 /// Quotes a text, and escapes quotation marks, backslashes and invisible characters.

@@ -76,7 +76,9 @@ pub fn take_body<'a>(bytes: &mut &'a [u8]) -> Option<&'a [u8]> {
 
 /// Takes the next frame off the front without looking at its content.
 pub fn skip_frame(bytes: &mut &[u8]) {
-    let length = bytes.first_chunk::<WORD_BYTES>().and_then(|length| usize::try_from(u64::from_le_bytes(*length)).ok());
+    let length = bytes
+        .first_chunk::<WORD_BYTES>()
+        .and_then(|length| usize::try_from(u64::from_le_bytes(*length)).ok());
     let end = length.and_then(|length| length.checked_add(HEADER_BYTES));
     *bytes = end.and_then(|end| bytes.get(end..)).unwrap_or_default();
 }
@@ -143,7 +145,14 @@ pub fn sealed<const WORDS: usize>(
 ) -> SealedRecord {
     let mut bytes = frame(record);
     let frame_length = bytes.len();
-    bytes.extend(Seal { from: log_length, synced, promise }.encode());
+    bytes.extend(
+        Seal {
+            from: log_length,
+            synced,
+            promise,
+        }
+        .encode(),
+    );
     SealedRecord { bytes, frame_length }
 }
 
@@ -190,7 +199,11 @@ pub fn read_log<const WORDS: usize>(file: &[u8]) -> ReadableLog<'_, WORDS> {
     while position < file.len() {
         let mut rest = &file[position..];
         let Some(body) = take_body(&mut rest) else {
-            return ReadableLog { records, length: position, end: classify_unreadable(file, position) };
+            return ReadableLog {
+                records,
+                length: position,
+                end: classify_unreadable(file, position),
+            };
         };
         records.push(body);
         // The seal of a readable record is not needed.
@@ -198,8 +211,16 @@ pub fn read_log<const WORDS: usize>(file: &[u8]) -> ReadableLog<'_, WORDS> {
     }
 
     // The position is beyond the end of the file if the last seal was cut short.
-    let end = if position == file.len() { LogEnd::Whole } else { LogEnd::Torn };
-    ReadableLog { records, length: position, end }
+    let end = if position == file.len() {
+        LogEnd::Whole
+    } else {
+        LogEnd::Torn
+    };
+    ReadableLog {
+        records,
+        length: position,
+        end,
+    }
 }
 
 /// Decides whether the unreadable record at `position` is torn or damaged.
@@ -208,7 +229,9 @@ fn classify_unreadable<const WORDS: usize>(file: &[u8], position: usize) -> LogE
     let mut promise = None;
     // The record's length can't be trusted, so look for seals at every offset.
     for index in position..file.len() {
-        let Some(seal) = Seal::<WORDS>::read(&file[index..], index) else { continue };
+        let Some(seal) = Seal::<WORDS>::read(&file[index..], index) else {
+            continue;
+        };
         let was_durable = seal.synced > position;
         let is_own_seal = seal.from == position;
         if was_durable || (is_own_seal && !has_empty_sector(file, position, index)) {
@@ -218,7 +241,11 @@ fn classify_unreadable<const WORDS: usize>(file: &[u8], position: usize) -> LogE
             promise = Some(seal.promise);
         }
     }
-    if is_damaged { LogEnd::Damaged { position, promise } } else { LogEnd::Torn }
+    if is_damaged {
+        LogEnd::Damaged { position, promise }
+    } else {
+        LogEnd::Torn
+    }
 }
 
 /// Whether the frame in `file[from..to]` has only zeros in one of its sectors. The sector in which the intact seal

@@ -30,7 +30,10 @@ impl SyncedEnd {
     /// Describes a file of this length that ends in these bytes.
     pub fn new(length: u64, last_bytes: &[u8]) -> Self {
         let tail_start = last_bytes.len().saturating_sub(Self::TAIL_MAX);
-        Self { length, tail: last_bytes[tail_start..].to_vec() }
+        Self {
+            length,
+            tail: last_bytes[tail_start..].to_vec(),
+        }
     }
 
     fn from_content(content: &[u8]) -> Self {
@@ -39,7 +42,9 @@ impl SyncedEnd {
 
     /// Whether `content` still has the synced tail at the same offset. More bytes may follow the tail.
     fn matches(&self, content: &[u8]) -> bool {
-        let synced = usize::try_from(self.length).ok().and_then(|length| content.get(..length));
+        let synced = usize::try_from(self.length)
+            .ok()
+            .and_then(|length| content.get(..length));
         synced.is_some_and(|synced| synced.ends_with(&self.tail))
     }
 
@@ -49,13 +54,22 @@ impl SyncedEnd {
         let file = file.to_owned();
         let synced = self.length;
         match found_length {
-            None => StorageFault::Io { file, why: format!("this file is missing, but {synced} bytes were synced") },
-            Some(position) if position < synced => {
-                StorageFault::Damaged { file, position, what: format!("it ends here, but {synced} bytes were synced") }
-            }
+            None => StorageFault::Io {
+                file,
+                why: format!("this file is missing, but {synced} bytes were synced"),
+            },
+            Some(position) if position < synced => StorageFault::Damaged {
+                file,
+                position,
+                what: format!("it ends here, but {synced} bytes were synced"),
+            },
             Some(_) => {
                 let what = "the bytes before this one have changed since they were synced".into();
-                StorageFault::Damaged { file, position: synced, what }
+                StorageFault::Damaged {
+                    file,
+                    position: synced,
+                    what,
+                }
             }
         }
     }
@@ -90,11 +104,15 @@ impl Disk {
     /// Flips a bit of the byte at `position` in a file, in the page cache and on the medium (bit rot). Returns false if
     /// there is no such byte.
     pub fn rot(&mut self, file: &str, position: u64) -> bool {
-        let Ok(index) = usize::try_from(position) else { return false };
+        let Ok(index) = usize::try_from(position) else {
+            return false;
+        };
         if let Some(content) = self.medium.get(file)
             && index < content.len()
         {
-            self.rotted.entry(file.to_owned()).or_insert(SyncedEnd::from_content(content));
+            self.rotted
+                .entry(file.to_owned())
+                .or_insert(SyncedEnd::from_content(content));
         }
 
         let mut has_rotted = false;
@@ -113,7 +131,9 @@ impl Disk {
     /// Flips a bit in any durable file. `byte` is an offset into all files concatenated in order of their names, and
     /// wraps around at the end. Returns false if the disk is empty.
     pub fn rot_anywhere(&mut self, byte: u32) -> bool {
-        let Some((file, position)) = self.locate(byte) else { return false };
+        let Some((file, position)) = self.locate(byte) else {
+            return false;
+        };
         self.rot(&file, position as u64)
     }
 
@@ -133,9 +153,16 @@ impl Disk {
     /// Damages the file at offset `byte`, which is counted as in [`Self::rot_anywhere`]. The node must be down. Returns
     /// false if the disk is empty.
     pub fn damage(&mut self, damage: FileDamage, byte: u32) -> bool {
-        let Some((file, position)) = self.locate(byte) else { return false };
-        let Some(mut content) = self.medium.remove(&file) else { return false };
-        let synced = self.rotted.remove(&file).unwrap_or_else(|| SyncedEnd::from_content(&content));
+        let Some((file, position)) = self.locate(byte) else {
+            return false;
+        };
+        let Some(mut content) = self.medium.remove(&file) else {
+            return false;
+        };
+        let synced = self
+            .rotted
+            .remove(&file)
+            .unwrap_or_else(|| SyncedEnd::from_content(&content));
         self.losses.entry(file.clone()).or_insert(synced);
 
         match damage {
@@ -175,7 +202,11 @@ impl Disk {
 
     /// Returns the end that a damaged file had at its last sync, even if the damage is before that end.
     pub(crate) fn synced_end(&self, file: &str) -> Option<&SyncedEnd> {
-        if self.ignores_damage { None } else { self.losses.get(file).or_else(|| self.rotted.get(file)) }
+        if self.ignores_damage {
+            None
+        } else {
+            self.losses.get(file).or_else(|| self.rotted.get(file))
+        }
     }
 
     /// Keeps the ends of files with flipped bits up to date, after a write has reached the medium.

@@ -134,7 +134,10 @@ pub struct Disk {
 impl Disk {
     /// An empty disk.
     pub fn new(honesty: Honesty) -> Self {
-        Self { honesty, ..Self::default() }
+        Self {
+            honesty,
+            ..Self::default()
+        }
     }
 
     /// Sets whether recovery treats a damaged record as the end of its file. Doing so is unsafe, because a server then
@@ -230,7 +233,10 @@ impl Disk {
 
     /// Appends bytes to a file. Creates the file if necessary.
     pub fn append(&mut self, file: &str, bytes: &[u8]) {
-        self.write(DiskWrite::Append { file: file.to_owned(), bytes: bytes.to_vec() });
+        self.write(DiskWrite::Append {
+            file: file.to_owned(),
+            bytes: bytes.to_vec(),
+        });
     }
 
     /// Removes a file.
@@ -246,7 +252,10 @@ impl Disk {
     /// Renames a file. Replaces any file that has the new name. Does nothing if there is no file `from`.
     pub fn rename(&mut self, from: &str, to: &str) {
         if self.page_cache.contains_key(from) {
-            self.write(DiskWrite::Rename { from: from.to_owned(), to: to.to_owned() });
+            self.write(DiskWrite::Rename {
+                from: from.to_owned(),
+                to: to.to_owned(),
+            });
         }
     }
 

@@ -20,11 +20,19 @@ type ContentId = usize;
 #[derive(Clone, Copy)]
 enum WritePart<'a> {
     /// Bytes are written at a position of a content.
-    Bytes { content: ContentId, position: usize, bytes: &'a [u8] },
+    Bytes {
+        content: ContentId,
+        position: usize,
+        bytes: &'a [u8],
+    },
     /// A content is truncated to zero bytes.
     Truncated { content: ContentId },
     /// A name is linked to a content. In a rename, `old_name` is unlinked.
-    Linked { name: &'a str, content: ContentId, old_name: Option<&'a str> },
+    Linked {
+        name: &'a str,
+        content: ContentId,
+        old_name: Option<&'a str>,
+    },
     /// A name is unlinked.
     Unlinked { name: &'a str },
 }
@@ -33,9 +41,18 @@ impl WritePart<'_> {
     /// Chooses what a crash leaves of this part if no sync covers it. Bytes can survive partially; any other change is
     /// atomic.
     fn choose_survivor(self, choices: &mut dyn Choose) -> Option<Self> {
-        if let Self::Bytes { content, position, bytes } = self {
+        if let Self::Bytes {
+            content,
+            position,
+            bytes,
+        } = self
+        {
             let kept = surviving_length(bytes.len(), choices);
-            return Some(Self::Bytes { content, position, bytes: &bytes[..kept] });
+            return Some(Self::Bytes {
+                content,
+                position,
+                bytes: &bytes[..kept],
+            });
         }
         let is_lost = choices.choose(2) == 0;
         if is_lost { None } else { Some(self) }
@@ -81,13 +98,21 @@ impl Disk {
         // that follow an unfinished sync.
         let sync_count = u32::try_from(syncs.len()).unwrap_or(u32::MAX);
         let completed = choices.choose(sync_count.saturating_add(1)) as usize;
-        let issued = syncs.get(completed).map_or(parts.len(), |unfinished| unfinished.parts_before);
+        let issued = syncs
+            .get(completed)
+            .map_or(parts.len(), |unfinished| unfinished.parts_before);
         syncs.truncate(completed);
 
         let mut medium = Medium::new(&self.medium);
         for (index, part) in parts[..issued].iter().enumerate() {
-            let is_synced = syncs.iter().any(|sync| index < sync.parts_before && part.is_covered_by(sync.scope));
-            let survivor = if is_synced { Some(*part) } else { part.choose_survivor(choices) };
+            let is_synced = syncs
+                .iter()
+                .any(|sync| index < sync.parts_before && part.is_covered_by(sync.scope));
+            let survivor = if is_synced {
+                Some(*part)
+            } else {
+                part.choose_survivor(choices)
+            };
             if let Some(survivor) = survivor {
                 medium.apply(survivor);
             }
@@ -97,7 +122,10 @@ impl Disk {
 
     /// Splits the pending writes into parts, and resolves each file name to the content that it had at the time.
     fn pending_parts(&self) -> PendingParts<'_> {
-        let mut pending = PendingParts { parts: Vec::new(), syncs: Vec::new() };
+        let mut pending = PendingParts {
+            parts: Vec::new(),
+            syncs: Vec::new(),
+        };
         let mut names = SortedMap::new();
         let mut lengths = Vec::new();
         for (name, bytes) in &self.medium {
@@ -112,14 +140,22 @@ impl Disk {
                 && !names.contains_key(file.as_str())
             {
                 names.insert(file, lengths.len());
-                pending.parts.push(WritePart::Linked { name: file, content: lengths.len(), old_name: None });
+                pending.parts.push(WritePart::Linked {
+                    name: file,
+                    content: lengths.len(),
+                    old_name: None,
+                });
                 lengths.push(0);
             }
 
             match write {
                 DiskWrite::Append { file, bytes } => {
                     let content = names[file.as_str()];
-                    pending.parts.push(WritePart::Bytes { content, position: lengths[content], bytes });
+                    pending.parts.push(WritePart::Bytes {
+                        content,
+                        position: lengths[content],
+                        bytes,
+                    });
                     lengths[content] += bytes.len();
                 }
                 DiskWrite::Truncate { file } => {
@@ -130,7 +166,11 @@ impl Disk {
                 DiskWrite::Rename { from, to } => {
                     if let Some(content) = names.remove(from.as_str()) {
                         names.insert(to, content);
-                        pending.parts.push(WritePart::Linked { name: to, content, old_name: Some(from) });
+                        pending.parts.push(WritePart::Linked {
+                            name: to,
+                            content,
+                            old_name: Some(from),
+                        });
                     }
                 }
                 DiskWrite::Remove { file } => {
@@ -146,7 +186,10 @@ impl Disk {
                     SyncScope::Directory => Some(ResolvedScope::Names),
                 };
                 if let Some(scope) = resolved {
-                    pending.syncs.push(PendingSync { parts_before: pending.parts.len(), scope });
+                    pending.syncs.push(PendingSync {
+                        parts_before: pending.parts.len(),
+                        scope,
+                    });
                 }
             }
         }
@@ -164,14 +207,22 @@ struct Medium<'a> {
 impl<'a> Medium<'a> {
     fn new(files: &'a FileContents) -> Self {
         Self {
-            names: files.keys().enumerate().map(|(content, name)| (name.as_str(), content)).collect(),
+            names: files
+                .keys()
+                .enumerate()
+                .map(|(content, name)| (name.as_str(), content))
+                .collect(),
             contents: files.values().cloned().collect(),
         }
     }
 
     fn apply(&mut self, part: WritePart<'a>) {
         match part {
-            WritePart::Bytes { content, position, bytes } => {
+            WritePart::Bytes {
+                content,
+                position,
+                bytes,
+            } => {
                 if content >= self.contents.len() {
                     self.contents.resize(content + 1, Vec::new());
                 }
@@ -182,7 +233,11 @@ impl<'a> Medium<'a> {
                     content.clear();
                 }
             }
-            WritePart::Linked { name, content, old_name } => {
+            WritePart::Linked {
+                name,
+                content,
+                old_name,
+            } => {
                 // If an earlier part was lost, the old name may still belong to another file, which must keep it.
                 if let Some(old_name) = old_name
                     && self.names.get(old_name) == Some(&content)

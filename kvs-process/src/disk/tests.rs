@@ -31,7 +31,9 @@ fn content(disk: &Disk) -> Vec<(String, String)> {
 }
 
 fn files<const N: usize>(files: [(&str, &str); N]) -> Vec<(String, String)> {
-    files.map(|(name, content)| (name.to_owned(), content.to_owned())).to_vec()
+    files
+        .map(|(name, content)| (name.to_owned(), content.to_owned()))
+        .to_vec()
 }
 
 #[test]
@@ -121,11 +123,19 @@ fn file_syncs_cover_content_and_directory_syncs_cover_names() {
     disk.append("other", b"two");
     assert_eq!(disk.asked(), WriteNumber(0), "no sync yet");
     disk.sync("log");
-    assert_eq!(disk.asked(), WriteNumber(1), "a file sync covers only that file's content");
+    assert_eq!(
+        disk.asked(),
+        WriteNumber(1),
+        "a file sync covers only that file's content"
+    );
 
     disk.append("log", b"three");
     disk.sync_directory();
-    assert_eq!(disk.asked(), WriteNumber(2), "a directory sync covers the second file's name");
+    assert_eq!(
+        disk.asked(),
+        WriteNumber(2),
+        "a directory sync covers the second file's name"
+    );
 
     disk.rename("other", "new");
     disk.append("log", b"four");
@@ -174,7 +184,10 @@ fn renamed_file_may_be_empty_without_syncs() {
     disk.append("temp", b"newer");
     disk.rename("temp", "store");
     let outcomes = every_outcome(&disk);
-    assert!(outcomes.contains(&files([("store", "")])), "the new name without its content");
+    assert!(
+        outcomes.contains(&files([("store", "")])),
+        "the new name without its content"
+    );
     assert!(outcomes.contains(&files([("store", "ne")])), "half of the content");
     assert!(outcomes.contains(&files([("store", "newer")])));
     assert!(outcomes.contains(&files([("store", "old"), ("temp", "newer")])));
@@ -190,7 +203,12 @@ fn synced_content_and_synced_names_survive_a_crash() {
     disk.sync("temp");
     disk.rename("temp", "store");
     let renamed = every_outcome(&disk);
-    assert!(renamed.iter().flatten().all(|(name, text)| name != "store" || text == "old" || text == "newer"));
+    assert!(
+        renamed
+            .iter()
+            .flatten()
+            .all(|(name, text)| name != "store" || text == "old" || text == "newer")
+    );
     assert!(renamed.contains(&files([("store", "old")])), "the rename may be lost");
 
     disk.sync_directory();
@@ -200,7 +218,9 @@ fn synced_content_and_synced_names_survive_a_crash() {
     for (name, text) in appended.iter().flatten() {
         assert!(name != "store" || expected.contains(&text.as_str()), "{text}");
     }
-    let late = appended.iter().filter(|files| files.iter().any(|(_, text)| text == "newer!"));
+    let late = appended
+        .iter()
+        .filter(|files| files.iter().any(|(_, text)| text == "newer!"));
     assert_eq!(late.count(), 1, "an append after the directory sync finds the new name");
 }
 
@@ -212,7 +232,10 @@ fn lost_write_before_a_kept_one_leaves_zeros() {
     let outcomes = every_outcome(&disk);
     assert!(outcomes.contains(&files([("log", "\0\0\0two")])));
     assert!(outcomes.contains(&files([("log", "onetwo")])));
-    assert!(outcomes.contains(&files([])), "the name may be lost together with the content");
+    assert!(
+        outcomes.contains(&files([])),
+        "the name may be lost together with the content"
+    );
     disk.sync("log");
     let synced = every_outcome(&disk);
     assert!(synced.contains(&files([])), "a file sync does not cover the name");
@@ -241,7 +264,10 @@ fn rewriting_in_place_can_lose_old_and_new_content() {
     assert_eq!(torn.read("store"), Some(&b"n"[..]));
     let outcomes = every_outcome(&disk);
     assert!(outcomes.contains(&files([("store", "")])));
-    assert!(outcomes.contains(&files([("store", "ned")])), "half of the new content over the old one");
+    assert!(
+        outcomes.contains(&files([("store", "ned")])),
+        "half of the new content over the old one"
+    );
 }
 
 #[test]
@@ -276,5 +302,10 @@ fn pending_writes_tell_where_a_sync_comes() {
             disk.sync_directory();
         }
     }
-    assert_eq!(disk.pending_with_syncs().map(|(_, is_synced)| is_synced).collect::<Vec<_>>(), [true, false, true]);
+    assert_eq!(
+        disk.pending_with_syncs()
+            .map(|(_, is_synced)| is_synced)
+            .collect::<Vec<_>>(),
+        [true, false, true]
+    );
 }

@@ -74,6 +74,9 @@ impl fmt::Display for PacketLoss {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let requests = OptionValue::Percent(self.requests);
         let replies = OptionValue::Percent(self.replies);
-        write!(f, "clients drop {requests} of requests, servers drop {replies} of replies")
+        write!(
+            f,
+            "clients drop {requests} of requests, servers drop {replies} of replies"
+        )
     }
 }

@@ -19,7 +19,12 @@ pub struct MessageKind {
 impl MessageKind {
     /// Creates a kind that is never routine.
     pub const fn new(name: &'static str, color: Color, meaning: &'static str) -> Self {
-        Self { name, color, meaning, routine: Routine::Never }
+        Self {
+            name,
+            color,
+            meaning,
+            routine: Routine::Never,
+        }
     }
 
     /// Sets when figures may leave the message out.

@@ -60,7 +60,10 @@ impl<'a> Label<'a> {
     /// Creates the label of a timer that makes the server do something. Captions put the contents after the server's
     /// name, so `Label::action("Snapshot", "takes a snapshot")` reads as "S1 takes a snapshot".
     pub fn action(kind: &'static str, contents: &'static str) -> Self {
-        Self { is_action: true, ..Self::new(kind, contents) }
+        Self {
+            is_action: true,
+            ..Self::new(kind, contents)
+        }
     }
 
     /// Creates a label whose contents and writes are computed only if they are needed.
@@ -76,12 +79,23 @@ impl<'a> Label<'a> {
         let _ = write!(first_word, "{value:?}");
 
         let FirstWord(name) = first_word;
-        let kind = if name.starts_with(char::is_alphabetic) { name.into() } else { unnamed.into() };
+        let kind = if name.starts_with(char::is_alphabetic) {
+            name.into()
+        } else {
+            unnamed.into()
+        };
         Self::with_contents(kind, LabelContents::Debug(value))
     }
 
     fn with_contents(kind: Cow<'static, str>, contents: LabelContents<'a>) -> Self {
-        Self { kind, is_idle: false, is_action: false, kinds: &[], contents, writes: Vec::new() }
+        Self {
+            kind,
+            is_idle: false,
+            is_action: false,
+            kinds: &[],
+            contents,
+            writes: Vec::new(),
+        }
     }
 
     /// Attaches the protocol's list of message kinds, from which the label gets its color and meaning.
@@ -99,7 +113,10 @@ impl<'a> Label<'a> {
     /// Adds a write that the message contains. Explanations and figures follow it from server to server.
     #[must_use]
     pub fn carrying(mut self, key: &Key, value: &Value) -> Self {
-        self.writes.push(Write { key: key.clone(), value: Some(value.clone()) });
+        self.writes.push(Write {
+            key: key.clone(),
+            value: Some(value.clone()),
+        });
         self
     }
 
@@ -119,7 +136,11 @@ impl<'a> Label<'a> {
         if self.is_idle {
             return HEARTBEAT_KIND;
         }
-        self.kinds.iter().find(|kind| kind.name == self.kind).copied().unwrap_or(GENERIC_KIND)
+        self.kinds
+            .iter()
+            .find(|kind| kind.name == self.kind)
+            .copied()
+            .unwrap_or(GENERIC_KIND)
     }
 
     /// Returns the name of a message with its contents, for a caption: `Stored: 2 entries`.
@@ -147,7 +168,11 @@ impl<'a> Label<'a> {
         // Contents that come from `Debug` usually start with the name already.
         let has_name = contents.split(ends_word).next() == Some(&*self.kind);
         let is_unnamed = self.kind == GENERIC_KIND.name && !contents.is_empty();
-        if is_client_traffic || has_name || is_unnamed { contents } else { join_with_colon(&self.kind, &contents) }
+        if is_client_traffic || has_name || is_unnamed {
+            contents
+        } else {
+            join_with_colon(&self.kind, &contents)
+        }
     }
 
     /// Returns the round of voting that the message belongs to, and its role in that round.
@@ -216,7 +241,11 @@ pub trait Payload: Display {
 }
 
 fn join_with_colon(head: &str, contents: &str) -> String {
-    if contents.is_empty() { head.into() } else { format!("{head}: {contents}") }
+    if contents.is_empty() {
+        head.into()
+    } else {
+        format!("{head}: {contents}")
+    }
 }
 
 fn ends_word(character: char) -> bool {

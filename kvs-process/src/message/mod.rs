@@ -84,11 +84,19 @@ const COMMON_KINDS: &[MessageKind] = &[
     MessageKind::new("Handoff", Color::Transfer, "keys that move to their new owner"),
     MessageKind::new("HandoffAck", Color::Transfer, "the keys were received"),
     MessageKind::new("HandoffRequest", Color::Transfer, "asks the old owner for keys"),
-    MessageKind::new("WrongShard", Color::Rejection, "wrong shard: another server owns the key"),
+    MessageKind::new(
+        "WrongShard",
+        Color::Rejection,
+        "wrong shard: another server owns the key",
+    ),
     MessageKind::new("Proxy", Color::Request, "a forwarded request"),
     MessageKind::new("Lost", Color::Rejection, "a shard is gone with its data"),
-    MessageKind::new("DepCheck", Color::Query, "asks whether a write's dependencies are at this site")
-        .routine(Routine::Always),
+    MessageKind::new(
+        "DepCheck",
+        Color::Query,
+        "asks whether a write's dependencies are at this site",
+    )
+    .routine(Routine::Always),
     MessageKind::new("DepReply", Color::Answer, "the versions that a shard has at this site").routine(Routine::Always),
 ];
 
@@ -100,7 +108,11 @@ impl Message {
 
     /// Creates a response that adds nothing to what the client's session has [`Seen`].
     pub fn response(id: RequestId, result: KVSResponse) -> Self {
-        Self::Response(Arc::new(Response { id, result, seen: Seen::default() }))
+        Self::Response(Arc::new(Response {
+            id,
+            result,
+            seen: Seen::default(),
+        }))
     }
 
     /// Wraps a message between a client library and a server. `describe` returns its label.
@@ -213,7 +225,9 @@ impl Payload for Message {
         match self {
             Self::Peer(message) | Self::Library(message) => message.label().carries(write),
             Self::Sharding(message) => message.carries(write),
-            _ => self.as_request().is_some_and(|request| write.is_among(slice::from_ref(request))),
+            _ => self
+                .as_request()
+                .is_some_and(|request| write.is_among(slice::from_ref(request))),
         }
     }
 

@@ -41,7 +41,10 @@ impl PeerMessage {
         describe: fn(&T) -> Label<'_>,
         codec: Option<&'static Codec>,
     ) -> Self {
-        Self { inner: Arc::new(WithLabel { value, describe }), codec }
+        Self {
+            inner: Arc::new(WithLabel { value, describe }),
+            codec,
+        }
     }
 
     /// Returns the message if it has the type `T`.
@@ -125,7 +128,9 @@ impl Codec {
             decode: |bytes| Some(Arc::new(postcard::from_bytes::<T>(bytes).ok()?)),
             as_serialize: |message| downcast_message::<T>(message),
             equals: |one, other| {
-                other.downcast_ref::<WithLabel<T>>().is_some_and(|other| other.value == *downcast_message(one))
+                other
+                    .downcast_ref::<WithLabel<T>>()
+                    .is_some_and(|other| other.value == *downcast_message(one))
             },
         }
     }
@@ -133,7 +138,10 @@ impl Codec {
 
 #[expect(clippy::expect_used, reason = "a message has the codec of its own type")]
 fn downcast_message<T: Any>(message: &dyn Any) -> &T {
-    &message.downcast_ref::<WithLabel<T>>().expect("a codec gets messages of its own type").value
+    &message
+        .downcast_ref::<WithLabel<T>>()
+        .expect("a codec gets messages of its own type")
+        .value
 }
 
 /// A message as it comes from a real network. Only its receiver knows its type.
@@ -223,6 +231,8 @@ impl<T: Debug + Send + Sync + 'static> AnyWithLabel for WithLabel<T> {
 
 impl<T: TimerName> AnyTimer for WithLabel<T> {
     fn equals(&self, other: &dyn Any) -> bool {
-        other.downcast_ref::<Self>().is_some_and(|other| other.value == self.value)
+        other
+            .downcast_ref::<Self>()
+            .is_some_and(|other| other.value == self.value)
     }
 }

@@ -53,6 +53,10 @@ pub enum RoundStep {
 impl RoundStep {
     /// Creates a vote in favor that reports the voter's value, but no slots.
     pub fn yes(has: impl Into<String>) -> Self {
-        Self::Yes { has: has.into(), slots: Vec::new(), first_slot: 0 }
+        Self::Yes {
+            has: has.into(),
+            slots: Vec::new(),
+            first_slot: 0,
+        }
     }
 }

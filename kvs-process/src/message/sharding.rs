@@ -83,9 +83,9 @@ pub enum Message {
 impl Payload for Message {
     fn carries(&self, write: &Write) -> bool {
         match self {
-            Self::Handoff { parcels, .. } => {
-                parcels.iter().any(|(key, parcel)| *key == write.key && write.is_reflected_in(&parcel.values()))
-            }
+            Self::Handoff { parcels, .. } => parcels
+                .iter()
+                .any(|(key, parcel)| *key == write.key && write.is_reflected_in(&parcel.values())),
             Self::Proxy(request) => write.is_among(core::slice::from_ref(request)),
             _ => false,
         }
@@ -124,7 +124,12 @@ impl fmt::Display for Message {
             Self::Lost { shard, .. } => write!(f, "shard {shard}"),
             Self::DepCheck => Ok(()),
             Self::DepReply(inventory) => {
-                write!(f, "{} visible, {} held back", inventory.visible.0.len(), inventory.held.len())
+                write!(
+                    f,
+                    "{} visible, {} held back",
+                    inventory.visible.0.len(),
+                    inventory.held.len()
+                )
             }
         }
     }

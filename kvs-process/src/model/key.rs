@@ -128,7 +128,14 @@ mod tests {
         assert_eq!(Key::new("").map(|key| key.to_string()), Ok("\"\"".into()));
         assert_eq!(Value::new("🦓").map(|value| value.to_string()), Ok("🦓".into()));
         let long = "é".repeat(65);
-        assert_eq!(Key::new(&long), Err(TooLong { what: "key", limit: 64, length: 65 }));
+        assert_eq!(
+            Key::new(&long),
+            Err(TooLong {
+                what: "key",
+                limit: 64,
+                length: 65
+            })
+        );
     }
 
     #[test]

@@ -43,7 +43,12 @@ pub struct BrokenLaw<T> {
 impl Law {
     /// The laws that must hold for arbitrary states, simplest first. Inflation is missing because it only applies to
     /// the states before and after an update.
-    const MERGE_LAWS: [Self; 4] = [Self::Idempotence, Self::ChangeReport, Self::Commutativity, Self::Associativity];
+    const MERGE_LAWS: [Self; 4] = [
+        Self::Idempotence,
+        Self::ChangeReport,
+        Self::Commutativity,
+        Self::Associativity,
+    ];
 
     /// Returns the law's name, such as `commutativity`.
     pub fn name(self) -> &'static str {
@@ -98,7 +103,11 @@ impl Law {
         }
 
         let operands = [a, b, c].into_iter().take(self.arity()).cloned().collect();
-        Ok(Some(BrokenLaw { law: self, operands, results }))
+        Ok(Some(BrokenLaw {
+            law: self,
+            operands,
+            results,
+        }))
     }
 
     /// Checks the merge laws on all combinations of `states` that include the last state. Calling this after adding
@@ -153,8 +162,14 @@ impl<T: fmt::Debug + PartialEq> fmt::Display for BrokenLaw<T> {
             }
             Law::ChangeReport => ("a.merge(&b) returns false, but has changed a", &["a", "b", "a ⊔ b"]),
             Law::Commutativity => ("merge is not commutative", &["a", "b", "a ⊔ b", "b ⊔ a"]),
-            Law::Associativity => ("merge is not associative", &["a", "b", "c", "(a ⊔ b) ⊔ c", "a ⊔ (b ⊔ c)"]),
-            Law::Inflation => ("an update is undone by a merge with the old value", &["old", "new", "old ⊔ new"]),
+            Law::Associativity => (
+                "merge is not associative",
+                &["a", "b", "c", "(a ⊔ b) ⊔ c", "a ⊔ (b ⊔ c)"],
+            ),
+            Law::Inflation => (
+                "an update is undone by a merge with the old value",
+                &["old", "new", "old ⊔ new"],
+            ),
         };
         f.write_str(headline)?;
 

@@ -69,7 +69,10 @@ impl ChangePosition {
     /// Returns the next position in the same slot.
     #[must_use]
     pub fn next(self) -> Self {
-        Self { i: self.i.saturating_add(1), ..self }
+        Self {
+            i: self.i.saturating_add(1),
+            ..self
+        }
     }
 
     /// Whether this position is later than the direct successor of `after`, so that other changes may lie in between.

@@ -309,7 +309,10 @@ pub enum Keyless {
 impl Keyless {
     /// Creates an update.
     pub fn update(verb: &str, argument: Value) -> Self {
-        Self::Update { verb: Key::abridged(verb), argument }
+        Self::Update {
+            verb: Key::abridged(verb),
+            argument,
+        }
     }
 }
 
@@ -335,6 +338,10 @@ pub struct CustomOp {
 
 impl fmt::Display for CustomOp {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        if self.key.as_str().is_empty() { self.data.fmt(f) } else { write!(f, "{} on key {}", self.data, self.key) }
+        if self.key.as_str().is_empty() {
+            self.data.fmt(f)
+        } else {
+            write!(f, "{} on key {}", self.data, self.key)
+        }
     }
 }

@@ -46,7 +46,10 @@ impl Request {
         keys_by_shard
             .into_iter()
             .map(|(shard, keys)| {
-                let part = Self { op: KVSOperation::MGet(keys.into()), ..Self::clone(self) };
+                let part = Self {
+                    op: KVSOperation::MGet(keys.into()),
+                    ..Self::clone(self)
+                };
                 (shard, Arc::new(part))
             })
             .collect()
@@ -96,7 +99,10 @@ impl Write {
         }
 
         let value = last_put.map(|(_, value)| value.clone());
-        Some(Self { key: key.clone(), value })
+        Some(Self {
+            key: key.clone(),
+            value,
+        })
     }
 
     /// Whether a read of the key that returned `values` reflects this write.
@@ -109,6 +115,8 @@ impl Write {
 
     /// Whether any of `requests` performs this write.
     pub fn is_among(&self, requests: &[Arc<Request>]) -> bool {
-        requests.iter().any(|request| Self::from_op(&request.op, &self.key).as_ref() == Some(self))
+        requests
+            .iter()
+            .any(|request| Self::from_op(&request.op, &self.key).as_ref() == Some(self))
     }
 }

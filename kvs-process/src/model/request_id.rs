@@ -26,7 +26,11 @@ impl ClientId {
     /// Returns the sender of this session. All ordinary sessions of a client share one sender, because they run one
     /// after another. Sessions of open traffic run concurrently, so each is a sender of its own.
     pub fn sender(self) -> Sender {
-        let open_session = if self.session >= Self::FIRST_OPEN_SESSION { self.session } else { 0 };
+        let open_session = if self.session >= Self::FIRST_OPEN_SESSION {
+            self.session
+        } else {
+            0
+        };
         Sender((u64::from(open_session) << u32::BITS) | u64::from(self.node.0))
     }
 }

@@ -68,12 +68,18 @@ impl KVSResponse {
 
     /// Returns the response to a read that found this value, or none.
     pub fn found(value: Option<Value>) -> Self {
-        Self::GetResult { values: value.into_iter().collect(), context: VectorClock::default() }
+        Self::GetResult {
+            values: value.into_iter().collect(),
+            context: VectorClock::default(),
+        }
     }
 
     /// Returns the response to a read that found nothing.
     pub fn nothing() -> Self {
-        Self::GetResult { values: Vec::new(), context: VectorClock::default() }
+        Self::GetResult {
+            values: Vec::new(),
+            context: VectorClock::default(),
+        }
     }
 
     /// Returns the entries of a multi-key read, or an empty slice for any other response.
@@ -104,7 +110,10 @@ impl KVSResponse {
             Self::Refused(error) => Some(*error),
             // The refused command has the real reason; the others report only that the batch was rolled back or
             // stopped.
-            Self::Batch(results) => results.iter().filter_map(BatchResult::error).find(|error| !error.is_of_batch()),
+            Self::Batch(results) => results
+                .iter()
+                .filter_map(BatchResult::error)
+                .find(|error| !error.is_of_batch()),
             _ => None,
         }
     }

@@ -183,7 +183,10 @@ impl fmt::Display for TransactionOp {
             Self::Abort => f.write_str("abort"),
             Self::Timestamp => f.write_str("next timestamp"),
             Self::Command(command) => command.fmt(f),
-            Self::Transfer { amount, accounts: [from, to] } => write!(f, "transfer {amount} {from} {to}"),
+            Self::Transfer {
+                amount,
+                accounts: [from, to],
+            } => write!(f, "transfer {amount} {from} {to}"),
         }
     }
 }
@@ -193,11 +196,19 @@ impl fmt::Display for ShardCommand {
         let Self { key, start, action } = self;
         match action {
             ShardAction::Read => write!(f, "read {key} as of {start}"),
-            ShardAction::Prewrite { change: Mutation::Put(value), .. } => {
+            ShardAction::Prewrite {
+                change: Mutation::Put(value),
+                ..
+            } => {
                 write!(f, "lock {key} for {start}, new value {value}")
             }
-            ShardAction::Prewrite { change: Mutation::Delete, .. } => write!(f, "lock {key} for {start}, to delete it"),
-            ShardAction::Prewrite { change: Mutation::None, .. } => write!(f, "lock {key} for {start}, unchanged"),
+            ShardAction::Prewrite {
+                change: Mutation::Delete,
+                ..
+            } => write!(f, "lock {key} for {start}, to delete it"),
+            ShardAction::Prewrite {
+                change: Mutation::None, ..
+            } => write!(f, "lock {key} for {start}, unchanged"),
             ShardAction::Commit { at } => write!(f, "commit {key} of {start} at {at}"),
             ShardAction::Decide { has_expired: false } => write!(f, "is {start} committed at {key}?"),
             ShardAction::Decide { has_expired: true } => write!(f, "roll {start} back at {key} unless it is committed"),

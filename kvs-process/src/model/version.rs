@@ -25,7 +25,10 @@ pub struct Generation {
 impl Generation {
     /// Returns the generation of a store that starts empty in this incarnation of its server.
     pub const fn of_incarnation(incarnation: u32) -> Self {
-        Self { incarnation, deletions: 0 }
+        Self {
+            incarnation,
+            deletions: 0,
+        }
     }
 
     /// Returns the generation after one more deletion.
@@ -33,7 +36,10 @@ impl Generation {
     pub const fn after_deletion(self) -> Self {
         match self.deletions.checked_add(1) {
             Some(deletions) => Self { deletions, ..self },
-            None => Self { incarnation: self.incarnation.saturating_add(1), deletions: 0 },
+            None => Self {
+                incarnation: self.incarnation.saturating_add(1),
+                deletions: 0,
+            },
         }
     }
 }
@@ -55,7 +61,10 @@ pub struct Version {
 
 impl Version {
     /// The version of a key that does not exist.
-    pub const ABSENT: Self = Self { generation: Generation::of_incarnation(0), number: 0 };
+    pub const ABSENT: Self = Self {
+        generation: Generation::of_incarnation(0),
+        number: 0,
+    };
 
     /// Creates a version of the first generation.
     pub const fn new(number: u64) -> Self {
@@ -70,15 +79,26 @@ impl Version {
     /// Returns the version after one more put.
     #[must_use]
     pub const fn next(self) -> Self {
-        Self { number: self.number.saturating_add(1), ..self }
+        Self {
+            number: self.number.saturating_add(1),
+            ..self
+        }
     }
 
     /// Parses the format that [`Display`](fmt::Display) writes.
     pub fn parse(text: &str) -> Option<Self> {
-        let Some((number, generation)) = text.split_once('/') else { return text.parse().ok().map(Self::new) };
+        let Some((number, generation)) = text.split_once('/') else {
+            return text.parse().ok().map(Self::new);
+        };
         let (incarnation, deletions) = generation.split_once('.')?;
-        let generation = Generation { incarnation: incarnation.parse().ok()?, deletions: deletions.parse().ok()? };
-        Some(Self { generation, number: number.parse().ok()? })
+        let generation = Generation {
+            incarnation: incarnation.parse().ok()?,
+            deletions: deletions.parse().ok()?,
+        };
+        Some(Self {
+            generation,
+            number: number.parse().ok()?,
+        })
     }
 }
 

@@ -151,7 +151,10 @@ impl<R: SafetyRule> RuleSet<R> {
 impl<R: SafetyRule> Default for RuleSet<R> {
     fn default() -> Self {
         const { assert!(R::OPTIONS.len() <= 64, "an enum has at most 64 rules") };
-        Self { off: 0, rules: PhantomData }
+        Self {
+            off: 0,
+            rules: PhantomData,
+        }
     }
 }
 

@@ -146,7 +146,10 @@ impl OptionSpec {
     /// Sets the range of a number, or of a duration in milliseconds.
     #[must_use]
     pub const fn between(self, min: u32, max: u32) -> Self {
-        Self { kind: OptionKind::Count { min, max }, ..self }
+        Self {
+            kind: OptionKind::Count { min, max },
+            ..self
+        }
     }
 
     /// Offers the option only in stores that have the given feature.
@@ -173,21 +176,30 @@ impl OptionSpec {
     /// rule, [`rules!`](crate::rules!) is more convenient.
     #[must_use]
     pub const fn marked(self, mark: Mark) -> Self {
-        Self { mark: Some(mark), ..self }
+        Self {
+            mark: Some(mark),
+            ..self
+        }
     }
 
     /// Sets the short reason that a node gives when it applies this [rule](crate::rules!), such as `that term is over`.
     /// The space-time diagram shows the reason next to the step.
     #[must_use]
     pub const fn saying(self, reason: &'static str) -> Self {
-        Self { reason: Some(Mark(reason)), ..self }
+        Self {
+            reason: Some(Mark(reason)),
+            ..self
+        }
     }
 
     /// Sets the possible values as `(name, label)` pairs, for an option that is not declared with
     /// [`options!`](crate::options!).
     #[must_use]
     pub const fn among(self, choices: &'static [(&'static str, &'static str)]) -> Self {
-        Self { kind: OptionKind::Choice(choices), ..self }
+        Self {
+            kind: OptionKind::Choice(choices),
+            ..self
+        }
     }
 
     /// Sets the help text, overriding the field's doc comment. This is useful if several components share the option.
@@ -203,12 +215,17 @@ impl OptionSpec {
         // `between` doesn't know the field's type, so it stores every range as a `Count`.
         let kind = match (T::KIND, self.kind) {
             (OptionKind::Count { .. }, range) => range,
-            (OptionKind::Span { .. }, OptionKind::Count { min, max }) => {
-                OptionKind::Span { min: Span::from_ms(min as u64), max: Span::from_ms(max as u64) }
-            }
+            (OptionKind::Span { .. }, OptionKind::Count { min, max }) => OptionKind::Span {
+                min: Span::from_ms(min as u64),
+                max: Span::from_ms(max as u64),
+            },
             (kind, _) => kind,
         };
-        let help = if self.help.is_empty() { docs.trim_ascii() } else { self.help };
+        let help = if self.help.is_empty() {
+            docs.trim_ascii()
+        } else {
+            self.help
+        };
         Self { kind, help, ..self }
     }
 }

@@ -43,12 +43,14 @@ impl OptionKind {
     pub fn parse(self, text: &str) -> Option<OptionValue> {
         let text = text.trim();
         match self {
-            Self::Count { min, max } => {
-                text.parse().ok().filter(|count| (min..=max).contains(count)).map(OptionValue::Count)
-            }
-            Self::Span { min, max } => {
-                parse_span(text).filter(|span| (min..=max).contains(span)).map(OptionValue::Span)
-            }
+            Self::Count { min, max } => text
+                .parse()
+                .ok()
+                .filter(|count| (min..=max).contains(count))
+                .map(OptionValue::Count),
+            Self::Span { min, max } => parse_span(text)
+                .filter(|span| (min..=max).contains(span))
+                .map(OptionValue::Span),
             Self::Percent => parse_percent(text).map(OptionValue::Percent),
             Self::Switch => match text {
                 "on" => Some(OptionValue::Switch(true)),
@@ -136,14 +138,25 @@ macro_rules! setting {
             }
 
             fn from_value(value: OptionValue) -> Option<Self> {
-                if let OptionValue::$Variant(value) = value { Some(value) } else { None }
+                if let OptionValue::$Variant(value) = value {
+                    Some(value)
+                } else {
+                    None
+                }
             }
         }
     };
 }
 
 setting!(u32, Count, OptionKind::Count { min: 0, max: u32::MAX });
-setting!(Span, Span, OptionKind::Span { min: Span::ZERO, max: Span::from_ms(u32::MAX as u64) });
+setting!(
+    Span,
+    Span,
+    OptionKind::Span {
+        min: Span::ZERO,
+        max: Span::from_ms(u32::MAX as u64)
+    }
+);
 setting!(Probability, Percent, OptionKind::Percent);
 setting!(bool, Switch, OptionKind::Switch);
 
@@ -222,11 +235,23 @@ mod tests {
         for text in ["0s", "7us", "1.5ms", "20ms", "1.25s", "60s"] {
             assert_eq!(parse_span(text).map(|span| span.to_string()), Some(text.into()));
         }
-        for text in ["", "s", "-1s", "1.s", ".5s", "1.0000001s", "1,5s", "99999999999999999999s"] {
+        for text in [
+            "",
+            "s",
+            "-1s",
+            "1.s",
+            ".5s",
+            "1.0000001s",
+            "1,5s",
+            "99999999999999999999s",
+        ] {
             assert_eq!(parse_span(text), None, "{text}");
         }
         for text in ["0%", "2.5%", "0.0001%", "100%"] {
-            assert_eq!(OptionKind::Percent.parse(text).map(|value| value.to_string()), Some(text.into()));
+            assert_eq!(
+                OptionKind::Percent.parse(text).map(|value| value.to_string()),
+                Some(text.into())
+            );
         }
     }
 }

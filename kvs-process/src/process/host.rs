@@ -31,8 +31,20 @@ pub struct Host<'a> {
 
 impl Host<'_> {
     pub(crate) fn reborrow(&mut self) -> Host<'_> {
-        let Self { me, incarnation, clocks, .. } = *self;
-        Host { me, incarnation, clocks, effects: self.effects, disk: self.disk, choices: self.choices }
+        let Self {
+            me,
+            incarnation,
+            clocks,
+            ..
+        } = *self;
+        Host {
+            me,
+            incarnation,
+            clocks,
+            effects: self.effects,
+            disk: self.disk,
+            choices: self.choices,
+        }
     }
 }
 

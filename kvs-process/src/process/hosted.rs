@@ -85,8 +85,14 @@ impl<P: Process<M>, M: StateMachine> Hosted<P, M> {
     fn handle(&mut self, event: Event, mut host: Host<'_>, rules_off: &[&'static OptionSpec]) {
         let first_effect = host.effects.len();
         let codec = self.capabilities.codec;
-        let mut cx =
-            Context::<P, M>::new(host.reborrow(), &self.servers, &self.options, rules_off, &mut self.saved, codec);
+        let mut cx = Context::<P, M>::new(
+            host.reborrow(),
+            &self.servers,
+            &self.options,
+            rules_off,
+            &mut self.saved,
+            codec,
+        );
 
         match (event, &mut self.process) {
             (Event::Boot, process) => *process = Some(P::boot(&mut cx)),

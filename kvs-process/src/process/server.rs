@@ -43,7 +43,10 @@ impl Server {
         options: Arc<P::Options>,
         servers: Arc<[NodeId]>,
     ) -> Self {
-        let capabilities = Capabilities { clone: Some(P::clone), codec: Some(Codec::new::<P::Message>()) };
+        let capabilities = Capabilities {
+            clone: Some(P::clone),
+            codec: Some(Codec::new::<P::Message>()),
+        };
         Self::with_capabilities::<P, M>(options, servers, capabilities)
     }
 
@@ -67,14 +70,20 @@ impl Server {
     /// with the replicas.
     #[must_use]
     pub fn without_values(self) -> Self {
-        Self { stores_values: false, ..self }
+        Self {
+            stores_values: false,
+            ..self
+        }
     }
 
     /// Makes the server drop any request that it has already received since it booted. Use this only with clients that
     /// never retry, because a retry would be dropped, too.
     #[must_use]
     pub fn dropping_duplicates(self) -> Self {
-        Self { seen_requests: Some(SortedSet::new()), ..self }
+        Self {
+            seen_requests: Some(SortedSet::new()),
+            ..self
+        }
     }
 
     /// Whether the process gets each request [at most once](Self::dropping_duplicates).
@@ -90,7 +99,10 @@ impl Server {
     /// Makes the server refuse requests for the keys of other shards. The refusal tells the client the shard map.
     #[must_use]
     pub(crate) fn in_fixed_shard(self, map: Arc<ShardMap>) -> Self {
-        Self { fixed_shards: Some(map), ..self }
+        Self {
+            fixed_shards: Some(map),
+            ..self
+        }
     }
 
     /// Handles one event. Until the process has booted, it ignores all events except [`Event::Boot`].
@@ -127,7 +139,14 @@ impl Server {
             return None;
         }
         let view = map.view();
-        Some(sharding::Message::WrongShard { id: request.id, epoch: view.epoch, hint: view.clone() }.into())
+        Some(
+            sharding::Message::WrongShard {
+                id: request.id,
+                epoch: view.epoch,
+                hint: view.clone(),
+            }
+            .into(),
+        )
     }
 
     /// Returns the process if it is a `P`. None while the server is down or has not booted yet.
@@ -206,7 +225,9 @@ impl Server {
 
     /// Returns all keys and values, if the process shows [siblings](ServerValues::Siblings).
     pub fn siblings(&self) -> Option<Vec<(&Key, &Value)>> {
-        let ServerValues::Siblings(pairs) = self.hosted.values() else { return None };
+        let ServerValues::Siblings(pairs) = self.hosted.values() else {
+            return None;
+        };
         Some(pairs)
     }
 
@@ -246,6 +267,10 @@ impl Serialize for Server {
             return state.serialize(serializer);
         }
         let fields = self.hosted.debug().map(fields).unwrap_or_default();
-        serializer.collect_map(fields.iter().map(|field| field.split_once(": ").unwrap_or(("state", field))))
+        serializer.collect_map(
+            fields
+                .iter()
+                .map(|field| field.split_once(": ").unwrap_or(("state", field))),
+        )
     }
 }

@@ -32,7 +32,10 @@ struct Cache {
 
 impl SharedDisk {
     pub(super) fn new(disk: &Disk) -> Self {
-        Self(Arc::new(Mutex::new(Cache { disk: disk.cache(), saved: SavedState::default() })))
+        Self(Arc::new(Mutex::new(Cache {
+            disk: disk.cache(),
+            saved: SavedState::default(),
+        })))
     }
 
     /// Calls `act` with the disk, to read and write files.

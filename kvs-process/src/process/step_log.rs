@@ -35,7 +35,12 @@ type TakeStep<'a> = dyn FnMut(Event, Host<'_>) + 'a;
 
 impl StepLog {
     pub(super) fn new(host: &Host<'_>) -> Self {
-        Self { me: host.me, incarnation: host.incarnation, steps: Vec::new(), choices: Vec::new() }
+        Self {
+            me: host.me,
+            incarnation: host.incarnation,
+            steps: Vec::new(),
+            choices: Vec::new(),
+        }
     }
 
     /// Takes a step and records its inputs.
@@ -43,10 +48,23 @@ impl StepLog {
         // A replay repeats the process's own writes, but can't reproduce the initial files or damage to the disk.
         let needs_disk = self.steps.is_empty() || host.disk.has_rotted();
         let disk = needs_disk.then(|| host.disk.clone());
-        self.steps.push(LoggedStep { event: event.clone(), clocks: host.clocks, disk });
+        self.steps.push(LoggedStep {
+            event: event.clone(),
+            clocks: host.clocks,
+            disk,
+        });
 
-        let mut choices = ChoiceRecorder { source: host.choices, chosen: &mut self.choices };
-        take_step(event, Host { choices: &mut choices, ..host });
+        let mut choices = ChoiceRecorder {
+            source: host.choices,
+            chosen: &mut self.choices,
+        };
+        take_step(
+            event,
+            Host {
+                choices: &mut choices,
+                ..host
+            },
+        );
     }
 
     /// Takes all steps again. Their effects are dropped.

@@ -69,7 +69,9 @@ impl fmt::Display for LogCommand {
 
 /// Writes the operations separated by semicolons, or `no-op` if there are none.
 fn write_requests(f: &mut fmt::Formatter<'_>, requests: &[Arc<Request>]) -> fmt::Result {
-    let Some((first, rest)) = requests.split_first() else { return f.write_str("no-op") };
+    let Some((first, rest)) = requests.split_first() else {
+        return f.write_str("no-op");
+    };
     write!(f, "{}", first.op)?;
     rest.iter().try_for_each(|request| write!(f, "; {}", request.op))
 }

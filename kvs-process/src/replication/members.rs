@@ -26,7 +26,10 @@ impl Members {
     pub fn new(view: u32, servers: impl IntoIterator<Item = NodeId>) -> Self {
         let mut servers: Vec<NodeId> = servers.into_iter().collect();
         servers.sort_unstable();
-        Self { view, servers: servers.into() }
+        Self {
+            view,
+            servers: servers.into(),
+        }
     }
 
     /// Whether a server is a member.
@@ -67,6 +70,8 @@ impl Members {
 impl fmt::Display for Members {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("members")?;
-        self.servers.iter().try_for_each(|server| write!(f, " S{}", u64::from(server.0) + 1))
+        self.servers
+            .iter()
+            .try_for_each(|server| write!(f, " S{}", u64::from(server.0) + 1))
     }
 }

@@ -35,7 +35,10 @@ choices! {
 impl Votes {
     /// Creates an empty set of votes.
     pub fn new(counted: VoteCounting) -> Self {
-        Self { counted, ..Self::default() }
+        Self {
+            counted,
+            ..Self::default()
+        }
     }
 
     /// Adds a vote. Returns the number of votes so far.

@@ -41,9 +41,10 @@ impl ShardMap {
     /// Creates the map of a view.
     pub fn new(placement: Placement, view: Arc<ShardView>) -> Self {
         let ring = match placement {
-            Placement::Ring(options) if view.shards.len() > 1 => {
-                Some(RingRouter::new(options, view.shards.iter().map(|shard| shard.name.as_str())))
-            }
+            Placement::Ring(options) if view.shards.len() > 1 => Some(RingRouter::new(
+                options,
+                view.shards.iter().map(|shard| shard.name.as_str()),
+            )),
             Placement::Ring(_) | Placement::Modulo => None,
         };
         Self { view, placement, ring }
@@ -125,20 +126,31 @@ impl ShardMap {
         }
 
         let names = before.view.shards.iter().map(|shard| shard.name.clone());
-        let Some(new_ring) = self.ring() else { return names.collect() };
-        let Some(old_ring) = before.ring() else { return names.collect() };
+        let Some(new_ring) = self.ring() else {
+            return names.collect();
+        };
+        let Some(old_ring) = before.ring() else {
+            return names.collect();
+        };
 
         let old_owners: SortedSet<u32> = new_ring
             .overlaps(old_ring)
             .filter(|(new_owner, _)| *new_owner as usize == index)
             .map(|(_, old_owner)| old_owner)
             .collect();
-        names.zip(0..).filter(|(_, old_index)| old_owners.contains(old_index)).map(|(name, _)| name).collect()
+        names
+            .zip(0..)
+            .filter(|(_, old_index)| old_owners.contains(old_index))
+            .map(|(name, _)| name)
+            .collect()
     }
 }
 
 /// Counts the keys that move to another shard between two maps.
 pub fn count_moved_keys<'a>(before: &ShardMap, after: &ShardMap, keys: impl IntoIterator<Item = &'a Key>) -> u32 {
-    let count = keys.into_iter().filter(|key| before.shard_of(key).name != after.shard_of(key).name).count();
+    let count = keys
+        .into_iter()
+        .filter(|key| before.shard_of(key).name != after.shard_of(key).name)
+        .count();
     u32::try_from(count).unwrap_or(u32::MAX)
 }

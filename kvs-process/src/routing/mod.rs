@@ -116,7 +116,10 @@ impl ClientRouter {
 
     /// Makes the client stay at its own site, out of `sites` in total.
     pub(crate) fn pinned_to_site(self, sites: u32) -> Self {
-        Self { sites: Some(sites), ..self }
+        Self {
+            sites: Some(sites),
+            ..self
+        }
     }
 
     pub(crate) fn with_custom(self, custom: Option<CustomPart<dyn CustomRouter>>) -> Self {
@@ -127,7 +130,10 @@ impl ClientRouter {
     /// another server sends the response.
     #[must_use]
     pub(crate) fn ignoring_responder(self) -> Self {
-        Self { follows_responder: false, ..self }
+        Self {
+            follows_responder: false,
+            ..self
+        }
     }
 
     /// Restricts the router to the servers that are up, except in shards whose servers are all down. The next request
@@ -137,9 +143,19 @@ impl ClientRouter {
         let view = self.map.view();
         let shards = view.shards.iter().map(|shard| {
             let nodes: Vec<NodeId> = shard.nodes.iter().copied().filter(|node| is_up(*node)).collect();
-            if nodes.is_empty() { shard.clone() } else { Shard { nodes: nodes.into(), ..shard.clone() } }
+            if nodes.is_empty() {
+                shard.clone()
+            } else {
+                Shard {
+                    nodes: nodes.into(),
+                    ..shard.clone()
+                }
+            }
         });
-        let view = ShardView { epoch: view.epoch, shards: shards.collect() };
+        let view = ShardView {
+            epoch: view.epoch,
+            shards: shards.collect(),
+        };
         self.map = Arc::new(self.map.with_view(view.into()));
 
         if self.sites.is_some() {
@@ -178,7 +194,9 @@ impl ClientRouter {
     /// Returns the server for the first attempt of a request to a shard; None if there is none.
     pub(crate) fn server_for(&self, request: &Request, shard: usize) -> Option<NodeId> {
         let default = self.server(shard)?;
-        let Some(custom) = &self.custom else { return Some(default) };
+        let Some(custom) = &self.custom else {
+            return Some(default);
+        };
         let servers = &self.map.view().shards[shard].nodes;
         Some(custom.route(request.id, &request.op, servers))
     }
@@ -207,7 +225,9 @@ impl ClientRouter {
 
     /// Makes `server` the target of the next request to its shard.
     pub fn prefer(&mut self, server: NodeId) {
-        let Some(shard) = self.map.view().shard_of(server) else { return };
+        let Some(shard) = self.map.view().shard_of(server) else {
+            return;
+        };
         if self.map.view().shards.len() > 1 {
             self.kept.insert(shard.name.clone(), server);
         } else if let Some(index) = self.index_in_shard(server) {
@@ -230,7 +250,11 @@ impl ClientRouter {
             RetryPolicy::ReadsAnywhere => !is_write && !is_named,
             RetryPolicy::SameServer => !is_named && self.options == RoutingOptions::Leader,
         };
-        if may_change { self.successor(unresponsive) } else { unresponsive }
+        if may_change {
+            self.successor(unresponsive)
+        } else {
+            unresponsive
+        }
     }
 
     /// Handles a response from a server.

@@ -23,8 +23,14 @@ impl ShardName {
     /// Creates a name; None if it is not valid.
     pub fn new(name: &str) -> Option<Self> {
         let has_valid_length = (1..=Self::CHARS_MAX).contains(&name.len());
-        let has_valid_chars = name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_".contains(&byte));
-        if has_valid_length && has_valid_chars { Some(Self(name.into())) } else { None }
+        let has_valid_chars = name
+            .bytes()
+            .all(|byte| byte.is_ascii_alphanumeric() || b"-_".contains(&byte));
+        if has_valid_length && has_valid_chars {
+            Some(Self(name.into()))
+        } else {
+            None
+        }
     }
 
     /// Returns the name of the only shard in a store without sharding.
@@ -67,7 +73,10 @@ impl Shard {
 
     fn without(&self, node: NodeId) -> Self {
         let nodes = self.nodes.iter().copied().filter(|other| *other != node).collect();
-        Self { name: self.name.clone(), nodes }
+        Self {
+            name: self.name.clone(),
+            nodes,
+        }
     }
 }
 
@@ -139,7 +148,10 @@ impl ShardView {
                 nodes.sort_unstable();
                 shard.nodes = nodes.into();
             }
-            None => shards.push(Shard { name: name.clone(), nodes: vec![node].into() }),
+            None => shards.push(Shard {
+                name: name.clone(),
+                nodes: vec![node].into(),
+            }),
         }
         next.shards = shards.into();
         next
@@ -147,8 +159,15 @@ impl ShardView {
 
     /// Returns the next view, in which `node` belongs to no shard. A shard without servers is removed.
     pub fn without(&self, node: NodeId) -> Self {
-        let shards = self.shards.iter().map(|shard| shard.without(node)).filter(|shard| !shard.nodes.is_empty());
-        Self { epoch: self.epoch.saturating_add(1), shards: shards.collect() }
+        let shards = self
+            .shards
+            .iter()
+            .map(|shard| shard.without(node))
+            .filter(|shard| !shard.nodes.is_empty());
+        Self {
+            epoch: self.epoch.saturating_add(1),
+            shards: shards.collect(),
+        }
     }
 }
 

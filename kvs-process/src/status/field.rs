@@ -35,22 +35,34 @@ impl Field {
     /// A word that looks like a printed [`NodeId`], such as `n2`, is shown as that node's name, unless it is between
     /// double quotes.
     pub fn text(name: &'static str, value: Option<impl Display>) -> Self {
-        Self { name, value: value.map(|value| FieldValue::Text(value.to_string())) }
+        Self {
+            name,
+            value: value.map(|value| FieldValue::Text(value.to_string())),
+        }
     }
 
     /// Creates a field that names a server.
     pub fn server(name: &'static str, server: Option<NodeId>) -> Self {
-        Self { name, value: server.map(FieldValue::Server) }
+        Self {
+            name,
+            value: server.map(FieldValue::Server),
+        }
     }
 
     /// Creates a field with a term, a view or a ballot.
     pub fn term(name: &'static str, term: Option<Term>) -> Self {
-        Self { name, value: term.map(FieldValue::Term) }
+        Self {
+            name,
+            value: term.map(FieldValue::Term),
+        }
     }
 
     /// Creates a field with a client's request.
     pub fn entry(name: &'static str, entry: Option<LogEntry>) -> Self {
-        Self { name, value: entry.map(FieldValue::Entry) }
+        Self {
+            name,
+            value: entry.map(FieldValue::Entry),
+        }
     }
 
     /// Whether a word of a schedule, such as `voted-for`, is the name of this field.

@@ -28,15 +28,29 @@ pub struct LogEntry {
 impl LogEntry {
     /// Creates an entry with this index, command, term and state.
     pub fn new(index: u64, command: &LogCommand, term: Option<Term>, state: EntryState) -> Self {
-        Self { index, command: Some(command.clone()), term, state }
+        Self {
+            index,
+            command: Some(command.clone()),
+            term,
+            state,
+        }
     }
 
     /// Creates an accepted entry with a client's request. Its index is assigned later, by
     /// [`ServerStatus::with_log`](super::ServerStatus::with_log).
     pub fn of(id: RequestId, op: KVSOperation) -> Self {
-        let request =
-            Request { id, op, called: Time::ZERO, context: VectorClock::default(), seen: Seen::default(), epoch: 0 };
-        Self { command: Some(LogCommand::Op(Arc::new(request))), ..Self::no_op() }
+        let request = Request {
+            id,
+            op,
+            called: Time::ZERO,
+            context: VectorClock::default(),
+            seen: Seen::default(),
+            epoch: 0,
+        };
+        Self {
+            command: Some(LogCommand::Op(Arc::new(request))),
+            ..Self::no_op()
+        }
     }
 
     /// Creates an accepted entry without a request.
@@ -48,12 +62,18 @@ impl LogEntry {
     ///
     /// The command is shown and compared by its `Debug` output, which must therefore be the same on all servers.
     pub fn custom(command: &impl fmt::Debug) -> Self {
-        Self { command: Some(LogCommand::Custom(format!("{command:?}").into())), ..Self::no_op() }
+        Self {
+            command: Some(LogCommand::Custom(format!("{command:?}").into())),
+            ..Self::no_op()
+        }
     }
 
     /// Creates an accepted entry that changes the voting members.
     pub fn members(voters: impl IntoIterator<Item = NodeId>) -> Self {
-        Self { command: Some(LogCommand::Members(Members::new(0, voters))), ..Self::no_op() }
+        Self {
+            command: Some(LogCommand::Members(Members::new(0, voters))),
+            ..Self::no_op()
+        }
     }
 
     /// Creates an accepted entry that begins a joint consensus, in which decisions need a majority of both sets.
@@ -64,18 +84,27 @@ impl LogEntry {
     /// Adds the number of the term in which the entry was created.
     #[must_use]
     pub fn in_term(self, term: impl Into<u64>) -> Self {
-        Self { term: Some(Term::Election(term.into())), ..self }
+        Self {
+            term: Some(Term::Election(term.into())),
+            ..self
+        }
     }
 
     /// Adds the term in which the entry was created, and the leader that has created it: see [`Term::Ranked`].
     #[must_use]
     pub fn in_term_of(self, term: impl Into<u64>, leader: NodeId) -> Self {
-        Self { term: Some(Term::Ranked(term.into(), leader)), ..self }
+        Self {
+            term: Some(Term::Ranked(term.into(), leader)),
+            ..self
+        }
     }
 
     /// Returns the IDs of the requests in the command, in order.
     pub fn requests(&self) -> impl Iterator<Item = RequestId> + '_ {
-        self.command.iter().flat_map(LogCommand::requests).map(|request| request.id)
+        self.command
+            .iter()
+            .flat_map(LogCommand::requests)
+            .map(|request| request.id)
     }
 
     /// Whether the command contains this request.

@@ -92,20 +92,30 @@ pub struct ServerStatus<'a> {
 impl<'a> ServerStatus<'a> {
     /// Creates a status with a role. The server leads if the role is a [leading](ServerRole::is_leading) one.
     pub fn new(role: ServerRole) -> Self {
-        Self { role: Some(role), leads: role.is_leading(), ..Self::default() }
+        Self {
+            role: Some(role),
+            leads: role.is_leading(),
+            ..Self::default()
+        }
     }
 
     /// Adds the number of the current term.
     #[must_use]
     pub fn in_term(self, term: impl Into<u64>) -> Self {
-        Self { term: Some(Term::Election(term.into())), ..self }
+        Self {
+            term: Some(Term::Election(term.into())),
+            ..self
+        }
     }
 
     /// Like [`in_term`](Self::in_term), for protocols in which a term may have several leaders: see [`Term::Ranked`].
     /// `leader` is the server that this server follows or has voted for, which may be itself.
     #[must_use]
     pub fn in_term_of(self, term: impl Into<u64>, leader: NodeId) -> Self {
-        Self { term: Some(Term::Ranked(term.into(), leader)), ..self }
+        Self {
+            term: Some(Term::Ranked(term.into(), leader)),
+            ..self
+        }
     }
 
     /// Adds a log, and numbers its entries from 1. The first `applied` entries are committed and executed.
@@ -129,10 +139,18 @@ impl<'a> ServerStatus<'a> {
     {
         let log = entries.into_iter().enumerate().map(move |(offset, entry)| {
             let index = snapshot + offset as u64 + 1;
-            let state = if index <= applied { EntryState::Applied } else { entry.state };
+            let state = if index <= applied {
+                EntryState::Applied
+            } else {
+                entry.state
+            };
             LogEntry { index, state, ..entry }
         });
-        Self { log: Some(Box::new(log)), next_to_apply: applied.max(snapshot) + 1, ..self }
+        Self {
+            log: Some(Box::new(log)),
+            next_to_apply: applied.max(snapshot) + 1,
+            ..self
+        }
     }
 
     /// Adds protocol-specific fields, such as the server's vote, for its card in the space-time diagram.
@@ -141,13 +159,19 @@ impl<'a> ServerStatus<'a> {
     /// figures, for reports, and in a search's smallest runs.
     #[must_use]
     pub fn with_fields(self, fields: impl FnOnce() -> Vec<Field> + 'a) -> Self {
-        Self { fields: Some(Box::new(fields)), ..self }
+        Self {
+            fields: Some(Box::new(fields)),
+            ..self
+        }
     }
 
     /// Adds what the figure [`Disk`](crate::store::Figure::Disk) shows as the server's memory, in place of its values.
     #[must_use]
     pub fn with_memory(self, memory: impl FnOnce() -> Memory + 'a) -> Self {
-        Self { memory: Some(Box::new(memory)), ..self }
+        Self {
+            memory: Some(Box::new(memory)),
+            ..self
+        }
     }
 
     /// Computes the [fields](Self::with_fields).
@@ -157,13 +181,32 @@ impl<'a> ServerStatus<'a> {
 
     /// Copies the role, the term and the end of the log. `None` if the server has no role.
     pub fn snapshot(self) -> Option<StatusSnapshot> {
-        let Self { role, leads, term, activity, log, next_to_apply, votes, timer, .. } = self;
+        let Self {
+            role,
+            leads,
+            term,
+            activity,
+            log,
+            next_to_apply,
+            votes,
+            timer,
+            ..
+        } = self;
         let mut log: Vec<LogEntry> = match log {
             Some(log) => log.rev().take(StatusSnapshot::LOG_MAX).collect(),
             None => Vec::new(),
         };
         log.reverse();
-        Some(StatusSnapshot { role: role?, leads, term, activity, log, next_to_apply, votes, timer })
+        Some(StatusSnapshot {
+            role: role?,
+            leads,
+            term,
+            activity,
+            log,
+            next_to_apply,
+            votes,
+            timer,
+        })
     }
 }
 
@@ -232,7 +275,11 @@ pub struct Activity {
 impl Activity {
     /// Creates a counter that is not tentative.
     pub fn new(name: &'static str, number: u64) -> Self {
-        Self { name, number, is_tentative: false }
+        Self {
+            name,
+            number,
+            is_tentative: false,
+        }
     }
 }
 

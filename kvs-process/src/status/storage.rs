@@ -48,7 +48,11 @@ impl<'a> StorageRef<'a> {
         match op {
             KVSOperation::Get(key) => self.read(key),
             KVSOperation::MGet(keys) => self.read_several(keys),
-            KVSOperation::GetAll => KVSResponse::All { shard: "all".into(), epoch: 1, items: self.all() },
+            KVSOperation::GetAll => KVSResponse::All {
+                shard: "all".into(),
+                epoch: 1,
+                items: self.all(),
+            },
             KVSOperation::Exists(key) => KVSResponse::Exists(self.contains_key(key)),
             KVSOperation::ListKeys => KVSResponse::Keys(self.keys().into()),
             KVSOperation::Size => KVSResponse::Size(self.keys().len() as u64),
@@ -64,7 +68,10 @@ impl<'a> StorageRef<'a> {
                 KVSResponse::GetResult { values, context }
             }
             Self::Lattice(store) => store.get(key).map_or_else(KVSResponse::nothing, StoredCrdt::read),
-            Self::Versioned(store) => store.get(key).cloned().map_or_else(KVSResponse::nothing, KVSResponse::GetAt),
+            Self::Versioned(store) => store
+                .get(key)
+                .cloned()
+                .map_or_else(KVSResponse::nothing, KVSResponse::GetAt),
         }
     }
 
@@ -75,7 +82,11 @@ impl<'a> StorageRef<'a> {
 
     /// Returns the entries of all keys that have a value.
     pub fn all(self) -> Arc<[KeyEntry]> {
-        self.keys().iter().map(|key| self.entry(key)).filter(|entry| !entry.values.is_empty()).collect()
+        self.keys()
+            .iter()
+            .map(|key| self.entry(key))
+            .filter(|entry| !entry.values.is_empty())
+            .collect()
     }
 
     /// Returns the entry that a read of `key` gets. If the key is absent, the entry has no values.
@@ -104,8 +115,15 @@ impl<'a> StorageRef<'a> {
     /// Returns the keys that have a value, as text: `x = 1`, or `x = {1, 2}`.
     pub fn lines(self) -> Vec<String> {
         match self {
-            Self::Machine(machine) => machine.keys().iter().filter_map(|key| machine.describe_key(key)).collect(),
-            Self::Versioned(store) => store.iter().map(|(key, versioned)| format!("{key} = {versioned}")).collect(),
+            Self::Machine(machine) => machine
+                .keys()
+                .iter()
+                .filter_map(|key| machine.describe_key(key))
+                .collect(),
+            Self::Versioned(store) => store
+                .iter()
+                .map(|(key, versioned)| format!("{key} = {versioned}"))
+                .collect(),
             Self::Lattice(store) => store
                 .iter()
                 .map(|(key, stored)| (key, stored.read()))

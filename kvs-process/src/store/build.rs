@@ -27,11 +27,16 @@ impl ClusterConfig {
 
         let map = Arc::new(self.initial_shard_map());
         if self.has_fixed_shards() {
-            servers = servers.into_iter().map(|server| server.in_fixed_shard(map.clone())).collect();
+            servers = servers
+                .into_iter()
+                .map(|server| server.in_fixed_shard(map.clone()))
+                .collect();
         }
 
         let rules_off = self.rules_off();
-        let servers = servers.into_iter().map(|server| Node::Server(server.without_rules(rules_off.clone())));
+        let servers = servers
+            .into_iter()
+            .map(|server| Node::Server(server.without_rules(rules_off.clone())));
         let clients = (0..self.clients).map(|index| Node::Client(self.build_client(index, &map)));
         servers.chain(clients).collect()
     }
@@ -57,7 +62,11 @@ impl ClusterConfig {
     fn build_router(&self, client_index: u32, map: &Arc<ShardMap>) -> ClientRouter {
         // Spares aren't in the initial map, but they may become members later, so the client has to know them, too.
         let needs_all_servers = self.membership().spares.is_some() && !self.has_groups();
-        let map = if needs_all_servers { Arc::new(single_shard_map(self.entry_points())) } else { map.clone() };
+        let map = if needs_all_servers {
+            Arc::new(single_shard_map(self.entry_points()))
+        } else {
+            map.clone()
+        };
 
         let hashed = self.sharding.as_ref().map_or(HashInput::Bytes, |shards| shards.hashed);
         let router = ClientRouter::new(self.routing, hashed, map, client_index, self.protocol.retries())
@@ -66,7 +75,11 @@ impl ClusterConfig {
 
         let stays_at_one_site =
             self.replication().gossips() && self.sharding.is_some() && self.routing == RoutingOptions::Sticky;
-        if stays_at_one_site { router.pinned_to_site(self.sites()) } else { router }
+        if stays_at_one_site {
+            router.pinned_to_site(self.sites())
+        } else {
+            router
+        }
     }
 
     /// Returns the initial shard map. In an unsharded store, all servers except the spares form a single shard.
@@ -78,20 +91,39 @@ impl ClusterConfig {
         };
 
         // With a proxy, clients contact only the proxy, but the map must list the servers behind it.
-        let servers: Vec<NodeId> =
-            if self.proxy().is_some() { self.server_ids().collect() } else { self.entry_points().collect() };
+        let servers: Vec<NodeId> = if self.proxy().is_some() {
+            self.server_ids().collect()
+        } else {
+            self.entry_points().collect()
+        };
         let initial_shards = (0..shards.shards).filter_map(|index| {
             let name = ShardName::new(&shards.name(index))?;
-            let nodes = servers.iter().copied().filter(|&server| self.shard_index(server) == Some(index)).collect();
+            let nodes = servers
+                .iter()
+                .copied()
+                .filter(|&server| self.shard_index(server) == Some(index))
+                .collect();
             Some(Shard { name, nodes })
         });
-        let view = ShardView { epoch: 1, shards: initial_shards.collect() };
+        let view = ShardView {
+            epoch: 1,
+            shards: initial_shards.collect(),
+        };
         ShardMap::new(shards.options.placement, Arc::new(view))
     }
 }
 
 /// Returns a map in which all the given servers store all keys.
 fn single_shard_map(servers: impl Iterator<Item = NodeId>) -> ShardMap {
-    let all = Shard { name: ShardName::whole(), nodes: servers.collect() };
-    ShardMap::new(Placement::Modulo, Arc::new(ShardView { epoch: 1, shards: [all].into() }))
+    let all = Shard {
+        name: ShardName::whole(),
+        nodes: servers.collect(),
+    };
+    ShardMap::new(
+        Placement::Modulo,
+        Arc::new(ShardView {
+            epoch: 1,
+            shards: [all].into(),
+        }),
+    )
 }

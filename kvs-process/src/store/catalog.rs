@@ -55,7 +55,11 @@ impl Catalog {
         for store in &mut stores {
             store.recommended = recommended.clone();
         }
-        Ok(Self { listed: stores.into(), unlisted: Arc::default(), recommended })
+        Ok(Self {
+            listed: stores.into(),
+            unlisted: Arc::default(),
+            recommended,
+        })
     }
 
     /// Returns a catalog that also lists these stores.
@@ -65,7 +69,10 @@ impl Catalog {
     /// Fails if one of them has the name of another store.
     pub fn with(&self, stores: impl IntoIterator<Item = Store>) -> Result<Self, CatalogError> {
         let extended = Self::new(self.listed.iter().cloned().chain(stores))?;
-        Ok(Self { unlisted: Arc::new(self.unlisted().cloned().collect()), ..extended })
+        Ok(Self {
+            unlisted: Arc::new(self.unlisted().cloned().collect()),
+            ..extended
+        })
     }
 
     /// Returns a copy whose stores show nodes as Alice and Berlin instead of `C1` and `S1`, as the playground does.
@@ -102,7 +109,11 @@ impl Catalog {
     /// Returns the store to use when none is specified: the store marked as the
     /// [default](super::StoreInfo::is_default), or else the first in the list.
     pub fn default_store(&self) -> Store {
-        self.listed.iter().find(|store| store.is_default).unwrap_or(&self.listed[0]).clone()
+        self.listed
+            .iter()
+            .find(|store| store.is_default)
+            .unwrap_or(&self.listed[0])
+            .clone()
     }
 
     /// Looks up a store by any of its names, ignoring case. Listed stores take precedence over added stores.
@@ -122,7 +133,8 @@ impl Catalog {
     #[track_caller]
     #[expect(clippy::panic, reason = "`find` is for names from outside")]
     pub fn get(&self, name: &str) -> Store {
-        self.find(name).unwrap_or_else(|| panic!("the catalog has no store `{name}`"))
+        self.find(name)
+            .unwrap_or_else(|| panic!("the catalog has no store `{name}`"))
     }
 
     /// Expresses `config` as a listed store plus changed options, so that a URL or a schedule can refer to it.
@@ -132,7 +144,13 @@ impl Catalog {
         self.listed
             .iter()
             .map(|store| nearest_variant(store, config))
-            .filter(|variant| *variant == ClusterConfig { store: variant.store.clone(), ..config.clone() })
+            .filter(|variant| {
+                *variant
+                    == ClusterConfig {
+                        store: variant.store.clone(),
+                        ..config.clone()
+                    }
+            })
             .min_by_key(|variant| variant.changes().count())
     }
 
@@ -144,7 +162,9 @@ impl Catalog {
         let mut all_options: Vec<&'static OptionSpec> = Vec::new();
         for config in self.listed.iter().flat_map(Store::variants) {
             for option in config.declared_options() {
-                let is_known = all_options.iter().any(|known| known.name == option.name && known.help == option.help);
+                let is_known = all_options
+                    .iter()
+                    .any(|known| known.name == option.name && known.help == option.help);
                 if !is_known {
                     all_options.push(option);
                 }
@@ -173,7 +193,9 @@ impl Store {
     pub fn variants(&self) -> Vec<ClusterConfig> {
         let mut variants = vec![self.config()];
         for (option, _) in self.config().options() {
-            let OptionKind::Choice(values) = option.kind else { continue };
+            let OptionKind::Choice(values) = option.kind else {
+                continue;
+            };
             for (value, _) in values {
                 let mut variant = self.config();
                 if variant.set(option.name, value).is_ok() {

@@ -120,7 +120,10 @@ impl Guarantee {
         if config.has_transactions() {
             // Guarantees about single operations don't apply inside a transaction, where a read may come from an old
             // snapshot and a write may never take effect.
-            return matches!(self, Self::StrictSerializability | Self::SnapshotIsolation | Self::ReadCommitted);
+            return matches!(
+                self,
+                Self::StrictSerializability | Self::SnapshotIsolation | Self::ReadCommitted
+            );
         }
 
         match self {
@@ -210,14 +213,21 @@ pub struct Claim {
 impl Claim {
     /// Claims a guarantee until one of these faults happens.
     pub fn new(guarantee: Guarantee, ended_by: &[Fault]) -> Self {
-        Self { guarantee, ended_by: ended_by.iter().copied().collect() }
+        Self {
+            guarantee,
+            ended_by: ended_by.iter().copied().collect(),
+        }
     }
 
     /// Returns the guarantee's title. Durability that doesn't survive a crash is qualified, because a plain "Durable"
     /// would be misleading.
     pub fn title(&self) -> String {
         let is_limited = self.guarantee == Guarantee::Durability && self.ended_by.contains(&Fault::Crash);
-        if is_limited { "Durable until a crash".into() } else { self.guarantee.title().into() }
+        if is_limited {
+            "Durable until a crash".into()
+        } else {
+            self.guarantee.title().into()
+        }
     }
 
     /// Returns the claims of a store that keeps a replicated log on disk, and uses the given read mode.
@@ -228,7 +238,10 @@ impl Claim {
                 vec![Self::new(Guarantee::Linearizability, &[Fault::Wipe]), durability]
             }
             // Each node measures a lease with its own clock, so leases are only safe if clocks run at similar speeds.
-            ReadMode::Lease => vec![Self::new(Guarantee::Linearizability, &[Fault::Wipe, Fault::Drift]), durability],
+            ReadMode::Lease => vec![
+                Self::new(Guarantee::Linearizability, &[Fault::Wipe, Fault::Drift]),
+                durability,
+            ],
             // A local read may be stale, and older than an earlier read from another server.
             ReadMode::Local => vec![durability],
         }
@@ -259,9 +272,15 @@ impl ClusterConfig {
     /// Returns the claims of the store that no other of its claims implies.
     pub fn strongest_claims(&self) -> Vec<Claim> {
         let claims = self.claims();
-        let implied: SortedSet<Guarantee> =
-            claims.iter().flat_map(|claim| claim.guarantee.implied()).copied().collect();
-        claims.into_iter().filter(|claim| !implied.contains(&claim.guarantee)).collect()
+        let implied: SortedSet<Guarantee> = claims
+            .iter()
+            .flat_map(|claim| claim.guarantee.implied())
+            .copied()
+            .collect();
+        claims
+            .into_iter()
+            .filter(|claim| !implied.contains(&claim.guarantee))
+            .collect()
     }
 
     /// Returns the claims exactly as the protocol and the value type state them.
@@ -297,7 +316,10 @@ impl ClusterConfig {
         let current = self.protocol.part().label;
         let default = self.with_defaults().protocol.part().label;
         Introduction {
-            summary: format!("{} Here, the shards use “{current}” instead of {default}.", info.summary),
+            summary: format!(
+                "{} Here, the shards use “{current}” instead of {default}.",
+                info.summary
+            ),
             // The experiment was written for the default protocol, and could end differently with this protocol.
             experiment: None,
         }
@@ -314,7 +336,10 @@ fn with_implied(mut claims: Vec<Claim>) -> Vec<Claim> {
     let mut implied = Vec::new();
     for claim in &claims {
         for &guarantee in claim.guarantee.implied() {
-            implied.push(Claim { guarantee, ended_by: claim.ended_by.clone() });
+            implied.push(Claim {
+                guarantee,
+                ended_by: claim.ended_by.clone(),
+            });
         }
     }
     claims.extend(implied);

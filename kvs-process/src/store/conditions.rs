@@ -26,32 +26,49 @@ impl ClusterConfig {
 
     /// Checks that each option that differs from its default has an effect.
     pub(super) fn validate_effects(&self) -> Result<(), OptionError> {
-        self.conditional_changes(&self.defaults()).try_for_each(|change| self.check_effect(change.option))
+        self.conditional_changes(&self.defaults())
+            .try_for_each(|change| self.check_effect(change.option))
     }
 
     pub(super) fn check_effect(&self, option: &OptionSpec) -> Result<(), OptionError> {
         match self.first_unmet_condition(option) {
-            Some(condition) => {
-                Err(OptionError::NoEffect { name: option.name, needs: self.describe_condition(condition) })
-            }
+            Some(condition) => Err(OptionError::NoEffect {
+                name: option.name,
+                needs: self.describe_condition(condition),
+            }),
             None => Ok(()),
         }
     }
 
     /// Returns the options that have conditions, and whose values differ from `defaults`.
     pub(super) fn conditional_changes(&self, defaults: &Self) -> impl Iterator<Item = ConditionalChange> {
-        self.option_entries().filter_map(|OptionEntry { component, option, value }| {
-            if option.only_with.is_empty() {
-                return None;
-            }
-            let default = (component.get)(defaults)?.get(option.name)?;
-            (value != default).then_some(ConditionalChange { component, option, default })
-        })
+        self.option_entries().filter_map(
+            |OptionEntry {
+                 component,
+                 option,
+                 value,
+             }| {
+                if option.only_with.is_empty() {
+                    return None;
+                }
+                let default = (component.get)(defaults)?.get(option.name)?;
+                (value != default).then_some(ConditionalChange {
+                    component,
+                    option,
+                    default,
+                })
+            },
+        )
     }
 
     /// Resets each option in `changes` to its default if the option no longer has an effect.
     pub(super) fn reset_without_effect(&mut self, changes: &[ConditionalChange]) {
-        for ConditionalChange { component, option, default } in changes {
+        for ConditionalChange {
+            component,
+            option,
+            default,
+        } in changes
+        {
             if !self.has_effect(option)
                 && let Some(options) = (component.get_mut)(self)
             {
@@ -61,7 +78,11 @@ impl ClusterConfig {
     }
 
     fn first_unmet_condition(&self, option: &OptionSpec) -> Option<Condition> {
-        option.only_with.iter().copied().find(|condition| self.meets(*condition) == Some(false))
+        option
+            .only_with
+            .iter()
+            .copied()
+            .find(|condition| self.meets(*condition) == Some(false))
     }
 
     /// Whether a condition is met. Returns `None` if the store has none of the options that the condition refers to.
@@ -70,9 +91,10 @@ impl ClusterConfig {
             Condition::Is(name, text) => self.option_equals(name, text),
             Condition::IsNot(name, text) => self.option_equals(name, text).map(|is_equal| !is_equal),
             Condition::Has(name) => self.option(name).map(|_| true),
-            Condition::Any(conditions) => {
-                conditions.iter().filter_map(|condition| self.meets(*condition)).reduce(|a, b| a || b)
-            }
+            Condition::Any(conditions) => conditions
+                .iter()
+                .filter_map(|condition| self.meets(*condition))
+                .reduce(|a, b| a || b),
         }
     }
 
@@ -84,9 +106,14 @@ impl ClusterConfig {
 
     /// Describes a condition for an error message, omitting alternatives that this store doesn't offer.
     fn describe_condition(&self, condition: Condition) -> String {
-        let Condition::Any(conditions) = condition else { return condition.to_string() };
-        let alternatives: Vec<String> =
-            conditions.iter().filter(|condition| self.meets(**condition).is_some()).map(ToString::to_string).collect();
+        let Condition::Any(conditions) = condition else {
+            return condition.to_string();
+        };
+        let alternatives: Vec<String> = conditions
+            .iter()
+            .filter(|condition| self.meets(**condition).is_some())
+            .map(ToString::to_string)
+            .collect();
         alternatives.join(" or ")
     }
 }

@@ -95,10 +95,19 @@ impl ClusterConfig {
     pub fn in_shards(self, shards: u32) -> Self {
         let membership = self.membership();
         let replicas = self.servers - membership.nodes_without_copies;
-        let spares = if membership.resharding == Resharding::Unsupported { 0 } else { 1 };
+        let spares = if membership.resharding == Resharding::Unsupported {
+            0
+        } else {
+            1
+        };
         // Drop the store's name. Otherwise the server of a single-server shard would be named with that store's letter,
         // and not `S1` like its shard.
-        Self { store: None, ..self }.sharded(Shards { shards, replicas, spares, ..Shards::default() })
+        Self { store: None, ..self }.sharded(Shards {
+            shards,
+            replicas,
+            spares,
+            ..Shards::default()
+        })
     }
 
     /// Returns this store with different routing. Routing through a proxy adds a server.
@@ -112,7 +121,10 @@ impl ClusterConfig {
     /// Returns this store with another type of values.
     #[must_use]
     pub fn with_values(self, values: impl ValueType) -> Self {
-        Self { values: AnyValueType::new(values), ..self }
+        Self {
+            values: AnyValueType::new(values),
+            ..self
+        }
     }
 
     /// Returns this store with a different number of replicas, or `None` if that number is not valid for it.
@@ -161,12 +173,21 @@ impl ClusterConfig {
 
     /// Returns the message kinds that the value type and the protocol declare.
     pub fn own_message_kinds(&self) -> impl Iterator<Item = &'static MessageKind> + use<> {
-        self.values.vocabulary().messages.iter().chain(self.protocol.vocabulary().messages)
+        self.values
+            .vocabulary()
+            .messages
+            .iter()
+            .chain(self.protocol.vocabulary().messages)
     }
 
     /// Returns the timer names that the value type and the protocol declare.
     pub fn own_timer_names(&self) -> impl Iterator<Item = &'static str> + use<> {
-        self.values.vocabulary().timers.iter().chain(self.protocol.vocabulary().timers).copied()
+        self.values
+            .vocabulary()
+            .timers
+            .iter()
+            .chain(self.protocol.vocabulary().timers)
+            .copied()
     }
 
     /// Whether the values are a user-defined CRDT, in which case a put need not replace the old value.
@@ -221,7 +242,10 @@ impl ClusterConfig {
     /// Whether the replicas act as a single copy of the data, because each request goes through a quorum or a shared
     /// log.
     pub fn acts_as_one_copy(&self) -> bool {
-        matches!(self.replication(), Replication::Quorums { .. } | Replication::Log { .. })
+        matches!(
+            self.replication(),
+            Replication::Quorums { .. } | Replication::Log { .. }
+        )
     }
 
     /// Returns the longest time that servers take to react to a failed server. Only protocols with quorums or a log
@@ -258,6 +282,10 @@ impl ClusterConfig {
 
     /// Whether an administrator announces shard maps, primaries or members to the servers.
     pub fn has_views(&self) -> bool {
-        if self.sharding.is_some() { !self.has_fixed_shards() } else { self.membership().takes_views }
+        if self.sharding.is_some() {
+            !self.has_fixed_shards()
+        } else {
+            self.membership().takes_views
+        }
     }
 }

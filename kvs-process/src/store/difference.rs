@@ -43,8 +43,12 @@ impl ClusterConfig {
     pub fn claim_changes(&self, other: &Self) -> Vec<ClaimChange> {
         let old_claims = self.claims();
         let new_claims = other.claims();
-        let guarantees: SortedSet<Guarantee> =
-            self.strongest_claims().into_iter().chain(other.strongest_claims()).map(|claim| claim.guarantee).collect();
+        let guarantees: SortedSet<Guarantee> = self
+            .strongest_claims()
+            .into_iter()
+            .chain(other.strongest_claims())
+            .map(|claim| claim.guarantee)
+            .collect();
 
         let mut changes = Vec::new();
         let mut implied_by_gains = Vec::new();

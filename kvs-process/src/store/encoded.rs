@@ -63,7 +63,12 @@ impl EncodedConfig {
     /// Restores the configuration using the code of `store`. Returns `None` if that store's protocol or value type
     /// doesn't match.
     pub fn decode_as(&self, store: &Store) -> Option<ClusterConfig> {
-        let ClusterConfig { mut protocol, mut values, custom, .. } = store.config();
+        let ClusterConfig {
+            mut protocol,
+            mut values,
+            custom,
+            ..
+        } = store.config();
         if let Some(choice) = store.protocols {
             protocol = (choice.protocol)(&self.protocol)?;
         }
@@ -99,7 +104,11 @@ impl Catalog {
     pub fn decode(&self, encoded: &EncodedConfig) -> Option<ClusterConfig> {
         match &encoded.store {
             Some(name) => encoded.decode_as(&self.find(name)?),
-            None => self.stores().iter().chain(self.unlisted()).find_map(|store| encoded.decode_as(store)),
+            None => self
+                .stores()
+                .iter()
+                .chain(self.unlisted())
+                .find_map(|store| encoded.decode_as(store)),
         }
     }
 }

@@ -45,7 +45,8 @@ impl LinkOptions {
     /// Options that were decoded from a shared URL need this check, because a URL can contain any values.
     pub fn is_valid(&self) -> bool {
         let is_in_range = |spec: &OptionSpec| {
-            self.get(spec.name).is_some_and(|value| spec.kind.parse(&value.to_string()) == Some(value))
+            self.get(spec.name)
+                .is_some_and(|value| spec.kind.parse(&value.to_string()) == Some(value))
         };
         self.latency_min <= self.latency_max && self.specs().into_iter().all(is_in_range)
     }

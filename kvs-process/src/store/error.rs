@@ -67,5 +67,9 @@ pub enum OptionError {
 
 /// Returns an [`OptionError::Contradiction`] with the given message unless `holds` is true.
 pub fn check(holds: bool, message: impl FnOnce() -> String) -> Result<(), OptionError> {
-    if holds { Ok(()) } else { Err(OptionError::Contradiction(message())) }
+    if holds {
+        Ok(())
+    } else {
+        Err(OptionError::Contradiction(message()))
+    }
 }

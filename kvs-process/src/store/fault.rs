@@ -103,15 +103,39 @@ impl Fault {
             Self::Crash => ("crash", "a crash", "no server crashes"),
             Self::Wipe => ("wipe", "a lost disk", "no disk is lost"),
             Self::Skew => ("skew", "clock skew", "all clocks are accurate"),
-            Self::Tie => ("tie", "writes that can have the same timestamp", "no two writes get the same timestamp"),
-            Self::Drift => ("drift", "clocks that run at different speeds", "all clocks run at the same speed"),
-            Self::Roaming => ("roaming", "a client that switches servers", "each client sticks to one server"),
-            Self::Resharding => ("resharding", "keys that move to other servers", "no keys move to other servers"),
-            Self::LostMemory => ("lost-memory", "a crash of too many servers", "enough servers keep their memory"),
+            Self::Tie => (
+                "tie",
+                "writes that can have the same timestamp",
+                "no two writes get the same timestamp",
+            ),
+            Self::Drift => (
+                "drift",
+                "clocks that run at different speeds",
+                "all clocks run at the same speed",
+            ),
+            Self::Roaming => (
+                "roaming",
+                "a client that switches servers",
+                "each client sticks to one server",
+            ),
+            Self::Resharding => (
+                "resharding",
+                "keys that move to other servers",
+                "no keys move to other servers",
+            ),
+            Self::LostMemory => (
+                "lost-memory",
+                "a crash of too many servers",
+                "enough servers keep their memory",
+            ),
             Self::DamagedDisk => ("damaged-disk", "a damaged disk", "no disk is damaged"),
             Self::FlippedBit => ("flipped-bit", "a flipped bit on a disk", "no bit flips on a disk"),
             Self::DamagedFile => ("damaged-file", "a damaged file", "no file is damaged"),
-            Self::PartialView => ("partial-view", "a view that only some servers get", "all servers get each view"),
+            Self::PartialView => (
+                "partial-view",
+                "a view that only some servers get",
+                "all servers get each view",
+            ),
             Self::LostShard => ("lost-shard", "a lost shard", "no shard is lost"),
             Self::Partition => ("partition", "a partition", "there is no partition"),
             Self::CutLink => ("cut-link", "a cut link", "no link is cut"),
@@ -123,7 +147,11 @@ impl Fault {
             Self::Overload => ("overload", "a slow server", "no server is overloaded"),
             Self::EarlyTimer => ("early-timer", "an early timer", "no timer fires early"),
         };
-        FaultTexts { name, noun_phrase, condition }
+        FaultTexts {
+            name,
+            noun_phrase,
+            condition,
+        }
     }
 }
 

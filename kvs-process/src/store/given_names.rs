@@ -42,7 +42,11 @@ impl GivenNames {
         if !is_valid_name || !is_valid_node || is_duplicate {
             let expected =
                 "a different name for each node, with 2 to 12 letters or digits, and not of the form C1 or S1".into();
-            return Err(OptionError::BadValue { name: Self::OPTION, expected, got: name.into() });
+            return Err(OptionError::BadValue {
+                name: Self::OPTION,
+                expected,
+                got: name.into(),
+            });
         }
 
         self.0.push((node.into(), name.into()));

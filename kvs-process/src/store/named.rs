@@ -91,7 +91,10 @@ impl StoreInfo {
 
     /// Whether this is one of the store's names, ignoring case.
     pub fn is_named(&self, name: &str) -> bool {
-        self.other_names.iter().chain([&self.name]).any(|known| known.eq_ignore_ascii_case(name))
+        self.other_names
+            .iter()
+            .chain([&self.name])
+            .any(|known| known.eq_ignore_ascii_case(name))
     }
 
     /// Returns the best known name, for messages: `paxos`, not `linearizable`.
@@ -103,13 +106,22 @@ impl StoreInfo {
 impl Store {
     /// Creates a store whose default options are those of this configuration.
     pub fn new(info: StoreInfo, defaults: ClusterConfig) -> Self {
-        let defaults = ClusterConfig { store: None, ..defaults };
-        Self { definition: Arc::new(StoreDefinition { info, defaults }), recommended: Arc::default() }
+        let defaults = ClusterConfig {
+            store: None,
+            ..defaults
+        };
+        Self {
+            definition: Arc::new(StoreDefinition { info, defaults }),
+            recommended: Arc::default(),
+        }
     }
 
     /// Returns the store's default configuration.
     pub fn config(&self) -> ClusterConfig {
-        ClusterConfig { store: Some(self.clone()), ..self.definition.defaults.clone() }
+        ClusterConfig {
+            store: Some(self.clone()),
+            ..self.definition.defaults.clone()
+        }
     }
 
     /// Returns the default configuration with the playground's [overrides](StoreInfo::page_options) applied.
@@ -149,9 +161,15 @@ impl Store {
     /// Returns a copy that shows nodes as Alice and Berlin instead of `C1` and `S1`, as the playground does.
     #[must_use]
     pub fn with_plain_names(&self) -> Self {
-        let info = StoreInfo { has_plain_names: true, ..self.definition.info };
+        let info = StoreInfo {
+            has_plain_names: true,
+            ..self.definition.info
+        };
         let plain = Self::new(info, self.definition.defaults.clone());
-        Self { recommended: self.recommended.iter().map(Self::with_plain_names).collect(), ..plain }
+        Self {
+            recommended: self.recommended.iter().map(Self::with_plain_names).collect(),
+            ..plain
+        }
     }
 
     /// Returns the stores that may be suggested instead of this store. Empty unless this store came from a

@@ -12,8 +12,9 @@ use crate::process::NodeId;
 const PEOPLE: [&str; 8] = ["Alice", "Bob", "Carol", "Dave", "Erin", "Frank", "Grace", "Heidi"];
 /// The plain names of servers that store values. If there are more such servers than cities, all servers keep their
 /// standard names.
-const CITIES: [&str; 12] =
-    ["Berlin", "Tokyo", "Lima", "Oslo", "Cairo", "Delhi", "Quito", "Perth", "Lagos", "Seoul", "Rome", "Miami"];
+const CITIES: [&str; 12] = [
+    "Berlin", "Tokyo", "Lima", "Oslo", "Cairo", "Delhi", "Quito", "Perth", "Lagos", "Seoul", "Rome", "Miami",
+];
 
 /// The names of a configuration's nodes. Each node has up to three, and is shown with the first one that it has:
 ///
@@ -55,7 +56,11 @@ impl Names {
                 *is_shown = !alias.is_empty();
             }
         }
-        Self { standard, aliases, shows_alias }
+        Self {
+            standard,
+            aliases,
+            shows_alias,
+        }
     }
 
     /// Returns the name to show for a node, or `outside` if the ID doesn't belong to the cluster.
@@ -85,7 +90,9 @@ impl Names {
     /// Replaces node IDs such as `n2` with names, except between double quotes. An unquoted key or value that looks
     /// like an ID is replaced, too.
     pub fn replace_ids(&self, text: &str) -> String {
-        outside_of_quotes(text, |part| self.replace_words(part, &|word| word.strip_prefix('n')?.parse().ok()))
+        outside_of_quotes(text, |part| {
+            self.replace_words(part, &|word| word.strip_prefix('n')?.parse().ok())
+        })
     }
 
     /// Replaces the IDs of nodes as `Debug` prints them, such as `NodeId(0)`, except between double quotes.
@@ -116,7 +123,11 @@ impl Names {
     }
 
     fn shown(&self, index: usize) -> Option<&str> {
-        let names = if *self.shows_alias.get(index)? { &self.aliases } else { &self.standard };
+        let names = if *self.shows_alias.get(index)? {
+            &self.aliases
+        } else {
+            &self.standard
+        };
         Some(&names[index])
     }
 }
@@ -130,7 +141,11 @@ fn standard_names(config: &ClusterConfig) -> Vec<String> {
     let mut names = Vec::with_capacity(config.servers as usize + config.clients as usize);
     for server in config.server_ids() {
         let role = config.role(server);
-        let shard = if uses_shard_letters { config.shard_index(server).map(shard_letter) } else { None };
+        let shard = if uses_shard_letters {
+            config.shard_index(server).map(shard_letter)
+        } else {
+            None
+        };
         let count = counts.entry((role, shard)).or_default();
         *count += 1;
 
@@ -171,7 +186,13 @@ fn add_plain_names(config: &ClusterConfig, names: &mut [String]) {
         }
 
         let rank = count(role, &roles[..index]);
-        let numbered = |word: &str| if count(role, &roles) == 1 { word.into() } else { format!("{word}{}", rank + 1) };
+        let numbered = |word: &str| {
+            if count(role, &roles) == 1 {
+                word.into()
+            } else {
+                format!("{word}{}", rank + 1)
+            }
+        };
         let (name, fallbacks): (String, &[&str]) = match role {
             Role::Client => (PEOPLE.get(rank).copied().unwrap_or_default().into(), &PEOPLE),
             Role::Server | Role::Replica => (CITIES[rank].into(), &CITIES),
@@ -190,15 +211,19 @@ fn add_plain_names(config: &ClusterConfig, names: &mut [String]) {
 
     // If a node's plain name was given to another node, it gets the first name that is still free.
     for (index, fallbacks) in displaced {
-        let free =
-            fallbacks.iter().copied().find(|name| !config.names.is_taken(name) && position(names, name).is_none());
+        let free = fallbacks
+            .iter()
+            .copied()
+            .find(|name| !config.names.is_taken(name) && position(names, name).is_none());
         names[index] = free.unwrap_or_default().into();
     }
 }
 
 /// Finds the index of a name, ignoring case. Empty entries never match.
 fn position(names: &[String], name: &str) -> Option<usize> {
-    names.iter().position(|known| !known.is_empty() && known.eq_ignore_ascii_case(name))
+    names
+        .iter()
+        .position(|known| !known.is_empty() && known.eq_ignore_ascii_case(name))
 }
 
 /// Applies `change` to the parts of a text that aren't between double quotes. An unclosed quote ends with its line.

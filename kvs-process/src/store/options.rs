@@ -45,17 +45,29 @@ macro_rules! component {
 }
 
 /// All components, in the order in which their options are listed.
-#[expect(unreachable_patterns, reason = "each store has servers, clients, links, disks and processors")]
+#[expect(
+    unreachable_patterns,
+    reason = "each store has servers, clients, links, disks and processors"
+)]
 const COMPONENTS: &[Component] = &[
-    Component { get: |config| Some(config), get_mut: |config| Some(config) },
-    Component { get: |config| Some(&*config.values), get_mut: |config| Some(&mut *config.values) },
+    Component {
+        get: |config| Some(config),
+        get_mut: |config| Some(config),
+    },
+    Component {
+        get: |config| Some(&*config.values),
+        get_mut: |config| Some(&mut *config.values),
+    },
     component!(sharding: Some(options) => options),
     component!(sharding: Some(Shards { options, .. }) => options),
     component!(sharding: Some(Shards { moves, .. }) => moves),
     component!(
         sharding: Some(Shards { options: ShardingOptions { placement: Placement::Ring(ring), .. }, .. }) => ring
     ),
-    Component { get: |config| Some(&*config.protocol), get_mut: |config| Some(&mut *config.protocol) },
+    Component {
+        get: |config| Some(&*config.protocol),
+        get_mut: |config| Some(&mut *config.protocol),
+    },
     component!(server: options => options),
     component!(client: options => options),
     component!(links: options => options),
@@ -71,8 +83,13 @@ impl ClusterConfig {
             .between(1, 1_000)
             .needs(Needs::SeveralCopies)
             .of_field::<u32>("How many servers store a copy of each key."),
-        CLUSTER.named("clients", "Clients").between(1, 8).of_field::<u32>("How many clients send requests."),
-        CLUSTER.named("routing", "Routing").of_field::<RoutingOptions>("Which server a client contacts by default."),
+        CLUSTER
+            .named("clients", "Clients")
+            .between(1, 8)
+            .of_field::<u32>("How many clients send requests."),
+        CLUSTER
+            .named("routing", "Routing")
+            .of_field::<RoutingOptions>("Which server a client contacts by default."),
     ];
 
     /// Returns the options that the store has, with their values.
@@ -85,10 +102,17 @@ impl ClusterConfig {
         COMPONENTS.iter().flat_map(move |component| {
             let options = (component.get)(self);
             let specs = options.map(Options::specs).unwrap_or_default();
-            specs.into_iter().filter(move |option| self.has(option.needs)).filter_map(move |option| {
-                let value = options?.get(option.name)?;
-                Some(OptionEntry { component, option, value })
-            })
+            specs
+                .into_iter()
+                .filter(move |option| self.has(option.needs))
+                .filter_map(move |option| {
+                    let value = options?.get(option.name)?;
+                    Some(OptionEntry {
+                        component,
+                        option,
+                        value,
+                    })
+                })
         })
     }
 
@@ -105,7 +129,10 @@ impl ClusterConfig {
     pub fn option(&self, name: &str) -> Option<OptionValue> {
         self.components().find_map(|options| {
             let value = options.get(name)?;
-            let applies = options.specs().iter().any(|option| option.name == name && self.has(option.needs));
+            let applies = options
+                .specs()
+                .iter()
+                .any(|option| option.name == name && self.has(option.needs));
             applies.then_some(value)
         })
     }
@@ -113,7 +140,9 @@ impl ClusterConfig {
     /// Returns the safety option that `mark` belongs to, if any. A node records such a mark when it skips a rule that
     /// is switched off.
     pub fn rule_of(&self, mark: Mark) -> Option<&'static OptionSpec> {
-        self.options().map(|(option, _)| option).find(|option| option.mark == Some(mark))
+        self.options()
+            .map(|(option, _)| option)
+            .find(|option| option.mark == Some(mark))
     }
 
     /// Returns the safety rules that are switched off.
@@ -137,7 +166,11 @@ impl ClusterConfig {
             return Ok(());
         }
 
-        let OptionEntry { component, option, value: old_value } = self
+        let OptionEntry {
+            component,
+            option,
+            value: old_value,
+        } = self
             .option_entries()
             .find(|entry| entry.option.name.eq_ignore_ascii_case(name))
             .ok_or_else(|| self.missing_option(name))?;
@@ -159,8 +192,10 @@ impl ClusterConfig {
         let old_without_copies = self.servers_without_copies();
         let old_entries: Vec<_> = self.option_entries().collect();
         let defaults = self.defaults();
-        let effective_changes: Vec<_> =
-            self.conditional_changes(&defaults).filter(|change| self.has_effect(change.option)).collect();
+        let effective_changes: Vec<_> = self
+            .conditional_changes(&defaults)
+            .filter(|change| self.has_effect(change.option))
+            .collect();
 
         if let Some(options) = (component.get_mut)(self) {
             options.set(option.name, value);
@@ -172,7 +207,10 @@ impl ClusterConfig {
         // Unless the shards or the protocol dictate the number of servers, keep the number of replicas when a view
         // service or a spare is added or removed.
         let adjusted_servers = (self.servers + self.servers_without_copies()).saturating_sub(old_without_copies);
-        self.servers = self.sharded_server_count().or(self.membership().nodes).unwrap_or(adjusted_servers);
+        self.servers = self
+            .sharded_server_count()
+            .or(self.membership().nodes)
+            .unwrap_or(adjusted_servers);
 
         self.reset_hidden_options(&old_entries);
         self.reset_without_effect(&effective_changes);
@@ -208,7 +246,10 @@ impl ClusterConfig {
     }
 
     fn missing_option(&self, name: &str) -> OptionError {
-        OptionError::Unknown { name: name.to_string(), store: self.info().common_name() }
+        OptionError::Unknown {
+            name: name.to_string(),
+            store: self.info().common_name(),
+        }
     }
 
     /// Whether the store has what an option needs.
@@ -248,14 +289,18 @@ impl ClusterConfig {
         other: &Self,
     ) -> impl Iterator<Item = (&'static OptionSpec, OptionValue)> + use<'a> {
         let before: Vec<_> = other.options().map(|(option, value)| (option.name, value)).collect();
-        self.options().filter(move |(option, value)| !before.contains(&(option.name, *value)))
+        self.options()
+            .filter(move |(option, value)| !before.contains(&(option.name, *value)))
     }
 }
 
 /// The top-level options, which form the first entry of `COMPONENTS`.
 impl Options for ClusterConfig {
     fn specs(&self) -> Vec<&'static OptionSpec> {
-        Self::OPTIONS.iter().chain(self.info().protocols.map(|choice| &choice.option)).collect()
+        Self::OPTIONS
+            .iter()
+            .chain(self.info().protocols.map(|choice| &choice.option))
+            .collect()
     }
 
     fn get(&self, option: &str) -> Option<OptionValue> {
@@ -303,7 +348,11 @@ impl DistinctOptions {
         let second: String = value.chars().take(CHARS_MAX).collect();
         match self.0.insert(name.to_ascii_lowercase(), second.clone()) {
             None => Ok(()),
-            Some(first) => Err(OptionError::Twice { name: name.chars().take(CHARS_MAX).collect(), first, second }),
+            Some(first) => Err(OptionError::Twice {
+                name: name.chars().take(CHARS_MAX).collect(),
+                first,
+                second,
+            }),
         }
     }
 
@@ -322,7 +371,11 @@ impl DistinctOptions {
             if option.kind.parse(text) != Some(value) {
                 // If the option was reset because it has no effect, report that as the more specific error.
                 config.check_effect(option)?;
-                return Err(OptionError::Replaced { name: option.name, given: text.clone(), now: value.to_string() });
+                return Err(OptionError::Replaced {
+                    name: option.name,
+                    given: text.clone(),
+                    now: value.to_string(),
+                });
             }
         }
         Ok(())

@@ -55,7 +55,10 @@ impl<P> NamedInvariant<P> {
 // Deriving `Clone` would require `P: Clone`.
 impl<P> Clone for NamedInvariant<P> {
     fn clone(&self) -> Self {
-        Self { name: self.name, condition: self.condition.clone() }
+        Self {
+            name: self.name,
+            condition: self.condition.clone(),
+        }
     }
 }
 
@@ -132,15 +135,27 @@ impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> StoreProtocol for 
     }
 
     fn eventually(&self, servers: &[NodeId], cluster: &dyn ClusterView) -> Option<Result<(), String>> {
-        let states: Vec<&P> = servers.iter().filter_map(|server| cluster.node(*server).get()).collect();
-        self.eventually.iter().map(|condition| condition(&states)).reduce(Result::and)
+        let states: Vec<&P> = servers
+            .iter()
+            .filter_map(|server| cluster.node(*server).get())
+            .collect();
+        self.eventually
+            .iter()
+            .map(|condition| condition(&states))
+            .reduce(Result::and)
     }
 
     fn invariants(&self, config: &ClusterConfig, list: &mut InvariantList) {
         for servers in config.groups() {
             list.add_for(servers.clone(), ConsensusInvariants::default());
             if !self.invariants.is_empty() {
-                list.add_for(servers.clone(), ProcessInvariants { servers, invariants: self.invariants.clone() });
+                list.add_for(
+                    servers.clone(),
+                    ProcessInvariants {
+                        servers,
+                        invariants: self.invariants.clone(),
+                    },
+                );
             }
         }
     }
@@ -188,7 +203,10 @@ impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> Default for Proces
             operations: OperationKinds::PUT_AND_GET,
             testability: Testability::UNSTATED,
             options: P::Options::default(),
-            capabilities: Capabilities { clone: None, codec: None },
+            capabilities: Capabilities {
+                clone: None,
+                codec: None,
+            },
             machine: PhantomData,
         }
     }
@@ -233,13 +251,20 @@ struct ProcessInvariants<P> {
 
 impl<P> Clone for ProcessInvariants<P> {
     fn clone(&self) -> Self {
-        Self { servers: self.servers.clone(), invariants: self.invariants.clone() }
+        Self {
+            servers: self.servers.clone(),
+            invariants: self.invariants.clone(),
+        }
     }
 }
 
 impl<P: 'static> Invariant for ProcessInvariants<P> {
     fn after_step(&mut self, cluster: &dyn ClusterView, _facts: &RunFacts) -> InvariantResult {
-        let up: Vec<&P> = self.servers.clone().filter_map(|node| cluster.node(NodeId(node)).get()).collect();
+        let up: Vec<&P> = self
+            .servers
+            .clone()
+            .filter_map(|node| cluster.node(NodeId(node)).get())
+            .collect();
         self.invariants.iter().try_for_each(|invariant| invariant.check(&up))
     }
 }
@@ -248,8 +273,16 @@ impl ClusterConfig {
     /// Creates a store of three servers, whose clients time out after a second and never retry. The protocol then
     /// doesn't have to deduplicate requests.
     pub fn without_retries(protocol: AnyProtocol) -> Self {
-        let client = ClientOptions { retries: 0, retry_after: Span::from_secs(1), ..ClientOptions::default() };
-        Self { servers: 3, client, ..Self::with_protocol(protocol) }
+        let client = ClientOptions {
+            retries: 0,
+            retry_after: Span::from_secs(1),
+            ..ClientOptions::default()
+        };
+        Self {
+            servers: 3,
+            client,
+            ..Self::with_protocol(protocol)
+        }
     }
 
     /// Prepends the option `replicas` to a list of `(name, value)` pairs, unless the list already has it.

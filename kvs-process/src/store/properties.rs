@@ -60,7 +60,13 @@ impl Replication {
 
     /// Whether a replica applies an update only after the updates that it depends on.
     pub fn delivers_causally(self) -> bool {
-        matches!(self, Self::Gossip { delivers_causally: true, .. })
+        matches!(
+            self,
+            Self::Gossip {
+                delivers_causally: true,
+                ..
+            }
+        )
     }
 
     /// Returns how long replicas keep tombstones, if not forever.
@@ -73,7 +79,13 @@ impl Replication {
 
     /// Whether a write is confirmed only when all servers of the current view have it.
     pub fn waits_for_all(self) -> bool {
-        matches!(self, Self::Log { commit: Commit::All, .. })
+        matches!(
+            self,
+            Self::Log {
+                commit: Commit::All,
+                ..
+            }
+        )
     }
 
     /// Whether clients can look for a leader, with `routing=leader`.
@@ -156,6 +168,10 @@ impl Testability {
     };
 
     /// The cautious default for a user's [`Process`](crate::process::Process).
-    pub const UNSTATED: Self =
-        Self { has_invariants: false, tolerates_early_timers: false, takes_concurrent_requests: false, ..Self::FULL };
+    pub const UNSTATED: Self = Self {
+        has_invariants: false,
+        tolerates_early_timers: false,
+        takes_concurrent_requests: false,
+        ..Self::FULL
+    };
 }

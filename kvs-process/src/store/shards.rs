@@ -42,7 +42,11 @@ impl Shards {
 
     /// Returns the name of the shard with this index: `S1`, `S2`, … if shards have a single replica, or else a letter.
     pub(super) fn name(&self, shard: u32) -> String {
-        if self.replicas == 1 { format!("S{}", shard + 1) } else { shard_letter(shard).into() }
+        if self.replicas == 1 {
+            format!("S{}", shard + 1)
+        } else {
+            shard_letter(shard).into()
+        }
     }
 }
 

@@ -75,7 +75,8 @@ impl ClusterConfig {
 
     /// Returns the timestamp server, if there is one. It is always the last server.
     pub fn timestamp_server(&self) -> Option<NodeId> {
-        self.clients_run_transactions().then(|| NodeId(self.servers.saturating_sub(1)))
+        self.clients_run_transactions()
+            .then(|| NodeId(self.servers.saturating_sub(1)))
     }
 
     /// Whether a view service appoints the primary. In a sharded store, each shard has its own view service.
@@ -94,7 +95,9 @@ impl ClusterConfig {
     pub fn groups(&self) -> impl Iterator<Item = Range<u32>> + use<> {
         let servers = self.servers - self.timestamp_server_count();
         let size = self.group_size().max(1);
-        (0..servers).step_by(size as usize).map(move |first| first..servers.min(first + size))
+        (0..servers)
+            .step_by(size as usize)
+            .map(move |first| first..servers.min(first + size))
     }
 
     /// Returns how many nodes run one instance of the protocol.

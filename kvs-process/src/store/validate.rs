@@ -19,10 +19,14 @@ impl ClusterConfig {
     pub fn validate(&self) -> Result<(), OptionError> {
         let min = self.links.latency_min;
         let max = self.links.latency_max;
-        check(min <= max, || format!("latency-min ({min}) must not be longer than latency-max ({max})"))?;
+        check(min <= max, || {
+            format!("latency-min ({min}) must not be longer than latency-max ({max})")
+        })?;
 
         if self.routing == RoutingOptions::Leader {
-            check(self.replication().may_have_leader(), || "routing=leader needs a store with a leader".into())?;
+            check(self.replication().may_have_leader(), || {
+                "routing=leader needs a store with a leader".into()
+            })?;
         }
         self.validate_proxy()?;
         self.values.validate(self)?;
@@ -35,7 +39,9 @@ impl ClusterConfig {
         if self.routing != RoutingOptions::Proxy {
             return Ok(());
         }
-        check(self.sharding.is_some(), || "routing=proxy needs shards: the proxy finds the shard of each key".into())?;
+        check(self.sharding.is_some(), || {
+            "routing=proxy needs shards: the proxy finds the shard of each key".into()
+        })?;
         check(!self.has_groups() && !self.has_fixed_shards(), || {
             "routing=proxy needs shards of one server or with gossip: other servers don't accept forwarded requests"
                 .into()
@@ -44,7 +50,9 @@ impl ClusterConfig {
 
     fn validate_shards(&self) -> Result<(), OptionError> {
         let Some(shards) = &self.sharding else { return Ok(()) };
-        let Some(servers) = self.sharded_server_count() else { return Ok(()) };
+        let Some(servers) = self.sharded_server_count() else {
+            return Ok(());
+        };
 
         check((1..=SHARDS_MAX).contains(&shards.shards), || {
             format!("a store has 1 to {SHARDS_MAX} shards, not {}", shards.shards)
@@ -65,8 +73,9 @@ impl ClusterConfig {
                 "this needs {servers} servers, and the maximum is {SERVERS_MAX}: use fewer shards, spares or replicas"
             )
         })?;
-        check(self.servers == servers && shards.replicas > 0 && shards.shards > 0, || {
-            "the number of servers doesn't match the shards and replicas".into()
-        })
+        check(
+            self.servers == servers && shards.replicas > 0 && shards.shards > 0,
+            || "the number of servers doesn't match the shards and replicas".into(),
+        )
     }
 }

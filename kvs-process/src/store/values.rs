@@ -97,7 +97,10 @@ pub struct Merging {
 
 impl Merging {
     /// A merge about which the checks assume nothing.
-    pub const UNSTATED: Self = Self { resolution: None, causality: None };
+    pub const UNSTATED: Self = Self {
+        resolution: None,
+        causality: None,
+    };
 }
 
 /// Which of two concurrent writes survives a merge.

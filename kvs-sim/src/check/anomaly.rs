@@ -100,13 +100,25 @@ impl Anomaly {
     /// Creates an anomaly in the current data of the servers. Its subject is the last of the `operations`.
     fn in_data(run: &CheckedRun<'_>, kind: AnomalyKind, guarantee: Guarantee, operations: Vec<usize>) -> Option<Self> {
         let subject = *operations.last()?;
-        Some(Self { kind, operations, subject, guarantee, at: run.world.now() })
+        Some(Self {
+            kind,
+            operations,
+            subject,
+            guarantee,
+            at: run.world.now(),
+        })
     }
 
     /// Creates an anomaly in the answer to `subject`. Returns `None` if that operation has not ended.
     fn in_answer(run: &CheckedRun<'_>, subject: usize, guarantee: Guarantee, operations: Vec<usize>) -> Option<Self> {
         let at = run.history.operations()[subject].ended.as_ref()?.at;
-        Some(Self { kind: AnomalyKind::WrongAnswer, operations, subject, guarantee, at })
+        Some(Self {
+            kind: AnomalyKind::WrongAnswer,
+            operations,
+            subject,
+            guarantee,
+            at,
+        })
     }
 }
 
@@ -118,7 +130,9 @@ impl Judge {
         if run.config.has_transactions() {
             return find_broken_isolation(run);
         }
-        self.find_wrong_answer(run, budget).or_else(|| find_lost_write(run)).or_else(|| find_divergence(run))
+        self.find_wrong_answer(run, budget)
+            .or_else(|| find_lost_write(run))
+            .or_else(|| find_divergence(run))
     }
 
     /// Finds the first answer that a single copy could not have given.
@@ -129,7 +143,11 @@ impl Judge {
             if let Verdict::Broken(proof) = self.verdict(guarantee, run, budget)
                 && let Some(answer) = last_answer(run.events_so_far(), &proof.operations)
             {
-                candidates.push(BrokenGuarantee { guarantee, operations: proof.operations, answer });
+                candidates.push(BrokenGuarantee {
+                    guarantee,
+                    operations: proof.operations,
+                    answer,
+                });
             }
         }
 
@@ -144,7 +162,11 @@ impl Judge {
             .or_else(|| candidates.iter().position(|broken| is_claimed(broken.guarantee)))
             .unwrap_or(0);
 
-        let BrokenGuarantee { guarantee, mut operations, answer } = candidates.swap_remove(chosen);
+        let BrokenGuarantee {
+            guarantee,
+            mut operations,
+            answer,
+        } = candidates.swap_remove(chosen);
         operations.sort_unstable();
         operations.dedup();
         Anomaly::in_answer(run, answer.operation, guarantee, operations)
@@ -219,7 +241,10 @@ pub(crate) fn last_answer(events: &[HistoryEvent], operations: &[usize]) -> Opti
         if let HistoryEvent::Returned(operation) = *event
             && operations.contains(&operation)
         {
-            return Some(AnswerPosition { operation, event: index });
+            return Some(AnswerPosition {
+                operation,
+                event: index,
+            });
         }
     }
     None

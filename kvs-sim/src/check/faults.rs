@@ -24,8 +24,11 @@ impl CheckedRun<'_> {
     /// Returns the faults so far that can end a claim.
     pub(super) fn faults(&self, initial_map: &ShardMap) -> SortedSet<Fault> {
         let mut faults = SortedSet::new();
-        let mut clock_speeds: SortedMap<NodeId, u32> =
-            self.config.server_ids().map(|server| (server, NORMAL_SPEED_PERCENT)).collect();
+        let mut clock_speeds: SortedMap<NodeId, u32> = self
+            .config
+            .server_ids()
+            .map(|server| (server, NORMAL_SPEED_PERCENT))
+            .collect();
         for (_, input) in self.inputs {
             let fault = match input {
                 // A crash of the view service loses nothing: it stores no values, and its view is on disk.
@@ -63,7 +66,12 @@ impl CheckedRun<'_> {
     /// that, the reply to the first and the request of the second must both take no time.
     pub(super) fn may_have_tie(&self) -> bool {
         // Ties matter only to stores that order writes by their clocks, and those list the fault in their claims.
-        if !self.config.claims().iter().any(|claim| claim.ended_by.contains(&Fault::Tie)) {
+        if !self
+            .config
+            .claims()
+            .iter()
+            .any(|claim| claim.ended_by.contains(&Fault::Tie))
+        {
             return false;
         }
 
@@ -75,7 +83,9 @@ impl CheckedRun<'_> {
                 Input::LinksEverywhere(links) | Input::LinksBetween(_, links) => {
                     has_instant_links |= links.latency_min == Span::ZERO;
                 }
-                Input::Message { fate: Fate::Deliver, .. } => {
+                Input::Message {
+                    fate: Fate::Deliver, ..
+                } => {
                     manual_deliveries.insert(at.time);
                 }
                 _ => {}
@@ -110,9 +120,12 @@ impl CheckedRun<'_> {
     /// Whether a client of a sharded store has asked a server other than the proxy or its default server for the key.
     fn has_call_past_router(&self, map: &ShardMap) -> bool {
         self.inputs.iter().any(|(_, input)| {
-            let Input::Call { client, call } = input else { return false };
+            let Input::Call { client, call } = input else {
+                return false;
+            };
             let default = self.default_server_in_shard(map, *client, call.op.keys().first());
-            call.to.is_some_and(|server| server != default && Some(server) != self.config.proxy())
+            call.to
+                .is_some_and(|server| server != default && Some(server) != self.config.proxy())
         })
     }
 
@@ -128,7 +141,10 @@ impl CheckedRun<'_> {
                 // Random traffic goes to each client's default server.
                 Input::Traffic(Some(_)) | Input::OpenTraffic(Some(_)) | Input::Fill(_) => {
                     for client in self.config.client_ids() {
-                        servers_by_client.entry(client).or_default().insert(self.default_server(client));
+                        servers_by_client
+                            .entry(client)
+                            .or_default()
+                            .insert(self.default_server(client));
                     }
                 }
                 _ => {}
@@ -153,7 +169,9 @@ impl CheckedRun<'_> {
 
 /// Whether a store has stopped by design, because no server that may lead has the state any more.
 pub fn is_stuck(config: &ClusterConfig, world: &World) -> bool {
-    config.groups().any(|servers| config.protocol.is_stuck(config, &servers, world))
+    config
+        .groups()
+        .any(|servers| config.protocol.is_stuck(config, &servers, world))
         || needs_damaged_server(config, world)
 }
 
@@ -164,8 +182,11 @@ fn needs_damaged_server(config: &ClusterConfig, world: &World) -> bool {
     let has_enough_servers = config.groups().all(|servers| servers.len() >= FAULT_TOLERANT_GROUP_MIN);
     let can_spare_replica = config.is_ordered() && has_enough_servers && has_fixed_servers;
 
-    config.server_ids().filter(|node| world.disk(*node).has_rotted()).any(|node| {
-        let is_unreplicated = matches!(config.role(node), Role::ViewService | Role::TimestampServer);
-        !can_spare_replica || (is_unreplicated && !world.is_up(node))
-    })
+    config
+        .server_ids()
+        .filter(|node| world.disk(*node).has_rotted())
+        .any(|node| {
+            let is_unreplicated = matches!(config.role(node), Role::ViewService | Role::TimestampServer);
+            !can_spare_replica || (is_unreplicated && !world.is_up(node))
+        })
 }

@@ -22,7 +22,11 @@ pub(super) struct RunHistory {
 
 impl RunHistory {
     pub(super) fn new(semantics: Semantics) -> Self {
-        Self { history: StoreHistory::new(semantics), operations_grouped: 0, events_added: 0 }
+        Self {
+            history: StoreHistory::new(semantics),
+            operations_grouped: 0,
+            events_added: 0,
+        }
     }
 
     /// Checks whether one order of all operations explains all answers.
@@ -33,7 +37,13 @@ impl RunHistory {
     /// Adds the events of `run` that are new since the last call. An operation for which `is_relevant` returns false
     /// is added as a no-op, so that the checker's indices match those of the run.
     pub(super) fn follow(&mut self, run: &CheckedRun<'_>, is_relevant: impl Fn(&KVSOperation) -> bool) {
-        let translate = |op: &KVSOperation| if is_relevant(op) { translate_call(op) } else { StoreOp::nothing() };
+        let translate = |op: &KVSOperation| {
+            if is_relevant(op) {
+                translate_call(op)
+            } else {
+                StoreOp::nothing()
+            }
+        };
 
         // The checker judges independent groups of keys separately. An operation that connects two groups empties its
         // history, so all events have to be added again.

@@ -79,7 +79,10 @@ impl Judge {
             events_read: 0,
             last_call: None,
             is_atomic,
-            history: RunHistory::new(Semantics { is_atomic, evicts: config.values.evicts() }),
+            history: RunHistory::new(Semantics {
+                is_atomic,
+                evicts: config.values.evicts(),
+            }),
             sessions: SessionChecks::new(config, initial_map.clone()),
             initial_map,
             wrong_read: None,
@@ -95,19 +98,31 @@ impl Judge {
     /// Returns the claim about a guarantee and the faults of this run that end it.
     pub(super) fn claim(&self, run: &CheckedRun<'_>, guarantee: Guarantee) -> Option<(Claim, SortedSet<Fault>)> {
         let claim = self.claims.iter().find(|claim| claim.guarantee == guarantee)?;
-        Some((claim.clone(), claim.ended_by.intersection(&run.faults(&self.initial_map)).copied().collect()))
+        Some((
+            claim.clone(),
+            claim
+                .ended_by
+                .intersection(&run.faults(&self.initial_map))
+                .copied()
+                .collect(),
+        ))
     }
 
     /// Whether the store claims a guarantee, and no fault of this run has ended the claim.
     pub fn is_claimed(&self, guarantee: Guarantee, run: &CheckedRun<'_>) -> bool {
-        self.claim(run, guarantee).is_some_and(|(_, ended_by)| ended_by.is_empty())
+        self.claim(run, guarantee)
+            .is_some_and(|(_, ended_by)| ended_by.is_empty())
     }
 
     /// Judges every guarantee that applies to this run, in the order of [`Guarantee::ALL`].
     pub fn judge(&mut self, run: &CheckedRun<'_>, budget: Budget) -> Vec<Judgment> {
         self.follow(run);
-        let guarantees = Guarantee::ALL.into_iter().filter(|guarantee| guarantee.applies_to(run.config));
-        guarantees.filter_map(|guarantee| self.judgment(guarantee, run, budget)).collect()
+        let guarantees = Guarantee::ALL
+            .into_iter()
+            .filter(|guarantee| guarantee.applies_to(run.config));
+        guarantees
+            .filter_map(|guarantee| self.judgment(guarantee, run, budget))
+            .collect()
     }
 
     /// Judges one guarantee, whether or not the store claims it. None if it doesn't apply to this run.
@@ -134,7 +149,12 @@ impl Judge {
                 verdict = replicas::durability(run, Time::ZERO);
             }
         }
-        Some(Judgment { guarantee, claim, ended_by, verdict })
+        Some(Judgment {
+            guarantee,
+            claim,
+            ended_by,
+            verdict,
+        })
     }
 
     /// Like [`Self::verdict`], but if the fast check of a causal guarantee finds nothing, also runs the complete check.
@@ -151,7 +171,11 @@ impl Judge {
         }
 
         let follows_from_linearizability = self.is_atomic && self.history.judge(budget) == Verdict::Holds;
-        if follows_from_linearizability { verdict } else { self.sessions.judge_causal(notion, budget) }
+        if follows_from_linearizability {
+            verdict
+        } else {
+            self.sessions.judge_causal(notion, budget)
+        }
     }
 
     /// Returns the first broken guarantee that the store claims. Skips claims that a fault of this run has ended,
@@ -222,9 +246,11 @@ impl Judge {
             Guarantee::MonotonicReads => self.sessions.judge_session(SessionGuarantee::MonotonicReads),
             Guarantee::MonotonicWrites => self.sessions.judge_session(SessionGuarantee::MonotonicWrites),
             Guarantee::WritesFollowReads => self.sessions.judge_session(SessionGuarantee::WritesFollowReads),
-            Guarantee::Replies => {
-                self.wrong_read.as_ref().map(WrongRead::proof).map_or(Verdict::Holds, Verdict::Broken)
-            }
+            Guarantee::Replies => self
+                .wrong_read
+                .as_ref()
+                .map(WrongRead::proof)
+                .map_or(Verdict::Holds, Verdict::Broken),
             Guarantee::StrictSerializability => judge_isolation_level(run, IsolationLevel::StrictSerializable, budget),
             Guarantee::SnapshotIsolation => judge_isolation_level(run, IsolationLevel::StrongSnapshot, budget),
             Guarantee::ReadCommitted => judge_isolation_level(run, IsolationLevel::ReadCommitted, budget),
@@ -236,8 +262,13 @@ impl Judge {
 
     /// Returns the time until which faults excuse lost writes. A write that is called from then on must be durable.
     fn excused_until(&self, run: &CheckedRun<'_>) -> Time {
-        let durability = self.claims.iter().find(|claim| claim.guarantee == Guarantee::Durability);
-        let Some(Claim { ended_by, .. }) = durability else { return Time::ZERO };
+        let durability = self
+            .claims
+            .iter()
+            .find(|claim| claim.guarantee == Guarantee::Durability);
+        let Some(Claim { ended_by, .. }) = durability else {
+            return Time::ZERO;
+        };
         if ended_by.contains(&Fault::Tie) && run.may_have_tie() {
             return Time::MAX;
         }
@@ -306,8 +337,12 @@ impl Judge {
         if run.events < self.events_read {
             return false;
         }
-        let Some((index, request)) = &self.last_call else { return true };
-        run.operations().get(*index).is_some_and(|operation| Arc::ptr_eq(&operation.request, request))
+        let Some((index, request)) = &self.last_call else {
+            return true;
+        };
+        run.operations()
+            .get(*index)
+            .is_some_and(|operation| Arc::ptr_eq(&operation.request, request))
     }
 
     /// Checks a reply, if the store holds a set or a counter instead of keys.
@@ -339,7 +374,9 @@ fn judge_isolation_level(run: &CheckedRun<'_>, level: IsolationLevel, budget: Bu
 }
 
 fn has_multi_key_reads(run: &CheckedRun<'_>) -> bool {
-    run.operations().iter().any(|operation| matches!(operation.op(), KVSOperation::MGet(_)))
+    run.operations()
+        .iter()
+        .any(|operation| matches!(operation.op(), KVSOperation::MGet(_)))
 }
 
 /// Checks that each read of several keys returned their values as of one moment.
@@ -351,7 +388,10 @@ fn judge_snapshot_reads(run: &CheckedRun<'_>, budget: Budget) -> Verdict<Proof> 
     if !has_multi_key_reads(run) {
         return Verdict::Holds;
     }
-    let mut history = RunHistory::new(Semantics { is_atomic: true, evicts: false });
+    let mut history = RunHistory::new(Semantics {
+        is_atomic: true,
+        evicts: false,
+    });
     history.follow(run, |op| matches!(op, KVSOperation::MGet(_)) || op.written().is_some());
     history.judge(budget).map(|found| Proof {
         what: String::from("a read of several keys returned values that never existed at the same time"),

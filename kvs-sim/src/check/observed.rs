@@ -65,12 +65,18 @@ pub(crate) fn transactions(history: &History, events: usize) -> Vec<ObservedTran
 
         if let HistoryEvent::Called(_) = event {
             if !latest.is_open || operation.begins_transaction() {
-                *latest = LatestTransaction { index: transactions.len(), is_open: operation.begins_transaction() };
+                *latest = LatestTransaction {
+                    index: transactions.len(),
+                    is_open: operation.begins_transaction(),
+                };
                 transactions.push(ObservedTransaction::new(operation, event_index));
             }
             transactions[latest.index].on_call(index, op, latest.is_open);
         } else if let Some(ended) = &operation.ended {
-            if matches!(op, KVSOperation::Transaction(TransactionOp::Commit | TransactionOp::Abort)) {
+            if matches!(
+                op,
+                KVSOperation::Transaction(TransactionOp::Commit | TransactionOp::Abort)
+            ) {
                 latest.is_open = false;
             }
             let transaction = &mut transactions[latest.index];
@@ -112,7 +118,13 @@ impl<'a> ObservedTransaction<'a> {
 
     fn on_call(&mut self, operation: usize, op: &'a KVSOperation, is_open: bool) {
         self.operations.push(operation);
-        let write = |key, value| ObservedAccess { operation, is_write: true, key, value, timestamp: None };
+        let write = |key, value| ObservedAccess {
+            operation,
+            is_write: true,
+            key,
+            value,
+            timestamp: None,
+        };
         match op {
             KVSOperation::Put(key, value) => self.accesses.push(write(key, Some(value))),
             KVSOperation::Delete(key) => self.accesses.push(write(key, None)),
@@ -132,10 +144,17 @@ impl<'a> ObservedTransaction<'a> {
             return;
         }
 
-        let read = |key, value, timestamp| ObservedAccess { operation, is_write: false, key, value, timestamp };
+        let read = |key, value, timestamp| ObservedAccess {
+            operation,
+            is_write: false,
+            key,
+            value,
+            timestamp,
+        };
         match (outcome, op) {
             (Outcome::Ok(KVSResponse::GetAt(found)), KVSOperation::Get(key)) => {
-                self.accesses.push(read(key, Some(&found.value), Some(found.version.number)));
+                self.accesses
+                    .push(read(key, Some(&found.value), Some(found.version.number)));
             }
             (Outcome::Ok(KVSResponse::GetResult { values, .. }), KVSOperation::Get(key)) => {
                 self.accesses.push(read(key, values.first(), None));
@@ -146,11 +165,16 @@ impl<'a> ObservedTransaction<'a> {
     }
 
     pub(crate) fn last_write(&self, key: &Key) -> Option<&ObservedAccess<'a>> {
-        self.accesses.iter().rfind(|access| access.is_write && access.key == key)
+        self.accesses
+            .iter()
+            .rfind(|access| access.is_write && access.key == key)
     }
 
     /// Returns the transaction's reads of a key, up to its own first write of that key.
     pub(crate) fn external_reads(&self, key: &Key) -> impl Iterator<Item = &ObservedAccess<'a>> {
-        self.accesses.iter().filter(move |access| access.key == key).take_while(|access| !access.is_write)
+        self.accesses
+            .iter()
+            .filter(move |access| access.key == key)
+            .take_while(|access| !access.is_write)
     }
 }

@@ -52,7 +52,10 @@ pub fn play_lines(
     }
 
     let mut outcome = interpreter.finish();
-    let has_hit_limit = outcome.failure.as_ref().is_some_and(|failure| failure.problem.is_limit());
+    let has_hit_limit = outcome
+        .failure
+        .as_ref()
+        .is_some_and(|failure| failure.problem.is_limit());
     if !has_hit_limit && first_mismatch.is_some() {
         // Any other failure would have ended the run, so the wrong verdict came first.
         outcome.failure = first_mismatch;
@@ -67,7 +70,13 @@ fn check_verdict(expected: &ExpectedVerdict, judge: &mut Judge, runner: &Runner)
 
     let word = if expected.holds { "holds" } else { "broken" };
     let expected_words = format!("{} {word}", expected.guarantee.name());
-    Some(LineError { line: expected.line, problem: LineProblem::Expected { expected: expected_words, found } })
+    Some(LineError {
+        line: expected.line,
+        problem: LineProblem::Expected {
+            expected: expected_words,
+            found,
+        },
+    })
 }
 
 /// Describes the actual verdict, if it differs from the expected one.

@@ -22,7 +22,9 @@ pub(super) fn convergence(run: &CheckedRun<'_>) -> Verdict<Proof> {
     let Some(faults_ended) = end_of_faults(run) else {
         return Verdict::Undecided(Undecided::NotYet("a fault is still active"));
     };
-    let reads: Vec<_> = (0..run.operations().len()).filter_map(|index| late_read(run, index, faults_ended)).collect();
+    let reads: Vec<_> = (0..run.operations().len())
+        .filter_map(|index| late_read(run, index, faults_ended))
+        .collect();
     if reads.is_empty() {
         return Verdict::Undecided(Undecided::NotYet("no client has read long enough after the last write"));
     }
@@ -37,7 +39,10 @@ pub(super) fn convergence(run: &CheckedRun<'_>) -> Verdict<Proof> {
         if read.values.is_empty() && must_have_value(run, read.key) {
             return broken("a confirmed write is missing", vec![read.index]);
         }
-        if let Some(other) = reads.iter().find(|other| other.key == read.key && other.values != read.values) {
+        if let Some(other) = reads
+            .iter()
+            .find(|other| other.key == read.key && other.values != read.values)
+        {
             return broken("reads differ", vec![read.index, other.index]);
         }
     }
@@ -55,7 +60,9 @@ struct LateRead<'a> {
 fn late_read<'a>(run: &CheckedRun<'a>, index: usize, faults_ended: Time) -> Option<LateRead<'a>> {
     let read = &run.operations()[index];
     let KVSOperation::Get(key) = read.op() else { return None };
-    let Outcome::Ok(reply) = &run.ended(index)?.outcome else { return None };
+    let Outcome::Ok(reply) = &run.ended(index)?.outcome else {
+        return None;
+    };
     let values = reply.values()?;
 
     let is_long_before = |time| time + RECOVERY_TIME <= read.called;
@@ -69,7 +76,9 @@ fn late_read<'a>(run: &CheckedRun<'a>, index: usize, faults_ended: Time) -> Opti
 fn must_have_value(run: &CheckedRun<'_>, key: &Key) -> bool {
     let mut writes = run.operations().iter().filter(|operation| operation.op().writes(key));
     run.world.crashes() == 0
-        && writes.clone().all(|write| matches!(write.op(), KVSOperation::Put(..) | KVSOperation::Cas(..)))
+        && writes
+            .clone()
+            .all(|write| matches!(write.op(), KVSOperation::Put(..) | KVSOperation::Cas(..)))
         && writes.any(Operation::is_answered)
 }
 

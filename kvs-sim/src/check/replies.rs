@@ -54,7 +54,9 @@ impl WrongRead {
     /// Checks the operation with this index. Returns `None` if it is not an answered read, or if its reply is right.
     pub(super) fn detect(workload: Workload, operations: &[Operation], index: usize) -> Option<Self> {
         let read = &operations[index];
-        let KVSOperation::Keyless(Keyless::Read) = read.op() else { return None };
+        let KVSOperation::Keyless(Keyless::Read) = read.op() else {
+            return None;
+        };
         let (ended, response) = successful_reply(read)?;
         let model = workload.model()?;
         let values = response.values()?;
@@ -69,7 +71,9 @@ impl WrongRead {
 
     /// Whether the reply is merely out of date, and a current or recent fault may have delayed the missing update.
     pub(super) fn is_excused(&self, world: &World, inputs: &[(Moment, Input)]) -> bool {
-        let Some(excused_after) = self.excused_after else { return false };
+        let Some(excused_after) = self.excused_after else {
+            return false;
+        };
         let last_disturbance = inputs.iter().rfind(|(_, input)| !input.makes_requests());
         has_held_messages(world)
             || world.cuts().next().is_some()
@@ -94,7 +98,10 @@ impl WrongRead {
             }
             WrongReadKind::WrongSum(sum) => format!("a read returned a wrong sum: it must be {sum}"),
         };
-        Proof { operations: self.operations(), what }
+        Proof {
+            operations: self.operations(),
+            what,
+        }
     }
 }
 
@@ -113,9 +120,15 @@ fn possible_updates(operations: &[Operation], read_called: Time, read_ended: Tim
         if operation.called > read_ended || is_refused(operation) {
             continue;
         }
-        let Some((_, value)) = operation.op().as_update() else { continue };
+        let Some((_, value)) = operation.op().as_update() else {
+            continue;
+        };
         let is_required = successful_reply(operation).is_some_and(|(at, _)| at + SPREADING_TIME <= read_called);
-        updates.push(PossibleUpdate { index, value, is_required });
+        updates.push(PossibleUpdate {
+            index,
+            value,
+            is_required,
+        });
     }
     updates
 }
@@ -128,20 +141,33 @@ fn check_set(
 ) -> Option<WrongRead> {
     let sent: SortedSet<&Value> = updates.iter().map(|update| update.value).collect();
     if let Some(value) = values.iter().find(|value| !sent.contains(value)) {
-        return Some(WrongRead { read, kind: WrongReadKind::Invented(value.clone()), excused_after: None });
+        return Some(WrongRead {
+            read,
+            kind: WrongReadKind::Invented(value.clone()),
+            excused_after: None,
+        });
     }
 
     for (index, value) in values.iter().enumerate() {
         if values[..index].contains(value) {
-            return Some(WrongRead { read, kind: WrongReadKind::Repeated(value.clone()), excused_after: None });
+            return Some(WrongRead {
+                read,
+                kind: WrongReadKind::Repeated(value.clone()),
+                excused_after: None,
+            });
         }
     }
 
     let found: SortedSet<&Value> = values.iter().collect();
-    let missing = updates.iter().find(|update| update.is_required && !found.contains(&update.value))?;
+    let missing = updates
+        .iter()
+        .find(|update| update.is_required && !found.contains(&update.value))?;
     Some(WrongRead {
         read,
-        kind: WrongReadKind::Lacking { write: missing.index, element: missing.value.clone() },
+        kind: WrongReadKind::Lacking {
+            write: missing.index,
+            element: missing.value.clone(),
+        },
         excused_after: Some(spreading_began),
     })
 }
@@ -156,12 +182,20 @@ fn check_counter(
 
     let possible = range_of_sums(updates, |_| false);
     if !sum.is_some_and(|sum| possible.contains(&sum)) {
-        return Some(WrongRead { read, kind: wrong_sum(possible), excused_after: None });
+        return Some(WrongRead {
+            read,
+            kind: wrong_sum(possible),
+            excused_after: None,
+        });
     }
 
     let up_to_date = range_of_sums(updates, |update| update.is_required);
     if !sum.is_some_and(|sum| up_to_date.contains(&sum)) {
-        return Some(WrongRead { read, kind: wrong_sum(up_to_date), excused_after: Some(spreading_began) });
+        return Some(WrongRead {
+            read,
+            kind: wrong_sum(up_to_date),
+            excused_after: Some(spreading_began),
+        });
     }
     None
 }
@@ -188,7 +222,11 @@ fn parse_amount(value: &Value) -> Option<i64> {
 
 fn wrong_sum(expected: RangeInclusive<i64>) -> WrongReadKind {
     let (min, max) = expected.into_inner();
-    WrongReadKind::WrongSum(if min == max { format!("{min}") } else { format!("between {min} and {max}") })
+    WrongReadKind::WrongSum(if min == max {
+        format!("{min}")
+    } else {
+        format!("between {min} and {max}")
+    })
 }
 
 #[cfg(test)]
@@ -201,8 +239,16 @@ mod tests {
         let new = Value::abridged("new");
         let other = Value::abridged("other");
         let updates = [
-            PossibleUpdate { index: 0, value: &old, is_required: true },
-            PossibleUpdate { index: 1, value: &new, is_required: false },
+            PossibleUpdate {
+                index: 0,
+                value: &old,
+                is_required: true,
+            },
+            PossibleUpdate {
+                index: 1,
+                value: &new,
+                is_required: false,
+            },
         ];
         let check = |read: &[&Value]| {
             let values: Vec<Value> = read.iter().copied().cloned().collect();

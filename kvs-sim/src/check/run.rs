@@ -41,13 +41,26 @@ impl<'a> CheckedRun<'a> {
         let last_event_time = last_event.map(|event| event_time(history, *event));
         let last_input_time = inputs.last().map(|(moment, _)| moment.time);
         let quiet_since = last_event_time.max(last_input_time).unwrap_or(Time::ZERO);
-        Self { config, world, history, events, inputs, quiet_since }
+        Self {
+            config,
+            world,
+            history,
+            events,
+            inputs,
+            quiet_since,
+        }
     }
 
     /// Creates a view of everything that `runner` has executed so far.
     pub fn so_far(runner: &'a Runner) -> Self {
         let history = runner.history();
-        Self::new(runner.config(), runner.world(), history, history.events().len(), runner.inputs())
+        Self::new(
+            runner.config(),
+            runner.world(),
+            history,
+            history.events().len(),
+            runner.inputs(),
+        )
     }
 
     /// Returns the calls and returns that have happened.
@@ -61,7 +74,11 @@ impl<'a> CheckedRun<'a> {
         if self.events >= self.history.events().len() {
             return self.history.operations();
         }
-        let begun = self.events_so_far().iter().filter(|event| matches!(event, HistoryEvent::Called(_))).count();
+        let begun = self
+            .events_so_far()
+            .iter()
+            .filter(|event| matches!(event, HistoryEvent::Called(_)))
+            .count();
         &self.history.operations()[..begun]
     }
 
@@ -76,7 +93,10 @@ impl<'a> CheckedRun<'a> {
     /// Returns the operations that write a key, as indices into the history.
     pub(super) fn writes_of(&self, key: &Key) -> Vec<usize> {
         let operations = self.operations().iter().enumerate();
-        operations.filter(|(_, operation)| operation.op().writes(key)).map(|(index, _)| index).collect()
+        operations
+            .filter(|(_, operation)| operation.op().writes(key))
+            .map(|(index, _)| index)
+            .collect()
     }
 }
 
@@ -116,5 +136,8 @@ pub(super) fn is_running(world: &World, node: NodeId) -> bool {
 
 /// Whether the network is holding back a message until it is released.
 pub(super) fn has_held_messages(world: &World) -> bool {
-    world.in_flight().iter().any(|(_, status, _)| *status == MessageStatus::Held)
+    world
+        .in_flight()
+        .iter()
+        .any(|(_, status, _)| *status == MessageStatus::Held)
 }

@@ -78,7 +78,8 @@ impl SessionChecks {
             if let Input::View { view, .. } = input
                 && self.maps.get(&view.epoch).is_none_or(|known| **known.view() != *view)
             {
-                self.maps.insert(view.epoch, initial_map.with_view(Arc::new(view.clone())).into());
+                self.maps
+                    .insert(view.epoch, initial_map.with_view(Arc::new(view.clone())).into());
             }
         }
     }
@@ -107,12 +108,17 @@ impl SessionChecks {
             SessionGuarantee::MonotonicWrites => "a client saw two writes of another client in the wrong order",
             SessionGuarantee::WritesFollowReads => "a client saw a write, but not what its writer had read before",
         };
-        self.causal.judge_sessions(guarantee).map(|found| Proof::new(&self.causal_indices, &found, what))
+        self.causal
+            .judge_sessions(guarantee)
+            .map(|found| Proof::new(&self.causal_indices, &found, what))
     }
 
     /// Searches for one order of all operations that keeps the order of each session.
     pub(super) fn judge_sequential(&mut self, budget: Budget) -> Verdict<Proof> {
-        let verdict = self.sequential_verdict.take().unwrap_or_else(|| self.sequential.judge(budget));
+        let verdict = self
+            .sequential_verdict
+            .take()
+            .unwrap_or_else(|| self.sequential.judge(budget));
         if !matches!(verdict, Verdict::Undecided(_)) {
             self.sequential_verdict = Some(verdict.clone());
         }
@@ -133,7 +139,12 @@ impl SessionChecks {
 
         self.sequential_verdict = None;
         let session = number(&mut self.sessions, &operation.id.client);
-        let keys: Vec<u32> = operation.op().keys().iter().map(|key| number(&mut self.keys, key)).collect();
+        let keys: Vec<u32> = operation
+            .op()
+            .keys()
+            .iter()
+            .map(|key| number(&mut self.keys, key))
+            .collect();
         if operation.op().key().is_none() {
             return;
         }
@@ -221,8 +232,12 @@ impl SessionChecks {
     /// Returns the values that a `GetAll` found for each known key of its shard. A key that is missing from the
     /// response counts as read without a value.
     fn shard_contents(&self, response: &KVSResponse) -> Vec<(Key, Vec<Value>)> {
-        let KVSResponse::All { shard, epoch, items } = response else { return Vec::new() };
-        let Some(map) = self.maps.get(epoch) else { return Vec::new() };
+        let KVSResponse::All { shard, epoch, items } = response else {
+            return Vec::new();
+        };
+        let Some(map) = self.maps.get(epoch) else {
+            return Vec::new();
+        };
 
         self.keys
             .keys()

@@ -24,7 +24,13 @@ pub(super) fn id(text: &str) -> Id {
 
 /// Translates an operation that has no reply yet. The result describes what the operation may do.
 pub(super) fn translate_call<B: Commands>(op: &OperationOf<B>) -> StoreOp {
-    let access = |key: &Key, found, change| StoreOp::One(Access { key: id(key.as_str()), found, change });
+    let access = |key: &Key, found, change| {
+        StoreOp::One(Access {
+            key: id(key.as_str()),
+            found,
+            change,
+        })
+    };
     let value = |value: &Value| id(value.as_str());
     match op {
         OperationOf::Put(key, put) => access(key, Observed::Anything, Modification::Put(value(put))),
@@ -35,9 +41,11 @@ pub(super) fn translate_call<B: Commands>(op: &OperationOf<B>) -> StoreOp {
         OperationOf::Cas(key, from, to) => access(key, Observed::Value(value(from)), Modification::Put(value(to))),
         OperationOf::Delete(key) => access(key, Observed::Anything, Modification::Delete),
         OperationOf::Get(key) | OperationOf::Exists(key) => access(key, Observed::Anything, Modification::None),
-        OperationOf::MGet(keys) => {
-            StoreOp::Batch(keys.iter().map(|key| access(key, Observed::Anything, Modification::None)).collect())
-        }
+        OperationOf::MGet(keys) => StoreOp::Batch(
+            keys.iter()
+                .map(|key| access(key, Observed::Anything, Modification::None))
+                .collect(),
+        ),
         OperationOf::GetAll | OperationOf::ListKeys | OperationOf::Size => StoreOp::List(None),
         OperationOf::Clear => StoreOp::Clear,
         OperationOf::Batch(batch) => StoreOp::Batch(batch.commands().iter().map(translate_call).collect()),
@@ -61,30 +69,51 @@ pub(super) fn translate_reply<B: Commands>(op: &OperationOf<B>, response: &KVSRe
             Some(translate_version(*created)),
         ),
         (op, response) if op.is_write() && response.is_confirmation() => translate_call(op),
-        (OperationOf::Get(key), KVSResponse::GetAt(seen)) => {
-            read(key, Observed::ValueAt(id(seen.value.as_str()), translate_version(seen.version)))
-        }
+        (OperationOf::Get(key), KVSResponse::GetAt(seen)) => read(
+            key,
+            Observed::ValueAt(id(seen.value.as_str()), translate_version(seen.version)),
+        ),
         (OperationOf::Get(key), KVSResponse::GetResult { values, .. }) => read(key, observed_values(values)),
         (OperationOf::MGet(keys), KVSResponse::Items(items)) => {
-            let values = |key: &Key| items.iter().find(|item| item.key == *key).map_or(&[][..], |item| &item.values);
+            let values = |key: &Key| {
+                items
+                    .iter()
+                    .find(|item| item.key == *key)
+                    .map_or(&[][..], |item| &item.values)
+            };
             StoreOp::Batch(keys.iter().map(|key| read(key, observed_values(values(key)))).collect())
         }
         (OperationOf::GetAll, KVSResponse::All { items, .. }) => {
-            let reads = items.iter().map(|KeyEntry { key, values, .. }| read(key, observed_values(values)));
+            let reads = items
+                .iter()
+                .map(|KeyEntry { key, values, .. }| read(key, observed_values(values)));
             let keys = list(items.iter().map(|item| &item.key));
             StoreOp::Batch(iter::once(keys).chain(reads).collect())
         }
-        (OperationOf::Exists(key), KVSResponse::Exists(exists)) => {
-            read(key, if *exists { Observed::Something } else { Observed::Nothing })
-        }
+        (OperationOf::Exists(key), KVSResponse::Exists(exists)) => read(
+            key,
+            if *exists {
+                Observed::Something
+            } else {
+                Observed::Nothing
+            },
+        ),
         (OperationOf::ListKeys, KVSResponse::Keys(keys)) => list(keys.iter()),
         (OperationOf::Size, KVSResponse::Size(size)) => StoreOp::Size(*size),
         (OperationOf::Batch(batch), KVSResponse::Batch(results)) if batch.commands().len() == results.len() => {
             let commands = batch.commands().iter().zip(results.iter());
-            StoreOp::Batch(commands.map(|(command, result)| translate_batch_result(command, result)).collect())
+            StoreOp::Batch(
+                commands
+                    .map(|(command, result)| translate_batch_result(command, result))
+                    .collect(),
+            )
         }
         // The reply has the wrong type for the operation.
-        _ => StoreOp::One(Access { key: 0, found: Observed::Impossible, change: Modification::None }),
+        _ => StoreOp::One(Access {
+            key: 0,
+            found: Observed::Impossible,
+            change: Modification::None,
+        }),
     }
 }
 
@@ -93,12 +122,22 @@ fn translate_batch_result(command: &BatchOperation, result: &BatchResult) -> Sto
     let response = match (command, result) {
         // Unlike a standalone delete, a delete in a batch reports whether the key existed.
         (BatchOperation::Delete(key), BatchResult::Success(_) | BatchResult::NotFound) => {
-            let found = if *result == BatchResult::NotFound { Observed::Nothing } else { Observed::Something };
-            return StoreOp::One(Access { key: id(key.as_str()), found, change: Modification::Delete });
+            let found = if *result == BatchResult::NotFound {
+                Observed::Nothing
+            } else {
+                Observed::Something
+            };
+            return StoreOp::One(Access {
+                key: id(key.as_str()),
+                found,
+                change: Modification::Delete,
+            });
         }
         (_, BatchResult::Success(BatchData::Done)) => return translate_call(command),
         (_, BatchResult::Success(BatchData::Value(value))) => {
-            return command.key().map_or_else(StoreOp::nothing, |key| read(key, Observed::Value(id(value.as_str()))));
+            return command
+                .key()
+                .map_or_else(StoreOp::nothing, |key| read(key, Observed::Value(id(value.as_str()))));
         }
         (_, BatchResult::Success(BatchData::Answer(exists))) => KVSResponse::Exists(*exists),
         (_, BatchResult::Success(BatchData::Keys(keys))) => KVSResponse::Keys(keys.clone()),
@@ -110,7 +149,11 @@ fn translate_batch_result(command: &BatchOperation, result: &BatchResult) -> Sto
 }
 
 fn read(key: &Key, found: Observed) -> StoreOp {
-    StoreOp::One(Access { key: id(key.as_str()), found, change: Modification::None })
+    StoreOp::One(Access {
+        key: id(key.as_str()),
+        found,
+        change: Modification::None,
+    })
 }
 
 fn observed_values(values: &[Value]) -> Observed {

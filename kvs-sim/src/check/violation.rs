@@ -63,7 +63,13 @@ pub struct Violation {
 impl Violation {
     /// Creates a violation that belongs to no single node, and needs no operation as evidence.
     pub fn new(property: Property, what: String) -> Self {
-        Self { property, node: None, operations: Vec::new(), what, is_user_written: false }
+        Self {
+            property,
+            node: None,
+            operations: Vec::new(),
+            what,
+            is_user_written: false,
+        }
     }
 
     /// Like [`Self::new`], for the invariant with this name.
@@ -73,12 +79,21 @@ impl Violation {
 
     /// Like [`Self::invariant`], with a description that a user's code has written.
     pub fn user_written(name: &'static str, what: String) -> Self {
-        Self { is_user_written: true, ..Self::invariant(name, what) }
+        Self {
+            is_user_written: true,
+            ..Self::invariant(name, what)
+        }
     }
 
     /// Creates the violation of a guarantee.
     pub fn from_proof(property: Property, Proof { operations, what }: Proof) -> Self {
-        Self { property, node: None, operations, what, is_user_written: false }
+        Self {
+            property,
+            node: None,
+            operations,
+            what,
+            is_user_written: false,
+        }
     }
 
     /// Returns the [name](Property::name) of the property.
@@ -95,7 +110,9 @@ impl Violation {
     /// Extracts the source location from the description of a panic. Compiled and interpreted code use different
     /// prefixes, but both put the location before the message.
     fn panic_location(&self) -> Option<&str> {
-        let rest = ["panicked at ", "it stops in "].iter().find_map(|prefix| self.what.strip_prefix(prefix))?;
+        let rest = ["panicked at ", "it stops in "]
+            .iter()
+            .find_map(|prefix| self.what.strip_prefix(prefix))?;
         rest.split(": ").next()
     }
 }

@@ -31,7 +31,13 @@ pub fn with_options(recording: &Recording, now: Time, changed: &ClusterConfig) -
     let old_names = Names::new(&recording.config);
     let new_names = Names::new(changed);
     let is_same_size = recording.config.servers == changed.servers;
-    let new_id = |node| if is_same_size { Some(node) } else { new_names.node(old_names.standard(node)) };
+    let new_id = |node| {
+        if is_same_size {
+            Some(node)
+        } else {
+            new_names.node(old_names.standard(node))
+        }
+    };
 
     if !has_generated_traffic(recording)
         && let Some(repeated) = repeat_side_by_side(recording, now, changed, &new_id)
@@ -42,7 +48,10 @@ pub fn with_options(recording: &Recording, now: Time, changed: &ClusterConfig) -
 }
 
 fn has_generated_traffic(recording: &Recording) -> bool {
-    recording.inputs().iter().any(|(_, input)| input.makes_requests() && !matches!(input, Input::Call { .. }))
+    recording
+        .inputs()
+        .iter()
+        .any(|(_, input)| input.makes_requests() && !matches!(input, Input::Call { .. }))
 }
 
 /// Repeats each input after the replies that preceded it. Returns `None` if either run reaches [`EVENTS_MAX`].
@@ -53,13 +62,19 @@ fn repeat_side_by_side(
     new_id: Renumbering<'_>,
 ) -> Option<(Recording, Time)> {
     let mut old_run = Rerun::new(recording.clone(), REPLY_TIMEOUT, EVENTS_MAX);
-    let mut new_run = Rerun::new(Recording::new(changed.clone(), recording.seed), REPLY_TIMEOUT, EVENTS_MAX);
+    let mut new_run = Rerun::new(
+        Recording::new(changed.clone(), recording.seed),
+        REPLY_TIMEOUT,
+        EVENTS_MAX,
+    );
 
     // A run that was rewound has inputs after `now`, which must be repeated, too.
     let end = recording.inputs().last().map_or(now, |(at, _)| at.time.max(now));
     let mut ended = Vec::new();
     while old_run.runner.has_step_by(end) && !old_run.is_cut_short() && !new_run.is_cut_short() {
-        let Some(step) = old_run.transcribe(&mut ended, &mut ()) else { continue };
+        let Some(step) = old_run.transcribe(&mut ended, &mut ()) else {
+            continue;
+        };
         new_run.advance(step.at, &renumber_operations(&step.after, new_id));
         if let Some(step) = renumber_step(step, new_id) {
             new_run.apply(&step);
@@ -84,7 +99,10 @@ fn renumber_operations(operations: &[OperationRef], new_id: Renumbering<'_>) -> 
     operations
         .iter()
         .filter_map(|&OperationRef { source, nth }| {
-            let source = OperationSource { client: new_id(source.client)?, ..source };
+            let source = OperationSource {
+                client: new_id(source.client)?,
+                ..source
+            };
             Some(OperationRef { source, nth })
         })
         .collect()
@@ -99,7 +117,9 @@ fn copy_inputs(recording: &Recording, changed: &ClusterConfig, new_id: Renumberi
         if matches!(input, Input::Message { .. }) {
             continue;
         }
-        let Some(input) = renumbered(input, new_id) else { continue };
+        let Some(input) = renumbered(input, new_id) else {
+            continue;
+        };
         if sim.dry_run(&input).is_ok() {
             copy.record(*at, input);
         }

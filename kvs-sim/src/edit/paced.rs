@@ -37,8 +37,17 @@ impl PacedScript {
             // Duplicating or releasing a message counts as sending it. Take that send out of the preceding wait, or the
             // step would wait for its own effect.
             if let PacedCue::Input { step, .. } = &paced.cue
-                && matches!(step.input, Input::Message { fate: Fate::Duplicate | Fate::Release, .. })
-                && let Some(PacedStep { gap, cue: PacedCue::Sent { nth, .. } }) = steps.last_mut()
+                && matches!(
+                    step.input,
+                    Input::Message {
+                        fate: Fate::Duplicate | Fate::Release,
+                        ..
+                    }
+                )
+                && let Some(PacedStep {
+                    gap,
+                    cue: PacedCue::Sent { nth, .. },
+                }) = steps.last_mut()
             {
                 *nth -= 1;
                 if *nth == 0 {
@@ -144,9 +153,17 @@ fn message_trigger(step: &ScriptStep, previous: Moment, sent: &[OriginalMessage]
 
     // A step that acts on a message can only be triggered by a message of the same kind on the same link.
     let can_trigger = |pattern: &Pattern| step.message.as_ref().is_none_or(|target| target.pattern == *pattern);
-    let trigger = recent.iter().find(|message| message.at == step.at && can_trigger(&message.pattern))?;
-    let nth = recent.iter().filter(|message| message.pattern == trigger.pattern).count();
-    Some(PacedCue::Sent { pattern: trigger.pattern.clone(), nth })
+    let trigger = recent
+        .iter()
+        .find(|message| message.at == step.at && can_trigger(&message.pattern))?;
+    let nth = recent
+        .iter()
+        .filter(|message| message.pattern == trigger.pattern)
+        .count();
+    Some(PacedCue::Sent {
+        pattern: trigger.pattern.clone(),
+        nth,
+    })
 }
 
 /// Plays `steps` in a new run up to `until`. Skips impossible inputs, and stops if an election or message never comes.
@@ -203,15 +220,25 @@ impl PacedPlayback<'_> {
 
         // Before the first input or election, the servers are interchangeable, so the message may be on any link.
         let accepts_any_link = self.run.runner.inputs().is_empty() && self.term.is_none();
-        let is_wanted = |sent: &Pattern| if accepts_any_link { sent.kind == wanted.kind } else { *sent == wanted };
+        let is_wanted = |sent: &Pattern| {
+            if accepts_any_link {
+                sent.kind == wanted.kind
+            } else {
+                *sent == wanted
+            }
+        };
 
         let mut found = Vec::new();
         while found.len() < count {
-            let Some(sent) = step_and_collect_messages(&mut self.run, self.until) else { break };
+            let Some(sent) = step_and_collect_messages(&mut self.run, self.until) else {
+                break;
+            };
             found.extend(sent.into_iter().filter(is_wanted));
         }
 
-        let Some(last) = found.pop() else { return ControlFlow::Break(()) };
+        let Some(last) = found.pop() else {
+            return ControlFlow::Break(());
+        };
         if let Some((original_sender, sender)) = original.from.zip(last.from) {
             self.substitute(original_sender, sender);
         }
@@ -287,8 +314,18 @@ struct PeerMessages(Vec<Pattern>);
 
 impl Observer for PeerMessages {
     fn on_event(&mut self, _now: Time, event: WorldEvent<'_>) {
-        if let WorldEvent::Sent { from, to, message: message @ Message::Peer(_), .. } = event {
-            self.0.push(Pattern { kind: Some(message.kind().into()), from: Some(from), to: Some(to) });
+        if let WorldEvent::Sent {
+            from,
+            to,
+            message: message @ Message::Peer(_),
+            ..
+        } = event
+        {
+            self.0.push(Pattern {
+                kind: Some(message.kind().into()),
+                from: Some(from),
+                to: Some(to),
+            });
         }
     }
 }

@@ -23,7 +23,11 @@ pub fn renumbered(input: &Input, new_id: Renumbering<'_>) -> Option<Input> {
         Input::Call { client, call } => {
             *client = new_id(*client)?;
             // If the chosen server is gone, the client's router picks another one.
-            *call = Call { op: call.op.clone(), to: call.to.and_then(new_id) }.into();
+            *call = Call {
+                op: call.op.clone(),
+                to: call.to.and_then(new_id),
+            }
+            .into();
         }
         Input::Watch { client, watch } => {
             *client = new_id(*client)?;
@@ -51,7 +55,10 @@ pub fn renumbered(input: &Input, new_id: Renumbering<'_>) -> Option<Input> {
             view.shards = view
                 .shards
                 .iter()
-                .map(|shard| Shard { name: shard.name.clone(), nodes: renumber_nodes(&shard.nodes, new_id).into() })
+                .map(|shard| Shard {
+                    name: shard.name.clone(),
+                    nodes: renumber_nodes(&shard.nodes, new_id).into(),
+                })
                 .filter(|shard| !shard.nodes.is_empty())
                 .collect();
             *to = renumber_nodes(to, new_id);
@@ -88,11 +95,16 @@ pub(super) fn renumber_step(mut step: ScriptStep, new_id: Renumbering<'_>) -> Op
 fn renumber_links(links: &Links, new_id: Renumbering<'_>) -> Links {
     match links {
         Links::Between(groups) => Links::Between(
-            groups.iter().map(|group| renumber_nodes(group, new_id)).filter(|group| !group.is_empty()).collect(),
+            groups
+                .iter()
+                .map(|group| renumber_nodes(group, new_id))
+                .filter(|group| !group.is_empty())
+                .collect(),
         ),
-        Links::OneWay { from, to } => {
-            Links::OneWay { from: renumber_nodes(from, new_id), to: renumber_nodes(to, new_id) }
-        }
+        Links::OneWay { from, to } => Links::OneWay {
+            from: renumber_nodes(from, new_id),
+            to: renumber_nodes(to, new_id),
+        },
     }
 }
 

@@ -58,7 +58,10 @@ impl Rerun {
 
     /// Starts a run with limits that make it end even if a user's code keeps sending messages or setting timers.
     pub(super) fn guarded(recording: Recording) -> Self {
-        Self { burst_max: GUARDED_BURST_MAX, ..Self::new(recording, Span::ZERO, GUARDED_EVENTS_MAX) }
+        Self {
+            burst_max: GUARDED_BURST_MAX,
+            ..Self::new(recording, Span::ZERO, GUARDED_EVENTS_MAX)
+        }
     }
 
     /// Executes the next recorded input or event. Returns a step if it was an input.
@@ -71,8 +74,17 @@ impl Rerun {
         observer: &mut dyn Observer,
     ) -> Option<ScriptStep> {
         let step = self.runner.next_input().map(|(at, input)| {
-            let message = if let Input::Message { id, .. } = input { MessageRef::new(id, self.world()) } else { None };
-            ScriptStep { at, input, after: core::mem::take(ended), message }
+            let message = if let Input::Message { id, .. } = input {
+                MessageRef::new(id, self.world())
+            } else {
+                None
+            };
+            ScriptStep {
+                at,
+                input,
+                after: core::mem::take(ended),
+                message,
+            }
         });
 
         let known_events = self.runner.history().events().len();
@@ -90,15 +102,27 @@ impl Rerun {
     pub(crate) fn apply(&mut self, step: &ScriptStep) {
         let input = match (&step.input, &step.message) {
             (Input::Message { id, fate }, Some(message)) => {
-                let Some(found) = message.best_match(*id, *fate, self.world()) else { return };
-                Input::Message { id: found.id, fate: *fate }
+                let Some(found) = message.best_match(*id, *fate, self.world()) else {
+                    return;
+                };
+                Input::Message {
+                    id: found.id,
+                    fate: *fate,
+                }
             }
             // The message was not in flight in the original run either.
             (Input::Message { .. }, None) => return,
             // Epochs must be consecutive, and this run may have skipped an earlier view, so assign a new epoch.
             (Input::View { view, to }, _) => {
-                let epoch = self.runner.sim().newest_view().map_or(view.epoch, |newest| newest.epoch + 1);
-                Input::View { view: ShardView { epoch, ..view.clone() }, to: to.clone() }
+                let epoch = self
+                    .runner
+                    .sim()
+                    .newest_view()
+                    .map_or(view.epoch, |newest| newest.epoch + 1);
+                Input::View {
+                    view: ShardView { epoch, ..view.clone() },
+                    to: to.clone(),
+                }
             }
             (input, _) => input.clone(),
         };
@@ -111,7 +135,10 @@ impl Rerun {
     /// Runs up to the moment `to` of the original run, shifted by the delay so far, and then waits for the operations
     /// in `after` to end. The time spent waiting is added to the delay.
     pub(crate) fn advance(&mut self, to: Moment, after: &[OperationRef]) {
-        let due = Moment { time: to.time + self.delay, ..to };
+        let due = Moment {
+            time: to.time + self.delay,
+            ..to
+        };
         while self.step(due) {}
         if !self.is_cut_short() {
             self.runner.advance_to(due, &mut ());
@@ -134,8 +161,11 @@ impl Rerun {
         if let Input::Message { id, fate } = step.input
             && let Some(message) = &step.message
         {
-            let is_in_flight =
-                |world: &World| message.best_match(id, fate, world).is_some_and(|found| found.is_same_type);
+            let is_in_flight = |world: &World| {
+                message
+                    .best_match(id, fate, world)
+                    .is_some_and(|found| found.is_same_type)
+            };
             let start = self.world().now();
             let deadline = Moment::from(start + MESSAGE_TIMEOUT);
             while !is_in_flight(self.world()) && self.step(deadline) {}
@@ -158,9 +188,15 @@ impl Rerun {
     /// Assigns references to the operations that have begun since the last call.
     fn index_operations(&mut self) {
         while let Some(operation) = self.runner.history().operations().get(self.operation_refs.len()) {
-            let source = OperationSource { client: operation.client(), is_open_traffic: is_open_traffic(operation) };
+            let source = OperationSource {
+                client: operation.client(),
+                is_open_traffic: is_open_traffic(operation),
+            };
             let indices = self.by_source.entry(source).or_default();
-            let reference = OperationRef { source, nth: indices.len() };
+            let reference = OperationRef {
+                source,
+                nth: indices.len(),
+            };
             indices.push(self.operation_refs.len());
             self.operation_refs.push(reference);
         }
@@ -189,7 +225,10 @@ impl Rerun {
 
     /// Returns the outcome of an operation in this run, or `None` if the operation has not ended.
     pub(crate) fn outcome(&self, operation: OperationRef) -> Option<&Outcome> {
-        self.operations()[self.history_index(operation)?].ended.as_ref().map(|ended| &ended.outcome)
+        self.operations()[self.history_index(operation)?]
+            .ended
+            .as_ref()
+            .map(|ended| &ended.outcome)
     }
 
     pub(super) fn into_recording(self) -> Recording {

@@ -32,7 +32,10 @@ pub(crate) fn transcribe_run(recording: &Recording, until: Time) -> Vec<ScriptSt
         for operation in &run.operations()[already_begun..] {
             if let Some(index) = queued_calls.iter().position(|step| step.is_call_of(operation)) {
                 let call = queued_calls.remove(index);
-                steps.push(ScriptStep { at: run.world().moment(), ..call });
+                steps.push(ScriptStep {
+                    at: run.world().moment(),
+                    ..call
+                });
             }
         }
     }

@@ -31,7 +31,9 @@ pub(crate) struct ScriptStep {
 impl ScriptStep {
     /// Whether this step is a call with the same client and the same request as `operation`.
     pub(super) fn is_call_of(&self, operation: &Operation) -> bool {
-        let Input::Call { client, call } = &self.input else { return false };
+        let Input::Call { client, call } = &self.input else {
+            return false;
+        };
         *client == operation.client() && call.op == *operation.op()
     }
 }
@@ -53,7 +55,11 @@ impl MessageRef {
         let (.., envelope) = world.in_flight().into_iter().find(|(other, ..)| *other == id)?;
         let pattern = Pattern::from_envelope(envelope);
         let index = pattern.find(world).iter().position(|(other, _)| *other == id)? as u64;
-        Some(Self { pattern, index, summary: envelope.message.to_string() })
+        Some(Self {
+            pattern,
+            index,
+            summary: envelope.message.to_string(),
+        })
     }
 
     /// Finds the message in flight that most resembles the original, among those to which `fate` can be applied.
@@ -83,7 +89,13 @@ impl MessageRef {
 
             if is_same_type || is_same_id || is_same_index {
                 let equal_words = word_pairs.filter(|(new, old)| new == old).count();
-                best = best.max(Some(MessageMatch { is_same_type, equal_words, is_same_id, is_same_index, id }));
+                best = best.max(Some(MessageMatch {
+                    is_same_type,
+                    equal_words,
+                    is_same_id,
+                    is_same_index,
+                    id,
+                }));
             }
         }
         best

@@ -48,16 +48,35 @@ fn insert_open_loop_calls(inputs: &mut Vec<(Moment, Input)>, recording: &Recordi
     // For each additional client, the time at which its last call ends.
     let mut busy_until = vec![Time::ZERO; CLIENTS_MAX.saturating_sub(config.clients) as usize];
 
-    for operation in runner.history().operations().iter().filter(|operation| is_open_traffic(operation)) {
-        let idle_client = (first_extra_id..).zip(&mut busy_until).find(|(_, end)| **end <= operation.called);
+    for operation in runner
+        .history()
+        .operations()
+        .iter()
+        .filter(|operation| is_open_traffic(operation))
+    {
+        let idle_client = (first_extra_id..)
+            .zip(&mut busy_until)
+            .find(|(_, end)| **end <= operation.called);
         let Some((client, end)) = idle_client else { continue };
         *end = operation.ended.as_ref().map_or(Time::MAX, |ended| ended.at);
         config.clients = config.clients.max(client + 1 - config.servers);
 
-        let call = Call { op: operation.op().clone(), to: first_servers.0.get(&operation.id).copied() };
+        let call = Call {
+            op: operation.op().clone(),
+            to: first_servers.0.get(&operation.id).copied(),
+        };
         let at = Moment::from(operation.called);
         let index = inputs.partition_point(|(other, _)| *other <= at);
-        inputs.insert(index, (at, Input::Call { client: NodeId(client), call: call.into() }));
+        inputs.insert(
+            index,
+            (
+                at,
+                Input::Call {
+                    client: NodeId(client),
+                    call: call.into(),
+                },
+            ),
+        );
     }
     config
 }
@@ -95,7 +114,10 @@ fn inputs_with_closed_loop_calls(recording: &Recording, until: Time) -> Vec<(Mom
 
         // The calls take the place of the timer event that has just generated them, so they go before that event.
         let Moment { time, events } = replay.moment();
-        let at = Moment { time, events: events.saturating_sub(1) };
+        let at = Moment {
+            time,
+            events: events.saturating_sub(1),
+        };
         for call in replay.sim().inputs_for_traffic(&traffic.requests) {
             inputs.push((at, call));
         }
@@ -117,7 +139,10 @@ impl Observer for TrafficRequests {
             WorldEvent::Fired { node, timer } if timer.get() == Some(&ClientTimer::NextRequest) => {
                 self.client = Some(node);
             }
-            WorldEvent::ToOutside { node, message: Message::Called(request) } if self.client == Some(node) => {
+            WorldEvent::ToOutside {
+                node,
+                message: Message::Called(request),
+            } if self.client == Some(node) => {
                 self.requests.push(request.clone());
             }
             _ => {}

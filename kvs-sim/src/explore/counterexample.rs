@@ -37,25 +37,47 @@ impl Counterexample {
 
     pub(super) fn with_history(violation: Violation, recording: Recording, at: Time, history: &History) -> Self {
         let indices: SortedSet<usize> = violation.operations.iter().copied().collect();
-        let evidence = indices.iter().map(|index| history.operations()[*index].clone()).collect();
-        Self { violation, recording, at, evidence }
+        let evidence = indices
+            .iter()
+            .map(|index| history.operations()[*index].clone())
+            .collect();
+        Self {
+            violation,
+            recording,
+            at,
+            evidence,
+        }
     }
 
     /// Creates a counterexample from an anomaly, whether or not the store claims the guarantee that it breaks.
     pub fn from_anomaly(recording: &Recording, anomaly: &Anomaly) -> Self {
         let what = format!("{} is broken", anomaly.guarantee.title());
-        let proof = Proof { operations: anomaly.operations.clone(), what };
+        let proof = Proof {
+            operations: anomaly.operations.clone(),
+            what,
+        };
         let violation = Violation::from_proof(Property::Goal(anomaly.guarantee), proof);
-        Self { violation, recording: recording.clone(), at: anomaly.at, evidence: Vec::new() }
+        Self {
+            violation,
+            recording: recording.clone(),
+            at: anomaly.at,
+            evidence: Vec::new(),
+        }
     }
 
     /// Returns the run as a schedule whose last lines expect the violation.
     pub fn schedule(&self) -> Schedule {
         let mut schedule = Schedule::from_recording(&self.recording);
         let mut add = |statement| schedule.lines.push(Line { number: 0, statement });
-        add(Statement::At { time: self.at, events: None });
+        add(Statement::At {
+            time: self.at,
+            events: None,
+        });
         if let Some(guarantee) = self.violation.property.guarantee() {
-            add(Statement::ExpectVerdict { guarantee, holds: false });
+            add(Statement::ExpectVerdict {
+                guarantee,
+                holds: false,
+            });
         }
 
         // The run may also violate an invariant that the search didn't check. The schedule must expect that, too.
@@ -84,7 +106,13 @@ impl Counterexample {
         let runner = Runner::until(self.recording.clone(), self.at);
         let operations = self.violation.operations.clone();
         let subject = last_answer(runner.history().events(), &operations)?.operation;
-        Some(Anomaly { kind, operations, subject, guarantee, at: self.at })
+        Some(Anomaly {
+            kind,
+            operations,
+            subject,
+            guarantee,
+            at: self.at,
+        })
     }
 
     /// Explains what went wrong, and looks for a change that prevents it. Returns `None` if the violation is not an
@@ -95,7 +123,9 @@ impl Counterexample {
 
     /// Says what happened to clients, if a guarantee is broken. Otherwise describes the violation.
     pub fn outcome(&self) -> String {
-        let outline = self.anomaly().and_then(|anomaly| Explanation::outline(&self.recording, &anomaly));
+        let outline = self
+            .anomaly()
+            .and_then(|anomaly| Explanation::outline(&self.recording, &anomaly));
         outline.map_or_else(|| self.summary(), |outline| outline.outcome())
     }
 
@@ -119,7 +149,11 @@ impl Counterexample {
                 Some(Outcome::Unavailable) => "gives up".into(),
                 Some(Outcome::Maybe | Outcome::MaybeClosed) => "gives up: the outcome is unknown".into(),
             };
-            text += &format!("\n  {} sends `{}`, and {end}", names.name(operation.client()), operation.op());
+            text += &format!(
+                "\n  {} sends `{}`, and {end}",
+                names.name(operation.client()),
+                operation.op()
+            );
         }
         text
     }
@@ -128,8 +162,14 @@ impl Counterexample {
     pub fn summary(&self) -> String {
         let names = Names::new(&self.recording.config);
         let what = match &self.violation {
-            Violation { is_user_written: true, what, .. } => names.replace_debug_ids(what),
-            Violation { node: Some(_), what, .. } => names.replace_ids(what),
+            Violation {
+                is_user_written: true,
+                what,
+                ..
+            } => names.replace_debug_ids(what),
+            Violation {
+                node: Some(_), what, ..
+            } => names.replace_ids(what),
             Violation { what, .. } => what.clone(),
         };
 

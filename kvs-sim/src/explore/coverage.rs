@@ -42,7 +42,11 @@ impl Coverage {
 
     /// Returns the names of the protocol's [safety rules](kvs_process::process::Context::rule) that never applied.
     pub fn unused_rules(&self) -> Vec<&str> {
-        self.rules.iter().filter(|(_, has_applied)| !has_applied).map(|(name, _)| name.as_str()).collect()
+        self.rules
+            .iter()
+            .filter(|(_, has_applied)| !has_applied)
+            .map(|(name, _)| name.as_str())
+            .collect()
     }
 
     /// Adds the events of a finished run. `checks` must have observed that run.
@@ -64,7 +68,11 @@ impl Coverage {
             }
         }
 
-        self.merge(&Self { consensus: checks.invariants().counts(), actions, rules });
+        self.merge(&Self {
+            consensus: checks.invariants().counts(),
+            actions,
+            rules,
+        });
     }
 
     pub(super) fn merge(&mut self, other: &Self) {

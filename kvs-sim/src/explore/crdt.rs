@@ -37,8 +37,9 @@ pub fn use_crdt(
 ) {
     config.values = AnyValueType::new(InitialState::Crdt(initial));
     config.custom.has_own_storage = true;
-    config.custom.specification =
-        Some(specification(request, Guarantee::Convergence, || Box::new(CrdtChecks::default())));
+    config.custom.specification = Some(specification(request, Guarantee::Convergence, || {
+        Box::new(CrdtChecks::default())
+    }));
 }
 
 #[derive(Default)]
@@ -58,21 +59,35 @@ impl CustomCheck for CrdtChecks {
                 continue;
             }
 
-            if let Some(Flaw { name, description: mut what }) = stored.flaw() {
+            if let Some(Flaw {
+                name,
+                description: mut what,
+            }) = stored.flaw()
+            {
                 if name == Flaw::INVARIANT {
                     what += &state_line(key, stored, runner);
                 }
-                return Err(Violation { node: Some(node), ..Violation::user_written(name, what) });
+                return Err(Violation {
+                    node: Some(node),
+                    ..Violation::user_written(name, what)
+                });
             }
             self.samples.entry(key.clone()).or_default().add(stored)?;
             if !may_have_forgotten(runner) {
-                self.earlier_states.entry((node, key.clone())).or_default().add(stored)?;
+                self.earlier_states
+                    .entry((node, key.clone()))
+                    .or_default()
+                    .add(stored)?;
             }
             has_changed = true;
         }
 
         // A later update can hide that an earlier one was lost, so check at every moment at which the replicas agree.
-        if has_changed { check_agreed_values(runner) } else { Ok(()) }
+        if has_changed {
+            check_agreed_values(runner)
+        } else {
+            Ok(())
+        }
     }
 
     fn after_return(&mut self, runner: &Runner) -> Result<(), Violation> {
@@ -98,7 +113,10 @@ impl EarlierStates {
             let old = &self.states[index];
             let broken = Law::Inflation.check([old, &new, &new], &mut |a, b| MergeCache::default().merge(a, b))?;
             if let Some(BrokenLaw { results, .. }) = broken {
-                let states = format!("\n  old       = {old:?}\n  new       = {new:?}\n  old ⊔ new = {:?}", results[0]);
+                let states = format!(
+                    "\n  old       = {old:?}\n  new       = {new:?}\n  old ⊔ new = {:?}",
+                    results[0]
+                );
                 let what = format!("a late copy of a replica's old state changes its new one{states}");
                 return Err(Violation::invariant(Law::Inflation.name(), what));
             }
@@ -158,7 +176,10 @@ struct HashedState {
 
 impl HashedState {
     fn new(value: ByReading) -> Self {
-        Self { digest: value.0.digest(), value }
+        Self {
+            digest: value.0.digest(),
+            value,
+        }
     }
 }
 
@@ -214,7 +235,10 @@ fn check_agreed_values(runner: &Runner) -> Result<(), Violation> {
         if let Err(why) = value.check_updates(&writes) {
             let state = state_line(key, value, runner);
             let updates: Vec<String> = writes.iter().map(|write| write.data.to_string()).collect();
-            let what = format!("replicas agree on a wrong value: {why}{state}\n  updates: [{}]", updates.join(", "));
+            let what = format!(
+                "replicas agree on a wrong value: {why}{state}\n  updates: [{}]",
+                updates.join(", ")
+            );
             return Err(Violation::user_written("Updates", what));
         }
     }
@@ -230,7 +254,9 @@ fn state_line(key: &Key, value: &StoredCrdt, runner: &Runner) -> String {
 /// Returns every key of every replica, with its current value.
 fn values(runner: &Runner) -> impl Iterator<Item = (NodeId, &Key, &StoredCrdt)> {
     let stores = runner.config().server_ids().filter_map(|node| {
-        let StorageRef::Lattice(store) = runner.world().node(node).as_server()?.storage() else { return None };
+        let StorageRef::Lattice(store) = runner.world().node(node).as_server()?.storage() else {
+            return None;
+        };
         Some(store.iter().map(move |(key, stored)| (node, key, stored)))
     });
     stores.flatten()
@@ -238,7 +264,10 @@ fn values(runner: &Runner) -> impl Iterator<Item = (NodeId, &Key, &StoredCrdt)> 
 
 /// Whether a replica may have lost a state that it had.
 fn may_have_forgotten(runner: &Runner) -> bool {
-    runner.inputs().iter().any(|(_, input)| matches!(input, Input::Crash(_) | Input::Wipe(_) | Input::View { .. }))
+    runner
+        .inputs()
+        .iter()
+        .any(|(_, input)| matches!(input, Input::Crash(_) | Input::Wipe(_) | Input::View { .. }))
 }
 
 /// Whether each update so far is known to have taken effect exactly once, and to still exist at some replica.
@@ -250,13 +279,22 @@ fn is_each_update_applied_once(runner: &Runner) -> bool {
     if runner.inputs().iter().any(|(_, input)| may_lose_updates(input)) {
         return false;
     }
-    runner.history().operations().iter().filter(|operation| operation.op().is_write()).all(Operation::is_answered)
+    runner
+        .history()
+        .operations()
+        .iter()
+        .filter(|operation| operation.op().is_write())
+        .all(Operation::is_answered)
 }
 
 fn writes_of<'a>(key: &Key, runner: &'a Runner) -> Vec<&'a CustomOp> {
-    let writes = runner.history().operations().iter().filter_map(|operation| match operation.op() {
-        KVSOperation::Custom(op) if op.is_write && op.key == *key => Some(&**op),
-        _ => None,
-    });
+    let writes = runner
+        .history()
+        .operations()
+        .iter()
+        .filter_map(|operation| match operation.op() {
+            KVSOperation::Custom(op) if op.is_write && op.key == *key => Some(&**op),
+            _ => None,
+        });
     writes.collect()
 }

@@ -47,7 +47,11 @@ pub fn specification(
     guarantee: Guarantee,
     new_check: fn() -> Box<dyn CustomCheck>,
 ) -> CustomPart<Specification> {
-    CustomPart(Arc::new(Specification { request: Box::new(request), guarantee, checks: Box::new(new_check) }))
+    CustomPart(Arc::new(Specification {
+        request: Box::new(request),
+        guarantee,
+        checks: Box::new(new_check),
+    }))
 }
 
 /// Creates the checks of a store's specification, if it has one.

@@ -85,13 +85,22 @@ fn suggest_cause(runner: &Runner) -> String {
     let next_timer = config
         .server_ids()
         .filter(|server| !world.is_paused(*server))
-        .flat_map(|server| world.timers(server).into_iter().map(move |(timer, due)| (server, timer, due)))
+        .flat_map(|server| {
+            world
+                .timers(server)
+                .into_iter()
+                .map(move |(timer, due)| (server, timer, due))
+        })
         .min_by_key(|(_, _, due)| *due);
 
     match next_timer {
         Some((server, timer, due)) if due < world.now() + SUSPICIOUS_DELAY => {
             let names = Names::new(config);
-            format!("is the delay of {}'s timer `{}` zero, or too short?", names.name(server), timer.name())
+            format!(
+                "is the delay of {}'s timer `{}` zero, or too short?",
+                names.name(server),
+                timer.name()
+            )
         }
         _ => "do servers answer each other's messages forever?".into(),
     }

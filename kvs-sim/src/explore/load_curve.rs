@@ -74,17 +74,31 @@ struct ServerWork {
 pub fn with_service_times(config: &ClusterConfig) -> ClusterConfig {
     let mut config = config.clone();
     if config.load.request_time == Span::ZERO && config.load.message_time == Span::ZERO {
-        config.load = LoadOptions { request_time: Span::from_ms(5), message_time: Span::from_ms(1), ..config.load };
+        config.load = LoadOptions {
+            request_time: Span::from_ms(5),
+            message_time: Span::from_ms(1),
+            ..config.load
+        };
     }
     config
 }
 
 /// Runs a store at `rate` requests per second and measures it. Half of the requests are reads.
 pub fn measure(config: &ClusterConfig, rate: u32) -> LoadPoint {
-    let traffic =
-        OpenTraffic { rate: rate.clamp(1, OpenTraffic::RATE_MAX), keys: 100, reads_percent: 50, popular_percent: 0 };
+    let traffic = OpenTraffic {
+        rate: rate.clamp(1, OpenTraffic::RATE_MAX),
+        keys: 100,
+        reads_percent: 50,
+        popular_percent: 0,
+    };
     let mut recording = Recording::new(config.clone(), 1);
-    recording.record(Moment { time: Time::ZERO + START_DELAY, events: 0 }, Input::OpenTraffic(Some(traffic)));
+    recording.record(
+        Moment {
+            time: Time::ZERO + START_DELAY,
+            events: 0,
+        },
+        Input::OpenTraffic(Some(traffic)),
+    );
 
     let from = Time::ZERO + START_DELAY + WARM_UP;
     let until = from + MEASURING_TIME;
@@ -102,7 +116,11 @@ pub fn measure(config: &ClusterConfig, rate: u32) -> LoadPoint {
         rate,
         answered: per_second(latencies.len() as u64),
         latency: Percentiles::from_spans(latencies),
-        requests: history.operations().iter().filter(|operation| operation.called > from).count() as u64,
+        requests: history
+            .operations()
+            .iter()
+            .filter(|operation| operation.called > from)
+            .count() as u64,
         work,
         recording,
         until,
@@ -112,7 +130,10 @@ pub fn measure(config: &ClusterConfig, rate: u32) -> LoadPoint {
 /// Returns the latency of each request that was answered after `from`.
 pub fn latencies(history: &History, from: Time) -> Vec<Span> {
     let latency = |operation: &Operation| {
-        let ended = operation.ended.as_ref().filter(|ended| ended.at > from && ended.outcome.is_success())?;
+        let ended = operation
+            .ended
+            .as_ref()
+            .filter(|ended| ended.at > from && ended.outcome.is_success())?;
         Some(ended.at.since(operation.called))
     };
     history.operations().iter().filter_map(latency).collect()
@@ -140,8 +161,16 @@ fn work_so_far(config: &ClusterConfig, runner: &Runner) -> Vec<ServerWork> {
 /// time for their work.
 pub fn capacity(config: &ClusterConfig) -> Option<Capacity> {
     // Early retries could overload the store at a lower rate, so these clients don't retry.
-    let client = ClientOptions { retries: 0, retry_after: Span::from_secs(60), ..config.client.clone() };
-    let config = &ClusterConfig { client, own_clients: Vec::new(), ..config.clone() };
+    let client = ClientOptions {
+        retries: 0,
+        retry_after: Span::from_secs(60),
+        ..config.client.clone()
+    };
+    let config = &ClusterConfig {
+        client,
+        own_clients: Vec::new(),
+        ..config.clone()
+    };
 
     // The first estimate assumes that work is proportional to the number of requests.
     let mut point = measure(config, PROBE_RATE);
@@ -161,7 +190,10 @@ pub fn capacity(config: &ClusterConfig) -> Option<Capacity> {
         requests_max = next.requests + (idle_time * more_requests).checked_div(more_work).unwrap_or(0);
         point = next;
     }
-    Some(Capacity { rate: per_second(requests_max), bottleneck: describe_bottleneck(config, busiest, &point.work) })
+    Some(Capacity {
+        rate: per_second(requests_max),
+        bottleneck: describe_bottleneck(config, busiest, &point.work),
+    })
 }
 
 fn busiest_server(point: &LoadPoint) -> Option<ServerWork> {

@@ -39,7 +39,9 @@ pub fn with_readable_data(
     }
 
     // If the first key belongs to the wrong shard, a later one may fit. Once no keys are left, only values are renamed.
-    let mut renamings: Vec<_> = (0..=keys.len()).map(|first| Renaming::new(&keys[first..], scene_requests)).collect();
+    let mut renamings: Vec<_> = (0..=keys.len())
+        .map(|first| Renaming::new(&keys[first..], scene_requests))
+        .collect();
     if !scene_requests.is_empty() {
         renamings.push(Renaming::new(&plain_keys, &[]));
     }
@@ -84,9 +86,16 @@ fn reproduce_stall(original: &Counterexample, recording: Recording) -> Option<Co
 
     let mut violation = original.violation.clone();
     for (old, new) in before.history().operations().iter().zip(after.history().operations()) {
-        violation.what = violation.what.replace(&format!("`{}`", old.op()), &format!("`{}`", new.op()));
+        violation.what = violation
+            .what
+            .replace(&format!("`{}`", old.op()), &format!("`{}`", new.op()));
     }
-    Some(Counterexample::with_history(violation, recording, original.at, after.history()))
+    Some(Counterexample::with_history(
+        violation,
+        recording,
+        original.at,
+        after.history(),
+    ))
 }
 
 /// One attempt to rename the keys and values that the search made up.
@@ -101,7 +110,12 @@ struct Renaming<'a> {
 
 impl<'a> Renaming<'a> {
     fn new(keys: &'a [Key], scene_requests: &'a [(NodeId, KVSOperation)]) -> Self {
-        Self { keys, scene_requests, new_keys: SortedMap::new(), new_values: SortedMap::new() }
+        Self {
+            keys,
+            scene_requests,
+            new_keys: SortedMap::new(),
+            new_values: SortedMap::new(),
+        }
     }
 
     /// Returns the renamed recording, or `None` if the run has too many keys, or requests that can't be renamed.
@@ -112,7 +126,10 @@ impl<'a> Renaming<'a> {
             let input = match input {
                 Input::Call { client, call } => {
                     let op = self.rename_operation(&call.op, *client, &names)?;
-                    Input::Call { client: *client, call: Arc::new(Call { op, to: call.to }) }
+                    Input::Call {
+                        client: *client,
+                        call: Arc::new(Call { op, to: call.to }),
+                    }
                 }
                 other if other.makes_requests() => return None,
                 other => other.clone(),
@@ -124,9 +141,10 @@ impl<'a> Renaming<'a> {
 
     fn rename_operation(&mut self, op: &KVSOperation, client: NodeId, names: &Names) -> Option<KVSOperation> {
         match op {
-            KVSOperation::Put(key, value) => {
-                Some(KVSOperation::Put(self.rename_key(key)?, self.rename_value(value, client, names)?))
-            }
+            KVSOperation::Put(key, value) => Some(KVSOperation::Put(
+                self.rename_key(key)?,
+                self.rename_value(value, client, names)?,
+            )),
             KVSOperation::Get(key) => self.rename_key(key).map(KVSOperation::Get),
             KVSOperation::Delete(key) => self.rename_key(key).map(KVSOperation::Delete),
             KVSOperation::Transaction(TransactionOp::Begin | TransactionOp::Commit | TransactionOp::Abort) => {
@@ -188,5 +206,6 @@ fn is_generated(value: &str) -> bool {
 
 /// Whether `text` starts with `prefix`, followed by a digit.
 fn is_numbered(text: &str, prefix: &str) -> bool {
-    text.strip_prefix(prefix).is_some_and(|rest| rest.starts_with(char::is_numeric))
+    text.strip_prefix(prefix)
+        .is_some_and(|rest| rest.starts_with(char::is_numeric))
 }

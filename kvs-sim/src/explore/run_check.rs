@@ -95,7 +95,10 @@ impl RunCheck {
     /// Sets whether the invariants of the servers' states are checked. They are off by default.
     #[must_use]
     pub fn with_invariants(self, checks_invariants: bool) -> Self {
-        Self { checks_invariants, ..self }
+        Self {
+            checks_invariants,
+            ..self
+        }
     }
 
     /// Creates checks for invariants only, so that a broken guarantee doesn't stop the run.
@@ -114,7 +117,12 @@ impl RunCheck {
 
     /// Copies the checks for a copy of the run. User-defined checks can't be cloned, so they start over.
     pub(super) fn fork(&self, config: &ClusterConfig) -> Self {
-        Self { invariants: self.invariants.clone(), judge: self.judge.clone(), custom: custom::checks(config), ..*self }
+        Self {
+            invariants: self.invariants.clone(),
+            judge: self.judge.clone(),
+            custom: custom::checks(config),
+            ..*self
+        }
     }
 
     /// Returns the checker of the servers' invariants.
@@ -140,8 +148,12 @@ impl RunCheck {
 
         let is_about_states = guarantee == Guarantee::Durability
             || (guarantee == Guarantee::Convergence && runner.config().has_comparable_replicas());
-        let undecided_claim =
-            self.judge.undecided().iter().find(|(claimed, _)| *claimed == guarantee).map(|(_, reason)| *reason);
+        let undecided_claim = self
+            .judge
+            .undecided()
+            .iter()
+            .find(|(claimed, _)| *claimed == guarantee)
+            .map(|(_, reason)| *reason);
         match self.undecided.or(undecided_claim) {
             // The replicas were found equal after the faults. All that they can lack now are writes made since then.
             Some(Undecided::NotYet(_)) if is_about_states && self.has_caught_up => GuaranteeStatus::Tested,
@@ -166,9 +178,15 @@ impl RunCheck {
         self.rate.check(runner)?;
 
         let new_events = &runner.history().events()[self.history_len..];
-        let has_returned = new_events.iter().any(|event| matches!(event, HistoryEvent::Returned(_)));
+        let has_returned = new_events
+            .iter()
+            .any(|event| matches!(event, HistoryEvent::Returned(_)));
         self.history_len = runner.history().events().len();
-        if has_returned && self.history_len >= self.next_check_at { self.judge(runner) } else { Ok(()) }
+        if has_returned && self.history_len >= self.next_check_at {
+            self.judge(runner)
+        } else {
+            Ok(())
+        }
     }
 
     /// Whether all servers have equal data, which includes every acknowledged write, and agree on who belongs to the
@@ -229,7 +247,9 @@ impl RunCheck {
             })?;
         }
         if verdict.is_none() {
-            let judgment = self.judge.judge_only(guarantee, &CheckedRun::so_far(runner), Budget::LIVE);
+            let judgment = self
+                .judge
+                .judge_only(guarantee, &CheckedRun::so_far(runner), Budget::LIVE);
             verdict = judgment.map(|judgment| judgment.verdict);
         }
 
@@ -253,15 +273,24 @@ impl Observer for RunCheck {
 
 /// Reports the first panic in a step of any node as a violation.
 pub(super) fn check_for_panic(runner: &Runner) -> Result<(), Violation> {
-    let Some((node, what)) = runner.world().first_panic() else { return Ok(()) };
-    Err(Violation { node: Some(*node), ..Violation::user_written(PANIC, what.clone()) })
+    let Some((node, what)) = runner.world().first_panic() else {
+        return Ok(());
+    };
+    Err(Violation {
+        node: Some(*node),
+        ..Violation::user_written(PANIC, what.clone())
+    })
 }
 
 /// Runs a check that calls into the store's code. If the store has a panic guard, a panic becomes a violation.
 pub(super) fn guarded(runner: &Runner, mut check: impl FnMut() -> Result<(), Violation>) -> Result<(), Violation> {
-    let Some(guard) = &runner.config().custom.guard else { return check() };
+    let Some(guard) = &runner.config().custom.guard else {
+        return check();
+    };
     let mut result = Ok(());
-    guard.catch(None, &mut || result = check()).map_err(|panic| Violation::user_written(PANIC, panic.to_string()))?;
+    guard
+        .catch(None, &mut || result = check())
+        .map_err(|panic| Violation::user_written(PANIC, panic.to_string()))?;
     result
 }
 

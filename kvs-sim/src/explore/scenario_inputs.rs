@@ -95,7 +95,12 @@ impl ScenarioInputs {
         let mut random = Stream::new(seed, StreamPurpose::Workload);
         let requests = draw_requests(&mut random);
         let periods = draw_faults(scenario, &mut random);
-        Self { seed, sites: scenario.sites() as usize, requests, periods }
+        Self {
+            seed,
+            sites: scenario.sites() as usize,
+            requests,
+            periods,
+        }
     }
 
     /// The faults, ordered by their beginning.
@@ -112,8 +117,17 @@ impl ScenarioInputs {
     pub fn recording(&self, config: &ClusterConfig) -> Recording {
         let requests = self.requests.iter().map(|request| {
             let client = NodeId(config.servers + request.client);
-            let call = Call { op: request.op.clone(), to: None };
-            (request.at, Input::Call { client, call: call.into() })
+            let call = Call {
+                op: request.op.clone(),
+                to: None,
+            };
+            (
+                request.at,
+                Input::Call {
+                    client,
+                    call: call.into(),
+                },
+            )
         });
         self.recording_with(config, requests)
     }
@@ -124,7 +138,10 @@ impl ScenarioInputs {
         config: &ClusterConfig,
         requests: impl Iterator<Item = (Time, Input)>,
     ) -> Recording {
-        let config = ClusterConfig { clients: Self::CLIENTS, ..config.clone() };
+        let config = ClusterConfig {
+            clients: Self::CLIENTS,
+            ..config.clone()
+        };
         let mut inputs = self.fault_inputs(&config);
         inputs.extend(requests);
         // The sort is stable: at one instant, faults come before requests.
@@ -213,7 +230,11 @@ fn draw_faults(scenario: FaultScenario, random: &mut Stream) -> Vec<FaultPeriod>
     };
     faults
         .into_iter()
-        .map(|fault| FaultPeriod { from: ScenarioInputs::FAULTS_FROM, until: ScenarioInputs::FAULTS_UNTIL, fault })
+        .map(|fault| FaultPeriod {
+            from: ScenarioInputs::FAULTS_FROM,
+            until: ScenarioInputs::FAULTS_UNTIL,
+            fault,
+        })
         .collect()
 }
 
@@ -311,7 +332,11 @@ impl SiteFaults {
             PeriodFault::Cut(site) => {
                 let site = self.site_index(site);
                 let was_connected = self.cut_sites.insert(site);
-                if was_connected { vec![Input::Cut(self.links_of(site))] } else { Vec::new() }
+                if was_connected {
+                    vec![Input::Cut(self.links_of(site))]
+                } else {
+                    Vec::new()
+                }
             }
             PeriodFault::Down(site) => {
                 let mut servers = self.servers_at(site);
@@ -329,7 +354,11 @@ impl SiteFaults {
             PeriodFault::Lossy => {
                 let loss = LOSS.max(self.links.loss);
                 let duplication = DUPLICATION.max(self.links.duplication);
-                vec![Input::LinksEverywhere(LinkOptions { loss, duplication, ..self.links })]
+                vec![Input::LinksEverywhere(LinkOptions {
+                    loss,
+                    duplication,
+                    ..self.links
+                })]
             }
         }
     }
@@ -340,7 +369,11 @@ impl SiteFaults {
             PeriodFault::Cut(site) => {
                 let site = self.site_index(site);
                 let was_cut = self.cut_sites.remove(&site);
-                if was_cut { vec![Input::Heal(self.links_of(site))] } else { Vec::new() }
+                if was_cut {
+                    vec![Input::Heal(self.links_of(site))]
+                } else {
+                    Vec::new()
+                }
             }
             PeriodFault::Down(site) => {
                 let mut servers = self.servers_at(site);
@@ -358,6 +391,9 @@ impl SiteFaults {
     }
 
     fn set_slowdown(&self, site: u32, by: Span) -> Vec<Input> {
-        self.servers_at(site).into_iter().map(|node| Input::Slow { node, by }).collect()
+        self.servers_at(site)
+            .into_iter()
+            .map(|node| Input::Slow { node, by })
+            .collect()
     }
 }

@@ -30,7 +30,11 @@ pub struct ServedTime {
 impl ServedTime {
     /// Returns the served part in thousandths; None if there are no clients.
     pub fn per_mille(self) -> Option<u32> {
-        let per_mille = self.served.as_us().saturating_mul(1_000).checked_div(self.total.as_us())?;
+        let per_mille = self
+            .served
+            .as_us()
+            .saturating_mul(1_000)
+            .checked_div(self.total.as_us())?;
         u32::try_from(per_mille).ok()
     }
 }
@@ -56,7 +60,10 @@ pub fn served(recording: &Recording, history: &History, until: Time) -> Vec<Serv
         return Vec::new();
     };
     let groups = clients_by_side(recording).unwrap_or_else(|| vec![recording.config.client_ids().collect()]);
-    groups.iter().map(|clients| group_served_time(history, clients, &period)).collect()
+    groups
+        .iter()
+        .map(|clients| group_served_time(history, clients, &period))
+        .collect()
 }
 
 /// Returns the period from the first fault to the last repair, or up to `until` if no repair follows the last fault.
@@ -98,7 +105,9 @@ fn clients_by_side(recording: &Recording) -> Option<Vec<Vec<NodeId>>> {
         Input::Cut(links) => Some(links),
         _ => None,
     });
-    let Links::Between(sides) = cuts.next()? else { return None };
+    let Links::Between(sides) = cuts.next()? else {
+        return None;
+    };
     let [first, second] = &sides[..] else { return None };
     if cuts.next().is_some() {
         return None;
@@ -111,7 +120,11 @@ fn clients_by_side(recording: &Recording) -> Option<Vec<Vec<NodeId>>> {
     if server_count(second) < server_count(first) {
         groups.reverse();
     }
-    if groups.iter().any(Vec::is_empty) { None } else { Some(groups) }
+    if groups.iter().any(Vec::is_empty) {
+        None
+    } else {
+        Some(groups)
+    }
 }
 
 fn group_served_time(history: &History, clients: &[NodeId], period: &Range<Time>) -> ServedTime {
@@ -129,7 +142,11 @@ fn group_served_time(history: &History, clients: &[NodeId], period: &Range<Time>
 fn unserved_time(history: &History, client: NodeId, period: &Range<Time>) -> Span {
     let mut unserved = Span::ZERO;
     // A client runs one operation at a time, so the waits don't overlap and can be added up.
-    let mut operations = history.operations().iter().filter(|operation| operation.client() == client).peekable();
+    let mut operations = history
+        .operations()
+        .iter()
+        .filter(|operation| operation.client() == client)
+        .peekable();
     while let Some(operation) = operations.next() {
         let waited_until = match reply_time(operation) {
             Some(at) if at <= period.end && at.since(operation.called) <= REPLY_DEADLINE => continue,
@@ -160,8 +177,13 @@ mod tests {
 
     #[test]
     fn partial_shares_are_never_rounded_to_0_or_100_percent() {
-        let percentage =
-            |served, total| ServedTime { total: Span::from_ms(total), served: Span::from_ms(served) }.to_string();
+        let percentage = |served, total| {
+            ServedTime {
+                total: Span::from_ms(total),
+                served: Span::from_ms(served),
+            }
+            .to_string()
+        };
         assert_eq!(percentage(0, 0), "–");
         assert_eq!(percentage(0, 9), "0%");
         assert_eq!(percentage(1, 2_000), "under 1%");

@@ -55,7 +55,9 @@ pub fn shrink_anomaly(recording: &Recording, anomaly: &Anomaly) -> Option<Counte
 
     let events = Runner::until(recording.clone(), anomaly.at).world().events();
     let found = first_violation_of(anomaly.guarantee, recording, anomaly.at)?;
-    let small = shrink_with(&found, ShrinkGoal::FewInputs, &mut |progress| progress.tried * events < EVENTS_MAX);
+    let small = shrink_with(&found, ShrinkGoal::FewInputs, &mut |progress| {
+        progress.tried * events < EVENTS_MAX
+    });
     (small.anomaly().is_some() && is_small(&small.recording, small.at)).then_some(small)
 }
 
@@ -106,7 +108,9 @@ fn shrink_with(
             }
             // A run with random traffic can't be explained step by step, so start over with explicit calls.
             let Some(seed_offset) = seed_offsets.next() else { break };
-            let Some(recording) = with_calls_for_traffic(&best, seed_offset) else { break };
+            let Some(recording) = with_calls_for_traffic(&best, seed_offset) else {
+                break;
+            };
             let replays = shrinker.replays;
             shrinker = goal.shrinker(recording, best.at + SLACK_FOR_CALLS);
             shrinker.replays = replays;
@@ -115,7 +119,11 @@ fn shrink_with(
         if let Some(smaller) = attempt(&mut shrinker, counterexample, &mut steps) {
             best = smaller;
         }
-        let progress = ShrinkProgress { tried: shrinker.replays, steps, inputs: best.recording.inputs().len() };
+        let progress = ShrinkProgress {
+            tried: shrinker.replays,
+            steps,
+            inputs: best.recording.inputs().len(),
+        };
         if !may_go_on(&progress) {
             break;
         }
@@ -152,7 +160,11 @@ fn attempt(shrinker: &mut Shrinker, original: &Counterexample, steps: &mut u64) 
 /// single server wouldn't show why.
 fn servers_min(counterexample: &Counterexample) -> u32 {
     let is_about_guarantee = counterexample.violation.property.guarantee().is_some();
-    if is_about_guarantee { counterexample.recording.config.servers.min(2) } else { 1 }
+    if is_about_guarantee {
+        counterexample.recording.config.servers.min(2)
+    } else {
+        1
+    }
 }
 
 /// Replaces the random traffic of a run with explicit calls, and adds `seed_offset` to its seed. Returns `None` if the

@@ -25,7 +25,10 @@ const READ_UNTIL: Time = Time::from_us(11_000_000);
 /// How long the last requests get to be answered or to time out.
 const DRAIN_TIME: Span = Span::from_secs(20);
 /// The work that the consistency checks may spend on a run.
-const CHECK_BUDGET: Budget = Budget { steps: 2_000_000, ..Budget::LIVE };
+const CHECK_BUDGET: Budget = Budget {
+    steps: 2_000_000,
+    ..Budget::LIVE
+};
 
 /// The fault scenarios that stores are compared under.
 pub const SURVEYED_SCENARIOS: [FaultScenario; 6] = [
@@ -78,8 +81,14 @@ pub enum ConsistencyLevel {
 
 impl ConsistencyLevel {
     /// All levels, the strongest first.
-    pub const ALL: [Self; 6] =
-        [Self::Linearizable, Self::Sequential, Self::Causal, Self::Sessions, Self::Eventual, Self::Nothing];
+    pub const ALL: [Self; 6] = [
+        Self::Linearizable,
+        Self::Sequential,
+        Self::Causal,
+        Self::Sessions,
+        Self::Eventual,
+        Self::Nothing,
+    ];
 
     /// Returns the name of the level, as tables show it.
     pub fn title(self) -> &'static str {
@@ -173,7 +182,10 @@ pub fn worst_run(
             .served
             .iter()
             .zip(&run.served)
-            .map(|(sum, time)| ServedTime { total: sum.total + time.total, served: sum.served + time.served })
+            .map(|(sum, time)| ServedTime {
+                total: sum.total + time.total,
+                served: sum.served + time.served,
+            })
             .collect();
         if run.is_worse_than(&worst) {
             worst = run;
@@ -197,7 +209,13 @@ pub fn run_scenario(config: &ClusterConfig, scenario: FaultScenario, seed: u64) 
         .unwrap_or(ConsistencyLevel::Nothing);
     let mut stronger_levels = ConsistencyLevel::ALL.into_iter().filter(|other| *other > level);
     let is_sure = stronger_levels.all(|stronger| stronger.is_reached(&judgments) == Some(false));
-    ScenarioRun { recording, level, is_sure, served: measurements.served, durable: is_durable(&judgments) }
+    ScenarioRun {
+        recording,
+        level,
+        is_sure,
+        served: measurements.served,
+        durable: is_durable(&judgments),
+    }
 }
 
 /// Measures a store with the fixed requests of [`ScenarioInputs`], which the playground's comparison also uses.
@@ -209,8 +227,15 @@ pub fn measure_cost(config: &ClusterConfig, scenario: FaultScenario, seed: u64) 
 /// Returns the inputs that make clients read and write at random until the faults end, and then only read. Unlike a
 /// list of single requests, these three inputs keep a link to the run short.
 fn traffic() -> impl Iterator<Item = (Time, Input)> {
-    let mixed = Traffic { every: Span::from_ms(100), keys: 12, reads_percent: 50 };
-    let only_reads = Traffic { reads_percent: 100, ..mixed };
+    let mixed = Traffic {
+        every: Span::from_ms(100),
+        keys: 12,
+        reads_percent: 50,
+    };
+    let only_reads = Traffic {
+        reads_percent: 100,
+        ..mixed
+    };
     let inputs = [
         (Time::ZERO, Input::Traffic(Some(mixed))),
         (ScenarioInputs::FAULTS_UNTIL, Input::Traffic(Some(only_reads))),
@@ -220,7 +245,9 @@ fn traffic() -> impl Iterator<Item = (Time, Input)> {
 }
 
 fn is_durable(judgments: &[Judgment]) -> Option<bool> {
-    let durability = judgments.iter().find(|judgment| judgment.guarantee == Guarantee::Durability)?;
+    let durability = judgments
+        .iter()
+        .find(|judgment| judgment.guarantee == Guarantee::Durability)?;
     match durability.verdict {
         Verdict::Holds => Some(true),
         Verdict::Broken(_) => Some(false),

@@ -177,7 +177,9 @@ impl Tally {
         self.most_writes = self.most_writes.max(writes);
         self.requests += operations.len() as u64;
         self.answered += operations.iter().filter(|operation| operation.is_answered()).count() as u64;
-        self.has_deletes |= operations.iter().any(|operation| matches!(operation.op(), KVSOperation::Delete(_)));
+        self.has_deletes |= operations
+            .iter()
+            .any(|operation| matches!(operation.op(), KVSOperation::Delete(_)));
         if !self.has_read_value {
             self.count_reads(operations);
         }
@@ -189,7 +191,10 @@ impl Tally {
             let Some(ended) = &get.ended else { continue };
             let is_earlier_put = |put: &Operation| {
                 matches!(put.op(), KVSOperation::Put(written, _) if written == key)
-                    && put.ended.as_ref().is_some_and(|end| end.outcome.is_success() && end.at <= get.called)
+                    && put
+                        .ended
+                        .as_ref()
+                        .is_some_and(|end| end.outcome.is_success() && end.at <= get.called)
             };
 
             if let Outcome::Ok(reply) = &ended.outcome
@@ -296,7 +301,9 @@ impl Tally {
             return Err(VacuousSearch::NoInvariants);
         }
         if self.messages == 0 && settings.config.servers > 1 {
-            return Err(VacuousSearch::InvariantsUntested { reason: "no server ever got a message" });
+            return Err(VacuousSearch::InvariantsUntested {
+                reason: "no server ever got a message",
+            });
         }
 
         let lacks_leader = self.leader == Occurrence::Missing && self.coverage.elections().is_none();
@@ -367,5 +374,8 @@ fn faults_of(runner: &Runner) -> Faults {
 
 /// Whether a request got any reply. Refusals count, because a follower is right to decline what only the leader can do.
 fn has_reply(operation: &Operation) -> bool {
-    operation.ended.as_ref().is_some_and(|ended| matches!(ended.outcome, Outcome::Ok(_)))
+    operation
+        .ended
+        .as_ref()
+        .is_some_and(|ended| matches!(ended.outcome, Outcome::Ok(_)))
 }

@@ -74,6 +74,12 @@ fn unexpected_violation(schedule: &Schedule, found: &Counterexample) -> LineErro
     let name = guarantee.map_or_else(invariant, Guarantee::name);
 
     let what = format!("{title} is broken at {}: {}", found.at, found.summary());
-    let problem = LineProblem::Unexpected { what, expectation: format!("expect {name} broken") };
-    LineError { line: schedule.lines.last().map_or(1, |line| line.number), problem }
+    let problem = LineProblem::Unexpected {
+        what,
+        expectation: format!("expect {name} broken"),
+    };
+    LineError {
+        line: schedule.lines.last().map_or(1, |line| line.number),
+        problem,
+    }
 }

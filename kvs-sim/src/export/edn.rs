@@ -73,16 +73,25 @@ fn argument_or_result(op: &KVSOperation, response: Option<&KVSResponse>) -> Datu
         (_, Some(KVSResponse::Exists(exists))) => Datum::Bool(*exists),
         (_, Some(KVSResponse::Size(size))) => Datum::Other(size.to_string()),
         (_, Some(KVSResponse::Keys(keys))) => key_list(keys),
-        (_, Some(KVSResponse::Items(items) | KVSResponse::All { items, .. })) => {
-            Datum::Map(items.iter().map(|item| (text(item.key.as_str()), read_result(&item.values))).collect())
-        }
+        (_, Some(KVSResponse::Items(items) | KVSResponse::All { items, .. })) => Datum::Map(
+            items
+                .iter()
+                .map(|item| (text(item.key.as_str()), read_result(&item.values)))
+                .collect(),
+        ),
         (KVSOperation::Keyless(Keyless::Update { argument: value, .. }), _) => text(value.as_str()),
         (KVSOperation::MGet(keys), _) => Datum::Map(keys.iter().map(|key| (text(key.as_str()), Datum::Nil)).collect()),
         (KVSOperation::GetAll, _) => Datum::Map(Vec::new()),
         (KVSOperation::Batch(commands), response) => {
-            let results = if let Some(KVSResponse::Batch(results)) = response { &results[..] } else { &[] };
-            let commands =
-                commands.iter().enumerate().map(|(index, command)| batch_command(command, results.get(index)));
+            let results = if let Some(KVSResponse::Batch(results)) = response {
+                &results[..]
+            } else {
+                &[]
+            };
+            let commands = commands
+                .iter()
+                .enumerate()
+                .map(|(index, command)| batch_command(command, results.get(index)));
             Datum::List(commands.collect())
         }
         _ => Datum::Nil,
@@ -111,7 +120,11 @@ fn versioned_value(value: &Value, version: Version) -> Datum {
 /// Returns a plain number such as `3` for a version of the first generation, and otherwise a string such as `"3/1.0"`.
 fn version_number(version: Version) -> Datum {
     let is_first_generation = version == Version::new(version.number);
-    if is_first_generation { Datum::Other(version.to_string()) } else { Datum::Text(version.to_string()) }
+    if is_first_generation {
+        Datum::Other(version.to_string())
+    } else {
+        Datum::Text(version.to_string())
+    }
 }
 
 /// Returns a command of a batch as a vector: operation, key and value.

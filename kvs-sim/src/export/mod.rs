@@ -53,7 +53,12 @@ pub fn jepsen(out: &mut impl fmt::Write, config: &ClusterConfig, history: &Histo
         writeln!(out, "{MODEL_COMMENT}{model}")?;
     }
 
-    let mut writer = JepsenWriter { out, processes: SortedMap::new(), next_process: 0, next_index: 0 };
+    let mut writer = JepsenWriter {
+        out,
+        processes: SortedMap::new(),
+        next_process: 0,
+        next_index: 0,
+    };
     if config.has_transactions() {
         writer.write_transactions(history)
     } else {
@@ -111,7 +116,10 @@ impl JepsenWriter<'_> {
         let value = edn::operation_value(op, response, workload);
 
         let process = self.process(event.operation.id.client);
-        write!(self.out, "{{:process {process}, :type :{kind}, :f :{function}, :key {key}, :value {value}")?;
+        write!(
+            self.out,
+            "{{:process {process}, :type :{kind}, :f :{function}, :key {key}, :value {value}"
+        )?;
         if let Some(error) = outcome.and_then(edn::error) {
             write!(self.out, ", :error {error}")?;
         }
@@ -132,7 +140,9 @@ impl JepsenWriter<'_> {
                 latest_by_client.insert(client.node, transaction);
             }
 
-            let Some(transaction) = latest_by_client.get(&client.node) else { continue };
+            let Some(transaction) = latest_by_client.get(&client.node) else {
+                continue;
+            };
             if transaction.last_event != event_index {
                 continue;
             }
@@ -161,7 +171,11 @@ impl JepsenWriter<'_> {
         let accesses = transaction.accesses.iter().map(|access| {
             let function = if access.is_write { "w" } else { "r" };
             // The results of reads appear only in the return of a committed transaction.
-            let value = if access.is_write || kind == LineType::Ok { access.value } else { None };
+            let value = if access.is_write || kind == LineType::Ok {
+                access.value
+            } else {
+                None
+            };
             edn::access(function, access.key, value)
         });
         let value = Datum::List(accesses.collect());
@@ -219,10 +233,14 @@ impl<'a> CallOrReturn<'a> {
     fn new(history: &'a History, event: HistoryEvent) -> Self {
         let operations = history.operations();
         match event {
-            HistoryEvent::Called(index) => Self { operation: &operations[index], ended: None },
-            HistoryEvent::Returned(index) => {
-                Self { operation: &operations[index], ended: operations[index].ended.as_ref() }
-            }
+            HistoryEvent::Called(index) => Self {
+                operation: &operations[index],
+                ended: None,
+            },
+            HistoryEvent::Returned(index) => Self {
+                operation: &operations[index],
+                ended: operations[index].ended.as_ref(),
+            },
         }
     }
 

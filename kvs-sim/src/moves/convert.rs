@@ -75,7 +75,9 @@ impl ConvertedRun {
             None => {}
         }
         for entry in trace.entries() {
-            let Some((node, action)) = move_for_event(&entry.event, sent, runner) else { continue };
+            let Some((node, action)) = move_for_event(&entry.event, sent, runner) else {
+                continue;
+            };
             let move_id = self.add(action);
             let number = runner.world().disk(node).last_write();
             if number != before.disk(node).last_write() {
@@ -85,7 +87,10 @@ impl ConvertedRun {
 
         let origin = self.moves.last().map_or(BOOT_ORIGIN, |last| last.id);
         let duplicated = match input {
-            Some(Input::Message { id, fate: Fate::Duplicate }) => Some(id),
+            Some(Input::Message {
+                id,
+                fate: Fate::Duplicate,
+            }) => Some(id),
             _ => None,
         };
         sent.note(runner.world(), origin, duplicated);
@@ -135,9 +140,10 @@ fn move_for_event(event: &TraceEvent, sent: &SentMessages, runner: &Runner) -> O
             Some((*to, MoveInput::Message(Fate::Deliver, sent.get(*id)?.name.clone())))
         }
         TraceEvent::Fired { node, timer } => Some((*node, MoveInput::fire(*node, timer))),
-        TraceEvent::ToOutside { node, message: Message::Called(request) } => {
-            Some((*node, MoveInput::Input(runner.sim().input_for_request(request)?)))
-        }
+        TraceEvent::ToOutside {
+            node,
+            message: Message::Called(request),
+        } => Some((*node, MoveInput::Input(runner.sim().input_for_request(request)?))),
         _ => None,
     }
 }
@@ -151,7 +157,10 @@ fn with_duplicates(moves: &[Move]) -> Vec<Move> {
             && moves[index + 1..].iter().any(|later| later.action == current.action)
         {
             last_id += 1;
-            all.push(Move { id: last_id, action: MoveInput::Message(Fate::Duplicate, name.clone()) });
+            all.push(Move {
+                id: last_id,
+                action: MoveInput::Message(Fate::Duplicate, name.clone()),
+            });
         }
         all.push(current.clone());
     }

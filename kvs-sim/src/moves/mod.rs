@@ -68,11 +68,17 @@ pub enum MoveInput {
 impl MoveInput {
     fn call(client: NodeId, op: &KVSOperation, to: Option<NodeId>) -> Self {
         let call = Call { op: op.clone(), to };
-        Self::Input(Input::Call { client, call: call.into() })
+        Self::Input(Input::Call {
+            client,
+            call: call.into(),
+        })
     }
 
     fn fire(node: NodeId, timer: &Timer) -> Self {
-        Self::Input(Input::Fire { node, timer: timer.name().into() })
+        Self::Input(Input::Fire {
+            node,
+            timer: timer.name().into(),
+        })
     }
 }
 
@@ -102,11 +108,19 @@ pub struct MessageInfo {
 
 impl MessageInfo {
     fn new(envelope: &Envelope, origin: u32, world: &World) -> Self {
-        let Envelope { from, to, ref message, .. } = *envelope;
+        let Envelope {
+            from, to, ref message, ..
+        } = *envelope;
         // Encoding plain data into memory does not fail.
         let encoded = postcard::to_allocvec(message).unwrap_or_default();
         let content = (xxh64(&encoded, 0) >> 32) as u32;
-        let name = MessageName { from, to, kind: message.kind().into(), content, origin };
+        let name = MessageName {
+            from,
+            to,
+            kind: message.kind().into(),
+            content,
+            origin,
+        };
 
         let term = match message.label().round() {
             Some((RoundId::Prepare(ballot) | RoundId::Accept(ballot, _), _)) => ballot.as_term(),
@@ -166,13 +180,23 @@ impl Play {
         let runner = network.start(config, seed, &mut observed);
         let mut sent = SentMessages::default();
         sent.note(runner.world(), BOOT_ORIGIN, None);
-        Self { runner, network: network.into(), moves: Vec::new(), sent, observed }
+        Self {
+            runner,
+            network: network.into(),
+            moves: Vec::new(),
+            sent,
+            observed,
+        }
     }
 
     /// Returns the same run before its first move.
     #[must_use]
     pub fn restarted(&self) -> Self {
-        Self::new(self.runner.config(), self.runner.recording().seed, self.network().clone())
+        Self::new(
+            self.runner.config(),
+            self.runner.recording().seed,
+            self.network().clone(),
+        )
     }
 
     /// Returns the run so far.
@@ -220,7 +244,10 @@ impl Play {
     /// Checks whether a guarantee holds so far. Returns `None` if the check is undecided or doesn't apply to the store.
     pub fn holds(&self, guarantee: Guarantee) -> Option<bool> {
         let mut judge = Judge::new(self.runner.config());
-        match judge.judge_only(guarantee, &CheckedRun::so_far(&self.runner), Budget::LIVE)?.verdict {
+        match judge
+            .judge_only(guarantee, &CheckedRun::so_far(&self.runner), Budget::LIVE)?
+            .verdict
+        {
             Verdict::Holds => Some(true),
             Verdict::Broken(_) => Some(false),
             Verdict::Undecided(_) => None,
@@ -229,7 +256,13 @@ impl Play {
 
     /// Makes a new move. Returns false, and changes nothing, if it isn't possible.
     pub fn act(&mut self, action: MoveInput) -> bool {
-        self.make(&Move { id: self.next_id(), action }, &mut ())
+        self.make(
+            &Move {
+                id: self.next_id(),
+                action,
+            },
+            &mut (),
+        )
     }
 
     fn next_id(&self) -> u32 {
@@ -255,15 +288,24 @@ impl Play {
     }
 
     fn make_with(&mut self, wanted: &Move, fit: Fit, observer: &mut dyn Observer) -> bool {
-        let Some((action, inputs)) = self.resolve(&wanted.action, fit) else { return false };
+        let Some((action, inputs)) = self.resolve(&wanted.action, fit) else {
+            return false;
+        };
         let at = self.runner.now();
-        let acted = self.network.act(&mut self.runner, &inputs, &mut (observer, &mut self.observed));
+        let acted = self
+            .network
+            .act(&mut self.runner, &inputs, &mut (observer, &mut self.observed));
         if acted.is_err() {
             return false;
         }
 
         let original = match inputs[..] {
-            [Input::Message { id, fate: Fate::Duplicate }] => Some(id),
+            [
+                Input::Message {
+                    id,
+                    fate: Fate::Duplicate,
+                },
+            ] => Some(id),
             _ => None,
         };
         self.sent.note(self.runner.world(), wanted.id, original);
@@ -278,7 +320,10 @@ impl Play {
         Some(match action {
             MoveInput::Message(fate, name) => {
                 let (id, found) = self.find_with(name, fit)?;
-                (MoveInput::Message(*fate, found.name.clone()), vec![Input::Message { id, fate: *fate }])
+                (
+                    MoveInput::Message(*fate, found.name.clone()),
+                    vec![Input::Message { id, fate: *fate }],
+                )
             }
             MoveInput::Reboot(node) => (action.clone(), vec![Input::Crash(*node), Input::Restart(*node)]),
             MoveInput::Input(Input::Call { client, call }) => {
@@ -289,7 +334,10 @@ impl Play {
                 } else {
                     return None;
                 };
-                let input = Input::Call { client, call: call.clone() };
+                let input = Input::Call {
+                    client,
+                    call: call.clone(),
+                };
                 (MoveInput::Input(input.clone()), vec![input])
             }
             MoveInput::Input(input) => (action.clone(), vec![input.clone()]),
@@ -313,7 +361,11 @@ impl Play {
         };
         // Equal content matters most, then the origin, then the kind. The newest message wins a tie.
         let likeness = |name: &MessageName| {
-            (name.content == wanted.content, name.origin == wanted.origin, name.kind == wanted.kind)
+            (
+                name.content == wanted.content,
+                name.origin == wanted.origin,
+                name.kind == wanted.kind,
+            )
         };
         self.waiting()
             .map(|(id, _, info)| (id, info))

@@ -46,12 +46,18 @@ pub fn with_scene_requests(attack: (Play, Counterexample), requests: &[SceneRequ
     let (original, Counterexample { violation, .. }) = &attack;
     let mut reducer = Reducer::new(violation);
     let variants = failing_variants(original, requests, &mut reducer);
-    let Some(shortest) = variants.first() else { return attack };
-    let Some((play, found)) = reducer.with_violation(shortest.clone()) else { return attack };
+    let Some(shortest) = variants.first() else {
+        return attack;
+    };
+    let Some((play, found)) = reducer.with_violation(shortest.clone()) else {
+        return attack;
+    };
 
     let operations = play.runner().history().operations();
-    let fails_as_request_ends =
-        operations.iter().filter_map(|operation| operation.ended.as_ref()).any(|ended| ended.at == found.at);
+    let fails_as_request_ends = operations
+        .iter()
+        .filter_map(|operation| operation.ended.as_ref())
+        .any(|ended| ended.at == found.at);
     let is_visible = violation.property.guarantee().is_some() || fails_as_request_ends;
     let has_reads = requests.iter().any(|(_, op)| !op.is_write());
     if is_visible || !has_reads {
@@ -66,8 +72,11 @@ fn failing_variants(attack: &Play, requests: &[SceneRequest], reducer: &mut Redu
     let mut substitutions = Vec::new();
     substitute_requests(&attack.cloned_moves(), requests, &mut Vec::new(), &mut substitutions);
 
-    let mut variants: Vec<Play> =
-        substitutions.iter().filter_map(|moves| reducer.attempt(&start, moves)).take(VARIANTS_MAX).collect();
+    let mut variants: Vec<Play> = substitutions
+        .iter()
+        .filter_map(|moves| reducer.attempt(&start, moves))
+        .take(VARIANTS_MAX)
+        .collect();
     variants.sort_by_key(|play| play.moves.len());
     variants
 }
@@ -88,9 +97,15 @@ fn substitute_requests(
 
     let actions = match &next.action {
         MoveInput::Input(Input::Call { call, .. }) => {
-            let mut available: Vec<_> = requests.iter().filter(|(_, op)| is_available(op, prefix.iter())).collect();
+            let mut available: Vec<_> = requests
+                .iter()
+                .filter(|(_, op)| is_available(op, prefix.iter()))
+                .collect();
             available.sort_by_key(|(_, op)| !op.is_write());
-            available.into_iter().map(|(client, op)| MoveInput::call(*client, op, call.to)).collect()
+            available
+                .into_iter()
+                .map(|(client, op)| MoveInput::call(*client, op, call.to))
+                .collect()
         }
         other => vec![other.clone()],
     };
@@ -136,7 +151,11 @@ fn walk(mut play: Play, requests: &[SceneRequest], random: &mut Stream) -> Optio
 
         let peers = play.runner().config().server_ids().filter(|other| *other != server);
         let cut_off = pick(peers.collect(), random);
-        let oldest_origin = if OLD_MESSAGES_ODDS.draw(random) { BOOT_ORIGIN } else { id };
+        let oldest_origin = if OLD_MESSAGES_ODDS.draw(random) {
+            BOOT_ORIGIN
+        } else {
+            id
+        };
         for _ in 0..DELIVERIES_PER_ROUND {
             let newest = play
                 .waiting()

@@ -45,12 +45,17 @@ pub fn reduce(counterexample: &Counterexample) -> Option<(Play, Counterexample)>
     }
     let mut config = counterexample.recording.config.clone();
     config.clients = config.clients.max(CLIENTS_MIN);
-    let factory = PlayFactory { config, seed: counterexample.recording.seed };
+    let factory = PlayFactory {
+        config,
+        seed: counterexample.recording.seed,
+    };
     let mut reducer = Reducer::new(&counterexample.violation);
 
     // The default pattern matches every message, so at first nothing is delivered without a move.
     let start = factory.start(vec![Pattern::default()]);
-    let converted = ConvertedRun::new(counterexample)?.variants().find_map(|moves| reducer.attempt(&start, &moves))?;
+    let converted = ConvertedRun::new(counterexample)?
+        .variants()
+        .find_map(|moves| reducer.attempt(&start, &moves))?;
     let all_manual = reducer.minimize(converted);
 
     let mut best = automate_deliveries(&all_manual, &factory, &mut reducer).unwrap_or(all_manual);
@@ -65,7 +70,9 @@ pub fn reduce(counterexample: &Counterexample) -> Option<(Play, Counterexample)>
 
     let minimal = reducer.minimize(best);
     // If a server fails at boot, no moves remain, and there would be nothing to show.
-    reducer.with_violation(minimal).filter(|(play, _)| !play.moves.is_empty())
+    reducer
+        .with_violation(minimal)
+        .filter(|(play, _)| !play.moves.is_empty())
 }
 
 /// Whether the violated property or the store needs time to pass.
@@ -88,7 +95,14 @@ struct PlayFactory {
 impl PlayFactory {
     /// Starts a run in which messages need a move if they go from one server to another, or match a `manual` pattern.
     fn start(&self, manual: Vec<Pattern>) -> Play {
-        Play::new(&self.config, self.seed, ManualNetwork { automatic: Vec::new(), manual })
+        Play::new(
+            &self.config,
+            self.seed,
+            ManualNetwork {
+                automatic: Vec::new(),
+                manual,
+            },
+        )
     }
 }
 
@@ -116,8 +130,16 @@ fn automate_deliveries(play: &Play, factory: &PlayFactory, reducer: &mut Reducer
     // Keep all messages manual, but with separate patterns, so that the caller can automate some of them.
     let mut manual = Vec::new();
     for client in config.client_ids() {
-        manual.push(Pattern { kind: None, from: Some(client), to: None });
-        manual.push(Pattern { kind: None, from: None, to: Some(client) });
+        manual.push(Pattern {
+            kind: None,
+            from: Some(client),
+            to: None,
+        });
+        manual.push(Pattern {
+            kind: None,
+            from: None,
+            to: Some(client),
+        });
     }
     manual.extend(loopback);
     reducer.attempt(&factory.start(manual), &moves)
@@ -126,8 +148,18 @@ fn automate_deliveries(play: &Play, factory: &PlayFactory, reducer: &mut Reducer
 /// Returns a pattern for each kind of message that each server has sent to itself.
 fn loopback_patterns(play: &Play) -> Vec<Pattern> {
     let mut patterns = Vec::new();
-    for name in play.sent.0.values().map(|info| &info.name).filter(|name| name.from == name.to) {
-        let pattern = Pattern { kind: Some(name.kind.as_str().into()), from: Some(name.from), to: Some(name.to) };
+    for name in play
+        .sent
+        .0
+        .values()
+        .map(|info| &info.name)
+        .filter(|name| name.from == name.to)
+    {
+        let pattern = Pattern {
+            kind: Some(name.kind.as_str().into()),
+            from: Some(name.from),
+            to: Some(name.to),
+        };
         if !patterns.contains(&pattern) {
             patterns.push(pattern);
         }
@@ -160,10 +192,16 @@ fn with_direct_requests(moves: &[Move], config: &ClusterConfig, senders: Senders
     for current in moves {
         match &current.action {
             MoveInput::Input(Input::Call { client, call }) => {
-                calls.push(PendingCall { client: *client, call, delivery: None });
+                calls.push(PendingCall {
+                    client: *client,
+                    call,
+                    delivery: None,
+                });
             }
             MoveInput::Message(Fate::Deliver, name) if !config.is_server(name.from) => {
-                let Some(index) = calls.iter().rposition(|pending| pending.client == name.from) else { continue };
+                let Some(index) = calls.iter().rposition(|pending| pending.client == name.from) else {
+                    continue;
+                };
                 let pending = &mut calls[index];
                 direct.retain(|earlier| Some(earlier.id) != pending.delivery);
                 pending.delivery = Some(current.id);
@@ -172,7 +210,10 @@ fn with_direct_requests(moves: &[Move], config: &ClusterConfig, senders: Senders
                     Senders::Original => name.from,
                     Senders::OnePerRequest => config.client_ids().nth(index).unwrap_or(name.from),
                 };
-                direct.push(Move { id: current.id, action: MoveInput::call(client, &pending.call.op, Some(name.to)) });
+                direct.push(Move {
+                    id: current.id,
+                    action: MoveInput::call(client, &pending.call.op, Some(name.to)),
+                });
             }
             MoveInput::Input(Input::Fire { node, .. }) if !config.is_server(*node) => {}
             _ => direct.push(current.clone()),
@@ -201,7 +242,10 @@ pub(super) struct Reducer {
 impl Reducer {
     /// Creates a reducer that accepts any violation [like](Violation::is_same_failure) `target`.
     pub(super) fn new(target: &Violation) -> Self {
-        Self { target: target.clone(), spent: 0 }
+        Self {
+            target: target.clone(),
+            spent: 0,
+        }
     }
 
     /// Pairs a run with its first violation, if that violation is like the target.
@@ -216,7 +260,11 @@ impl Reducer {
     pub(super) fn attempt(&mut self, start: &Play, moves: &[Move]) -> Option<Play> {
         self.spent += moves.len();
         let (play, found) = self.with_violation(start.clone().after_with(moves, Fit::Loose))?;
-        let needed = play.moves.iter().take_while(|(_, at)| *at <= found.at).map(|(made, _)| made);
+        let needed = play
+            .moves
+            .iter()
+            .take_while(|(_, at)| *at <= found.at)
+            .map(|(made, _)| made);
         Some(play.restarted().after(needed))
     }
 
@@ -240,7 +288,9 @@ impl Reducer {
             if chunk_len > 1 {
                 chunk_len /= 2;
             } else if best.moves.len() == len_before {
-                let Some(shorter) = self.remove_any_pair(&start, &best) else { break };
+                let Some(shorter) = self.remove_any_pair(&start, &best) else {
+                    break;
+                };
                 best = shorter;
             }
         }
@@ -265,8 +315,12 @@ impl Reducer {
     }
 
     fn attempt_without(&mut self, start: &Play, best: &Play, is_removed: impl Fn(usize) -> bool) -> Option<Play> {
-        let kept: Vec<Move> =
-            best.moves().enumerate().filter(|(index, _)| !is_removed(*index)).map(|(_, made)| made.clone()).collect();
+        let kept: Vec<Move> = best
+            .moves()
+            .enumerate()
+            .filter(|(index, _)| !is_removed(*index))
+            .map(|(_, made)| made.clone())
+            .collect();
         self.attempt(start, &kept)
     }
 }

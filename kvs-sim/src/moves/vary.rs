@@ -38,8 +38,14 @@ pub fn variation(attack: &Play, requests: &[SceneRequest], random: &mut Stream) 
 fn play_round(play: &mut Play, requests: &[SceneRequest], random: &mut Stream) {
     let servers = play.runner().config().servers;
     let server = NodeId(random.choose(servers));
-    let Some(action) = first_move(play, server, requests, random) else { return };
-    let round_start = if OLD_MESSAGES_ODDS.draw(random) { None } else { Some(play.next_id()) };
+    let Some(action) = first_move(play, server, requests, random) else {
+        return;
+    };
+    let round_start = if OLD_MESSAGES_ODDS.draw(random) {
+        None
+    } else {
+        Some(play.next_id())
+    };
     play.act(action);
 
     // A server needs `servers / 2` peers for a majority, and each of them takes one message and one answer.
@@ -48,7 +54,9 @@ fn play_round(play: &mut Play, requests: &[SceneRequest], random: &mut Stream) {
         deliveries += random.choose(2 * servers + 1);
     }
     for _ in 0..deliveries {
-        let Some(name) = next_message(play, round_start, random) else { break };
+        let Some(name) = next_message(play, round_start, random) else {
+            break;
+        };
         if DUPLICATE_ODDS.draw(random) {
             play.act(MoveInput::Message(Fate::Duplicate, name.clone()));
         }
@@ -73,7 +81,10 @@ fn first_move(play: &Play, server: NodeId, requests: &[SceneRequest], random: &m
 }
 
 fn claims_linearizability(config: &ClusterConfig) -> bool {
-    config.claims().iter().any(|claim| claim.guarantee == Guarantee::Linearizability)
+    config
+        .claims()
+        .iter()
+        .any(|claim| claim.guarantee == Guarantee::Linearizability)
 }
 
 /// Draws a waiting message. Given the ID of the round's first move, considers only the newest messages of that round.

@@ -27,7 +27,9 @@ pub struct AnswerCount {
 /// Counts the answers up to and including a leg's message. Returns `None` if that message isn't one of several answers.
 pub(super) fn count(graph: &CausalGraph<'_>, leg: &Leg) -> Option<AnswerCount> {
     let answer = &graph.messages[leg.message];
-    let MessageOutcome::Handled(step) = answer.outcome else { return None };
+    let MessageOutcome::Handled(step) = answer.outcome else {
+        return None;
+    };
     if leg.purpose == LegPurpose::Copy {
         return None;
     }
@@ -62,19 +64,27 @@ pub(super) fn count(graph: &CausalGraph<'_>, leg: &Leg) -> Option<AnswerCount> {
         asked.insert(answer.to);
         answered.insert(answer.to);
     }
-    Some(AnswerCount { got: answered.len(), total: asked.len(), includes_own })
+    Some(AnswerCount {
+        got: answered.len(),
+        total: asked.len(),
+        includes_own,
+    })
 }
 
 /// Returns the indices of the answers to the same question that have arrived before a leg's message.
 pub(super) fn earlier(graph: &CausalGraph<'_>, leg: &Leg) -> Vec<usize> {
     let answer = &graph.messages[leg.message];
-    let MessageOutcome::Handled(step) = answer.outcome else { return Vec::new() };
+    let MessageOutcome::Handled(step) = answer.outcome else {
+        return Vec::new();
+    };
     let is_counted = |other: &Transmission| {
         other.to == answer.to
             && matches!(other.outcome, MessageOutcome::Handled(earlier) if earlier < step)
             && is_same_round(graph, answer, other)
     };
-    (0..graph.messages.len()).filter(|index| is_counted(&graph.messages[*index])).collect()
+    (0..graph.messages.len())
+        .filter(|index| is_counted(&graph.messages[*index]))
+        .collect()
 }
 
 /// Finds the question that `answer` responds to. The question must precede `step`, in which the answer is handled.
@@ -84,7 +94,10 @@ fn question_of(graph: &CausalGraph<'_>, answer: &Transmission, step: usize) -> O
     };
 
     // In a leaderless protocol, servers broadcast their votes unasked. The receiver's own vote serves as the question.
-    let own_vote = graph.messages.iter().position(|own| is_from_receiver(own) && is_same_round(graph, answer, own));
+    let own_vote = graph
+        .messages
+        .iter()
+        .position(|own| is_from_receiver(own) && is_same_round(graph, answer, own));
     if own_vote.is_some() {
         return own_vote;
     }

@@ -63,7 +63,11 @@ impl Narrator<'_> {
         let mut conclusion = if waits.is_empty() {
             format!("{client} {result} without asking a server.")
         } else {
-            format!("{client} {result} after {}. That took **{}**.", span(at.since(path.called)), list(waits))
+            format!(
+                "{client} {result} after {}. That took **{}**.",
+                span(at.since(path.called)),
+                list(waits)
+            )
         };
 
         if let Some(sentence) = self.describe_coordination(self.coordination(path)) {
@@ -76,11 +80,21 @@ impl Narrator<'_> {
     }
 
     fn coordination(&self, path: &RequestPath) -> Coordination {
-        let needed: Vec<&PathStep> = path.steps.iter().filter(|step| step.purpose == LegPurpose::Progress).collect();
-        let counts: Vec<(NodeId, AnswerCount)> =
-            needed.iter().filter_map(|step| Some((step.from, step.answers?))).collect();
+        let needed: Vec<&PathStep> = path
+            .steps
+            .iter()
+            .filter(|step| step.purpose == LegPurpose::Progress)
+            .collect();
+        let counts: Vec<(NodeId, AnswerCount)> = needed
+            .iter()
+            .filter_map(|step| Some((step.from, step.answers?)))
+            .collect();
         if let Some(&(last, count)) = counts.last() {
-            return Coordination::Answers { count, last, rounds: counts.len() };
+            return Coordination::Answers {
+                count,
+                last,
+                rounds: counts.len(),
+            };
         }
 
         let copies_per_key = self.graph.config.sites();
@@ -107,8 +121,16 @@ impl Narrator<'_> {
                     format!("all {}", count.total)
                 };
                 let role = self.graph.config.role(last);
-                let servers = if self.is_participant(last) { "participants".into() } else { plural(role) };
-                let rounds = if rounds > 1 { format!(" in each of {rounds} rounds") } else { String::new() };
+                let servers = if self.is_participant(last) {
+                    "participants".into()
+                } else {
+                    plural(role)
+                };
+                let rounds = if rounds > 1 {
+                    format!(" in each of {rounds} rounds")
+                } else {
+                    String::new()
+                };
                 Some(format!("The reply needs **{share} {servers}**{rounds}."))
             }
             Coordination::Alone(server) => {
@@ -121,7 +143,9 @@ impl Narrator<'_> {
     /// Says what the store gains and loses by coordinating the way it does. Returns `None` unless a write has been
     /// confirmed, or the request has waited for a majority.
     pub(super) fn reason(&self, path: &RequestPath) -> Option<String> {
-        let Outcome::Ok(response) = &self.graph.end.as_ref()?.outcome else { return None };
+        let Outcome::Ok(response) = &self.graph.end.as_ref()?.outcome else {
+            return None;
+        };
         let coordination = self.coordination(path);
         if let Coordination::Answers { count, .. } = coordination
             && let Some(explanation) = explain_majority(count, response)
@@ -175,7 +199,10 @@ impl Narrator<'_> {
         if !lacking.is_empty() {
             let verb = if lacking.len() == 1 { "is" } else { "are" };
             let later = span(graph.until.since(replied).min(SPREAD_WAIT_MAX));
-            return Some(format!("{} {verb} still missing the write {later} later.", self.name_group(&lacking)));
+            return Some(format!(
+                "{} {verb} still missing the write {later} later.",
+                self.name_group(&lacking)
+            ));
         }
 
         let last = graph.steps.iter().rfind(|step| step.progress.stored.is_some())?;
@@ -184,9 +211,16 @@ impl Narrator<'_> {
             return None;
         }
         // A server with a log may have stored the write long before it executes it.
-        let verb = if last.progress.entry.is_some() { "executes" } else { "gets" };
+        let verb = if last.progress.entry.is_some() {
+            "executes"
+        } else {
+            "gets"
+        };
         let later = span(last.time.since(replied));
-        Some(format!("The last {} {verb} the write {later} later.", self.replica_noun(last.node)))
+        Some(format!(
+            "The last {} {verb} the write {later} later.",
+            self.replica_noun(last.node)
+        ))
     }
 }
 

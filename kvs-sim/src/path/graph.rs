@@ -112,7 +112,10 @@ impl CausalGraph<'_> {
 
     /// Iterates over the IDs of all messages that the request has caused, directly or indirectly.
     pub(super) fn caused_messages(&self) -> impl Iterator<Item = Sequence> {
-        self.messages.iter().filter(|message| self.is_caused_by_request(message)).map(|message| message.id)
+        self.messages
+            .iter()
+            .filter(|message| self.is_caused_by_request(message))
+            .map(|message| message.id)
     }
 
     fn is_caused_by_request(&self, message: &Transmission) -> bool {
@@ -121,7 +124,10 @@ impl CausalGraph<'_> {
 
     /// Iterates over the messages that a step has created, with their indices.
     fn messages_of(&self, step: usize) -> impl Iterator<Item = (usize, &Transmission)> {
-        self.messages.iter().enumerate().filter(move |(_, message)| message.cause == Some(step))
+        self.messages
+            .iter()
+            .enumerate()
+            .filter(move |(_, message)| message.cause == Some(step))
     }
 
     /// Returns the rest of a message's broadcast: the messages of the same kind that its step sends to other nodes.
@@ -136,8 +142,11 @@ impl CausalGraph<'_> {
 
     /// Returns the receivers of a message's [other copies](Self::other_copies), sorted and without duplicates.
     pub(super) fn other_receivers(&self, index: usize) -> Vec<NodeId> {
-        let receivers: SortedSet<NodeId> =
-            self.other_copies(index).iter().map(|copy| self.messages[*copy].to).collect();
+        let receivers: SortedSet<NodeId> = self
+            .other_copies(index)
+            .iter()
+            .map(|copy| self.messages[*copy].to)
+            .collect();
         receivers.into_iter().collect()
     }
 
@@ -150,13 +159,17 @@ impl CausalGraph<'_> {
             MessageOutcome::Handled(step) => sent.to != reply.to && self.steps[step].progress.stored.is_some(),
             MessageOutcome::Lost(..) | MessageOutcome::Outstanding => false,
         };
-        self.messages_of(reply.cause?).find(|(_, sent)| brings_write(sent)).map(|(index, _)| index)
+        self.messages_of(reply.cause?)
+            .find(|(_, sent)| brings_write(sent))
+            .map(|(index, _)| index)
     }
 
     /// Whether a message overtakes an earlier message of the same kind that the request has caused on the same link.
     pub(super) fn overtakes(&self, index: usize) -> bool {
         let own = &self.messages[index];
-        let MessageOutcome::Handled(step) = own.outcome else { return false };
+        let MessageOutcome::Handled(step) = own.outcome else {
+            return false;
+        };
         self.messages[..index].iter().any(|earlier| {
             earlier.from == own.from
                 && earlier.to == own.to
@@ -168,6 +181,8 @@ impl CausalGraph<'_> {
 
     /// Returns the last step that the request has caused at `node`, considering only the steps before index `before`.
     pub(super) fn last_caused_step(&self, node: NodeId, before: usize) -> Option<usize> {
-        self.steps[..before].iter().rposition(|step| step.node == node && step.is_caused_by_request)
+        self.steps[..before]
+            .iter()
+            .rposition(|step| step.node == node && step.is_caused_by_request)
     }
 }

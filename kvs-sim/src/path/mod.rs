@@ -130,7 +130,10 @@ impl RequestPath {
     pub fn find(replay: Replay, recording: &Recording) -> Option<Self> {
         let graph = recorder::record(replay, recording)?;
         let names = Names::new(&recording.config);
-        let narrator = Narrator { graph: &graph, names: &names };
+        let narrator = Narrator {
+            graph: &graph,
+            names: &names,
+        };
         let critical = graph.critical_messages();
 
         let mut steps: Vec<PathStep> = Vec::new();
@@ -193,18 +196,29 @@ fn side_messages(graph: &CausalGraph<'_>, leg: &Leg, step: &PathStep) -> Vec<(No
     if step.answers.is_some() {
         indices.extend(answers::earlier(graph, leg));
     }
-    let meanwhile = graph.steps.iter().filter(|other| step.start < other.time && other.time < step.end);
-    indices.extend(meanwhile.filter(|other| other.progress.stored.is_some()).filter_map(NodeStep::message));
+    let meanwhile = graph
+        .steps
+        .iter()
+        .filter(|other| step.start < other.time && other.time < step.end);
+    indices.extend(
+        meanwhile
+            .filter(|other| other.progress.stored.is_some())
+            .filter_map(NodeStep::message),
+    );
 
     let messages = indices.into_iter().map(|index| &graph.messages[index]);
     let arrived = messages.filter(|message| matches!(message.outcome, MessageOutcome::Handled(_)));
     let ends: SortedSet<(NodeId, NodeId)> = arrived.map(|message| (message.from, message.to)).collect();
-    ends.into_iter().filter(|(from, to)| from != to && (*from, *to) != (step.from, step.to)).collect()
+    ends.into_iter()
+        .filter(|(from, to)| from != to && (*from, *to) != (step.from, step.to))
+        .collect()
 }
 
 impl PathEnd {
     fn from_graph(graph: &CausalGraph<'_>) -> Self {
-        let Some(CallEnd { step, outcome }) = &graph.end else { return Self::Pending };
+        let Some(CallEnd { step, outcome }) = &graph.end else {
+            return Self::Pending;
+        };
         let last = &graph.steps[*step];
         // An outcome other than `Ok` isn't always a timeout: a reply, too, can leave the client unsure what happened.
         if last.message().is_some() || matches!(outcome, Outcome::Ok(_)) {

@@ -107,7 +107,9 @@ impl Narrator<'_> {
             }
             if handling.progress.has_siblings && leg.purpose != LegPurpose::Copy {
                 let client = self.name(self.graph.client);
-                sentences.push(format!("The put replaces only what {client} has seen. Other values stay as siblings."));
+                sentences.push(format!(
+                    "The put replaces only what {client} has seen. Other values stay as siblings."
+                ));
             }
             if let Some(mark) = handling.marks.first() {
                 sentences.push(format!("Event at {receiver}: {}.", mark.0));
@@ -139,7 +141,10 @@ impl Narrator<'_> {
                 let waited = span(step.ready.since(self.graph.called));
                 match wait.hidden_attempts {
                     0 => format!("After {waited}, {client} still has no reply."),
-                    count => format!("After {waited} and {}, there is still no reply.", counted(count, "more attempt")),
+                    count => format!(
+                        "After {waited} and {}, there is still no reply.",
+                        counted(count, "more attempt")
+                    ),
                 }
             }
             Trigger::Timer(timer) => format!("After {time}, a timer fires at {node} ({}).", timer.label()),
@@ -147,7 +152,10 @@ impl Narrator<'_> {
             Trigger::Message(index) => {
                 let transmission = &self.graph.messages[*index];
                 let sender = self.name(transmission.from);
-                format!("After {time}, {node} gets `{}` from {sender}.", transmission.message.kind())
+                format!(
+                    "After {time}, {node} gets `{}` from {sender}.",
+                    transmission.message.kind()
+                )
             }
             Trigger::Sync | Trigger::Input => format!("{time} pass."),
         })
@@ -155,9 +163,17 @@ impl Narrator<'_> {
 
     fn describe_election_during_wait(&self, step: &PathStep) -> Option<String> {
         let wait = step.start..step.ready;
-        let elected = self.graph.steps.iter().rfind(|other| wait.contains(&other.time) && other.progress.is_elected)?;
+        let elected = self
+            .graph
+            .steps
+            .iter()
+            .rfind(|other| wait.contains(&other.time) && other.progress.is_elected)?;
         let role = elected.progress.leading_role?;
-        Some(format!("Meanwhile, {} has become the {}.", self.name(elected.node), role.name()))
+        Some(format!(
+            "Meanwhile, {} has become the {}.",
+            self.name(elected.node),
+            role.name()
+        ))
     }
 
     /// Says who sends what to whom. `handling` is the receiver's step, if the message arrives.
@@ -165,14 +181,19 @@ impl Narrator<'_> {
         let sender = self.name(step.from);
         let receivers = self.name_receivers(step, handling);
         if leg.purpose == LegPurpose::Copy && self.graph.messages[leg.message].sent < step.start {
-            return format!("{sender}'s `{}`, already on its way, reaches {receivers}.", step.message.kind());
+            return format!(
+                "{sender}'s `{}`, already on its way, reaches {receivers}.",
+                step.message.kind()
+            );
         }
 
         let trigger = self.trigger_of(leg);
         let action = if let Some(request) = step.message.as_request()
             && step.from == self.graph.client
         {
-            let mut earlier = self.graph.messages[..leg.message].iter().filter_map(|sent| sent.message.as_request());
+            let mut earlier = self.graph.messages[..leg.message]
+                .iter()
+                .filter_map(|sent| sent.message.as_request());
             let is_retry = earlier.any(|other| other.id == request.id && other.op == request.op);
             if is_retry {
                 format!("sends the request again, to {receivers}")
@@ -212,12 +233,20 @@ impl Narrator<'_> {
         receivers.push(sent.to);
         receivers.sort();
         let sender = self.name(sent.from);
-        Some(format!("{sender} also sends {} to {}.", self.quote(&sent.message), self.name_group(&receivers)))
+        Some(format!(
+            "{sender} also sends {} to {}.",
+            self.quote(&sent.message),
+            self.name_group(&receivers)
+        ))
     }
 
     fn quote(&self, message: &Message) -> String {
         let words = self.names.replace_debug_ids(&message.label().brief());
-        if words.chars().count() <= LABEL_LENGTH_MAX { format!("`{words}`") } else { format!("`{}`", message.kind()) }
+        if words.chars().count() <= LABEL_LENGTH_MAX {
+            format!("`{words}`")
+        } else {
+            format!("`{}`", message.kind())
+        }
     }
 
     /// Whether a server is a participant in two-phase commit.
@@ -227,7 +256,11 @@ impl Narrator<'_> {
 
     /// Returns the word for a server that stores the write.
     pub(super) fn replica_noun(&self, node: NodeId) -> &'static str {
-        if self.is_participant(node) { "participant" } else { "replica" }
+        if self.is_participant(node) {
+            "participant"
+        } else {
+            "replica"
+        }
     }
 
     /// Names the receivers of a message. For a request, adds why it goes there, as in `S1, the leader`.
@@ -267,12 +300,20 @@ impl Narrator<'_> {
         }
         let role = self.graph.config.role(nodes[0]);
         let have_one_role = nodes.iter().all(|node| self.graph.config.role(*node) == role);
-        format!("{} {}", nodes.len(), plural(if have_one_role { role } else { Role::Server }))
+        format!(
+            "{} {}",
+            nodes.len(),
+            plural(if have_one_role { role } else { Role::Server })
+        )
     }
 
     fn describe_loss(&self, step: &PathStep) -> String {
         let receiver = self.name(step.to);
-        let subject = if step.other_receivers.is_empty() { "It".into() } else { format!("The one to {receiver}") };
+        let subject = if step.other_receivers.is_empty() {
+            "It".into()
+        } else {
+            format!("The one to {receiver}")
+        };
         match step.loss {
             Some(LossReason::Cut) => format!("{subject} is lost, because the link is cut."),
             Some(LossReason::Down) => format!("{subject} is lost, because {receiver} is down."),
@@ -337,7 +378,10 @@ fn describe_answers(receiver: &str, count: AnswerCount, purpose: LegPurpose) -> 
         LegPurpose::Progress => ", and it needs them all",
         LegPurpose::Attempt | LegPurpose::Copy => "",
     };
-    format!("{counting}{receiver} has now heard from **{} of {}**{verdict}.", count.got, count.total)
+    format!(
+        "{counting}{receiver} has now heard from **{} of {}**{verdict}.",
+        count.got, count.total
+    )
 }
 
 /// Explains what a kind of message is for. Returns `None` for requests and replies, and for kinds that the store

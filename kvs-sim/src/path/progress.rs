@@ -79,19 +79,33 @@ struct TrackedServer {
 
 impl ProgressTracker {
     pub(super) fn new(op: &KVSOperation, config: &ClusterConfig, world: &World) -> Self {
-        let key = op.key().cloned().or_else(|| config.workload().object().map(ObjectType::key));
+        let key = op
+            .key()
+            .cloned()
+            .or_else(|| config.workload().object().map(ObjectType::key));
         let write = key.as_ref().and_then(|key| Write::from_op(op, key));
-        let mut tracker =
-            Self { request: None, key, is_write: op.is_write(), write, first_merged: None, servers: Vec::new() };
-        tracker.servers = config.server_ids().map(|node| tracker.initial_state(node, config, world)).collect();
+        let mut tracker = Self {
+            request: None,
+            key,
+            is_write: op.is_write(),
+            write,
+            first_merged: None,
+            servers: Vec::new(),
+        };
+        tracker.servers = config
+            .server_ids()
+            .map(|node| tracker.initial_state(node, config, world))
+            .collect();
         tracker
     }
 
     fn initial_state(&self, node: NodeId, config: &ClusterConfig, world: &World) -> TrackedServer {
         let status = world.node(node).status();
         let server = world.node(node).as_server().filter(|server| !server.hides_values());
-        let keeps_no_copy =
-            matches!(status.role, Some(ServerRole::Idle | ServerRole::NotAMember | ServerRole::Coordinator));
+        let keeps_no_copy = matches!(
+            status.role,
+            Some(ServerRole::Idle | ServerRole::NotAMember | ServerRole::Coordinator)
+        );
         let merges = server.is_some_and(|server| matches!(server.storage(), StorageRef::Lattice(_)));
         TrackedServer {
             shard: config.shard_index(node),
@@ -118,12 +132,16 @@ impl ProgressTracker {
     }
 
     pub(super) fn has_role(&self, node: NodeId, role: ServerRole) -> bool {
-        self.servers.get(node.index()).is_some_and(|state| state.role == Some(role))
+        self.servers
+            .get(node.index())
+            .is_some_and(|state| state.role == Some(role))
     }
 
     /// Inspects a node that has just taken a step, and returns what the step means for the request.
     pub(super) fn after_step(&mut self, node: NodeId, is_caused_by_request: bool, world: &World) -> StepProgress {
-        let Some(state) = self.servers.get_mut(node.index()) else { return StepProgress::default() };
+        let Some(state) = self.servers.get_mut(node.index()) else {
+            return StepProgress::default();
+        };
         let status = world.node(node).status();
         let mut progress = StepProgress::default();
         if state.has_peers && status.leads {
@@ -189,13 +207,18 @@ impl ProgressTracker {
 
     /// Returns a server's value of the key, if the store's values merge.
     fn merged_value(&self, server: &Server) -> Option<StoredCrdt> {
-        let StorageRef::Lattice(values) = server.storage() else { return None };
+        let StorageRef::Lattice(values) = server.storage() else {
+            return None;
+        };
         values.get(self.key.as_ref()?).cloned()
     }
 
     fn shows_value(&self, server: &Server) -> bool {
         let Some(write) = &self.write else { return false };
-        server.read(&write.key).values().is_some_and(|values| write.is_reflected_in(values))
+        server
+            .read(&write.key)
+            .values()
+            .is_some_and(|values| write.is_reflected_in(values))
     }
 
     fn has_siblings(&self, server: &Server) -> bool {
@@ -206,7 +229,11 @@ impl ProgressTracker {
     /// Iterates over the servers that keep a copy of the key. Yields nothing until some server has the write, because
     /// only then do we know the key's shard.
     fn replicas(&self) -> impl Iterator<Item = (NodeId, &TrackedServer)> {
-        let shard = self.servers.iter().find(|state| state.has_write).map(|state| state.shard);
+        let shard = self
+            .servers
+            .iter()
+            .find(|state| state.has_write)
+            .map(|state| state.shard);
         let servers = (0..).map(NodeId).zip(&self.servers);
         servers.filter(move |(_, state)| (state.is_replica || state.has_write) && Some(state.shard) == shard)
     }
@@ -214,8 +241,13 @@ impl ProgressTracker {
     /// Returns the number of servers that should get the write, or `None` if we can't be sure about every server.
     pub(super) fn replica_count(&self) -> Option<usize> {
         let (_, first) = self.replicas().next()?;
-        let is_one_down = self.servers.iter().any(|state| state.shard == first.shard && state.is_down);
-        let are_all_known = self.replicas().all(|(_, state)| state.has_write || state.expects_writes);
+        let is_one_down = self
+            .servers
+            .iter()
+            .any(|state| state.shard == first.shard && state.is_down);
+        let are_all_known = self
+            .replicas()
+            .all(|(_, state)| state.has_write || state.expects_writes);
         (are_all_known && !is_one_down).then(|| self.replicas().count())
     }
 
@@ -243,15 +275,25 @@ impl ProgressTracker {
             let can_tell = self.first_merged.is_some() || state.entry.is_some() || !state.had_value;
             can_tell && !state.has_write
         };
-        self.replicas().filter(|(_, state)| lacks(state)).map(|(node, _)| node).collect()
+        self.replicas()
+            .filter(|(_, state)| lacks(state))
+            .map(|(node, _)| node)
+            .collect()
     }
 }
 
 impl TrackedServer {
     /// Looks for the request near the end of the server's log. Returns its entry if that has changed in a notable way.
     fn update_entry(&mut self, request: RequestId, status: ServerStatus<'_>) -> Option<RequestEntry> {
-        let found = status.log?.rev().take(StatusSnapshot::LOG_MAX).find(|entry| entry.has(request))?;
-        let entry = RequestEntry { slot: found.index, state: found.state };
+        let found = status
+            .log?
+            .rev()
+            .take(StatusSnapshot::LOG_MAX)
+            .find(|entry| entry.has(request))?;
+        let entry = RequestEntry {
+            slot: found.index,
+            state: found.state,
+        };
         let previous = self.entry.replace(entry);
         // A slot is only worth mentioning if the servers agree on their logs.
         if previous == Some(entry) || status.may_diverge {
@@ -268,5 +310,9 @@ impl TrackedServer {
 fn describe_value(key: &Key, server: &Server) -> String {
     let value = server.held_back(key).unwrap_or_else(|| server.read(key));
     // A state machine without keys uses the empty key.
-    if key.as_str().is_empty() { format!("{value}") } else { format!("{key} = {value}") }
+    if key.as_str().is_empty() {
+        format!("{value}")
+    } else {
+        format!("{key} = {value}")
+    }
 }

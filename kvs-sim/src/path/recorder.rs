@@ -30,7 +30,9 @@ const EVENTS_MAX: u32 = 10_000;
 ///
 /// Returns `None` unless the next step of the replay is a call.
 pub(super) fn record(mut replay: Replay, recording: &Recording) -> Option<CausalGraph<'_>> {
-    let (moment, Input::Call { client, call }) = replay.next_input(recording)? else { return None };
+    let (moment, Input::Call { client, call }) = replay.next_input(recording)? else {
+        return None;
+    };
     let world = replay.sim().world();
     let graph = CausalGraph {
         config: &recording.config,
@@ -87,7 +89,10 @@ struct Ancestry {
 
 impl Ancestry {
     fn from_step(step: Option<usize>) -> Self {
-        Self { cause: step, timed_by: step }
+        Self {
+            cause: step,
+            timed_by: step,
+        }
     }
 }
 
@@ -108,7 +113,10 @@ enum TimerOrigin {
 
 impl<'a> Recorder<'a> {
     fn new(graph: CausalGraph<'a>, world: &World) -> Self {
-        let calls_before = world.node(graph.client).as_client().map_or(0, ClientNode::waiting_count);
+        let calls_before = world
+            .node(graph.client)
+            .as_client()
+            .map_or(0, ClientNode::waiting_count);
         let mut recorder = Self {
             graph,
             indices: SortedMap::new(),
@@ -121,7 +129,9 @@ impl<'a> Recorder<'a> {
         };
         for node in world.node_ids() {
             recorder.note_timers(node, TimerOrigin::BeforeCall, world);
-            recorder.parked.extend(world.parked(node).map(|id| (id, Ancestry::default())));
+            recorder
+                .parked
+                .extend(world.parked(node).map(|id| (id, Ancestry::default())));
             recorder.note_disk(node, None, world);
         }
         recorder
@@ -144,11 +154,17 @@ impl<'a> Recorder<'a> {
         let mut outcome = None;
         for entry in trace.entries() {
             match &entry.event {
-                TraceEvent::ToOutside { message: Message::Called(request), .. } if self.is_own(request.id) => {
+                TraceEvent::ToOutside {
+                    message: Message::Called(request),
+                    ..
+                } if self.is_own(request.id) => {
                     self.is_client_busy = true;
                     self.note_operation_start(request.id);
                 }
-                TraceEvent::ToOutside { message: Message::Returned(returned), .. } if self.is_own(returned.id) => {
+                TraceEvent::ToOutside {
+                    message: Message::Returned(returned),
+                    ..
+                } if self.is_own(returned.id) => {
                     self.is_client_busy = false;
                     outcome = Some(returned.outcome.clone());
                 }
@@ -168,14 +184,20 @@ impl<'a> Recorder<'a> {
             self.note_timers(node, TimerOrigin::Step(index), world);
             let timed_by = self.note_disk(node, Some(index), world);
             for id in world.parked(node) {
-                self.parked.entry(id).or_insert(Ancestry { cause: Some(index), timed_by });
+                self.parked.entry(id).or_insert(Ancestry {
+                    cause: Some(index),
+                    timed_by,
+                });
             }
         }
 
         if let Some(outcome) = outcome
             && self.is_call_over(world)
         {
-            self.graph.end = Some(CallEnd { step: self.graph.steps.len() - 1, outcome });
+            self.graph.end = Some(CallEnd {
+                step: self.graph.steps.len() - 1,
+                outcome,
+            });
         }
     }
 
@@ -209,11 +231,19 @@ impl<'a> Recorder<'a> {
 
     fn note_event(&mut self, event: &TraceEvent, time: Time) {
         match event {
-            TraceEvent::Sent { id, from, to, message, .. } => {
+            TraceEvent::Sent {
+                id, from, to, message, ..
+            } => {
                 let ancestry = self.ancestry_of(*id, *from);
                 self.note_message(*id, *from, *to, message, ancestry, time);
             }
-            TraceEvent::Lost { id, from, to, message, why } => {
+            TraceEvent::Lost {
+                id,
+                from,
+                to,
+                message,
+                why,
+            } => {
                 // A message that is lost as it leaves its sender is not reported as sent.
                 let ancestry = self.ancestry_of(*id, *from);
                 let index = self.note_message(*id, *from, *to, message, ancestry, time);
@@ -285,7 +315,10 @@ impl<'a> Recorder<'a> {
 
     fn note_timeout(&mut self, time: Time, node: NodeId, timer: &Timer) {
         let timers = &mut self.timers[node.index()];
-        let origin = timers.extract_if(.., |set| set.timer == *timer).next().map(|set| set.origin);
+        let origin = timers
+            .extract_if(.., |set| set.timer == *timer)
+            .next()
+            .map(|set| set.origin);
         let (trigger, ancestry) = match origin {
             Some(TimerOrigin::Step(cause)) => (Trigger::Timer(timer.clone()), Ancestry::from_step(Some(cause))),
             Some(TimerOrigin::Sync(timed_by)) => {
@@ -326,7 +359,9 @@ impl<'a> Recorder<'a> {
     /// Whether the outcome that the client has just reported ends the call. A client library may turn one call into
     /// several operations, such as those of a transaction.
     fn is_call_over(&self, world: &World) -> bool {
-        let Some(client) = world.node(self.graph.client).as_client() else { return false };
+        let Some(client) = world.node(self.graph.client).as_client() else {
+            return false;
+        };
         let mut open_calls = client.waiting_count();
         if self.is_client_busy {
             open_calls += 1;

@@ -52,10 +52,18 @@ pub(super) struct Wait {
 /// there is no reply, the path ends where the request is stuck.
 pub(super) fn legs(graph: &CausalGraph<'_>) -> Vec<Leg> {
     let Some(root) = graph.root else { return Vec::new() };
-    let mut walk = Walk { graph, legs: Vec::new(), wait: None, attempts: Vec::new() };
+    let mut walk = Walk {
+        graph,
+        legs: Vec::new(),
+        wait: None,
+        attempts: Vec::new(),
+    };
     if root > 0 {
         // The client was busy with an earlier call.
-        walk.wait = Some(Wait { ended_by: root, hidden_attempts: 0 });
+        walk.wait = Some(Wait {
+            ended_by: root,
+            hidden_attempts: 0,
+        });
     }
 
     let Some(end) = &graph.end else {
@@ -130,7 +138,10 @@ impl Walk<'_> {
             _ => {
                 self.add_attempt(previous, next);
                 let hidden_attempts = self.wait.map_or(0, |wait| wait.hidden_attempts);
-                self.wait = Some(Wait { ended_by: next, hidden_attempts });
+                self.wait = Some(Wait {
+                    ended_by: next,
+                    hidden_attempts,
+                });
                 if let Some(message) = step.message() {
                     self.push(message, LegPurpose::Progress);
                 }
@@ -145,9 +156,18 @@ impl Walk<'_> {
         let mut cause = transmission.cause;
         while let Some(step) = cause.map(|index| &self.graph.steps[index]) {
             ready = step.time;
-            cause = if matches!(step.trigger, Trigger::Sync) { step.cause } else { None };
+            cause = if matches!(step.trigger, Trigger::Sync) {
+                step.cause
+            } else {
+                None
+            };
         }
-        self.legs.push(Leg { message, ready, purpose, wait: self.wait.take() });
+        self.legs.push(Leg {
+            message,
+            ready,
+            purpose,
+            wait: self.wait.take(),
+        });
     }
 
     /// Adds the failed attempt that starts at step `first` and ends before step `before`. If the path already shows a
@@ -155,8 +175,13 @@ impl Walk<'_> {
     fn add_attempt(&mut self, first: usize, before: usize) {
         let attempt = self.longest_chain(first, before);
         let messages = attempt.iter().map(|index| &self.graph.messages[*index]);
-        let route: Vec<_> =
-            messages.map(|sent| MessageOutline { from: sent.from, to: sent.to, kind: sent.message.kind() }).collect();
+        let route: Vec<_> = messages
+            .map(|sent| MessageOutline {
+                from: sent.from,
+                to: sent.to,
+                kind: sent.message.kind(),
+            })
+            .collect();
         if route.is_empty() {
             return;
         }
@@ -220,10 +245,16 @@ impl Walk<'_> {
     /// Adds the message that brings the write to each replica after the reply.
     fn add_background(&mut self, reply: usize) {
         let later = &self.graph.steps[reply + 1..];
-        let arrivals = later.iter().filter(|step| step.progress.stored.is_some()).filter_map(NodeStep::message);
+        let arrivals = later
+            .iter()
+            .filter(|step| step.progress.stored.is_some())
+            .filter_map(NodeStep::message);
         for message in arrivals.take(BACKGROUND_MAX) {
             let cause = self.graph.messages[message].cause;
-            self.wait = cause.map(|ended_by| Wait { ended_by, hidden_attempts: 0 });
+            self.wait = cause.map(|ended_by| Wait {
+                ended_by,
+                hidden_attempts: 0,
+            });
             self.push(message, LegPurpose::Copy);
         }
     }

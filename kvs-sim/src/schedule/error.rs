@@ -20,7 +20,11 @@ pub struct ParseError {
 impl ParseError {
     /// Creates an error about a line as a whole, rather than one of its tokens.
     pub(super) fn at_line_start(line: u32, problem: ParseProblem) -> Self {
-        Self { line, column: 1, problem }
+        Self {
+            line,
+            column: 1,
+            problem,
+        }
     }
 }
 

@@ -35,8 +35,13 @@ pub(super) fn from_recording(recording: &Recording) -> Schedule {
         replay.step(recording, &mut ());
     }
 
-    let lines = (FIRST_STATEMENT_LINE..).zip(statements).map(|(number, statement)| Line { number, statement });
-    Schedule { lines: lines.collect(), ..Schedule::new(recording.config.clone(), recording.seed) }
+    let lines = (FIRST_STATEMENT_LINE..)
+        .zip(statements)
+        .map(|(number, statement)| Line { number, statement });
+    Schedule {
+        lines: lines.collect(),
+        ..Schedule::new(recording.config.clone(), recording.seed)
+    }
 }
 
 /// Returns the `at` statement that advances the run to `moment`.
@@ -47,28 +52,58 @@ fn advance_statement(replay: &Replay, moment: Moment) -> Statement {
     let is_end_of_instant = sim.world().moment() == moment;
 
     let events = if is_end_of_instant { None } else { Some(moment.events) };
-    Statement::At { time: moment.time, events }
+    Statement::At {
+        time: moment.time,
+        events,
+    }
 }
 
 /// Translates an input that is about to be applied to `world`. Returns `None` if its message is not in flight.
 fn input_statement(input: &Input, world: &World) -> Option<Statement> {
     Some(match input.clone() {
-        Input::Call { client, call } => Statement::Call { client, call, expect: None },
-        Input::View { view, to } => Statement::View { epoch: Some(view.epoch), shards: view.shards.to_vec(), to },
-        Input::Hold(pattern) => Statement::Message { fate: Fate::Hold, pattern, index: None },
-        Input::Release(pattern) => Statement::Message { fate: Fate::Release, pattern, index: None },
+        Input::Call { client, call } => Statement::Call {
+            client,
+            call,
+            expect: None,
+        },
+        Input::View { view, to } => Statement::View {
+            epoch: Some(view.epoch),
+            shards: view.shards.to_vec(),
+            to,
+        },
+        Input::Hold(pattern) => Statement::Message {
+            fate: Fate::Hold,
+            pattern,
+            index: None,
+        },
+        Input::Release(pattern) => Statement::Message {
+            fate: Fate::Release,
+            pattern,
+            index: None,
+        },
         Input::Message { id, fate } => {
             let envelopes = world.in_flight();
             let (_, _, envelope) = envelopes.iter().find(|(other, _, _)| *other == id)?;
             let pattern = Pattern::from_envelope(envelope);
             let index = selectable_messages(&pattern, world).position(|other| other == id)?;
-            Statement::Message { fate, pattern, index: u32::try_from(index + 1).ok() }
+            Statement::Message {
+                fate,
+                pattern,
+                index: u32::try_from(index + 1).ok(),
+            }
         }
-        Input::PacketLoss(PacketLoss { requests, replies }) => {
-            Statement::PacketLoss { requests: Some(requests), replies: Some(replies) }
-        }
-        Input::LinksEverywhere(options) => Statement::Links { links: None, changes: link_changes(&options) },
-        Input::LinksBetween(links, options) => Statement::Links { links: Some(links), changes: link_changes(&options) },
+        Input::PacketLoss(PacketLoss { requests, replies }) => Statement::PacketLoss {
+            requests: Some(requests),
+            replies: Some(replies),
+        },
+        Input::LinksEverywhere(options) => Statement::Links {
+            links: None,
+            changes: link_changes(&options),
+        },
+        Input::LinksBetween(links, options) => Statement::Links {
+            links: Some(links),
+            changes: link_changes(&options),
+        },
         input => Statement::Act(input),
     })
 }
@@ -79,7 +114,10 @@ fn link_changes(options: &LinkOptions) -> Vec<(String, String)> {
         ("latency-min".into(), options.latency_min.to_string()),
         ("latency-max".into(), options.latency_max.to_string()),
         ("loss".into(), OptionValue::Percent(options.loss).to_string()),
-        ("duplication".into(), OptionValue::Percent(options.duplication).to_string()),
+        (
+            "duplication".into(),
+            OptionValue::Percent(options.duplication).to_string(),
+        ),
         ("fifo".into(), OptionValue::Switch(options.fifo).to_string()),
     ]
 }

@@ -93,7 +93,13 @@ impl Schedule {
 
     /// Creates a schedule without statements.
     pub(crate) fn new(config: ClusterConfig, seed: u64) -> Self {
-        Self { header: SceneHeader::default(), config, seed, lines: Vec::new(), second_part: None }
+        Self {
+            header: SceneHeader::default(),
+            config,
+            seed,
+            lines: Vec::new(),
+            second_part: None,
+        }
     }
 
     /// Iterates over the parts of a scene: this schedule, followed by the second part if there is one.
@@ -112,15 +118,22 @@ impl Schedule {
     /// Returns the lines with which the alternative ending after `instead` begins. They repeat this part up to its last
     /// caption, question or task, but leave out the earlier captions and questions.
     fn setup_for_alternative_ending(&self) -> Vec<Line> {
-        let is_narration =
-            |line: &Line| matches!(line.statement, Statement::Say(_) | Statement::Ask { .. } | Statement::Task(_));
+        let is_narration = |line: &Line| {
+            matches!(
+                line.statement,
+                Statement::Say(_) | Statement::Ask { .. } | Statement::Task(_)
+            )
+        };
         let branch_point = self.lines.iter().rposition(is_narration).unwrap_or(0);
 
         let mut setup = Vec::new();
         for line in &self.lines[..branch_point] {
             if let Statement::Ask { .. } = line.statement {
                 // A question lets simulated time pass. Keep that delay, so that later events aren't shifted.
-                setup.push(Line { number: line.number, statement: Statement::Run(QUESTION_DURATION) });
+                setup.push(Line {
+                    number: line.number,
+                    statement: Statement::Run(QUESTION_DURATION),
+                });
             } else if !is_narration(line) {
                 setup.push(line.clone());
             }

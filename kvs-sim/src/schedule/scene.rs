@@ -129,8 +129,11 @@ pub struct OrderTask {
 
 impl OrderTask {
     /// The guarantees that can be demonstrated by putting individual operations in order.
-    pub const GUARANTEES: [Guarantee; 3] =
-        [Guarantee::Linearizability, Guarantee::SequentialConsistency, Guarantee::CausalMemory];
+    pub const GUARANTEES: [Guarantee; 3] = [
+        Guarantee::Linearizability,
+        Guarantee::SequentialConsistency,
+        Guarantee::CausalMemory,
+    ];
 }
 
 /// A listing: functions from the store's source code, shown with a switch for each safety rule in them.

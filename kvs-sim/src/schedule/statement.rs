@@ -25,19 +25,37 @@ pub enum Statement {
     /// Applies an input that needs no translation, such as a crash.
     Act(Input),
     /// Makes a client call an operation. With `expect`, also runs until the operation ends, and checks its outcome.
-    Call { client: NodeId, call: Arc<Call>, expect: Option<ExpectedOutcome> },
+    Call {
+        client: NodeId,
+        call: Arc<Call>,
+        expect: Option<ExpectedOutcome>,
+    },
     /// Announces which servers hold which shard. The defaults are the next epoch and, if `to` is empty, all servers.
-    View { epoch: Option<u32>, shards: Vec<Shard>, to: Vec<NodeId> },
+    View {
+        epoch: Option<u32>,
+        shards: Vec<Shard>,
+        to: Vec<NodeId>,
+    },
     /// Announces a view that adds these servers.
     Join(Vec<NodeId>),
     /// Announces a view that removes these servers.
     Leave(Vec<NodeId>),
     /// Sets options, given as names and values, on some links, or on all links if `links` is `None`.
-    Links { links: Option<Links>, changes: Vec<(String, String)> },
+    Links {
+        links: Option<Links>,
+        changes: Vec<(String, String)>,
+    },
     /// Sets how often requests and replies are lost. A rate that is `None` stays unchanged.
-    PacketLoss { requests: Option<Probability>, replies: Option<Probability> },
+    PacketLoss {
+        requests: Option<Probability>,
+        replies: Option<Probability>,
+    },
     /// Decides the fate of messages that match `pattern`. `index` picks one match, counting from 1 for the oldest.
-    Message { fate: Fate, pattern: Pattern, index: Option<u32> },
+    Message {
+        fate: Fate,
+        pattern: Pattern,
+        index: Option<u32>,
+    },
     /// Lets this much time pass.
     Run(Span),
     /// Executes this many events.

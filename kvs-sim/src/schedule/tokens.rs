@@ -121,14 +121,20 @@ fn read_quoted(text: &str) -> Result<(Token, usize), QuoteError> {
             '\\' => {
                 let Some((_, escaped)) = rest.next() else { break };
                 let Some(unescaped) = unescape(escaped, &mut rest) else {
-                    return Err(QuoteError { offset: char_count(&text[..index]), problem: ParseProblem::BadEscape });
+                    return Err(QuoteError {
+                        offset: char_count(&text[..index]),
+                        problem: ParseProblem::BadEscape,
+                    });
                 };
                 content.push(unescaped);
             }
             _ => content.push(character),
         }
     }
-    Err(QuoteError { offset: 0, problem: ParseProblem::OpenQuote })
+    Err(QuoteError {
+        offset: 0,
+        problem: ParseProblem::OpenQuote,
+    })
 }
 
 /// Resolves an escape sequence, given the character after the backslash. Returns `None` if the sequence is invalid.
@@ -164,11 +170,17 @@ fn read_code_point(mut rest: impl Iterator<Item = char>) -> Option<char> {
 }
 
 pub(super) fn parse_fate(word: &str) -> Option<Fate> {
-    FATE_KEYWORDS.iter().find(|(keyword, _)| *keyword == word).map(|(_, fate)| *fate)
+    FATE_KEYWORDS
+        .iter()
+        .find(|(keyword, _)| *keyword == word)
+        .map(|(_, fate)| *fate)
 }
 
 pub(super) fn fate_keyword(fate: Fate) -> &'static str {
-    FATE_KEYWORDS.iter().find(|(_, known)| *known == fate).map_or("drop", |(keyword, _)| keyword)
+    FATE_KEYWORDS
+        .iter()
+        .find(|(_, known)| *known == fate)
+        .map_or("drop", |(keyword, _)| keyword)
 }
 
 pub(super) fn char_count(text: &str) -> u32 {

@@ -18,7 +18,12 @@ pub fn message_kinds(config: &ClusterConfig) -> Vec<MessageKind> {
         // The remaining common kinds belong to sharding.
         _ => config.sharding.is_some(),
     };
-    Message::common_kinds().iter().filter(is_used).chain(config.own_message_kinds()).copied().collect()
+    Message::common_kinds()
+        .iter()
+        .filter(is_used)
+        .chain(config.own_message_kinds())
+        .copied()
+        .collect()
 }
 
 /// Returns the names of the protocol's timers, and the name of the clients' retry timer.
@@ -32,5 +37,9 @@ pub fn timer_names(config: &ClusterConfig) -> Vec<&'static str> {
 
 /// Formats a store's message kinds as a comma-separated list, for an error message.
 pub(super) fn list_message_kinds(config: &ClusterConfig) -> String {
-    message_kinds(config).iter().map(|kind| kind.name).collect::<Vec<_>>().join(", ")
+    message_kinds(config)
+        .iter()
+        .map(|kind| kind.name)
+        .collect::<Vec<_>>()
+        .join(", ")
 }

@@ -111,7 +111,9 @@ fn replay(recording: &Recording, until: Time) -> (Trace, u64) {
 }
 
 fn describe(divergence: &Divergence<'_>, names: &Names) -> String {
-    let Some(entry) = divergence.one.or(divergence.other) else { return "two replays of a run differ".into() };
+    let Some(entry) = divergence.one.or(divergence.other) else {
+        return "two replays of a run differ".into();
+    };
     let event = match &entry.event {
         TraceEvent::Sent { from, message, .. } | TraceEvent::Lost { from, message, .. } => {
             format!("{} sends {}", names.name(*from), message.kind())

@@ -81,7 +81,10 @@ impl Driver {
             return None;
         }
         self.started = runs.end;
-        Some(SeedBatch { runs, checks_progress: self.failure.is_none() })
+        Some(SeedBatch {
+            runs,
+            checks_progress: self.failure.is_none(),
+        })
     }
 
     /// Ends the search early. The verdict needs only the runs that are handed out already.

@@ -12,7 +12,10 @@ mod determinism;
 mod driver;
 mod summary;
 #[cfg(feature = "std")]
-#[expect(clippy::disallowed_types, reason = "a limit of real time decides only how many runs there are")]
+#[expect(
+    clippy::disallowed_types,
+    reason = "a limit of real time decides only how many runs there are"
+)]
 mod threads;
 
 use alloc::boxed::Box;
@@ -136,14 +139,23 @@ impl Search {
     pub fn new(mut config: ClusterConfig, target: CheckTarget, fixed_options: &[&str]) -> Self {
         let by_author = config.custom.fixed_options.clone();
         let mut fixed: Vec<&str> = config.changes().map(|(option, _)| option.name).collect();
-        fixed.extend(by_author.iter().map(String::as_str).chain(fixed_options.iter().copied()));
+        fixed.extend(
+            by_author
+                .iter()
+                .map(String::as_str)
+                .chain(fixed_options.iter().copied()),
+        );
         if !fixed.iter().any(|name| name.eq_ignore_ascii_case("clients")) {
             config.clients = config.clients.max(CLIENTS_MIN);
         }
 
         Self {
             // With a safety rule off, the user wants to see the wrong reply, however rare it is.
-            runs_after_stall: if config.rules_off().is_empty() { RUNS_AFTER_STALL } else { u32::MAX },
+            runs_after_stall: if config.rules_off().is_empty() {
+                RUNS_AFTER_STALL
+            } else {
+                u32::MAX
+            },
             settings: RandomRuns::new(config).with_target(target).varying_all_but(&fixed),
             first_seed: 1,
             runs: RUNS,
@@ -187,7 +199,9 @@ impl Search {
             CheckTarget::Claims => {
                 let checks_invariants = self.settings.checks_invariants && config.testability().has_invariants;
                 if config.claims().is_empty() && config.has_clients() && !checks_invariants {
-                    return Err(SearchStartError::NothingToCheck { choices: RandomRuns::goals(config).collect() });
+                    return Err(SearchStartError::NothingToCheck {
+                        choices: RandomRuns::goals(config).collect(),
+                    });
                 }
             }
             CheckTarget::Invariants | CheckTarget::Assertions => {}
@@ -197,7 +211,11 @@ impl Search {
 
     /// Simulates the seeds of a batch, up to the first that violates safety.
     pub fn simulate(&self, batch: &SeedBatch) -> Vec<SeedResult> {
-        let scope = if batch.checks_progress { CheckScope::SafetyAndProgress } else { CheckScope::SafetyOnly };
+        let scope = if batch.checks_progress {
+            CheckScope::SafetyAndProgress
+        } else {
+            CheckScope::SafetyOnly
+        };
         let mut results = Vec::new();
         for index in batch.runs.clone() {
             let result = self.simulate_one(index, scope);
@@ -213,19 +231,32 @@ impl Search {
     fn simulate_one(&self, index: u32, scope: CheckScope) -> SeedResult {
         let mut tally = Tally::default();
         let Some(failure) = self.settings.run_counted(self.seed(index), scope, &mut tally) else {
-            return SeedResult { index, outcome: SeedOutcome::Passed(Box::new(tally)), counterexample: None };
+            return SeedResult {
+                index,
+                outcome: SeedOutcome::Passed(Box::new(tally)),
+                counterexample: None,
+            };
         };
         let outcome = match failure.check {
             FailedCheck::Liveness => SeedOutcome::Stalled,
             FailedCheck::Safety => SeedOutcome::Failed,
         };
-        SeedResult { index, outcome, counterexample: Some(Box::new(failure.counterexample)) }
+        SeedResult {
+            index,
+            outcome,
+            counterexample: Some(Box::new(failure.counterexample)),
+        }
     }
 
     /// Turns the results that a driver has collected into a verdict. If `may_go_on` returns false, shrinking ends early
     /// with the smallest run so far.
     pub fn conclude(&self, driver: Driver, may_go_on: &mut dyn FnMut(SearchProgress<'_>) -> bool) -> SearchVerdict {
-        let Some(SeedResult { index, outcome, counterexample }) = driver.failure else {
+        let Some(SeedResult {
+            index,
+            outcome,
+            counterexample,
+        }) = driver.failure
+        else {
             return self.conclude_pass(&driver.tally);
         };
         if let SeedOutcome::Aborted(why) = outcome {
@@ -236,19 +267,41 @@ impl Search {
         let runs = index + 1;
         // A result from a web worker comes without its counterexample, so that run is simulated again.
         let Some(first) = counterexample.or_else(|| self.settings.run(seed).map(Box::new)) else {
-            return SearchVerdict::Invalid(format!("the run with seed {seed} failed, but passes when it is repeated"));
+            return SearchVerdict::Invalid(format!(
+                "the run with seed {seed} failed, but passes when it is repeated"
+            ));
         };
 
-        let shrinking = ShrinkProgress { inputs: first.recording.inputs().len(), ..ShrinkProgress::default() };
-        let may_shrink = self.shrinks && may_go_on(SearchProgress::Shrinking { seed, found: &first, shrinking });
-        let nondeterminism = determinism::check_repeatable(&first).err().map(|error| error.to_string());
+        let shrinking = ShrinkProgress {
+            inputs: first.recording.inputs().len(),
+            ..ShrinkProgress::default()
+        };
+        let may_shrink = self.shrinks
+            && may_go_on(SearchProgress::Shrinking {
+                seed,
+                found: &first,
+                shrinking,
+            });
+        let nondeterminism = determinism::check_repeatable(&first)
+            .err()
+            .map(|error| error.to_string());
         if nondeterminism.is_some() || !may_shrink {
-            return SearchVerdict::Failed { counterexample: first, seed, runs, nondeterminism };
+            return SearchVerdict::Failed {
+                counterexample: first,
+                seed,
+                runs,
+                nondeterminism,
+            };
         }
 
         let shortest = self.shortest_failure(index, &first, may_go_on);
         let counterexample = Box::new(self.settings.restore_original_options(shortest.counterexample));
-        SearchVerdict::Failed { counterexample, seed: shortest.seed, runs, nondeterminism: None }
+        SearchVerdict::Failed {
+            counterexample,
+            seed: shortest.seed,
+            runs,
+            nondeterminism: None,
+        }
     }
 
     /// Concludes a search without a failure. It only passes if its runs have tested something and are repeatable.
@@ -270,7 +323,11 @@ impl Search {
         first: &Counterexample,
         may_go_on: &mut dyn FnMut(SearchProgress<'_>) -> bool,
     ) -> ShrunkFailure {
-        let mut session = ShrinkSession { may_go_on, steps: 0, is_stopped: false };
+        let mut session = ShrinkSession {
+            may_go_on,
+            steps: 0,
+            is_stopped: false,
+        };
         let mut shortest = session.shrink(self.seed(index), first);
         if first.violation.property == Property::Progress {
             return shortest;
@@ -284,7 +341,9 @@ impl Search {
             .filter(|(_, other)| other.violation.is_same_failure(&first.violation))
             .take(EXTRA_FAILURES);
         while session.has_budget() && shortest.story_steps > SHORT_STORY_STEPS {
-            let Some((seed, other)) = similar_failures.next() else { break };
+            let Some((seed, other)) = similar_failures.next() else {
+                break;
+            };
             let shrunk = session.shrink(seed, &other);
             if shrunk.story_steps < shortest.story_steps {
                 shortest = shrunk;
@@ -296,7 +355,9 @@ impl Search {
     /// Whether a failure may be reduced to [moves](crate::moves), which fire timers at any moment and drop the messages
     /// that they don't deliver. That is only fair to a store that must tolerate clock drift, message loss and delays.
     pub fn allows_moves(&self) -> bool {
-        [Fault::Drift, Fault::Loss, Fault::Delay].into_iter().all(|fault| self.settings.faults.contains(fault))
+        [Fault::Drift, Fault::Loss, Fault::Delay]
+            .into_iter()
+            .all(|fault| self.settings.faults.contains(fault))
     }
 
     fn seed(&self, index: u32) -> u64 {
@@ -323,7 +384,11 @@ impl ShrinkSession<'_> {
             goes_on
         });
         let story_steps = Story::new(&counterexample).steps.len();
-        ShrunkFailure { seed, counterexample, story_steps }
+        ShrunkFailure {
+            seed,
+            counterexample,
+            story_steps,
+        }
     }
 
     fn has_budget(&self) -> bool {

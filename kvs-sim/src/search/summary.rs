@@ -80,7 +80,10 @@ pub struct Untested {
 
 impl Untested {
     fn new(what: &str, hint: &str) -> Self {
-        Self { what: what.into(), hint: hint.into() }
+        Self {
+            what: what.into(),
+            hint: hint.into(),
+        }
     }
 }
 
@@ -97,7 +100,11 @@ impl Summary {
     /// Summarizes the runs that were made with `settings` and counted in `tally`.
     pub fn new(settings: &RandomRuns, tally: &Tally) -> Self {
         let config = &settings.config;
-        let claims = if settings.target == CheckTarget::Claims { config.strongest_claims() } else { Vec::new() };
+        let claims = if settings.target == CheckTarget::Claims {
+            config.strongest_claims()
+        } else {
+            Vec::new()
+        };
         let mut guarantees = Vec::new();
         let mut untested = untested(settings, tally);
         for guarantee in settings.guarantees() {
@@ -116,7 +123,11 @@ impl Summary {
             guarantees,
             has_invariants: tally.has_invariants(settings),
             servers: config.servers,
-            faults: tally.faults.iter().filter(|fault| settings.faults.contains(*fault)).collect(),
+            faults: tally
+                .faults
+                .iter()
+                .filter(|fault| settings.faults.contains(*fault))
+                .collect(),
             runs: tally.counted(),
             unclaimed: tally.unclaimed,
             undecided: tally.undecided.clone(),
@@ -160,7 +171,11 @@ impl Summary {
         if let Some(lost_servers) = self.served_without {
             checked.push(self.describe_progress(lost_servers));
         }
-        if checked.is_empty() { "only that no code panics".into() } else { checked.join(", ") }
+        if checked.is_empty() {
+            "only that no code panics".into()
+        } else {
+            checked.join(", ")
+        }
     }
 
     /// Names a guarantee. If only some runs could test it, adds their number, and the faults that void it.
@@ -175,7 +190,11 @@ impl Summary {
 
         let title = claim.guarantee.title();
         if !voiding_faults.is_empty() {
-            format!("{title} (in {} without {})", count(runs, "run"), voiding_faults.join(" or "))
+            format!(
+                "{title} (in {} without {})",
+                count(runs, "run"),
+                voiding_faults.join(" or ")
+            )
         } else if runs < self.runs {
             format!("{title} (in {})", count(runs, "run"))
         } else {
@@ -205,7 +224,9 @@ impl Summary {
             return None;
         }
         let percent = self.calm_timeouts * 100 / self.calm_requests;
-        Some(format!("{percent}% of the requests got no reply in the runs without any fault"))
+        Some(format!(
+            "{percent}% of the requests got no reply in the runs without any fault"
+        ))
     }
 
     /// Says which servers and faults the runs had.
@@ -218,7 +239,11 @@ impl Summary {
 /// Says which servers and faults a search had, as in `3 servers; faults: crash, partition`.
 pub fn describe_setting(servers: u32, faults: &[impl AsRef<str>]) -> String {
     let faults: Vec<&str> = faults.iter().map(AsRef::as_ref).collect();
-    let faults = if faults.is_empty() { "none".into() } else { faults.join(", ") };
+    let faults = if faults.is_empty() {
+        "none".into()
+    } else {
+        faults.join(", ")
+    };
     format!("{}; faults: {faults}", count(servers, "server"))
 }
 
@@ -277,7 +302,13 @@ fn progress_hint(settings: &RandomRuns) -> &'static str {
 /// Whether any server doesn't expose its stored values, which the durability check needs.
 fn hides_values(config: &ClusterConfig) -> bool {
     let runner = Runner::new(Recording::new(config.clone(), 0), &mut ());
-    config.server_ids().any(|server| runner.world().node(server).as_server().is_some_and(Server::hides_values))
+    config.server_ids().any(|server| {
+        runner
+            .world()
+            .node(server)
+            .as_server()
+            .is_some_and(Server::hides_values)
+    })
 }
 
 impl fmt::Debug for Summary {
@@ -295,7 +326,11 @@ impl fmt::Display for Summary {
         })?;
         write!(f, "no failure in {}", count(self.runs, "run"))?;
         if self.requests > 0 {
-            write!(f, ", in which {} of {} requests were answered", self.answered, self.requests)?;
+            write!(
+                f,
+                ", in which {} of {} requests were answered",
+                self.answered, self.requests
+            )?;
             write!(f, "; the longest had {}", count(self.most_writes, "write"))?;
         } else {
             write!(f, ", in which {} arrived", count(self.messages, "message"))?;
@@ -310,7 +345,11 @@ impl fmt::Display for Summary {
         }
 
         if self.unclaimed > 0 {
-            write!(f, "\n  not counted: {} in which a fault voided the guarantee", count(self.unclaimed, "run"))?;
+            write!(
+                f,
+                "\n  not counted: {} in which a fault voided the guarantee",
+                count(self.unclaimed, "run")
+            )?;
         }
         for (reason, runs) in &self.undecided {
             write!(f, "\n  not counted: {} ({reason})", count(runs, "undecided run"))?;

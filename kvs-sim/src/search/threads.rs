@@ -45,7 +45,9 @@ impl Limits {
     pub fn from_environment() -> Result<Self, InvalidVariable> {
         Ok(Self {
             seed: parse_variable("KVS_HUNT_SEED", "a number", |text| text.parse().ok())?,
-            runs: parse_variable("KVS_HUNT_RUNS", "a number from 1", |text| text.parse().ok().map(NonZeroU32::get))?,
+            runs: parse_variable("KVS_HUNT_RUNS", "a number from 1", |text| {
+                text.parse().ok().map(NonZeroU32::get)
+            })?,
             time: parse_variable("KVS_HUNT_TIME", "a time such as 30s, 10min or 8h", parse_time)?,
             threads: parse_variable("KVS_HUNT_THREADS", "a number from 1", |text| text.parse().ok())?,
         })
@@ -54,8 +56,17 @@ impl Limits {
     /// Fills in the missing limits from `other`. If `self` sets either `runs` or `time`, neither is taken from `other`.
     #[must_use]
     pub fn or(self, other: Self) -> Self {
-        let Self { runs, time, .. } = if self.runs.is_some() || self.time.is_some() { self } else { other };
-        Self { seed: self.seed.or(other.seed), runs, time, threads: self.threads.or(other.threads) }
+        let Self { runs, time, .. } = if self.runs.is_some() || self.time.is_some() {
+            self
+        } else {
+            other
+        };
+        Self {
+            seed: self.seed.or(other.seed),
+            runs,
+            time,
+            threads: self.threads.or(other.threads),
+        }
     }
 }
 
@@ -79,7 +90,9 @@ fn parse_variable<T>(
     expected: &'static str,
     parse: fn(&str) -> Option<T>,
 ) -> Result<Option<T>, InvalidVariable> {
-    let Some(value) = env::var_os(name).filter(|value| !value.is_empty()) else { return Ok(None) };
+    let Some(value) = env::var_os(name).filter(|value| !value.is_empty()) else {
+        return Ok(None);
+    };
     match value.to_str().and_then(parse) {
         Some(parsed) => Ok(Some(parsed)),
         None => Err(InvalidVariable { name, expected, value }),
@@ -92,7 +105,9 @@ impl Search {
     pub fn run_on_threads(&self, limits: Limits, on_progress: &mut dyn FnMut(SearchProgress<'_>)) -> SearchVerdict {
         let mut search = self.clone();
         search.first_seed = limits.seed.unwrap_or(self.first_seed);
-        search.runs = limits.runs.unwrap_or(if limits.time.is_some() { u32::MAX } else { self.runs });
+        search.runs = limits
+            .runs
+            .unwrap_or(if limits.time.is_some() { u32::MAX } else { self.runs });
         protect(&mut search.settings.config);
 
         let verdict = match search.start() {
@@ -127,7 +142,10 @@ impl Search {
             }
         };
 
-        let threads = limits.threads.or_else(|| thread::available_parallelism().ok()).map_or(1, NonZeroUsize::get);
+        let threads = limits
+            .threads
+            .or_else(|| thread::available_parallelism().ok())
+            .map_or(1, NonZeroUsize::get);
         thread::scope(|scope| {
             for _ in 1..threads.min(self.runs as usize) {
                 // The report of a hang names its thread. Reuse this thread's name, which identifies the running test.
@@ -152,7 +170,11 @@ impl Search {
         SEED.set(Some(seed));
         catch(|| self.simulate(batch)).unwrap_or_else(|why| {
             let outcome = SeedOutcome::Aborted(format!("the search can't continue with seed {seed}: {why}"));
-            vec![SeedResult { index, outcome, counterexample: None }]
+            vec![SeedResult {
+                index,
+                outcome,
+                counterexample: None,
+            }]
         })
     }
 
@@ -167,7 +189,9 @@ impl Search {
             on_progress(progress);
             let has_time = start.elapsed() < SHRINKING_TIME_MAX;
             if !has_time {
-                warn(&format!("Shrinking stops after {SHRINKING_TIME_MAX:?}, with the smallest run so far."));
+                warn(&format!(
+                    "Shrinking stops after {SHRINKING_TIME_MAX:?}, with the smallest run so far."
+                ));
             }
             has_time
         };

@@ -55,7 +55,11 @@ pub(super) fn removals(recording: &Recording) -> Vec<ShrinkCandidate> {
 /// Lists the candidates that shorten the script of a run.
 pub(super) fn script_edits(recording: &Recording) -> Vec<ShrinkCandidate> {
     let mut edits = vec![ScriptEdit::Without(Chunk::first(recording.inputs().len()))];
-    let keys: SortedSet<&Key> = recording.inputs().iter().filter_map(|(_, input)| key_of(input)).collect();
+    let keys: SortedSet<&Key> = recording
+        .inputs()
+        .iter()
+        .filter_map(|(_, input)| key_of(input))
+        .collect();
     if keys.len() > 1 {
         edits.extend(keys.iter().map(|key| ScriptEdit::WithoutKey(Key::clone(key))));
     }
@@ -130,7 +134,11 @@ impl RecordingEdit {
             }
             Self::AnyServer { index } => match inputs.get_mut(index)? {
                 (_, Input::Call { call, .. }) if call.to.is_some() => {
-                    *call = Call { to: None, ..Call::clone(call) }.into();
+                    *call = Call {
+                        to: None,
+                        ..Call::clone(call)
+                    }
+                    .into();
                 }
                 _ => return None,
             },
@@ -178,7 +186,10 @@ fn remove_node(config: &mut ClusterConfig, inputs: &mut Vec<(Moment, Input)>, re
         Ordering::Equal => None,
         Ordering::Greater => Some(NodeId(node.0 - 1)),
     };
-    *inputs = inputs.iter().filter_map(|(at, input)| Some((*at, renumbered(input, &new_id)?))).collect();
+    *inputs = inputs
+        .iter()
+        .filter_map(|(at, input)| Some((*at, renumbered(input, &new_id)?)))
+        .collect();
     Some(())
 }
 
@@ -243,7 +254,10 @@ impl ScriptEdit {
                     return None;
                 }
                 for step in &mut steps {
-                    step.at = Moment { time: *start + step.at.time.since(first), events: 0 };
+                    step.at = Moment {
+                        time: *start + step.at.time.since(first),
+                        events: 0,
+                    };
                 }
             }
             Self::InOrder => {
@@ -259,7 +273,11 @@ impl ScriptEdit {
 }
 
 fn key_of(input: &Input) -> Option<&Key> {
-    if let Input::Call { call, .. } = input { call.op.key() } else { None }
+    if let Input::Call { call, .. } = input {
+        call.op.key()
+    } else {
+        None
+    }
 }
 
 /// Up to `size` consecutive inputs that end just before the index `end`.
@@ -272,15 +290,24 @@ pub(super) struct Chunk {
 impl Chunk {
     /// Returns the chunk to try first: the second half of the run, because the last inputs mostly just repair faults.
     fn first(inputs: usize) -> Self {
-        Self { size: inputs.div_ceil(2), end: inputs }
+        Self {
+            size: inputs.div_ceil(2),
+            end: inputs,
+        }
     }
 
     /// Moves one chunk toward the start of the run. From there, starts over at the end, with half the size.
     fn next(self, inputs: usize) -> Option<Self> {
         if self.end > self.size {
-            return Some(Self { end: (self.end - self.size).min(inputs), ..self });
+            return Some(Self {
+                end: (self.end - self.size).min(inputs),
+                ..self
+            });
         }
-        (self.size > 1).then_some(Self { size: self.size.div_ceil(2), end: inputs })
+        (self.size > 1).then_some(Self {
+            size: self.size.div_ceil(2),
+            end: inputs,
+        })
     }
 
     /// Removes the chunk from a list. Returns `None` if there is nothing to remove.

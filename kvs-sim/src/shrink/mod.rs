@@ -107,7 +107,10 @@ impl Shrinker {
 
     /// Turns off the search for a run with fewer events, which takes most of the time.
     pub(crate) fn without_tightening(self) -> Self {
-        Self { tightening: None, ..self }
+        Self {
+            tightening: None,
+            ..self
+        }
     }
 
     /// From now on, only tries to remove inputs.
@@ -201,7 +204,9 @@ impl Shrinker {
         if self.script.is_empty() {
             self.script = edit::transcribe_run(&self.best, self.at);
         }
-        let Some(steps) = edit.apply(&self.script, &self.best) else { return };
+        let Some(steps) = edit.apply(&self.script, &self.best) else {
+            return;
+        };
 
         let seeds = if matches!(edit, ScriptEdit::InOrder) {
             1
@@ -226,7 +231,9 @@ impl Shrinker {
     /// Replays a run up to `until`, and keeps it as the best run if it fails. Returns whether it was kept.
     fn try_run(&mut self, mut recording: Recording, until: Time, fails: &mut Fails<'_>) -> bool {
         self.replays += 1;
-        let Some(at) = fails(&recording, until) else { return false };
+        let Some(at) = fails(&recording, until) else {
+            return false;
+        };
         recording.truncate(at.into());
         self.set_best(recording, at);
         self.has_shrunk = true;

@@ -39,7 +39,13 @@ pub(super) struct Tightening {
 impl Tightening {
     pub(super) fn new(seed: u64) -> Self {
         let random = Stream::new(seed, StreamPurpose::Workload);
-        Self { random, script: Vec::new(), size: None, events_spent: 0, attempts_since_success: 0 }
+        Self {
+            random,
+            script: Vec::new(),
+            size: None,
+            events_spent: 0,
+            attempts_since_success: 0,
+        }
     }
 
     pub(super) fn is_over(&self) -> bool {
@@ -62,7 +68,11 @@ impl Tightening {
 
         let mut steps = self.script.clone();
         self.mutate(&mut steps, best.config.links);
-        let seed = if self.one_in(4) { best.seed } else { self.random.choose(SEED_BOUND).into() };
+        let seed = if self.one_in(4) {
+            best.seed
+        } else {
+            self.random.choose(SEED_BOUND).into()
+        };
         // The new run may take a quarter longer to fail.
         let until = at + Span::from_us(at.as_us() / 4);
         let mut recording = play_paced(&steps, &best.config, seed, until);
@@ -114,7 +124,11 @@ impl Tightening {
         }
 
         if let Some(next) = steps.get_mut(index) {
-            next.gap = if self.one_in(3) { next.gap.min(removed.gap) } else { next.gap + removed.gap };
+            next.gap = if self.one_in(3) {
+                next.gap.min(removed.gap)
+            } else {
+                next.gap + removed.gap
+            };
         }
     }
 
@@ -138,7 +152,14 @@ impl Tightening {
     fn remove_some_unanswered(&mut self, steps: &mut Vec<PacedStep>) {
         for index in (0..steps.len()).rev() {
             let cue = steps.get(index).map(|step| &step.cue);
-            if matches!(cue, Some(PacedCue::Input { is_unanswered: true, .. })) && self.one_in(2) {
+            if matches!(
+                cue,
+                Some(PacedCue::Input {
+                    is_unanswered: true,
+                    ..
+                })
+            ) && self.one_in(2)
+            {
                 self.remove(steps, index);
             }
         }
@@ -204,13 +225,18 @@ impl RunSize {
         let usual = recording.config.links;
         let weight = |input: &Input| match input {
             Input::LinksEverywhere(links) | Input::LinksBetween(_, links) => {
-                let unusual = LinkAspect::ALL.iter().filter(|aspect| aspect.reset(*links, usual) != *links);
+                let unusual = LinkAspect::ALL
+                    .iter()
+                    .filter(|aspect| aspect.reset(*links, usual) != *links);
                 unusual.count().max(1) as u64
             }
             _ => 1,
         };
         let inputs = recording.inputs().iter().map(|(_, input)| weight(input)).sum();
-        Self { inputs, events: count_events(recording, at) }
+        Self {
+            inputs,
+            events: count_events(recording, at),
+        }
     }
 
     /// Returns the number that the search minimizes. Inputs weigh more than events, because the report of a failure
@@ -234,9 +260,19 @@ impl LinkAspect {
     /// Returns `links` with this aspect set back to its value in `usual`.
     fn reset(self, links: LinkOptions, usual: LinkOptions) -> LinkOptions {
         match self {
-            Self::Loss => LinkOptions { loss: usual.loss, ..links },
-            Self::Duplication => LinkOptions { duplication: usual.duplication, ..links },
-            Self::Latency => LinkOptions { latency_min: usual.latency_min, latency_max: usual.latency_max, ..links },
+            Self::Loss => LinkOptions {
+                loss: usual.loss,
+                ..links
+            },
+            Self::Duplication => LinkOptions {
+                duplication: usual.duplication,
+                ..links
+            },
+            Self::Latency => LinkOptions {
+                latency_min: usual.latency_min,
+                latency_max: usual.latency_max,
+                ..links
+            },
         }
     }
 }

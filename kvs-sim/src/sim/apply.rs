@@ -25,7 +25,9 @@ impl Sim {
             Input::DropNext(pattern) => self.drop_next_matching(pattern),
             Input::Release(pattern) => self.release_matching(pattern, observer),
             // A message released by hand is not held again, even if a rule matches it.
-            Input::Message { fate: Fate::Release, .. } => apply_to_world(&mut self.world, input, observer)?,
+            Input::Message {
+                fate: Fate::Release, ..
+            } => apply_to_world(&mut self.world, input, observer)?,
             Input::View { view, to } => self.announce_view(view, to, observer),
             Input::Lost(shard) => self.announce_lost_shard(shard, observer),
             // This server relies on getting each request at most once, but forgets in a crash which requests it has
@@ -85,7 +87,13 @@ impl Sim {
 
         let needs_views = self.views.len() > 1 || self.always_resends_views;
         if changed_loss.is_none() && needs_views {
-            self.send_to(&[server], &sharding::Message::View { views: self.views.clone() }, observer);
+            self.send_to(
+                &[server],
+                &sharding::Message::View {
+                    views: self.views.clone(),
+                },
+                observer,
+            );
             for lost in self.lost_shards.clone() {
                 self.send_to(&[server], &lost, observer);
             }
@@ -97,12 +105,21 @@ impl Sim {
     fn announce_view(&mut self, view: &ShardView, to: &[NodeId], observer: &mut dyn Observer) {
         self.remember_view(view);
         let recipients = if to.is_empty() { self.server_ids() } else { to.to_vec() };
-        self.send_to(&recipients, &sharding::Message::View { views: self.views.clone() }, observer);
+        self.send_to(
+            &recipients,
+            &sharding::Message::View {
+                views: self.views.clone(),
+            },
+            observer,
+        );
     }
 
     fn announce_lost_shard(&mut self, shard: &ShardName, observer: &mut dyn Observer) {
         let until = self.newest_view().map_or(0, |view| view.epoch);
-        let lost = sharding::Message::Lost { shard: shard.clone(), until };
+        let lost = sharding::Message::Lost {
+            shard: shard.clone(),
+            until,
+        };
         self.send_to(&self.server_ids(), &lost, observer);
         self.lost_shards.push(lost);
     }
@@ -131,11 +148,17 @@ impl Sim {
         let client = request.id.client.node;
         let call = if self.clients_run_transactions {
             // The client can't be asked for its pending call: an operation that needs no message has already ended.
-            Call { op: request.op.clone(), to: None }
+            Call {
+                op: request.op.clone(),
+                to: None,
+            }
         } else {
             self.world.node(client).as_client()?.call()?
         };
-        Some(Input::Call { client, call: Arc::new(call) })
+        Some(Input::Call {
+            client,
+            call: Arc::new(call),
+        })
     }
 
     /// Returns inputs that repeat the random requests which a client has just begun. There are several if the client
@@ -143,8 +166,17 @@ impl Sim {
     pub(crate) fn inputs_for_traffic(&self, begun: &[Arc<Request>]) -> Vec<Input> {
         let Some(first) = begun.first() else { return Vec::new() };
         let client = first.id.client.node;
-        let Some(state) = self.world.node(client).as_client() else { return Vec::new() };
-        state.calls_of_traffic(begun).into_iter().map(|call| Input::Call { client, call: call.into() }).collect()
+        let Some(state) = self.world.node(client).as_client() else {
+            return Vec::new();
+        };
+        state
+            .calls_of_traffic(begun)
+            .into_iter()
+            .map(|call| Input::Call {
+                client,
+                call: call.into(),
+            })
+            .collect()
     }
 }
 
@@ -159,7 +191,13 @@ fn apply_to_world(world: &mut World, input: &Input, observer: &mut dyn Observer)
         }
         Input::Traffic(traffic) => send_to_clients(world, observer, |_, _| Message::Traffic(*traffic)),
         Input::Fill(keys) => {
-            send_to_clients(world, observer, |index, clients| Message::Fill(Fill { keys: *keys, clients, index }));
+            send_to_clients(world, observer, |index, clients| {
+                Message::Fill(Fill {
+                    keys: *keys,
+                    clients,
+                    index,
+                })
+            });
         }
         Input::OpenTraffic(traffic) => {
             let seed = world.seed();
@@ -227,7 +265,10 @@ fn apply_to_world(world: &mut World, input: &Input, observer: &mut dyn Observer)
 
 /// Sends each client the result of `message(client_index, client_count)`.
 fn send_to_clients(world: &mut World, observer: &mut dyn Observer, message: impl Fn(u32, u32) -> Message) {
-    let clients: Vec<NodeId> = world.node_ids().filter(|node| world.node(*node).as_client().is_some()).collect();
+    let clients: Vec<NodeId> = world
+        .node_ids()
+        .filter(|node| world.node(*node).as_client().is_some())
+        .collect();
     let count = u32::try_from(clients.len()).unwrap_or(u32::MAX);
     for (client, index) in clients.into_iter().zip(0..) {
         world.send_from_outside(client, message(index, count), observer);

@@ -65,8 +65,14 @@ struct ShardHome {
 impl Sim {
     /// Creates a simulation of this configuration and boots all nodes.
     pub fn new(config: &ClusterConfig, seed: u64, observer: &mut dyn Observer) -> Self {
-        let world =
-            World::guarded(config.custom.guard.clone(), config.build(), seed, config.links, config.disks, observer);
+        let world = World::guarded(
+            config.custom.guard.clone(),
+            config.build(),
+            seed,
+            config.links,
+            config.disks,
+            observer,
+        );
 
         let mut views = Vec::new();
         if config.has_views() {
@@ -142,9 +148,17 @@ impl Sim {
         let mut view = ShardView::clone(newest);
         for node in nodes {
             let home = &self.homes.get(node.index()).ok_or(ViewError::UnknownNode)?.shard;
-            let group = if self.has_groups { self.entry_points_of(home) } else { [*node].into() };
+            let group = if self.has_groups {
+                self.entry_points_of(home)
+            } else {
+                [*node].into()
+            };
             for node in group {
-                view = if joins { view.with(home, node) } else { view.without(node) };
+                view = if joins {
+                    view.with(home, node)
+                } else {
+                    view.without(node)
+                };
             }
         }
         view.epoch = newest.epoch.saturating_add(1);

@@ -31,7 +31,10 @@ enum RuleAction {
 impl Sim {
     /// Holds all matching messages, both those in flight and those that are sent later.
     pub(super) fn hold_matching(&mut self, pattern: &Pattern) {
-        self.rules.push(MessageRule { pattern: pattern.clone(), action: RuleAction::Hold });
+        self.rules.push(MessageRule {
+            pattern: pattern.clone(),
+            action: RuleAction::Hold,
+        });
         for (id, _) in pattern.find(&self.world) {
             self.world.hold_message(id);
         }
@@ -39,7 +42,8 @@ impl Sim {
 
     /// Releases all matching messages, and removes the rules that hold messages with exactly this pattern.
     pub(super) fn release_matching(&mut self, pattern: &Pattern, observer: &mut dyn Observer) {
-        self.rules.retain(|rule| rule.action != RuleAction::Hold || rule.pattern != *pattern);
+        self.rules
+            .retain(|rule| rule.action != RuleAction::Hold || rule.pattern != *pattern);
         for (id, _) in pattern.find(&self.world) {
             self.world.release_message(id, observer);
         }
@@ -47,7 +51,10 @@ impl Sim {
 
     /// Drops the next matching message that is sent. Messages in flight are not affected.
     pub(super) fn drop_next_matching(&mut self, pattern: &Pattern) {
-        self.rules.push(MessageRule { pattern: pattern.clone(), action: RuleAction::DropOnce });
+        self.rules.push(MessageRule {
+            pattern: pattern.clone(),
+            action: RuleAction::DropOnce,
+        });
     }
 
     /// Runs `change` on the world, and then applies the rules to the messages that were sent during it.
@@ -60,7 +67,11 @@ impl Sim {
             return change(&mut self.world, observer);
         }
 
-        let mut rule_observer = RuleObserver { inner: observer, rules: &mut self.rules, matches: Vec::new() };
+        let mut rule_observer = RuleObserver {
+            inner: observer,
+            rules: &mut self.rules,
+            matches: Vec::new(),
+        };
         let result = change(&mut self.world, &mut rule_observer);
         for (id, action) in rule_observer.matches {
             match action {
@@ -82,8 +93,13 @@ struct RuleObserver<'a> {
 impl Observer for RuleObserver<'_> {
     fn on_event(&mut self, now: Time, event: WorldEvent<'_>) {
         self.inner.on_event(now, event);
-        if let WorldEvent::Sent { id, from, to, message, .. } = event
-            && let Some(index) = self.rules.iter().position(|rule| rule.pattern.matches(from, to, message))
+        if let WorldEvent::Sent {
+            id, from, to, message, ..
+        } = event
+            && let Some(index) = self
+                .rules
+                .iter()
+                .position(|rule| rule.pattern.matches(from, to, message))
         {
             let action = self.rules[index].action;
             if action == RuleAction::DropOnce {

@@ -81,7 +81,10 @@ impl Sim {
     fn check_operation(&self, op: &KVSOperation) -> Result<(), Refusal> {
         if let KVSOperation::MGet(keys) = op {
             let is_strictly_ascending = keys.windows(2).all(|pair| pair[0] < pair[1]);
-            require(is_strictly_ascending && (1..=KVSOperation::KEYS_MAX).contains(&keys.len()), Refusal::InvalidKeys)?;
+            require(
+                is_strictly_ascending && (1..=KVSOperation::KEYS_MAX).contains(&keys.len()),
+                Refusal::InvalidKeys,
+            )?;
         }
         if matches!(op, KVSOperation::Put(..) | KVSOperation::Get(_)) {
             return require(self.workload.has_keys(), Refusal::NoKeys);
@@ -92,7 +95,11 @@ impl Sim {
             require(matches!(op, KVSOperation::PutIf(..)), Refusal::OnlyPutAndGet)
         } else if let KVSOperation::Transaction(op) = op {
             require(self.supports(OperationKind::Transaction), Refusal::NoTransactions)?;
-            let is_supported = if self.clients_run_transactions { op.is_of_users() } else { op.is_boundary() };
+            let is_supported = if self.clients_run_transactions {
+                op.is_of_users()
+            } else {
+                op.is_boundary()
+            };
             require(is_supported, Refusal::UnsupportedOperation)
         } else if self.clients_run_transactions {
             require(matches!(op, KVSOperation::Delete(_)), Refusal::UnsupportedOperation)
@@ -111,10 +118,14 @@ impl Sim {
             KVSOperation::Custom(_) => require(self.has_custom_types, Refusal::UnsupportedOperation),
             KVSOperation::Move(_) => Err(Refusal::UnsupportedOperation),
             KVSOperation::PutIf(..) => Err(Refusal::NoVersions),
-            KVSOperation::Batch(commands) if self.supports(OperationKind::Command) => {
-                require((1..=KVSOperation::BATCH_MAX).contains(&commands.len()), Refusal::InvalidBatchSize)
-            }
-            _ => require(!op.is_command() || self.supports(OperationKind::Command), Refusal::UnsupportedOperation),
+            KVSOperation::Batch(commands) if self.supports(OperationKind::Command) => require(
+                (1..=KVSOperation::BATCH_MAX).contains(&commands.len()),
+                Refusal::InvalidBatchSize,
+            ),
+            _ => require(
+                !op.is_command() || self.supports(OperationKind::Command),
+                Refusal::UnsupportedOperation,
+            ),
         }
     }
 
@@ -148,7 +159,12 @@ impl Sim {
         if !self.is_replicated && view.shards.iter().any(|shard| shard.nodes.len() > 1) {
             return Err(ViewError::NotReplicated.into());
         }
-        if self.has_groups && view.shards.iter().any(|shard| *shard.nodes != *self.entry_points_of(&shard.name)) {
+        if self.has_groups
+            && view
+                .shards
+                .iter()
+                .any(|shard| *shard.nodes != *self.entry_points_of(&shard.name))
+        {
             return Err(ViewError::DividedGroup.into());
         }
         Ok(())

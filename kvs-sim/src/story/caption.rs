@@ -84,7 +84,10 @@ impl MoveCaption<'_> {
         };
         if is_ordinary && let MoveCause::Node { node, clause } = self.cause() {
             let cause = format!("{} {clause}", self.names.name(node));
-            ShortForms { countable: self.countable(&cause, text), effects: self.effects(cause) }
+            ShortForms {
+                countable: self.countable(&cause, text),
+                effects: self.effects(cause),
+            }
         } else {
             ShortForms::default()
         }
@@ -112,7 +115,11 @@ impl MoveCaption<'_> {
             _ => false,
         };
         let has_panicked = self.after.runner().world().first_panic().is_some();
-        if drops_entries || has_panicked { debug_text(message) } else { None }
+        if drops_entries || has_panicked {
+            debug_text(message)
+        } else {
+            None
+        }
     }
 
     /// Returns the status fields that the move has added or changed, with their new values.
@@ -157,7 +164,12 @@ impl MoveCaption<'_> {
             })
         };
         let is_minor = config.server_ids().all(changes_only_counters) && self.outcomes().next().is_none();
-        is_minor.then(|| Countable { cause: cause.into(), generic_cause, rest, is_timer })
+        is_minor.then(|| Countable {
+            cause: cause.into(),
+            generic_cause,
+            rest,
+            is_timer,
+        })
     }
 
     /// Returns the effects by which a summary describes the move, or `None` if the move needs its full caption.
@@ -176,7 +188,10 @@ impl MoveCaption<'_> {
         };
         for server in self.config().server_ids() {
             for change in self.changes_for_summary(server)? {
-                effects.push(MoveEffect::Change { servers: vec![self.names.name(server).into()], change });
+                effects.push(MoveEffect::Change {
+                    servers: vec![self.names.name(server).into()],
+                    change,
+                });
             }
         }
         effects.extend(self.outcomes().map(MoveEffect::Return));
@@ -197,7 +212,14 @@ impl MoveCaption<'_> {
         }
 
         // "Enters term 2" is redundant before "stores `x=1` from term 2".
-        if let [ServerChange { verb: Verb::Enter, object: term }, entries, ..] = &changes[..]
+        if let [
+            ServerChange {
+                verb: Verb::Enter,
+                object: term,
+            },
+            entries,
+            ..,
+        ] = &changes[..]
             && entries.object.ends_with(term)
         {
             changes.remove(0);
@@ -212,28 +234,49 @@ impl MoveCaption<'_> {
 
     fn cause(&self) -> MoveCause {
         match self.action {
-            MoveInput::Message(Fate::Deliver, name) => {
-                MoveCause::Node { node: name.to, clause: format!("gets {}", self.describe_message(name)) }
-            }
+            MoveInput::Message(Fate::Deliver, name) => MoveCause::Node {
+                node: name.to,
+                clause: format!("gets {}", self.describe_message(name)),
+            },
             MoveInput::Message(fate, name) => {
-                let verb = if *fate == Fate::Duplicate { "duplicates" } else { "loses" };
+                let verb = if *fate == Fate::Duplicate {
+                    "duplicates"
+                } else {
+                    "loses"
+                };
                 let message = self.describe_message(name);
-                MoveCause::External(format!("The network {verb} {message} on its way to {}", self.names.name(name.to)))
+                MoveCause::External(format!(
+                    "The network {verb} {message} on its way to {}",
+                    self.names.name(name.to)
+                ))
             }
-            MoveInput::Reboot(node) if self.had_unsynced_writes(*node) => {
-                MoveCause::Node { node: *node, clause: "reboots before its last write is on disk".into() }
-            }
-            MoveInput::Reboot(node) => MoveCause::Node { node: *node, clause: "reboots".into() },
+            MoveInput::Reboot(node) if self.had_unsynced_writes(*node) => MoveCause::Node {
+                node: *node,
+                clause: "reboots before its last write is on disk".into(),
+            },
+            MoveInput::Reboot(node) => MoveCause::Node {
+                node: *node,
+                clause: "reboots".into(),
+            },
             MoveInput::Input(Input::Call { client, call }) => {
-                let to = call.to.map(|to| format!(" to {}", self.names.name(to))).unwrap_or_default();
-                MoveCause::Node { node: *client, clause: format!("sends `{}`{to}", call.op) }
+                let to = call
+                    .to
+                    .map(|to| format!(" to {}", self.names.name(to)))
+                    .unwrap_or_default();
+                MoveCause::Node {
+                    node: *client,
+                    clause: format!("sends `{}`{to}", call.op),
+                }
             }
-            MoveInput::Input(Input::Fire { node, .. }) => {
-                MoveCause::Node { node: *node, clause: self.describe_timer(*node) }
-            }
-            MoveInput::Input(input) => {
-                MoveCause::External(capitalize(describe_input(input, self.before.runner().world(), self.names)))
-            }
+            MoveInput::Input(Input::Fire { node, .. }) => MoveCause::Node {
+                node: *node,
+                clause: self.describe_timer(*node),
+            },
+            MoveInput::Input(input) => MoveCause::External(capitalize(describe_input(
+                input,
+                self.before.runner().world(),
+                self.names,
+            ))),
         }
     }
 
@@ -243,9 +286,19 @@ impl MoveCaption<'_> {
         let Some((_, envelope, _)) = self.before.waiting().find(|(id, ..)| Some(*id) == found) else {
             return name.kind.clone();
         };
-        let from = if name.from == name.to { "itself" } else { self.names.name(name.from) };
-        let stale_term = self.stale_term(name).map(|term| format!(" (sent in {})", term_words(term)));
-        format!("{} from {from}{}", quote(&envelope.message), stale_term.unwrap_or_default())
+        let from = if name.from == name.to {
+            "itself"
+        } else {
+            self.names.name(name.from)
+        };
+        let stale_term = self
+            .stale_term(name)
+            .map(|term| format!(" (sent in {})", term_words(term)));
+        format!(
+            "{} from {from}{}",
+            quote(&envelope.message),
+            stale_term.unwrap_or_default()
+        )
     }
 
     /// Returns the term of a message if its receiver is already in a later term.
@@ -264,8 +317,9 @@ impl MoveCaption<'_> {
                 TraceEvent::Fired { timer, .. } if timer.label().is_action => return timer.label().to_string(),
                 TraceEvent::Fired { timer, .. } if self.config().is_server(node) => {
                     let name = timer.name();
-                    let detects_failures =
-                        status(self.before, node).timer.is_some_and(|(detector, _)| detector == name);
+                    let detects_failures = status(self.before, node)
+                        .timer
+                        .is_some_and(|(detector, _)| detector == name);
                     if !detects_failures && !GENERIC_TIMERS.contains(&&*name) {
                         return format!("fires its {name} timer");
                     }
@@ -308,7 +362,12 @@ impl MoveCaption<'_> {
     /// Whether the run's first panic happens at this server during this move.
     fn panics(&self, server: NodeId) -> bool {
         self.before.runner().world().first_panic().is_none()
-            && self.after.runner().world().first_panic().is_some_and(|(failed, _)| *failed == server)
+            && self
+                .after
+                .runner()
+                .world()
+                .first_panic()
+                .is_some_and(|(failed, _)| *failed == server)
     }
 
     /// Returns the changes to a server's role and log. For a server without a log, includes the changes to its data.
@@ -363,7 +422,11 @@ impl MoveCaption<'_> {
                 phrases.push(phrase);
             }
         }
-        if phrases.is_empty() { String::new() } else { format!(" ({})", phrases.join(", ")) }
+        if phrases.is_empty() {
+            String::new()
+        } else {
+            format!(" ({})", phrases.join(", "))
+        }
     }
 
     /// Describes what a server sends to other servers. Includes messages to clients if those may need a move, too.
@@ -377,7 +440,9 @@ impl MoveCaption<'_> {
         let mut messages = Vec::new();
         let mut is_reply = true;
         for entry in self.trace {
-            let TraceEvent::Sent { from, to, message, .. } = &entry.event else { continue };
+            let TraceEvent::Sent { from, to, message, .. } = &entry.event else {
+                continue;
+            };
             let is_relevant = *from == server && *to != server && (self.config().is_server(*to) || holds_clients);
             if !is_relevant {
                 continue;
@@ -402,8 +467,16 @@ impl MoveCaption<'_> {
     }
 
     fn describe_outcome(&self, entry: &TraceEntry) -> Option<String> {
-        let TraceEvent::ToOutside { node, message: Message::Returned(returned) } = &entry.event else { return None };
-        let Outcome::Ok(response) = &returned.outcome else { return None };
+        let TraceEvent::ToOutside {
+            node,
+            message: Message::Returned(returned),
+        } = &entry.event
+        else {
+            return None;
+        };
+        let Outcome::Ok(response) = &returned.outcome else {
+            return None;
+        };
         let operations = self.after.runner().history().operations();
         let op = operations.iter().find(|operation| operation.id == returned.id)?.op();
         let name = self.names.name(*node);
@@ -433,7 +506,8 @@ fn fields_only_in(play: &Play, other: &Play, server: NodeId) -> Vec<Field> {
 
 /// Whether a line of data is a field with a number, such as `acks: 2`.
 fn is_counter(line: &str) -> bool {
-    line.split_once(": ").is_some_and(|(_, value)| value.parse::<u64>().is_ok())
+    line.split_once(": ")
+        .is_some_and(|(_, value)| value.parse::<u64>().is_ok())
 }
 
 fn role_change(before: &StatusSnapshot, after: &StatusSnapshot) -> Option<ServerChange> {
@@ -451,10 +525,19 @@ fn role_change(before: &StatusSnapshot, after: &StatusSnapshot) -> Option<Server
 fn log_changes(before: &StatusSnapshot, after: &StatusSnapshot, names: &Names) -> Vec<ServerChange> {
     let log = after.log_changes(before);
     // An entry that is stored and committed in the same move is only mentioned as committed.
-    let stored: Vec<&LogEntry> = log.added.iter().copied().filter(|entry| !log.committed.contains(entry)).collect();
+    let stored: Vec<&LogEntry> = log
+        .added
+        .iter()
+        .copied()
+        .filter(|entry| !log.committed.contains(entry))
+        .collect();
 
     let mut changes = Vec::new();
-    for (verb, entries) in [(Verb::Drop, &log.dropped), (Verb::Store, &stored), (Verb::Commit, &log.committed)] {
+    for (verb, entries) in [
+        (Verb::Drop, &log.dropped),
+        (Verb::Store, &stored),
+        (Verb::Commit, &log.committed),
+    ] {
         if !entries.is_empty() {
             let phrases = entries.iter().map(|entry| entry_words(entry, names)).collect();
             changes.push(verb.with(list(phrases)));
@@ -467,7 +550,11 @@ fn log_changes(before: &StatusSnapshot, after: &StatusSnapshot, names: &Names) -
 fn quote(message: &Message) -> String {
     let text = message.label().text();
     let is_too_long = text.len() > CONTENT_MAX && message.as_request().is_none();
-    if is_too_long { format!("`{}`", message.kind()) } else { format!("`{text}`") }
+    if is_too_long {
+        format!("`{}`", message.kind())
+    } else {
+        format!("`{text}`")
+    }
 }
 
 /// Describes a log entry, as in "Bob's read" or "`seat=Alice` from term 1".

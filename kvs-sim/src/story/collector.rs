@@ -125,7 +125,12 @@ impl<'a> Collector<'a> {
     /// Adds a fact about the current step.
     fn add(&mut self, kind: FactKind, text: String) {
         self.missed_rules.note_visible_effect(self.progress);
-        self.facts.push(StoryFact { kind, text, at: self.at, progress: self.progress });
+        self.facts.push(StoryFact {
+            kind,
+            text,
+            at: self.at,
+            progress: self.progress,
+        });
     }
 
     fn is_at_violation(&self) -> bool {
@@ -135,12 +140,17 @@ impl<'a> Collector<'a> {
     /// Advances the run by one input or event, and adds the resulting facts.
     fn step(&mut self, runner: &mut Runner) {
         let input = runner.next_input().map(|(_, input)| input);
-        let fault = input.as_ref().and_then(|input| self.describe_fault(input, runner.world()));
+        let fault = input
+            .as_ref()
+            .and_then(|input| self.describe_fault(input, runner.world()));
         let disks_before: Vec<_> = self
             .config
             .server_ids()
             .map(|server| runner.world().disk(server))
-            .map(|disk| DiskPosition { last_write: disk.last_write(), durable: disk.durable() })
+            .map(|disk| DiskPosition {
+                last_write: disk.last_write(),
+                durable: disk.durable(),
+            })
             .collect();
 
         let mut trace = Trace::default();
@@ -157,7 +167,14 @@ impl<'a> Collector<'a> {
         }
 
         // A disk sync releases waiting messages without a step of their sender, so `on_server_step` doesn't see this.
-        if let [TraceEntry { event: TraceEvent::Synced { .. }, .. }, .., last] = entries
+        if let [
+            TraceEntry {
+                event: TraceEvent::Synced { .. },
+                ..
+            },
+            ..,
+            last,
+        ] = entries
             && self.is_at_violation()
         {
             self.last_step = describe(last, self.names);
@@ -173,7 +190,12 @@ impl<'a> Collector<'a> {
             self.note_missed_rules(server, &cause, effects, world);
             let number = world.disk(server).last_write();
             if number > disks_before[server.index()].last_write && !matches!(cause, StepCause::Boot) {
-                self.writes.push(StepWrite { server, number, time: self.at.time, progress: self.progress });
+                self.writes.push(StepWrite {
+                    server,
+                    number,
+                    time: self.at.time,
+                    progress: self.progress,
+                });
             }
         }
 
@@ -181,11 +203,19 @@ impl<'a> Collector<'a> {
             TraceEvent::Crashed { node } if world.first_panic().is_none() => {
                 self.on_crash(*node, disks_before[node.index()].durable);
             }
-            TraceEvent::Marked { node, mark: DAMAGED, .. } => {
+            TraceEvent::Marked {
+                node, mark: DAMAGED, ..
+            } => {
                 self.add(FactKind::Change, format!("{} {}", self.names.name(*node), DAMAGED.0));
             }
-            TraceEvent::ToOutside { node, message: Message::Called(request) } => self.on_call(*node, request, effects),
-            TraceEvent::ToOutside { node, message: Message::Returned(returned) } => {
+            TraceEvent::ToOutside {
+                node,
+                message: Message::Called(request),
+            } => self.on_call(*node, request, effects),
+            TraceEvent::ToOutside {
+                node,
+                message: Message::Returned(returned),
+            } => {
                 self.on_return(*node, returned.id, &returned.outcome, runner);
             }
             TraceEvent::ToOutside { .. } => {
@@ -205,9 +235,11 @@ impl<'a> Collector<'a> {
     /// If the entry makes a server take a step, returns that server and the cause. Also records any delivery.
     fn note_cause(&mut self, entry: &TraceEntry) -> Option<(NodeId, StepCause)> {
         let (node, cause) = match &entry.event {
-            TraceEvent::Delivered { id, from, to, message } => {
-                (*to, self.messages.note_delivered(*id, *from, *to, message, self.servers.term(*to)))
-            }
+            TraceEvent::Delivered { id, from, to, message } => (
+                *to,
+                self.messages
+                    .note_delivered(*id, *from, *to, message, self.servers.term(*to)),
+            ),
             TraceEvent::Fired { node, timer } => (*node, StepCause::Timer(timer.clone())),
             TraceEvent::Booted { node } => (*node, StepCause::Boot),
             TraceEvent::FromOutside { node, .. } => (*node, StepCause::Other),
@@ -226,7 +258,10 @@ impl<'a> Collector<'a> {
         let mut is_unusual = false;
         if world.first_panic().is_some() {
             is_unusual = true;
-            self.add(FactKind::Change, format!("{name} fails{}", cause.clause(self.names, Quoting::Content)));
+            self.add(
+                FactKind::Change,
+                format!("{name} fails{}", cause.clause(self.names, Quoting::Content)),
+            );
         } else if world.is_up(server) {
             let step = self.servers.after_step(world, server, cause);
             is_unusual = step.is_unusual;
@@ -250,7 +285,10 @@ impl<'a> Collector<'a> {
             self.unusual_messages.push(line);
         }
         if self.is_at_violation() {
-            self.last_step = Some(format!("{name} takes a step{}", cause.clause(self.names, Quoting::Content)));
+            self.last_step = Some(format!(
+                "{name} takes a step{}",
+                cause.clause(self.names, Quoting::Content)
+            ));
         }
 
         // If this step shows up in the story, the step that sent its message matters, too.
@@ -262,7 +300,9 @@ impl<'a> Collector<'a> {
 
     /// Returns the request that has caused a step, if it has already been answered with anything but a refusal.
     fn already_answered<'c>(&self, cause: &'c StepCause) -> Option<&'c Request> {
-        let StepCause::Message(received) = cause else { return None };
+        let StepCause::Message(received) = cause else {
+            return None;
+        };
         let request = received.message.as_request()?;
         let reply = self.replies.get(&request.id)?;
         reply.refusal().is_none().then_some(request)
@@ -299,8 +339,14 @@ impl<'a> Collector<'a> {
     fn note_sent(&mut self, entries: &[TraceEntry], input: Option<&Input>) {
         let mut previous: Option<(&TraceEvent, MessageOrigin)> = None;
         for entry in entries {
-            let TraceEvent::Sent { id, from, .. } = entry.event else { continue };
-            let shared_origin = if let Some(Input::Message { id: original, fate: Fate::Duplicate }) = input {
+            let TraceEvent::Sent { id, from, .. } = entry.event else {
+                continue;
+            };
+            let shared_origin = if let Some(Input::Message {
+                id: original,
+                fate: Fate::Duplicate,
+            }) = input
+            {
                 self.messages.origin(*original)
             } else if let Some((event, origin)) = previous
                 && is_link_duplicate(event, &entry.event)
@@ -311,7 +357,12 @@ impl<'a> Collector<'a> {
             };
 
             let progress = self.parked.get(&id).copied().unwrap_or(self.progress);
-            let own_origin = MessageOrigin { id, at: entry.time, progress, term: self.servers.term(from) };
+            let own_origin = MessageOrigin {
+                id,
+                at: entry.time,
+                progress,
+                term: self.servers.term(from),
+            };
             let origin = self.messages.note_sent(id, shared_origin.unwrap_or(own_origin));
             previous = Some((&entry.event, origin));
         }
@@ -325,7 +376,10 @@ impl<'a> Collector<'a> {
                 format!("{} is cut off", self.names.name(server))
             }
             Input::Fire { node, timer }
-                if world.timers(*node).iter().all(|(set, _)| !set.name().eq_ignore_ascii_case(timer)) =>
+                if world
+                    .timers(*node)
+                    .iter()
+                    .all(|(set, _)| !set.name().eq_ignore_ascii_case(timer)) =>
             {
                 format!("{} takes the action {timer}", self.names.name(*node))
             }
@@ -351,7 +405,11 @@ impl<'a> Collector<'a> {
 
     fn on_crash(&mut self, server: NodeId, durable: WriteNumber) {
         let mut text = format!("{} crashes", self.names.name(server));
-        if let Some(first_lost) = self.writes.iter().find(|write| write.server == server && write.number > durable) {
+        if let Some(first_lost) = self
+            .writes
+            .iter()
+            .find(|write| write.server == server && write.number > durable)
+        {
             text += &format!(" before its write from {} reaches the disk", time(first_lost.time));
             self.missed_rules.note_lost_writes(server, first_lost.progress);
         }
@@ -371,12 +429,20 @@ impl<'a> Collector<'a> {
             Some(to) => format!("{name} sends `{}` to {}", request.op, self.names.name(to)),
             None => format!("{name} calls `{}`", request.op),
         };
-        self.add(FactKind::Call { request: request.id, to }, text);
+        self.add(
+            FactKind::Call {
+                request: request.id,
+                to,
+            },
+            text,
+        );
     }
 
     /// Describes a server's reply, unless it repeats the previous reply to the same request.
     fn on_reply(&mut self, id: Sequence, server: NodeId, response: &Response, runner: &Runner) {
-        let Some((_, operation)) = find_operation(runner, response.id) else { return };
+        let Some((_, operation)) = find_operation(runner, response.id) else {
+            return;
+        };
         let was_sent_before = self.messages.origin(id).is_some();
         if was_sent_before || self.replies.get(&response.id) == Some(&response.result) {
             return;
@@ -393,13 +459,21 @@ impl<'a> Collector<'a> {
         } else {
             let short = format!("{name} answers `{op}`");
             let text = format!("{short} with {}", response.result);
-            self.add(FactKind::Reply { request: response.id, short }, text);
+            self.add(
+                FactKind::Reply {
+                    request: response.id,
+                    short,
+                },
+                text,
+            );
         }
     }
 
     /// Describes how a request ends for its client, if that is evidence of the violation or its timing matters.
     fn on_return(&mut self, client: NodeId, request: RequestId, outcome: &Outcome, runner: &Runner) {
-        let Some((index, operation)) = find_operation(runner, request) else { return };
+        let Some((index, operation)) = find_operation(runner, request) else {
+            return;
+        };
         let violation = &self.counterexample.violation;
         let is_evidence = match violation.property.guarantee() {
             Some(_) => violation.operations.contains(&index),
@@ -420,8 +494,12 @@ impl<'a> Collector<'a> {
     /// when exactly the reply arrives.
     fn has_call_since_reply(&self, id: RequestId) -> bool {
         let is_reply = |fact: &StoryFact| matches!(fact.kind, FactKind::Reply { request, .. } if request == id);
-        let Some(reply) = self.facts.iter().rposition(is_reply) else { return false };
-        self.facts[reply..].iter().any(|fact| matches!(fact.kind, FactKind::Call { .. }))
+        let Some(reply) = self.facts.iter().rposition(is_reply) else {
+            return false;
+        };
+        self.facts[reply..]
+            .iter()
+            .any(|fact| matches!(fact.kind, FactKind::Call { .. }))
     }
 
     fn finish(mut self, runner: &Runner) -> CollectedFacts {
@@ -432,10 +510,18 @@ impl<'a> Collector<'a> {
         count_repeats(&mut self.facts);
         self.add_ending(world);
 
-        let servers = self.config.server_ids().map(|server| self.final_state(server, world)).collect();
+        let servers = self
+            .config
+            .server_ids()
+            .map(|server| self.final_state(server, world))
+            .collect();
         let first_shown = self.unusual_messages.len().saturating_sub(FULL_MESSAGES_MAX);
         let messages = self.unusual_messages.split_off(first_shown);
-        CollectedFacts { facts: self.facts, messages, servers }
+        CollectedFacts {
+            facts: self.facts,
+            messages,
+            servers,
+        }
     }
 
     /// Appends a remark to each reply whose request has ended without a response for the client.
@@ -443,7 +529,10 @@ impl<'a> Collector<'a> {
         for fact in &mut self.facts {
             if let FactKind::Reply { request, .. } = fact.kind
                 && let Some((_, operation)) = find_operation(runner, request)
-                && operation.ended.as_ref().is_some_and(|ended| !matches!(ended.outcome, Outcome::Ok(_)))
+                && operation
+                    .ended
+                    .as_ref()
+                    .is_some_and(|ended| !matches!(ended.outcome, Outcome::Ok(_)))
             {
                 fact.text += &format!(", which {} never gets", self.names.name(operation.client()));
             }
@@ -452,13 +541,19 @@ impl<'a> Collector<'a> {
 
     /// Makes the last fact end where the run ends. Adds a fact if none has happened at the time of the violation.
     fn add_ending(&mut self, world: &World) {
-        let reaches_violation = self.facts.last().is_some_and(|last| last.at.time == self.counterexample.at);
+        let reaches_violation = self
+            .facts
+            .last()
+            .is_some_and(|last| last.at.time == self.counterexample.at);
         if !reaches_violation && !is_aborted(world) {
             let is_at_server = self.counterexample.violation.node.is_some();
             match self.last_step.take() {
                 Some(text) if is_at_server => self.add(FactKind::Change, text),
                 _ => {
-                    self.at = self.at.max(Moment { time: self.counterexample.at, events: 0 });
+                    self.at = self.at.max(Moment {
+                        time: self.counterexample.at,
+                        events: 0,
+                    });
                     self.add(FactKind::Fault, "Time passes".into());
                 }
             }
@@ -487,12 +582,27 @@ fn sends_reply(entry: &TraceEntry) -> bool {
 
 /// Whether two consecutive sends are one message that a link has duplicated. The copy is sent first, with a higher ID.
 fn is_link_duplicate(first: &TraceEvent, second: &TraceEvent) -> bool {
-    let TraceEvent::Sent { id: copy_id, to: copy_to, message: copy, .. } = first else { return false };
-    let TraceEvent::Sent { id, to, message, .. } = second else { return false };
+    let TraceEvent::Sent {
+        id: copy_id,
+        to: copy_to,
+        message: copy,
+        ..
+    } = first
+    else {
+        return false;
+    };
+    let TraceEvent::Sent { id, to, message, .. } = second else {
+        return false;
+    };
     copy_id > id && copy_to == to && copy == message
 }
 
 /// Finds a request and its index in the clients' history. Returns `None` for a request that a server has made.
 fn find_operation(runner: &Runner, id: RequestId) -> Option<(usize, &Operation)> {
-    runner.history().operations().iter().enumerate().rfind(|(_, operation)| operation.id == id)
+    runner
+        .history()
+        .operations()
+        .iter()
+        .enumerate()
+        .rfind(|(_, operation)| operation.id == id)
 }

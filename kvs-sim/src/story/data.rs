@@ -17,21 +17,33 @@ const LINE_LENGTH_MAX: usize = 120;
 
 /// Returns the data of a server, with one line per key or field. Returns no lines while the server is down.
 pub fn contents(world: &World, node: NodeId) -> Vec<String> {
-    let Some(server) = running_server(world, node) else { return Vec::new() };
-    if server.has_storage() { values(server) } else { fields(server) }
+    let Some(server) = running_server(world, node) else {
+        return Vec::new();
+    };
+    if server.has_storage() {
+        values(server)
+    } else {
+        fields(server)
+    }
 }
 
 /// Returns the data of a server as a story shows it. Values include the timestamp or version that resolves conflicts.
 pub(super) fn data_lines(config: &ClusterConfig, world: &World, node: NodeId) -> Vec<String> {
-    let Some(server) = running_server(world, node) else { return Vec::new() };
+    let Some(server) = running_server(world, node) else {
+        return Vec::new();
+    };
     if shows_debug_fields(config, server) {
         return fields(server);
     }
 
     let mut lines = values(server);
-    let StorageRef::Lattice(lattices) = server.storage() else { return lines };
+    let StorageRef::Lattice(lattices) = server.storage() else {
+        return lines;
+    };
     for (key, stored) in lattices.iter() {
-        let Some(line) = lines.iter_mut().find(|line| key_of(line) == key.as_str()) else { continue };
+        let Some(line) = lines.iter_mut().find(|line| key_of(line) == key.as_str()) else {
+            continue;
+        };
         if let Some(timestamp) = stored.timestamp() {
             *line += &format!(" with the timestamp {timestamp}");
         } else if let Some(version) = stored.version() {
@@ -61,7 +73,11 @@ fn running_server(world: &World, node: NodeId) -> Option<&Server> {
 
 fn values(server: &Server) -> Vec<String> {
     // A state machine without keys lists its state under the empty key, which isn't worth showing.
-    server.lines().iter().map(|line| line.trim_start_matches("\"\" = ").into()).collect()
+    server
+        .lines()
+        .iter()
+        .map(|line| line.trim_start_matches("\"\" = ").into())
+        .collect()
 }
 
 /// Returns `x` for the line `x = 1`, and the empty string for a line without a key.

@@ -27,13 +27,19 @@ impl fmt::Display for Story {
             Some(short_forms) => merge_moves(&self.steps, short_forms),
             None => (0..self.steps.len()).map(StoryLine::single).collect(),
         };
-        let number_width = lines.iter().map(|line| line.numbers().len()).fold(NUMBER_WIDTH_MIN, usize::max);
+        let number_width = lines
+            .iter()
+            .map(|line| line.numbers().len())
+            .fold(NUMBER_WIDTH_MIN, usize::max);
         let mut output = self.format_lines(&lines, number_width);
 
         if lines.len() > LINES_MAX {
             let middle = HEAD_LINES..lines.len() - TAIL_LINES;
             let count = lines[middle.end].steps.start - lines[middle.start].steps.start;
-            output.splice(middle, [format!("{:>number_width$}  {count} steps are left out here.", "…")]);
+            output.splice(
+                middle,
+                [format!("{:>number_width$}  {count} steps are left out here.", "…")],
+            );
         }
 
         for (title, items) in [("Messages in full:", &self.messages), ("At the end:", &self.servers)] {

@@ -36,7 +36,11 @@ pub(super) enum FactKind {
     /// A client starts a request. `to` is the first server that it asks.
     Call { request: RequestId, to: Option<NodeId> },
     /// A server appends a client's request to its log. `short` replaces the text if this directly follows the call.
-    Append { request: RequestId, server: NodeId, short: String },
+    Append {
+        request: RequestId,
+        server: NodeId,
+        short: String,
+    },
     /// A server stores entries that have been in a log before. The text only names the entries, so that several servers
     /// can share a sentence.
     Copy(NodeId),
@@ -51,7 +55,11 @@ pub(super) enum FactKind {
     /// A server's data changes when one of its timers fires.
     Tick(NodeId),
     /// A disabled safety rule would have acted at `line`. The mark says what the server did without the rule.
-    MissedRule { line: SourceLine, server: NodeId, mark: Mark },
+    MissedRule {
+        line: SourceLine,
+        server: NodeId,
+        mark: Mark,
+    },
     /// The last of several similar facts. The text says how many there were.
     Repeated,
     /// Anything else.
@@ -87,12 +95,21 @@ pub(super) fn describe_rare_fields(facts: &mut Vec<StoryFact>, names: &Names) {
             }
         }
     }
-    let is_frequent =
-        |field: &str| changes.iter().any(|((_, name), count)| *count > FIELD_CHANGES_MAX && *name == field_name(field));
+    let is_frequent = |field: &str| {
+        changes
+            .iter()
+            .any(|((_, name), count)| *count > FIELD_CHANGES_MAX && *name == field_name(field))
+    };
 
     facts.retain_mut(|fact| {
-        let FactKind::Fields { server, new } = &fact.kind else { return true };
-        let rare: Vec<String> = new.iter().filter(|field| !is_frequent(field)).map(|field| abridge(field)).collect();
+        let FactKind::Fields { server, new } = &fact.kind else {
+            return true;
+        };
+        let rare: Vec<String> = new
+            .iter()
+            .filter(|field| !is_frequent(field))
+            .map(|field| abridge(field))
+            .collect();
         if rare.is_empty() {
             return false;
         }
@@ -107,15 +124,24 @@ pub(super) fn describe_rare_fields(facts: &mut Vec<StoryFact>, names: &Names) {
 /// Replaces facts that repeat, such as retries and their refusals, with their last occurrence and a count.
 pub(super) fn count_repeats(facts: &mut Vec<StoryFact>) {
     let events: Vec<_> = facts.iter().map(StoryFact::to_repeatable).collect();
-    for group in find_repetitions(&events).iter().flat_map(|repetition| &repetition.groups) {
-        let Some((last, earlier)) = group.split_last() else { continue };
+    for group in find_repetitions(&events)
+        .iter()
+        .flat_map(|repetition| &repetition.groups)
+    {
+        let Some((last, earlier)) = group.split_last() else {
+            continue;
+        };
         // Removing facts now would shift the indices of the other groups, so we only clear their texts.
         for index in earlier {
             facts[*index].text.clear();
         }
 
         let last = &mut facts[*last];
-        let unit = if matches!(last.kind, FactKind::Tick(_)) { "changes" } else { "times" };
+        let unit = if matches!(last.kind, FactKind::Tick(_)) {
+            "changes"
+        } else {
+            "times"
+        };
         last.text += &format!(" ({} {unit})", group.len());
         last.kind = FactKind::Repeated;
     }

@@ -28,14 +28,21 @@ pub(super) struct StoryLine {
 
 impl StoryLine {
     pub(super) fn single(step: usize) -> Self {
-        Self { steps: step..step + 1, text: None }
+        Self {
+            steps: step..step + 1,
+            text: None,
+        }
     }
 
     /// Returns the one-based step numbers, such as `4` or `4-6`.
     pub(super) fn numbers(&self) -> String {
         let first = self.steps.start + 1;
         let last = self.steps.end;
-        if first == last { format!("{first}") } else { format!("{first}-{last}") }
+        if first == last {
+            format!("{first}")
+        } else {
+            format!("{first}-{last}")
+        }
     }
 }
 
@@ -63,9 +70,17 @@ pub(super) struct Countable {
 
 impl Countable {
     fn to_repeatable(&self) -> Repeatable {
-        let key = [&*self.generic_cause, &without_digits(&self.cause), &without_digits(&self.rest)].concat();
+        let key = [
+            &*self.generic_cause,
+            &without_digits(&self.cause),
+            &without_digits(&self.rest),
+        ]
+        .concat();
         let has_no_effect = self.rest == ".";
-        Repeatable { key, is_idle: self.is_timer && has_no_effect }
+        Repeatable {
+            key,
+            is_idle: self.is_timer && has_no_effect,
+        }
     }
 }
 
@@ -100,7 +115,10 @@ impl MoveEffect {
 
 /// Divides a story of moves into lines. Both slices have one element per move.
 pub(super) fn merge_moves(steps: &[StoryStep], forms: &[ShortForms]) -> Vec<StoryLine> {
-    let events: Vec<_> = forms.iter().map(|form| form.countable.as_ref().map(Countable::to_repeatable)).collect();
+    let events: Vec<_> = forms
+        .iter()
+        .map(|form| form.countable.as_ref().map(Countable::to_repeatable))
+        .collect();
     let repetitions = find_repetitions(&events);
     let saved_lines: usize = repetitions.iter().map(|repetition| repetition.events.len() - 1).sum();
     let is_long = forms.len() - saved_lines > SHORT_STORY_LINES;
@@ -132,16 +150,34 @@ pub(super) fn merge_moves(steps: &[StoryStep], forms: &[ShortForms]) -> Vec<Stor
 fn count(forms: &[ShortForms], repetition: &Repetition) -> StoryLine {
     let mut sentences = Vec::new();
     for group in &repetition.groups {
-        let captions: Vec<&Countable> = group.iter().filter_map(|index| forms[*index].countable.as_ref()).collect();
-        let Some(Countable { cause, generic_cause, rest, is_timer }) = captions.last() else { continue };
-        let cause = if captions.iter().all(|other| other.cause == *cause) { cause } else { generic_cause };
+        let captions: Vec<&Countable> = group
+            .iter()
+            .filter_map(|index| forms[*index].countable.as_ref())
+            .collect();
+        let Some(Countable {
+            cause,
+            generic_cause,
+            rest,
+            is_timer,
+        }) = captions.last()
+        else {
+            continue;
+        };
+        let cause = if captions.iter().all(|other| other.cause == *cause) {
+            cause
+        } else {
+            generic_cause
+        };
         sentences.push(match captions.len() {
             1 => format!("{cause}{rest}"),
             count if *is_timer => format!("{cause} {count} times{rest}"),
             count => format!("{cause} ({count} times){rest}"),
         });
     }
-    StoryLine { steps: repetition.events.clone(), text: Some(sentences.join(" ")) }
+    StoryLine {
+        steps: repetition.events.clone(),
+        text: Some(sentences.join(" ")),
+    }
 }
 
 /// Summarizes as many moves from the start of `range` as fit on one line.
@@ -166,7 +202,10 @@ fn summarize(steps: &[StoryStep], forms: &[ShortForms], range: Range<usize>) -> 
         }
         let saves_a_line = index > range.start || steps[index].text.chars().count() > SUMMARY_LENGTH_MAX;
         if saves_a_line && !merged.is_empty() {
-            line = StoryLine { steps: range.start..index + 1, text: Some(text) };
+            line = StoryLine {
+                steps: range.start..index + 1,
+                text: Some(text),
+            };
         }
     }
     line
@@ -175,7 +214,10 @@ fn summarize(steps: &[StoryStep], forms: &[ShortForms], range: Range<usize>) -> 
 /// Appends an effect, or merges it into the last effect if that is the same change at other servers.
 fn push_or_merge(effects: &mut Vec<MoveEffect>, effect: &MoveEffect) {
     if let MoveEffect::Change { servers, change } = effect
-        && let Some(MoveEffect::Change { servers: last_servers, change: last_change }) = effects.last_mut()
+        && let Some(MoveEffect::Change {
+            servers: last_servers,
+            change: last_change,
+        }) = effects.last_mut()
         && last_change == change
         && !servers.iter().any(|server| last_servers.contains(server))
     {
@@ -201,8 +243,16 @@ fn describe_effects(effects: &[MoveEffect]) -> String {
                     // Avoid naming an entry twice in a row: "S2 stores `x=1`. S1 commits it."
                     let was_just_named = previous_object == Some(&change.object);
                     let commits_one_entry = change.verb == Verb::Commit && !change.object.contains(" and ");
-                    let object = if was_just_named && commits_one_entry { "it" } else { &change.object };
-                    let subject = if clauses.is_empty() { list(servers.clone()) + " " } else { String::new() };
+                    let object = if was_just_named && commits_one_entry {
+                        "it"
+                    } else {
+                        &change.object
+                    };
+                    let subject = if clauses.is_empty() {
+                        list(servers.clone()) + " "
+                    } else {
+                        String::new()
+                    };
                     clauses.push(format!("{subject}{} {object}", change.verb.conjugate(servers.len())));
                     previous_object = Some(&change.object);
                 }

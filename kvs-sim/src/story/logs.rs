@@ -55,14 +55,22 @@ impl KnownEntries {
         let is_new = self.position(entry).is_none();
         if is_new {
             let position = self.positions_at(entry.index).end;
-            self.entries.insert(position, KnownEntry { entry: entry.clone(), is_committed: false });
+            self.entries.insert(
+                position,
+                KnownEntry {
+                    entry: entry.clone(),
+                    is_committed: false,
+                },
+            );
         }
         is_new
     }
 
     /// Marks a known entry as committed if this copy of it is committed. Returns true the first time that happens.
     pub(super) fn note_commit(&mut self, entry: &LogEntry) -> bool {
-        let Some(position) = self.position(entry) else { return false };
+        let Some(position) = self.position(entry) else {
+            return false;
+        };
         let known = &mut self.entries[position];
         if known.is_committed || entry.state < EntryState::Chosen {
             return false;
@@ -72,21 +80,30 @@ impl KnownEntries {
     }
 
     pub(super) fn is_committed(&self, entry: &LogEntry) -> bool {
-        self.position(entry).is_some_and(|position| self.entries[position].is_committed)
+        self.position(entry)
+            .is_some_and(|position| self.entries[position].is_committed)
     }
 
     pub(super) fn committed(&self) -> impl Iterator<Item = &LogEntry> {
-        self.entries.iter().filter(|known| known.is_committed).map(|known| &known.entry)
+        self.entries
+            .iter()
+            .filter(|known| known.is_committed)
+            .map(|known| &known.entry)
     }
 
     /// Names entries by their indices, and adds their terms or commands if an index is ambiguous.
     pub(super) fn name(&self, entries: &[&LogEntry]) -> String {
         let is_ambiguous = entries.iter().any(|entry| self.positions_at(entry.index).len() > 1);
-        if is_ambiguous { full_name(entries) } else { short_name(entries) }
+        if is_ambiguous {
+            full_name(entries)
+        } else {
+            short_name(entries)
+        }
     }
 
     fn position(&self, entry: &LogEntry) -> Option<usize> {
-        self.positions_at(entry.index).find(|position| self.entries[*position].entry.is_copy_of(entry))
+        self.positions_at(entry.index)
+            .find(|position| self.entries[*position].entry.is_copy_of(entry))
     }
 
     /// Returns the positions in `self.entries` of all entries with the given log index.
@@ -136,7 +153,10 @@ pub(super) fn summary(log: &[LogEntry]) -> String {
     let mut words: Vec<String> = if first > 0 { vec!["…".into()] } else { Vec::new() };
     for entry in &log[first..] {
         let Some(command) = &entry.command else { continue };
-        let term = entry.term.map(|term| format!(" ({})", term_words(term))).unwrap_or_default();
+        let term = entry
+            .term
+            .map(|term| format!(" ({})", term_words(term)))
+            .unwrap_or_default();
         words.push(format!("{}: {}{term}", entry.index, command.brief()));
     }
     format!("[{}]", words.join(", "))

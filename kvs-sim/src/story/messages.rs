@@ -59,7 +59,9 @@ impl MessageHistory {
         message: &Message,
         receiver_term: Option<Term>,
     ) -> StepCause {
-        let Some(origin) = self.origin(id) else { return StepCause::Other };
+        let Some(origin) = self.origin(id) else {
+            return StepCause::Other;
+        };
 
         let newest = self.newest.entry((from, to)).or_default();
         let is_overtaken = origin.at < *newest;
@@ -120,9 +122,16 @@ impl StepCause {
 
     /// If the cause is a message, returns a line with its [`debug_text`], to be printed below the story.
     pub(super) fn debug_line(&self, to: NodeId, now: Time, names: &Names) -> Option<String> {
-        let Self::Message(ReceivedMessage { from, message, .. }) = self else { return None };
+        let Self::Message(ReceivedMessage { from, message, .. }) = self else {
+            return None;
+        };
         let content = debug_text(message)?;
-        Some(format!("{} gets from {} at {}: {content}", names.name(to), names.name(*from), time(now)))
+        Some(format!(
+            "{} gets from {} at {}: {content}",
+            names.name(to),
+            names.name(*from),
+            time(now)
+        ))
     }
 }
 
@@ -147,7 +156,11 @@ impl ReceivedMessage {
             || matches!(self.message, Message::Sharding(sharding::Message::Proxy(_)));
         let quotes_content = is_request || (quoting == Quoting::Content && content.len() <= CONTENT_MAX);
 
-        let mut text = if quotes_content { format!("`{content}`") } else { format!("`{}`", label.kind) };
+        let mut text = if quotes_content {
+            format!("`{content}`")
+        } else {
+            format!("`{}`", label.kind)
+        };
         if self.is_duplicate {
             text = format!("a duplicate of {text}");
         }

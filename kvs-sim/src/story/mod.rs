@@ -109,11 +109,22 @@ impl Story {
     pub fn new(counterexample: &Counterexample) -> Self {
         let naming = Naming::new(&counterexample.recording);
         let names = Names::new(&counterexample.recording.config);
-        let CollectedFacts { facts, messages, servers } = collector::collect(counterexample, &names);
+        let CollectedFacts {
+            facts,
+            messages,
+            servers,
+        } = collector::collect(counterexample, &names);
         let steps = steps::from_facts(&facts, &names);
         let culprit = find_culprit(&facts, &steps, counterexample);
 
-        let mut story = Self { steps, messages, servers, culprit, short_forms: None, naming };
+        let mut story = Self {
+            steps,
+            messages,
+            servers,
+            culprit,
+            short_forms: None,
+            naming,
+        };
         story.replace_node_ids();
         story
     }
@@ -139,14 +150,26 @@ impl Story {
         let config = play.runner().config();
         let naming = Naming::new(play.runner().recording());
         let names = Names::new(config);
-        let MoveNarration { steps, short_forms, culprit, messages } = moves::narrate(play, setup_len, fails_at, &names);
+        let MoveNarration {
+            steps,
+            short_forms,
+            culprit,
+            messages,
+        } = moves::narrate(play, setup_len, fails_at, &names);
 
         let world = play.runner().world();
         let tracker = ServerTracker::new(world, config, &names);
         let running = config.server_ids().filter(|server| world.is_up(*server));
         let servers = running.map(|server| tracker.summary(server, "")).collect();
 
-        let mut story = Self { steps, messages, servers, culprit, short_forms: Some(short_forms), naming };
+        let mut story = Self {
+            steps,
+            messages,
+            servers,
+            culprit,
+            short_forms: Some(short_forms),
+            naming,
+        };
         story.replace_node_ids();
         story
     }
@@ -171,9 +194,17 @@ fn find_culprit(facts: &[StoryFact], steps: &[StoryStep], counterexample: &Count
         if let FactKind::MissedRule { server, mark, .. } = fact.kind
             && let Some(step) = steps.iter().position(|step| step.progress >= fact.progress)
         {
-            return Some(Culprit { step, node: server, action: Some(mark.0.into()) });
+            return Some(Culprit {
+                step,
+                node: server,
+                action: Some(mark.0.into()),
+            });
         }
     }
     let last_step = steps.len().checked_sub(1)?;
-    Some(Culprit { step: last_step, node: counterexample.violation.node?, action: None })
+    Some(Culprit {
+        step: last_step,
+        node: counterexample.violation.node?,
+        action: None,
+    })
 }

@@ -66,8 +66,13 @@ pub(super) fn narrate(play: &Play, setup_len: usize, fails_at: Option<Time>, nam
         let mut trace = Trace::default();
         replay.make(made, &mut trace);
 
-        let caption =
-            MoveCaption { action: &made.action, before: &before, after: &replay, trace: trace.entries(), names };
+        let caption = MoveCaption {
+            action: &made.action,
+            before: &before,
+            after: &replay,
+            trace: trace.entries(),
+            names,
+        };
         track_unguarded_moves(&mut unguarded, step, &caption);
         actors.push(caption.actor());
         narration.add_step(&caption);
@@ -94,10 +99,23 @@ pub(super) fn narrate(play: &Play, setup_len: usize, fails_at: Option<Time>, nam
     }
 
     // Prefer a suspect after the puzzle's setup, because the setup is not meant to cause the failure.
-    let prime_suspect = suspects.iter().find(|suspect| suspect.step >= setup_len).or(suspects.first());
+    let prime_suspect = suspects
+        .iter()
+        .find(|suspect| suspect.step >= setup_len)
+        .or(suspects.first());
     narration.culprit = match prime_suspect {
-        Some(suspect) => Some(Culprit { step: suspect.step, node: suspect.node, action: Some(suspect.mark.0.into()) }),
-        None => failing_step.and_then(|step| Some(Culprit { step, node: actors[step]?, action: None })),
+        Some(suspect) => Some(Culprit {
+            step: suspect.step,
+            node: suspect.node,
+            action: Some(suspect.mark.0.into()),
+        }),
+        None => failing_step.and_then(|step| {
+            Some(Culprit {
+                step,
+                node: actors[step]?,
+                action: None,
+            })
+        }),
     };
     narration
 }
@@ -105,21 +123,32 @@ pub(super) fn narrate(play: &Play, setup_len: usize, fails_at: Option<Time>, nam
 impl MoveNarration {
     fn add_step(&mut self, caption: &MoveCaption<'_>) {
         if let Some(content) = caption.unusual_message() {
-            self.messages.push(format!("In step {}: {content}", self.steps.len() + 1));
+            self.messages
+                .push(format!("In step {}: {content}", self.steps.len() + 1));
         }
 
         let text = caption.text();
         let at = Moment::from(caption.before.runner().now());
         let progress = caption.after.runner().replay().progress();
         self.short_forms.push(caption.short_forms(&text));
-        self.steps.push(StoryStep { text, since: at.time, at, progress, rule: None });
+        self.steps.push(StoryStep {
+            text,
+            since: at.time,
+            at,
+            progress,
+            rule: None,
+        });
     }
 
     /// Mentions the disabled rule in a suspect's step, and makes sure that the step is printed in full.
     fn point_out(&mut self, suspect: &UnguardedMove, names: &Names) {
         let step = &mut self.steps[suspect.step];
-        step.text +=
-            &format!("{MISSED_RULE} `{}`, {} {}.", suspect.rule_name, names.name(suspect.node), suspect.mark.0);
+        step.text += &format!(
+            "{MISSED_RULE} `{}`, {} {}.",
+            suspect.rule_name,
+            names.name(suspect.node),
+            suspect.mark.0
+        );
         step.rule = Some(suspect.line);
         self.short_forms[suspect.step] = ShortForms::default();
     }
@@ -160,16 +189,29 @@ fn track_unguarded_moves(unguarded: &mut Vec<UnguardedMove>, step: usize, captio
 /// was missed often, we return only the last time.
 fn suspects(unguarded: &[UnguardedMove]) -> Vec<&UnguardedMove> {
     // Reversing makes the first of two rules in one move win. It would have stopped the server before the second rule.
-    let Some(likeliest) = unguarded.iter().rev().max_by_key(|candidate| (candidate.is_undone, candidate.step)) else {
+    let Some(likeliest) = unguarded
+        .iter()
+        .rev()
+        .max_by_key(|candidate| (candidate.is_undone, candidate.step))
+    else {
         return Vec::new();
     };
-    let mut same_rule: Vec<_> = unguarded.iter().filter(|candidate| candidate.mark == likeliest.mark).collect();
+    let mut same_rule: Vec<_> = unguarded
+        .iter()
+        .filter(|candidate| candidate.mark == likeliest.mark)
+        .collect();
     same_rule.dedup_by_key(|candidate| candidate.step);
-    if likeliest.is_undone || same_rule.len() > Culprit::SUSPECTS_MAX { vec![likeliest] } else { same_rule }
+    if likeliest.is_undone || same_rule.len() > Culprit::SUSPECTS_MAX {
+        vec![likeliest]
+    } else {
+        same_rule
+    }
 }
 
 /// If the move at `index` acts on a message, returns the index of the move that sent the message.
 fn sending_move(play: &Play, index: usize) -> Option<usize> {
-    let MoveInput::Message(_, name) = &play.moves().nth(index)?.action else { return None };
+    let MoveInput::Message(_, name) = &play.moves().nth(index)?.action else {
+        return None;
+    };
     play.moves().position(|made| made.id == name.origin)
 }

@@ -29,8 +29,15 @@ impl Naming {
                 texts.push(key.as_str());
             }
         }
-        let user_words = texts.iter().flat_map(|text| text.split(is_separator)).map(String::from).collect();
-        Self { names: Names::new(&recording.config), user_words }
+        let user_words = texts
+            .iter()
+            .flat_map(|text| text.split(is_separator))
+            .map(String::from)
+            .collect();
+        Self {
+            names: Names::new(&recording.config),
+            user_words,
+        }
     }
 
     /// Replaces the IDs in a text, except between quotes.

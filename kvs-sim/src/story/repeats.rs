@@ -41,7 +41,9 @@ pub(super) fn find_repetitions(events: &[Option<Repeatable>]) -> Vec<Repetition>
         let by_key = group_by_key(events, range.clone());
         let countable_group = |index: usize| {
             let event = events[index].as_ref()?;
-            by_key.get(&event.key.as_str()).filter(|group| event.is_idle || group.len() >= TIMES_MIN)
+            by_key
+                .get(&event.key.as_str())
+                .filter(|group| event.is_idle || group.len() >= TIMES_MIN)
         };
 
         // Split the range at every event that can't be counted. An event that is frequent in the whole range may be

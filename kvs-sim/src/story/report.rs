@@ -35,9 +35,12 @@ impl Report {
     /// Reports a shrunk run as the few moves that cause its failure. Falls back to [`Self::in_full`] if the run can't
     /// be reduced to moves.
     pub fn reduced(shrunk: &Counterexample) -> Self {
-        let Some((play, counterexample)) = reduce(shrunk) else { return Self::in_full(shrunk) };
-        let outline =
-            counterexample.anomaly().and_then(|anomaly| Explanation::outline(&counterexample.recording, &anomaly));
+        let Some((play, counterexample)) = reduce(shrunk) else {
+            return Self::in_full(shrunk);
+        };
+        let outline = counterexample
+            .anomaly()
+            .and_then(|anomaly| Explanation::outline(&counterexample.recording, &anomaly));
         let story = Story::from_checked_moves(&play, 0, Some(counterexample.at));
         let mut report = Self::new(counterexample, outline, Some(story));
 
@@ -46,7 +49,10 @@ impl Report {
             report.conclusion.extend(explanation.advice());
             report.fix = explanation.fix;
         }
-        Self { play: Some(play), ..report }
+        Self {
+            play: Some(play),
+            ..report
+        }
     }
 
     /// Reports only the violation and the steps, which saves the many replays that it takes to find a fix.
@@ -55,19 +61,30 @@ impl Report {
     pub fn unexplained(counterexample: &Counterexample, as_moves: bool) -> Self {
         if as_moves && let Some((play, reduced)) = reduce(counterexample) {
             let story = Story::from_checked_moves(&play, 0, Some(reduced.at));
-            return Self { play: Some(play), ..Self::new(reduced, None, Some(story)) };
+            return Self {
+                play: Some(play),
+                ..Self::new(reduced, None, Some(story))
+            };
         }
         Self::new(counterexample.clone(), None, Some(Story::new(counterexample)))
     }
 
     /// Reports a run with its original timing, and includes its story regardless of length.
     pub fn in_full(counterexample: &Counterexample) -> Self {
-        Self::new(counterexample.clone(), counterexample.explanation(), Some(Story::new(counterexample)))
+        Self::new(
+            counterexample.clone(),
+            counterexample.explanation(),
+            Some(Story::new(counterexample)),
+        )
     }
 
     /// Reports a run with its original timing, and includes its story only [if that is short](Story::if_short).
     pub fn from_run(counterexample: &Counterexample) -> Self {
-        Self::new(counterexample.clone(), counterexample.explanation(), Story::if_short(counterexample))
+        Self::new(
+            counterexample.clone(),
+            counterexample.explanation(),
+            Story::if_short(counterexample),
+        )
     }
 
     /// Reports an anomaly, even one that the store's guarantees allow. Includes the story only if it is short.
@@ -80,13 +97,31 @@ impl Report {
     fn new(counterexample: Counterexample, explanation: Option<Explanation>, story: Option<Story>) -> Self {
         let Some(explanation) = explanation else {
             let verdict = counterexample.describe();
-            return Self { counterexample, play: None, verdict, story, conclusion: Vec::new(), fix: None };
+            return Self {
+                counterexample,
+                play: None,
+                verdict,
+                story,
+                conclusion: Vec::new(),
+                fix: None,
+            };
         };
 
         let verdict = explanation.outcome();
-        let lines = [explanation.background(), Some(explanation.guarantee()), explanation.prevention()];
+        let lines = [
+            explanation.background(),
+            Some(explanation.guarantee()),
+            explanation.prevention(),
+        ];
         let conclusion = lines.into_iter().flatten().collect();
-        Self { counterexample, play: None, verdict, story, conclusion, fix: explanation.fix }
+        Self {
+            counterexample,
+            play: None,
+            verdict,
+            story,
+            conclusion,
+            fix: explanation.fix,
+        }
     }
 }
 

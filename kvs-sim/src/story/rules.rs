@@ -105,7 +105,9 @@ impl UnguardedStep {
     fn insert_fact(&self, facts: &mut Vec<StoryFact>, names: &Names) {
         let index = facts.partition_point(|fact| fact.progress <= self.progress);
         // If the previous fact is about the same step, it may already have mentioned the cause.
-        let continues_step = facts[..index].last().is_some_and(|previous| previous.progress == self.progress);
+        let continues_step = facts[..index]
+            .last()
+            .is_some_and(|previous| previous.progress == self.progress);
 
         let rule = self.rule_name;
         let server = names.name(self.server);
@@ -114,7 +116,19 @@ impl UnguardedStep {
             Some(cause) if !continues_step => format!("After {cause}, without the rule `{rule}`, {server} {action}"),
             _ => format!("Without the rule `{rule}`, {server} {action}"),
         };
-        let kind = FactKind::MissedRule { line: self.line, server: self.server, mark: self.mark };
-        facts.insert(index, StoryFact { kind, text, at: self.at, progress: self.progress });
+        let kind = FactKind::MissedRule {
+            line: self.line,
+            server: self.server,
+            mark: self.mark,
+        };
+        facts.insert(
+            index,
+            StoryFact {
+                kind,
+                text,
+                at: self.at,
+                progress: self.progress,
+            },
+        );
     }
 }

@@ -41,9 +41,17 @@ pub(super) struct StepFacts {
 
 impl<'a> ServerTracker<'a> {
     pub(super) fn new(world: &World, config: &'a ClusterConfig, names: &'a Names) -> Self {
-        let snapshots = config.server_ids().map(|server| ServerSnapshot::new(config, names, world, server)).collect();
+        let snapshots = config
+            .server_ids()
+            .map(|server| ServerSnapshot::new(config, names, world, server))
+            .collect();
         let entries = config.server_ids().map(|_| KnownEntries::default()).collect();
-        let mut tracker = Self { config, names, snapshots, entries };
+        let mut tracker = Self {
+            config,
+            names,
+            snapshots,
+            entries,
+        };
         for server in config.server_ids() {
             let group = tracker.group(server);
             for entry in tracker.snapshots[server.index()].log() {
@@ -61,7 +69,11 @@ impl<'a> ServerTracker<'a> {
 
     /// Describes a server in one line, as it was after its last complete step. `note` is appended to its name.
     pub(super) fn summary(&self, server: NodeId, note: &str) -> String {
-        format!("{}{note}: {}", self.names.name(server), self.snapshots[server.index()].summary())
+        format!(
+            "{}{note}: {}",
+            self.names.name(server),
+            self.snapshots[server.index()].summary()
+        )
     }
 
     /// Updates the snapshot of a server that has just taken a step, and describes what has changed.
@@ -107,17 +119,29 @@ impl<'a> ServerTracker<'a> {
             && let Some(term) = now.term
         {
             let cause = step.mention_cause(self.names, Quoting::Kind);
-            step.add(FactKind::Change, format!("{name} is back in {}{cause}", term_words(term)));
+            step.add(
+                FactKind::Change,
+                format!("{name} is back in {}{cause}", term_words(term)),
+            );
         }
 
         let Some(role) = now.role else { return };
         let is_elected = now.leads && (!before.leads || now.term != before.term || step.is_boot());
-        let is_common_role = matches!(role, ServerRole::Follower | ServerRole::Candidate | ServerRole::PreCandidate);
+        let is_common_role = matches!(
+            role,
+            ServerRole::Follower | ServerRole::Candidate | ServerRole::PreCandidate
+        );
         if is_elected {
-            let term = now.term.map(|term| format!(" of {}", term_words(term))).unwrap_or_default();
+            let term = now
+                .term
+                .map(|term| format!(" of {}", term_words(term)))
+                .unwrap_or_default();
             let cause = step.mention_cause(self.names, Quoting::Kind);
             let missing = self.missing_entries_clause(step);
-            step.add(FactKind::Election, format!("{name} becomes {}{term}{cause}{missing}", role.name()));
+            step.add(
+                FactKind::Election,
+                format!("{name} becomes {}{term}{cause}{missing}", role.name()),
+            );
             self.compare_with_voter(step);
         } else if before.role != now.role && !is_common_role && !role.is_leading() {
             step.add(FactKind::Change, format!("{name} is now {}", role.name()));
@@ -136,13 +160,20 @@ impl<'a> ServerTracker<'a> {
 
     /// If a new leader lacks the last entry of the server that cast the deciding vote, says where both logs end.
     fn compare_with_voter(&self, step: &mut ServerStep<'_>) {
-        let Some((voter, voter_log)) = self.sender_log(step) else { return };
-        let Some(last) = voter_log.last().filter(|last| !step.now.may_have(last)) else { return };
+        let Some((voter, voter_log)) = self.sender_log(step) else {
+            return;
+        };
+        let Some(last) = voter_log.last().filter(|last| !step.now.may_have(last)) else {
+            return;
+        };
         let own = match step.before.log().last() {
             Some(own) => format!("{}'s ends with {}", step.name, logs::full_name(&[own])),
             None => format!("{}'s is empty", step.name),
         };
-        step.add(FactKind::Change, format!("{voter}'s log ends with {}, while {own}", logs::full_name(&[last])));
+        step.add(
+            FactKind::Change,
+            format!("{voter}'s log ends with {}, while {own}", logs::full_name(&[last])),
+        );
     }
 
     /// Returns the name and the log of the server whose message has caused a step, if the two logs are comparable.
@@ -156,20 +187,33 @@ impl<'a> ServerTracker<'a> {
     }
 
     fn describe_removed_entries(&self, step: &mut ServerStep<'_>) {
-        let ServerStep { name, before, now, cause, .. } = *step;
+        let ServerStep {
+            name,
+            before,
+            now,
+            cause,
+            ..
+        } = *step;
         // If a peer's message empties the log, we only call that compaction if the executed index advances, too.
         let is_wiped = cause.peer().is_some() && now.log().is_empty() && now.next_to_apply <= before.next_to_apply;
-        let (compacted, dropped): (Vec<_>, Vec<_>) =
-            logs::difference(before.log(), now.log()).into_iter().partition(|entry| now.may_have(entry) && !is_wiped);
+        let (compacted, dropped): (Vec<_>, Vec<_>) = logs::difference(before.log(), now.log())
+            .into_iter()
+            .partition(|entry| now.may_have(entry) && !is_wiped);
         if let Some(last) = compacted.last() {
-            step.add(FactKind::Change, format!("{name} compacts its log up to entry {}", last.index));
+            step.add(
+                FactKind::Change,
+                format!("{name} compacts its log up to entry {}", last.index),
+            );
         }
         if dropped.is_empty() {
             return;
         }
 
         let mut entries = logs::full_name(&dropped);
-        if dropped.iter().all(|entry| self.entries[self.group(step.server)].is_committed(entry)) {
+        if dropped
+            .iter()
+            .all(|entry| self.entries[self.group(step.server)].is_committed(entry))
+        {
             entries = format!("the committed {entries}");
         }
         if step.is_boot() {
@@ -196,20 +240,30 @@ impl<'a> ServerTracker<'a> {
     }
 
     fn describe_append(&self, step: &mut ServerStep<'_>, entry: &LogEntry) {
-        let ServerStep { server, name, cause, .. } = *step;
+        let ServerStep {
+            server, name, cause, ..
+        } = *step;
         let entry_name = self.entries[self.group(server)].name(&[entry]);
         let is_from_client = matches!(cause, StepCause::Message(_)) && cause.peer().is_none();
         let kind = match entry.requests().next() {
-            Some(request) if is_from_client && entry.requests().count() == 1 => {
-                FactKind::Append { request, server, short: format!("appends it as {entry_name}") }
-            }
+            Some(request) if is_from_client && entry.requests().count() == 1 => FactKind::Append {
+                request,
+                server,
+                short: format!("appends it as {entry_name}"),
+            },
             _ => FactKind::Change,
         };
         step.add(kind, format!("{name} appends {} as {entry_name}", logs::command(entry)));
     }
 
     fn describe_copies(&self, step: &mut ServerStep<'_>, copies: &[&LogEntry]) {
-        let ServerStep { server, name, now, cause, .. } = *step;
+        let ServerStep {
+            server,
+            name,
+            now,
+            cause,
+            ..
+        } = *step;
         let Some(first) = copies.first() else { return };
         let mut text = self.entries[self.group(server)].name(copies);
         if cause.is_stale_message() {
@@ -222,10 +276,15 @@ impl<'a> ServerTracker<'a> {
             && logs::contains(sender_log, first)
         {
             let earlier = now.log().iter().filter(|entry| entry.index < first.index);
-            let conflicting: Vec<_> = earlier.filter(|entry| logs::conflict(sender_log, entry).is_some()).collect();
+            let conflicting: Vec<_> = earlier
+                .filter(|entry| logs::conflict(sender_log, entry).is_some())
+                .collect();
             if !conflicting.is_empty() {
                 let entries = logs::full_name(&conflicting);
-                step.add(FactKind::Change, format!("{name} keeps {entries}, although {sender}'s log differs there"));
+                step.add(
+                    FactKind::Change,
+                    format!("{name} keeps {entries}, although {sender}'s log differs there"),
+                );
             }
         }
     }
@@ -236,12 +295,20 @@ impl<'a> ServerTracker<'a> {
             let from = before.next_to_apply - 1;
             let to = now.next_to_apply.saturating_sub(1);
             let cause = step.mention_cause(self.names, Quoting::Content);
-            step.add_unusual(format!("{name}'s last executed entry goes back from {from} to {to}{cause}"));
+            step.add_unusual(format!(
+                "{name}'s last executed entry goes back from {from} to {to}{cause}"
+            ));
         }
     }
 
     fn describe_commits(&mut self, step: &mut ServerStep<'_>) {
-        let ServerStep { server, name, now, cause, .. } = *step;
+        let ServerStep {
+            server,
+            name,
+            now,
+            cause,
+            ..
+        } = *step;
         let group = self.group(server);
         let committed = self.note_commits(step);
         let Some(last) = committed.last() else { return };
@@ -255,7 +322,11 @@ impl<'a> ServerTracker<'a> {
         if let Some(holders) = self.minority_with(last, group) {
             text += &step.mention_cause(self.names, Quoting::Content);
             let verb = if holders.len() == 1 { "has" } else { "have" };
-            let entry = if committed.len() == 1 { "it".into() } else { logs::short_name(&[last]) };
+            let entry = if committed.len() == 1 {
+                "it".into()
+            } else {
+                logs::short_name(&[last])
+            };
             text += &format!(". Only {} {verb} {entry}", list(holders));
             if let Some((sender, sender_log)) = self.sender_log(step)
                 && let Some(other) = logs::conflict(sender_log, last)
@@ -309,19 +380,42 @@ impl<'a> ServerTracker<'a> {
     }
 
     fn describe_data(&self, step: &mut ServerStep<'_>) {
-        let ServerStep { server, name, before, now, cause, .. } = *step;
-        let new: Vec<String> = now.data.iter().filter(|line| !before.data.contains(line)).cloned().collect();
+        let ServerStep {
+            server,
+            name,
+            before,
+            now,
+            cause,
+            ..
+        } = *step;
+        let new: Vec<String> = now
+            .data
+            .iter()
+            .filter(|line| !before.data.contains(line))
+            .cloned()
+            .collect();
         if now.has_debug_fields {
             if !new.is_empty() {
-                step.add(FactKind::Fields { server, new }, cause.clause(self.names, Quoting::Content));
+                step.add(
+                    FactKind::Fields { server, new },
+                    cause.clause(self.names, Quoting::Content),
+                );
             }
             return;
         }
 
         if !new.is_empty() {
-            let kind = if matches!(cause, StepCause::Timer(_)) { FactKind::Tick(server) } else { FactKind::Change };
+            let kind = if matches!(cause, StepCause::Timer(_)) {
+                FactKind::Tick(server)
+            } else {
+                FactKind::Change
+            };
             let text = if cause.peer().is_some() {
-                format!("{name} has {}{}", new.join(", "), cause.clause(self.names, Quoting::Kind))
+                format!(
+                    "{name} has {}{}",
+                    new.join(", "),
+                    cause.clause(self.names, Quoting::Kind)
+                )
             } else {
                 format!("{name} now has {}", new.join(", "))
             };
@@ -329,7 +423,12 @@ impl<'a> ServerTracker<'a> {
         }
 
         let still_has_key = |key: &str| now.data.iter().any(|line| key_of(line) == key);
-        let gone: Vec<String> = before.data.iter().filter(|line| !still_has_key(key_of(line))).cloned().collect();
+        let gone: Vec<String> = before
+            .data
+            .iter()
+            .filter(|line| !still_has_key(key_of(line)))
+            .cloned()
+            .collect();
         if !gone.is_empty() {
             step.add(FactKind::Change, format!("{name} no longer has {}", gone.join(", ")));
         }

@@ -31,8 +31,14 @@ pub(super) struct ServerSnapshot {
 impl ServerSnapshot {
     pub(super) fn new(config: &ClusterConfig, names: &Names, world: &World, node: NodeId) -> Self {
         let status = world.node(node).status();
-        let log: Option<Vec<_>> = status.log.map(|log| log.filter(|entry| entry.command.is_some()).collect());
-        let data = if log.is_none() { data_with_status_fields(config, names, world, node) } else { Vec::new() };
+        let log: Option<Vec<_>> = status
+            .log
+            .map(|log| log.filter(|entry| entry.command.is_some()).collect());
+        let data = if log.is_none() {
+            data_with_status_fields(config, names, world, node)
+        } else {
+            Vec::new()
+        };
         Self {
             role: status.role,
             leads: status.leads,
@@ -40,7 +46,10 @@ impl ServerSnapshot {
             log,
             next_to_apply: status.next_to_apply,
             data,
-            has_debug_fields: world.node(node).as_server().is_some_and(|server| shows_debug_fields(config, server)),
+            has_debug_fields: world
+                .node(node)
+                .as_server()
+                .is_some_and(|server| shows_debug_fields(config, server)),
         }
     }
 
@@ -62,7 +71,10 @@ impl ServerSnapshot {
     pub(super) fn summary(&self) -> String {
         let mut parts = Vec::new();
         if let Some(role) = self.role {
-            let term = self.term.map(|term| format!(" in {}", term_words(term))).unwrap_or_default();
+            let term = self
+                .term
+                .map(|term| format!(" in {}", term_words(term)))
+                .unwrap_or_default();
             parts.push(format!("{}{term}", role.name()));
         }
         if let Some(log) = &self.log {
@@ -75,7 +87,11 @@ impl ServerSnapshot {
             }
         }
         parts.extend(self.data.iter().cloned());
-        if parts.is_empty() { "nothing".into() } else { parts.join(", ") }
+        if parts.is_empty() {
+            "nothing".into()
+        } else {
+            parts.join(", ")
+        }
     }
 }
 

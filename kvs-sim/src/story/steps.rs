@@ -52,7 +52,13 @@ fn describe_first_event(facts: &[StoryFact], names: &Names) -> (StoryStep, usize
 
     let rule = facts[..end].iter().find_map(StoryFact::rule_line);
     let last = &facts[end - 1];
-    let step = StoryStep { text, since: facts[0].at.time, at: last.at, progress: last.progress, rule };
+    let step = StoryStep {
+        text,
+        since: facts[0].at.time,
+        at: last.at,
+        progress: last.progress,
+        rule,
+    };
     (step, end)
 }
 
@@ -87,13 +93,19 @@ fn merge(first: &StoryStep, second: &StoryStep, names: &Names) -> Option<StorySt
     if text.len() > STEP_LENGTH_MAX {
         return None;
     }
-    Some(StoryStep { text, since: first.since, ..*second })
+    Some(StoryStep {
+        text,
+        since: first.since,
+        ..*second
+    })
 }
 
 /// Appends the sentences in `more` to `text`. Where two simple sentences about the same node meet, they become one:
 /// `S1 commits entry 1, and answers …`.
 fn join_sentences(text: &str, more: &str, names: &Names) -> String {
-    let Some(unfinished) = text.strip_suffix('.') else { return more.into() };
+    let Some(unfinished) = text.strip_suffix('.') else {
+        return more.into();
+    };
     let last = unfinished.rsplit(". ").next().unwrap_or(unfinished);
     let next = more.split(". ").next().unwrap_or(more);
     if let Some((subject, _)) = last.split_once(' ')
@@ -139,11 +151,14 @@ fn first_sentence(facts: &[StoryFact], names: &Names) -> (String, usize) {
 /// Combines two facts into one sentence if they describe the sending and the arrival of a request or of its reply.
 fn combine(first: &StoryFact, second: &StoryFact) -> Option<String> {
     match (&first.kind, &second.kind) {
-        (FactKind::Call { request, to }, FactKind::Append { request: appended, server, short })
-            if request == appended && *to == Some(*server) =>
-        {
-            Some(format!("{}, which {short}", first.text))
-        }
+        (
+            FactKind::Call { request, to },
+            FactKind::Append {
+                request: appended,
+                server,
+                short,
+            },
+        ) if request == appended && *to == Some(*server) => Some(format!("{}, which {short}", first.text)),
         (FactKind::Reply { request, short }, FactKind::Return(returned)) if request == returned => {
             Some(format!("{short}, and {}", second.text))
         }

@@ -24,7 +24,9 @@ pub fn field_words(value: &FieldValue, names: &Names) -> String {
 
 /// Returns a label for a log entry that fits in a small box: `read`, `x=1`, or `Alice` if Alice writes her own name.
 pub fn token_words(entry: &LogEntry, names: &Names) -> String {
-    let Some(command) = &entry.command else { return "hole".into() };
+    let Some(command) = &entry.command else {
+        return "hole".into();
+    };
     match command.requests() {
         [request] if !request.op.is_write() => "read".into(),
         [request]

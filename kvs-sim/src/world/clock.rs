@@ -21,8 +21,12 @@ pub(super) struct Clock {
 
 impl Clock {
     /// The clocks of a node at the start of a simulation, both exact.
-    pub(super) const EXACT: Self =
-        Self { offset_us: 0, speed: NORMAL_CLOCK_SPEED, reading: Instant::START, since: Time::ZERO };
+    pub(super) const EXACT: Self = Self {
+        offset_us: 0,
+        speed: NORMAL_CLOCK_SPEED,
+        reading: Instant::START,
+        since: Time::ZERO,
+    };
 
     pub(super) fn speed(&self) -> u32 {
         self.speed
@@ -30,7 +34,10 @@ impl Clock {
 
     pub(super) fn read(&self, now: Time) -> ClockReadings {
         let elapsed = self.to_local_span(now.since(self.since));
-        ClockReadings { now: self.reading + elapsed, wall: now.shifted(self.offset_us) }
+        ClockReadings {
+            now: self.reading + elapsed,
+            wall: now.shifted(self.offset_us),
+        }
     }
 
     /// Returns how far the monotonic clock advances during a span of true time.

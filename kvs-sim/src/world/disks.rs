@@ -22,7 +22,11 @@ impl World {
             SendWhen::WhenWritten => self.disk(node).last_write(),
             SendWhen::WhenSynced(write) => write,
         };
-        if self.disk(node).admits(write) { None } else { Some(write) }
+        if self.disk(node).admits(write) {
+            None
+        } else {
+            Some(write)
+        }
     }
 
     /// Keeps a message at its sender until `write` is durable. Parked messages leave in order, so the message also
@@ -49,7 +53,10 @@ impl World {
     /// Releases the messages and timers whose writes are durable, and starts the disk's next sync or write-back.
     pub(super) fn advance_disk(&mut self, node: NodeId, observer: &mut dyn Observer) {
         while let Some(parked) = self.nodes[node.index()].pop_ready_message() {
-            let envelope = Envelope { sent: self.now.time, ..parked.envelope };
+            let envelope = Envelope {
+                sent: self.now.time,
+                ..parked.envelope
+            };
             self.dispatch(Some(parked.id), envelope, observer);
         }
         while let Some(timer) = self.nodes[node.index()].pop_ready_timer() {
@@ -70,11 +77,19 @@ impl World {
             if let DiskWork::WritingBack(ticket) = slot.disk_work {
                 self.queue.cancel(ticket);
             }
-            let synced = PendingEvent::Synced { node, incarnation: slot.incarnation, write };
+            let synced = PendingEvent::Synced {
+                node,
+                incarnation: slot.incarnation,
+                write,
+            };
             self.queue.push(self.now.time + self.disk_options.sync_latency, synced);
             slot.disk_work = DiskWork::Syncing;
         } else if slot.disk_work == DiskWork::Idle {
-            let synced = PendingEvent::Synced { node, incarnation: slot.incarnation, write: last_write };
+            let synced = PendingEvent::Synced {
+                node,
+                incarnation: slot.incarnation,
+                write: last_write,
+            };
             let ticket = self.queue.push(self.now.time + self.disk_options.write_back, synced);
             slot.disk_work = DiskWork::WritingBack(ticket);
         }
@@ -94,8 +109,17 @@ impl NodeSlot {
     /// Returns the newest write that the next sync should cover, or `None` if nothing waits for the disk.
     fn sync_target(&self) -> Option<WriteNumber> {
         let last_write = self.disk.last_write();
-        let for_messages =
-            self.parked.iter().map(|parked| if parked.needs_all_writes { last_write } else { parked.needs }).max();
+        let for_messages = self
+            .parked
+            .iter()
+            .map(|parked| {
+                if parked.needs_all_writes {
+                    last_write
+                } else {
+                    parked.needs
+                }
+            })
+            .max();
         let for_timers = self.after_sync.back().map(|(write, _)| *write);
         for_messages.max(for_timers)
     }

@@ -56,8 +56,10 @@ impl World {
         let queue = &slot.work_queue;
         // A full queue drops only the requests of clients. A request that moves keys between servers arrives behind
         // other messages of that move, which would fill the queue again at each attempt.
-        let moves_keys =
-            envelope.message.as_request().is_some_and(|request| matches!(request.op, KVSOperation::Move(_)));
+        let moves_keys = envelope
+            .message
+            .as_request()
+            .is_some_and(|request| matches!(request.op, KVSOperation::Move(_)));
         let can_be_refused = slot.process.work(&envelope.message) == WorkKind::Request && !moves_keys;
         // The event in progress does not count toward the limit.
         let waiting = queue.len().saturating_sub(1);
@@ -65,8 +67,19 @@ impl World {
         if queue.is_empty() && slot.service_time(&envelope.message, &self.load) == Span::ZERO {
             self.deliver(id, envelope, observer);
         } else if can_be_refused && self.load.is_full(waiting) {
-            let Envelope { from, to, ref message, .. } = envelope;
-            observer.on_event(self.now.time, WorldEvent::Lost { id, from, to, message, why: LossReason::Overload });
+            let Envelope {
+                from, to, ref message, ..
+            } = envelope;
+            observer.on_event(
+                self.now.time,
+                WorldEvent::Lost {
+                    id,
+                    from,
+                    to,
+                    message,
+                    why: LossReason::Overload,
+                },
+            );
         } else {
             let node = envelope.to;
             self.enqueue_work(node, id, PendingEvent::Arrival(envelope));
@@ -90,7 +103,10 @@ impl World {
             None => return,
         };
         slot.time_worked += time;
-        let done = PendingEvent::WorkDone { node, incarnation: slot.incarnation };
+        let done = PendingEvent::WorkDone {
+            node,
+            incarnation: slot.incarnation,
+        };
         self.queue.push(self.now.time + time, done);
     }
 
@@ -101,7 +117,10 @@ impl World {
             Some((id, PendingEvent::Timer { timer, .. })) => {
                 let timers = &mut self.nodes[node.index()].timers;
                 // The timer doesn't fire if it was reset or canceled while it waited in the queue.
-                if let Some(index) = timers.iter().position(|(set, ticket)| *set == timer && ticket.sequence == id) {
+                if let Some(index) = timers
+                    .iter()
+                    .position(|(set, ticket)| *set == timer && ticket.sequence == id)
+                {
                     timers.swap_remove(index);
                     self.handle_timer(node, timer, observer);
                 }
@@ -162,8 +181,11 @@ mod tests {
         fn boot(cx: &mut Context<'_, Self>) -> Self {
             let (rates, requests) = cx.options();
             let rate = rates.get(cx.me().index()).copied().unwrap_or(0);
-            let mut sender =
-                Self { random: Stream::new(u64::from(rate), StreamPurpose::Workload), requests: *requests, rate };
+            let mut sender = Self {
+                random: Stream::new(u64::from(rate), StreamPurpose::Workload),
+                requests: *requests,
+                rate,
+            };
             sender.await_next(cx);
             sender
         }
@@ -230,8 +252,14 @@ mod tests {
         let service = Span::from_ms(1);
         // At 1 ms per request, the rate per second is also the utilization in per mille.
         let rates = [500, 800, 950];
-        let load = LoadOptions { message_time: service, ..LoadOptions::default() };
-        let mut lindley = Lindley { service, servers: vec![Waits::default(); 2 * rates.len()] };
+        let load = LoadOptions {
+            message_time: service,
+            ..LoadOptions::default()
+        };
+        let mut lindley = Lindley {
+            service,
+            servers: vec![Waits::default(); 2 * rates.len()],
+        };
         let mut world = world(&rates, REQUESTS, load, &mut lindley);
 
         let servers = [3, 4, 5].map(NodeId);
@@ -278,7 +306,13 @@ mod tests {
         fn boot(cx: &mut Context<'_, Self>) -> Self {
             if cx.me() == NodeId(0) {
                 for key in cx.options() {
-                    let id = RequestId { client: ClientId { node: NodeId(0), session: 0 }, sequence: 1 };
+                    let id = RequestId {
+                        client: ClientId {
+                            node: NodeId(0),
+                            session: 0,
+                        },
+                        sequence: 1,
+                    };
                     let request = Request {
                         id,
                         op: KVSOperation::Get(Key::abridged(key)),
@@ -311,7 +345,10 @@ mod tests {
     }
 
     fn worker(requests: [&'static str; 3], load: LoadOptions) -> World {
-        let load = LoadOptions { request_time: Span::from_ms(10), ..load };
+        let load = LoadOptions {
+            request_time: Span::from_ms(10),
+            ..load
+        };
         let nodes = servers::<Worker>(requests, 2);
         World::new(nodes, 1, NO_LATENCY, DiskOptions::default(), &mut ()).with_load(load)
     }
@@ -374,7 +411,13 @@ mod tests {
 
     #[test]
     fn full_queue_drops_requests() {
-        let mut world = worker(["a", "b", "c"], LoadOptions { queue_limit: 1, ..LoadOptions::default() });
+        let mut world = worker(
+            ["a", "b", "c"],
+            LoadOptions {
+                queue_limit: 1,
+                ..LoadOptions::default()
+            },
+        );
         assert_eq!(noted(&mut world, 1, 50), ["a", "b", "timer"]);
     }
 }

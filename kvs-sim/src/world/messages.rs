@@ -15,7 +15,9 @@ impl World {
     /// Sends a message over its link, or reports it to the observer if it is addressed to the outside of the world.
     /// Only a message that was parked already has an `id`.
     pub(super) fn dispatch(&mut self, id: Option<Sequence>, envelope: Envelope, observer: &mut dyn Observer) {
-        let Envelope { from, to, ref message, .. } = envelope;
+        let Envelope {
+            from, to, ref message, ..
+        } = envelope;
         if to.index() >= self.nodes.len() {
             observer.on_event(self.now.time, WorldEvent::ToOutside { node: from, message });
             return;
@@ -29,7 +31,16 @@ impl World {
         let is_cut = self.network.is_cut(link);
         if is_cut || self.network.draw_loss(link) {
             let why = if is_cut { LossReason::Cut } else { LossReason::Random };
-            observer.on_event(self.now.time, WorldEvent::Lost { id, from, to, message, why });
+            observer.on_event(
+                self.now.time,
+                WorldEvent::Lost {
+                    id,
+                    from,
+                    to,
+                    message,
+                    why,
+                },
+            );
             observer.on_source_line(envelope.line);
             return;
         }
@@ -45,18 +56,35 @@ impl World {
 
     /// Draws a latency for a message, and schedules its arrival.
     fn put_on_link(&mut self, id: Sequence, envelope: Envelope, observer: &mut dyn Observer) {
-        let Envelope { from, to, ref message, .. } = envelope;
+        let Envelope {
+            from, to, ref message, ..
+        } = envelope;
         let due = self.network.draw_arrival_time((from, to), self.now.time);
-        observer.on_event(self.now.time, WorldEvent::Sent { id, from, to, due, message });
+        observer.on_event(
+            self.now.time,
+            WorldEvent::Sent {
+                id,
+                from,
+                to,
+                due,
+                message,
+            },
+        );
         observer.on_source_line(envelope.line);
         self.queue.push_with_sequence(id, due, PendingEvent::Arrival(envelope));
     }
 
     /// Handles a message that reaches the end of its link.
     pub(super) fn arrive(&mut self, id: Sequence, envelope: Envelope, observer: &mut dyn Observer) {
-        let Envelope { from, to, ref message, .. } = envelope;
+        let Envelope {
+            from, to, ref message, ..
+        } = envelope;
         // On a FIFO link, the message waits for all earlier ones. `leave_link` queues it again when its turn comes.
-        if self.network.fifo_position((from, to), id).is_some_and(|position| position > 0) {
+        if self
+            .network
+            .fifo_position((from, to), id)
+            .is_some_and(|position| position > 0)
+        {
             self.blocked.insert(id);
             self.held.push((id, envelope));
             return;
@@ -70,13 +98,30 @@ impl World {
         } else {
             return self.accept(id, envelope, observer);
         };
-        observer.on_event(self.now.time, WorldEvent::Lost { id, from, to, message, why });
+        observer.on_event(
+            self.now.time,
+            WorldEvent::Lost {
+                id,
+                from,
+                to,
+                message,
+                why,
+            },
+        );
     }
 
     /// Passes a message to the process of its receiver, which must be up.
     pub(super) fn deliver(&mut self, id: Sequence, envelope: Envelope, observer: &mut dyn Observer) {
         let Envelope { from, to, message, .. } = envelope;
-        observer.on_event(self.now.time, WorldEvent::Delivered { id, from, to, message: &message });
+        observer.on_event(
+            self.now.time,
+            WorldEvent::Delivered {
+                id,
+                from,
+                to,
+                message: &message,
+            },
+        );
         self.delivered += 1;
         self.step_node(to, Event::Receive { from, message }, observer);
     }
@@ -88,7 +133,8 @@ impl World {
             && self.blocked.contains(&next)
             && let Some(envelope) = self.take_held(next)
         {
-            self.queue.push_with_sequence(next, self.now.time, PendingEvent::Arrival(envelope));
+            self.queue
+                .push_with_sequence(next, self.now.time, PendingEvent::Arrival(envelope));
         }
     }
 
@@ -98,7 +144,10 @@ impl World {
             let envelope = entry.event.envelope()?;
             Some((entry.sequence, MessageStatus::Traveling(entry.at), envelope))
         });
-        let held = self.held.iter().map(|(id, envelope)| (*id, MessageStatus::Held, envelope));
+        let held = self
+            .held
+            .iter()
+            .map(|(id, envelope)| (*id, MessageStatus::Held, envelope));
         let parked = self
             .nodes
             .iter()
@@ -117,13 +166,18 @@ impl World {
             .iter()
             .flat_map(|slot| slot.backlog.iter().chain(&slot.work_queue))
             .filter_map(|(_, event)| event.envelope());
-        self.in_flight().into_iter().map(|(_, _, envelope)| envelope).chain(at_nodes)
+        self.in_flight()
+            .into_iter()
+            .map(|(_, _, envelope)| envelope)
+            .chain(at_nodes)
     }
 
     /// Returns how many messages from the same sender the receiver must handle before the message `id`. This is always
     /// zero unless the link is FIFO.
     pub fn messages_before(&self, id: Sequence, from: NodeId, to: NodeId) -> usize {
-        let Some(on_link) = self.network.fifo_position((from, to), id) else { return 0 };
+        let Some(on_link) = self.network.fifo_position((from, to), id) else {
+            return 0;
+        };
         let at_receiver = self.nodes[to.index()]
             .work_queue
             .iter()
@@ -138,8 +192,16 @@ impl World {
         let Some(Envelope { from, to, message, .. }) = self.take_from_link(id) else {
             return false;
         };
-        observer
-            .on_event(self.now.time, WorldEvent::Lost { id, from, to, message: &message, why: LossReason::Dropped });
+        observer.on_event(
+            self.now.time,
+            WorldEvent::Lost {
+                id,
+                from,
+                to,
+                message: &message,
+                why: LossReason::Dropped,
+            },
+        );
         true
     }
 
@@ -147,12 +209,26 @@ impl World {
     pub fn duplicate_message(&mut self, id: Sequence, observer: &mut dyn Observer) -> bool {
         let envelope = match self.queue.find(id) {
             Some((_, event)) => event.envelope(),
-            None => self.held.iter().find(|(held, _)| *held == id).map(|(_, envelope)| envelope),
+            None => self
+                .held
+                .iter()
+                .find(|(held, _)| *held == id)
+                .map(|(_, envelope)| envelope),
         };
-        let Some(envelope) = envelope.cloned() else { return false };
+        let Some(envelope) = envelope.cloned() else {
+            return false;
+        };
         let copy_id = self.queue.next_sequence();
-        self.network.insert_fifo_after((envelope.from, envelope.to), id, copy_id);
-        self.put_on_link(copy_id, Envelope { sent: self.now.time, ..envelope }, observer);
+        self.network
+            .insert_fifo_after((envelope.from, envelope.to), id, copy_id);
+        self.put_on_link(
+            copy_id,
+            Envelope {
+                sent: self.now.time,
+                ..envelope
+            },
+            observer,
+        );
         true
     }
 
@@ -163,7 +239,9 @@ impl World {
         if self.blocked.remove(&id) {
             return true;
         }
-        let Some(envelope) = self.take_traveling(id) else { return false };
+        let Some(envelope) = self.take_traveling(id) else {
+            return false;
+        };
         self.held.push((id, envelope));
         true
     }
@@ -174,7 +252,14 @@ impl World {
             return false;
         };
         self.resumed += 1;
-        self.put_on_link(id, Envelope { sent: self.now.time, ..envelope }, observer);
+        self.put_on_link(
+            id,
+            Envelope {
+                sent: self.now.time,
+                ..envelope
+            },
+            observer,
+        );
         true
     }
 
@@ -187,18 +272,31 @@ impl World {
         let Some(envelope) = self.take_from_link(id) else {
             return false;
         };
-        let Envelope { from, to, ref message, .. } = envelope;
+        let Envelope {
+            from, to, ref message, ..
+        } = envelope;
         if self.is_up(to) {
             self.deliver(id, envelope, observer);
         } else {
-            observer.on_event(self.now.time, WorldEvent::Lost { id, from, to, message, why: LossReason::Down });
+            observer.on_event(
+                self.now.time,
+                WorldEvent::Lost {
+                    id,
+                    from,
+                    to,
+                    message,
+                    why: LossReason::Down,
+                },
+            );
         }
         true
     }
 
     /// Whether the message is on a FIFO link, behind another message that the receiver has not handled yet.
     pub fn would_overtake(&self, id: Sequence) -> bool {
-        self.network.fifo_link_of(id).is_some_and(|(from, to)| self.messages_before(id, from, to) > 0)
+        self.network
+            .fifo_link_of(id)
+            .is_some_and(|(from, to)| self.messages_before(id, from, to) > 0)
     }
 
     /// Removes a message that is in flight or held from its link.
@@ -215,8 +313,12 @@ impl World {
     }
 
     fn take_traveling(&mut self, id: Sequence) -> Option<Envelope> {
-        let (ticket, PendingEvent::Arrival(_)) = self.queue.find(id)? else { return None };
-        let PendingEvent::Arrival(envelope) = self.queue.cancel(ticket)? else { return None };
+        let (ticket, PendingEvent::Arrival(_)) = self.queue.find(id)? else {
+            return None;
+        };
+        let PendingEvent::Arrival(envelope) = self.queue.cancel(ticket)? else {
+            return None;
+        };
         Some(envelope)
     }
 }

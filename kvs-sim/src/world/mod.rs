@@ -63,7 +63,14 @@ impl From<Time> for Moment {
 impl Moment {
     /// Returns the moment after one more event, which is due at `at`.
     fn after_event(self, at: Time) -> Self {
-        if at > self.time { Self { time: at, events: 1 } } else { Self { events: self.events + 1, ..self } }
+        if at > self.time {
+            Self { time: at, events: 1 }
+        } else {
+            Self {
+                events: self.events + 1,
+                ..self
+            }
+        }
     }
 }
 

@@ -88,7 +88,10 @@ impl NetworkState {
     }
 
     pub(super) fn fifo_link_of(&self, id: Sequence) -> Option<DirectedLink> {
-        self.fifo_queues.iter().find(|(_, queue)| queue.contains(&id)).map(|(link, _)| *link)
+        self.fifo_queues
+            .iter()
+            .find(|(_, queue)| queue.contains(&id))
+            .map(|(link, _)| *link)
     }
 
     /// Removes a message from its FIFO queue, and returns the message that is now at the front.

@@ -21,15 +21,35 @@ impl World {
         if !self.is_up(node) {
             return false;
         }
-        observer.on_event(self.now.time, WorldEvent::FromOutside { node, message: &message });
-        self.step_node(node, Event::Receive { from: NodeId::OUTSIDE, message }, observer);
+        observer.on_event(
+            self.now.time,
+            WorldEvent::FromOutside {
+                node,
+                message: &message,
+            },
+        );
+        self.step_node(
+            node,
+            Event::Receive {
+                from: NodeId::OUTSIDE,
+                message,
+            },
+            observer,
+        );
         true
     }
 
     /// Returns the state that the node `to` would have if it received `message` now. The world doesn't change.
     pub fn after_receiving(&self, from: NodeId, to: NodeId, message: &Message) -> Arc<Node> {
         let mut copy = self.clone();
-        copy.step_node(to, Event::Receive { from, message: message.clone() }, &mut ());
+        copy.step_node(
+            to,
+            Event::Receive {
+                from,
+                message: message.clone(),
+            },
+            &mut (),
+        );
         copy.node(to).clone()
     }
 
@@ -86,7 +106,13 @@ impl World {
                 self.leave_link(id, from, to);
                 observer.on_event(
                     self.now.time,
-                    WorldEvent::Lost { id, from, to, message: &message, why: LossReason::Down },
+                    WorldEvent::Lost {
+                        id,
+                        from,
+                        to,
+                        message: &message,
+                        why: LossReason::Down,
+                    },
                 );
             }
         }
@@ -101,7 +127,13 @@ impl World {
         }
 
         slot.is_up = true;
-        slot.choices = Stream::new(self.seed, StreamPurpose::Node { node: node.0, incarnation: slot.incarnation });
+        slot.choices = Stream::new(
+            self.seed,
+            StreamPurpose::Node {
+                node: node.0,
+                incarnation: slot.incarnation,
+            },
+        );
         slot.clock.restart(self.now.time);
         observer.on_event(self.now.time, WorldEvent::Booted { node });
         self.step_node(node, Event::Boot, observer);
@@ -150,7 +182,10 @@ impl World {
             if let PendingEvent::Timer { timer, .. } = &event {
                 // A message delivered by hand makes even a paused node take a step, which may have reset or canceled
                 // the timer.
-                let still_set = slot.timers.iter_mut().find(|(set, ticket)| set == timer && ticket.sequence == id);
+                let still_set = slot
+                    .timers
+                    .iter_mut()
+                    .find(|(set, ticket)| set == timer && ticket.sequence == id);
                 if let Some((_, ticket)) = still_set {
                     *ticket = self.queue.push_with_sequence(id, self.now.time, event);
                 }
@@ -179,8 +214,13 @@ impl World {
             let Some(due) = self.queue.due(*ticket) else { continue };
             let remaining = old_clock.to_local_span(due.since(now));
             self.queue.cancel(*ticket);
-            let timer = PendingEvent::Timer { node, timer: timer.clone() };
-            *ticket = self.queue.push_with_sequence(ticket.sequence, now + slot.clock.to_true_span(remaining), timer);
+            let timer = PendingEvent::Timer {
+                node,
+                timer: timer.clone(),
+            };
+            *ticket = self
+                .queue
+                .push_with_sequence(ticket.sequence, now + slot.clock.to_true_span(remaining), timer);
         }
     }
 

@@ -45,7 +45,12 @@ pub(super) struct EventQueue<T> {
 
 impl<T> EventQueue<T> {
     pub(super) fn new() -> Self {
-        Self { heap: BinaryHeap::new(), slots: Vec::new(), free_slots: Vec::new(), next_sequence: 0 }
+        Self {
+            heap: BinaryHeap::new(),
+            slots: Vec::new(),
+            free_slots: Vec::new(),
+            next_sequence: 0,
+        }
     }
 
     /// Allocates a sequence number. Messages use it as their ID, even if they are queued later or never.
@@ -61,7 +66,10 @@ impl<T> EventQueue<T> {
     }
 
     /// Queues an event that already has a sequence number.
-    #[expect(clippy::cast_possible_truncation, reason = "four billion things in flight do not fit in memory")]
+    #[expect(
+        clippy::cast_possible_truncation,
+        reason = "four billion things in flight do not fit in memory"
+    )]
     pub(super) fn push_with_sequence(&mut self, sequence: Sequence, at: Time, event: T) -> Ticket {
         let entry = Some(QueueEntry { at, sequence, event });
         let slot = match self.free_slots.pop() {

@@ -45,7 +45,10 @@ impl World {
             self.step(observer);
         }
         if until.time > self.now.time {
-            self.now = Moment { time: until.time, events: 0 };
+            self.now = Moment {
+                time: until.time,
+                events: 0,
+            };
         }
     }
 
@@ -155,8 +158,19 @@ impl World {
         let mut waits_for_disk = false;
         for effect in effects.drain(..) {
             match effect {
-                Effect::Send { to, message, leaves, line } => {
-                    let envelope = Envelope { from: node, to, sent: self.now.time, message, line };
+                Effect::Send {
+                    to,
+                    message,
+                    leaves,
+                    line,
+                } => {
+                    let envelope = Envelope {
+                        from: node,
+                        to,
+                        sent: self.now.time,
+                        message,
+                        line,
+                    };
                     if let Some(write) = self.awaited_write(node, leaves) {
                         self.park(envelope, write, leaves);
                         waits_for_disk = true;
@@ -193,7 +207,13 @@ impl World {
     pub(super) fn set_timer(&mut self, node: NodeId, timer: Timer, after: Span) {
         let NodeSlot { clock, timers, .. } = &mut self.nodes[node.index()];
         let due = self.now.time + clock.to_true_span(after);
-        let ticket = self.queue.push(due, PendingEvent::Timer { node, timer: timer.clone() });
+        let ticket = self.queue.push(
+            due,
+            PendingEvent::Timer {
+                node,
+                timer: timer.clone(),
+            },
+        );
         match timers.iter_mut().find(|(set, _)| *set == timer) {
             Some((_, old)) => {
                 let old = mem::replace(old, ticket);

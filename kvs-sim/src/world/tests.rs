@@ -79,13 +79,20 @@ impl Process for Writer {
 
 #[test]
 fn messages_wait_only_for_synced_writes() {
-    let disks =
-        DiskOptions { sync_latency: Span::from_ms(5), write_back: Span::from_secs(1), ..DiskOptions::default() };
+    let disks = DiskOptions {
+        sync_latency: Span::from_ms(5),
+        write_back: Span::from_secs(1),
+        ..DiskOptions::default()
+    };
     let mut world = World::new(servers::<Writer>((), 2), 1, LinkOptions::default(), disks, &mut ());
     let waiting = |world: &World| {
         let envelopes = world.in_flight();
-        let parked = envelopes.iter().filter(|(_, status, _)| *status == MessageStatus::Parked);
-        parked.map(|(_, _, envelope)| envelope.message.get::<String>().unwrap().clone()).collect::<Vec<_>>()
+        let parked = envelopes
+            .iter()
+            .filter(|(_, status, _)| *status == MessageStatus::Parked);
+        parked
+            .map(|(_, _, envelope)| envelope.message.get::<String>().unwrap().clone())
+            .collect::<Vec<_>>()
     };
     assert_eq!(waiting(&world), ["synced"]);
     world.advance_to(Time::from_us(5_000), &mut ());
@@ -98,7 +105,13 @@ fn messages_wait_only_for_synced_writes() {
 
 /// A world in which node 1 is paused while its timer fires, and then gets a message injected by hand.
 fn paused_with_a_reset_timer() -> World {
-    let mut world = World::new(servers::<Sleeper>((), 2), 1, LinkOptions::default(), DiskOptions::default(), &mut ());
+    let mut world = World::new(
+        servers::<Sleeper>((), 2),
+        1,
+        LinkOptions::default(),
+        DiskOptions::default(),
+        &mut (),
+    );
     let (id, ..) = world.in_flight()[0];
     assert!(world.pause(NodeId(1)));
     assert!(world.hold_message(id));
@@ -129,7 +142,13 @@ fn crash_cancels_all_timers() {
 
 #[test]
 fn timers_depend_on_clock_speed_and_not_on_the_wall_clock() {
-    let mut world = World::new(servers::<Sleeper>((), 3), 1, LinkOptions::default(), DiskOptions::default(), &mut ());
+    let mut world = World::new(
+        servers::<Sleeper>((), 3),
+        1,
+        LinkOptions::default(),
+        DiskOptions::default(),
+        &mut (),
+    );
     let due = |world: &World| world.timers(NodeId(2))[0].1;
     assert_eq!(due(&world), Time::from_us(100_000));
     world.set_clock(NodeId(2), -3_600_000_000);
@@ -158,7 +177,10 @@ impl Process for Syncer {
         if cx.incarnation() == 0 {
             cx.sync_then(());
         }
-        Self { booted: cx.now(), fired: 0 }
+        Self {
+            booted: cx.now(),
+            fired: 0,
+        }
     }
 
     fn on_request(&mut self, _request: Request, _cx: &mut Context<'_, Self>) {}
@@ -172,7 +194,10 @@ impl Process for Syncer {
 
 #[test]
 fn a_crash_ends_the_wait_for_a_sync_and_resets_the_monotonic_clock() {
-    let disks = DiskOptions { sync_latency: Span::from_ms(5), ..DiskOptions::default() };
+    let disks = DiskOptions {
+        sync_latency: Span::from_ms(5),
+        ..DiskOptions::default()
+    };
     let mut world = World::new(servers::<Syncer>((), 2), 1, LinkOptions::default(), disks, &mut ());
     world.advance_to(Time::from_us(1_000), &mut ());
     assert!(world.crash(NodeId(1), &mut ()));
@@ -188,7 +213,10 @@ fn a_crash_ends_the_wait_for_a_sync_and_resets_the_monotonic_clock() {
 #[test]
 fn options_for_all_links_replace_those_of_a_single_one() {
     let usual = LinkOptions::default();
-    let slow = LinkOptions { latency_max: Span::from_secs(1), ..usual };
+    let slow = LinkOptions {
+        latency_max: Span::from_secs(1),
+        ..usual
+    };
     let mut world = World::new(servers::<Sleeper>((), 2), 1, usual, DiskOptions::default(), &mut ());
     world.set_link(NodeId(0), NodeId(1), slow);
     assert_eq!(world.link_options(NodeId(0), NodeId(1)), &slow);
@@ -225,14 +253,22 @@ impl Process for Relay {
 
 /// Returns the message that makes a [`Relay`] send `number`.
 fn relay_request(number: u32) -> Message {
-    Message::Fill(Fill { keys: number, clients: 1, index: 0 })
+    Message::Fill(Fill {
+        keys: number,
+        clients: 1,
+        index: 0,
+    })
 }
 
 #[test]
 fn work_from_before_a_crash_does_not_shorten_later_work() {
     let sender = NodeId(0);
     let receiver = NodeId(1);
-    let links = LinkOptions { latency_min: Span::ZERO, latency_max: Span::ZERO, ..LinkOptions::default() };
+    let links = LinkOptions {
+        latency_min: Span::ZERO,
+        latency_max: Span::ZERO,
+        ..LinkOptions::default()
+    };
     let mut world = World::new(servers::<Relay>((), 2), 1, links, DiskOptions::default(), &mut ());
     let noted_at = |world: &mut World, ms: u64| {
         world.advance_to(Time::from_us(ms * 1_000), &mut ());
@@ -254,7 +290,10 @@ fn fifo_link_keeps_the_order_whatever_is_done_to_it() {
 
     let sender = NodeId(0);
     let receiver = NodeId(1);
-    let links = LinkOptions { fifo: true, ..LinkOptions::default() };
+    let links = LinkOptions {
+        fifo: true,
+        ..LinkOptions::default()
+    };
     for seed in 0..300 {
         let mut world = World::new(servers::<Relay>((), 2), seed, links, DiskOptions::default(), &mut ());
         let mut random = Stream::new(seed, StreamPurpose::Workload);
@@ -273,7 +312,11 @@ fn fifo_link_keeps_the_order_whatever_is_done_to_it() {
                 5 => _ = world.drop_message(id, &mut ()),
                 6 => _ = world.pause(receiver),
                 7 => _ = world.resume(receiver),
-                8 => world.set_links(LinkOptions { latency_min: span, latency_max: span, ..links }),
+                8 => world.set_links(LinkOptions {
+                    latency_min: span,
+                    latency_max: span,
+                    ..links
+                }),
                 9 => world.set_delay(receiver, span),
                 10 => {
                     let node = NodeId(random.choose(2));

@@ -63,18 +63,29 @@ impl TimingReplay {
         if let Some(followed) = self.followed.get(now, site) {
             stream.clone_from(followed);
         }
-        self.recorded.snapshots.push(StreamSnapshot { at: now, site, stream: stream.clone() });
+        self.recorded.snapshots.push(StreamSnapshot {
+            at: now,
+            site,
+            stream: stream.clone(),
+        });
     }
 }
 
 impl World {
     /// Starts to repeat the draws of `followed`, and to record this world's draws. Pass an empty timing to only record.
     pub(crate) fn follow_timing(&mut self, followed: Arc<Timing>) {
-        self.timing = Some(TimingReplay { followed, recorded: Timing::default() });
+        self.timing = Some(TimingReplay {
+            followed,
+            recorded: Timing::default(),
+        });
     }
 
     /// Returns the timing that was recorded, and stops following and recording.
     pub(crate) fn take_timing(&mut self) -> Arc<Timing> {
-        self.timing.take().map(|timing| timing.recorded).unwrap_or_default().into()
+        self.timing
+            .take()
+            .map(|timing| timing.recorded)
+            .unwrap_or_default()
+            .into()
     }
 }

@@ -19,13 +19,30 @@ pub(crate) fn check(found: &Found, explanation: &Explanation, name: &str) {
             _ => false,
         };
         if hop.role != HopRole::Missing {
-            assert!(trace.entries().iter().any(|entry| is_on_link(&entry.event)), "{name}: {hop:?}");
+            assert!(
+                trace.entries().iter().any(|entry| is_on_link(&entry.event)),
+                "{name}: {hop:?}"
+            );
         } else if let Contradiction::Missed { key, write, .. } = &explanation.contradiction {
             let operations = runner.history().operations();
             let then = Runner::until(found.recording.clone(), operations[found.anomaly.subject].called);
-            let values = then.world().node(hop.to).as_server().expect("a server").storage().entry(key).values;
-            let put = operations[*write].op().puts().into_iter().rfind(|(written, _)| *written == key);
-            assert!(hop.from != hop.to && put.is_none_or(|(_, value)| !values.contains(value)), "{name}: {hop:?}");
+            let values = then
+                .world()
+                .node(hop.to)
+                .as_server()
+                .expect("a server")
+                .storage()
+                .entry(key)
+                .values;
+            let put = operations[*write]
+                .op()
+                .puts()
+                .into_iter()
+                .rfind(|(written, _)| *written == key);
+            assert!(
+                hop.from != hop.to && put.is_none_or(|(_, value)| !values.contains(value)),
+                "{name}: {hop:?}"
+            );
         }
     }
     if let Some(remedy) = &explanation.fix {
@@ -53,7 +70,12 @@ fn ends_as_told(found: &Found, run: &Runner, experiment: &Experiment) -> bool {
     let same = |index: usize| {
         let operations = run.history().operations();
         let is_equal = |it: &&Operation| (it.client(), it.op()) == (operations[index].client(), operations[index].op());
-        replay.history().operations().iter().filter(is_equal).nth(operations[..index].iter().filter(is_equal).count())
+        replay
+            .history()
+            .operations()
+            .iter()
+            .filter(is_equal)
+            .nth(operations[..index].iter().filter(is_equal).count())
     };
     let outcome = |operation: Option<&Operation>| Some(operation?.ended.as_ref()?.outcome.clone());
     let anomaly = || first_anomaly(&experiment.recording, experiment.at);
@@ -66,7 +88,10 @@ fn ends_as_told(found: &Found, run: &Runner, experiment: &Experiment) -> bool {
         ExperimentResult::Kept => {
             let is_lost =
                 anomaly().is_some_and(|it| (it.kind, it.subject) == (AnomalyKind::LostWrite, found.anomaly.subject));
-            !is_lost && outcome(same(found.anomaly.subject)).as_ref().is_none_or(Outcome::is_success)
+            !is_lost
+                && outcome(same(found.anomaly.subject))
+                    .as_ref()
+                    .is_none_or(Outcome::is_success)
         }
         // In a long run, other operations have the same numbers.
         ExperimentResult::Gone if !is_small(&found.recording, found.anomaly.at) => {

@@ -25,7 +25,9 @@ use crate::support::{catalog, parse_schedule};
 
 /// Returns the names and schedules in a file.
 fn named(file: &str) -> impl Iterator<Item = (&str, &str)> {
-    file.split("\n== ").skip(1).map(|case| case.split_once('\n').expect("a name"))
+    file.split("\n== ")
+        .skip(1)
+        .map(|case| case.split_once('\n').expect("a name"))
 }
 
 fn cases() -> impl Iterator<Item = (&'static str, &'static str)> {
@@ -38,10 +40,15 @@ fn case(name: &str) -> &'static str {
 }
 
 fn any_anomaly(schedule: &str) -> Option<Found> {
-    let outcome = parse_schedule(&format!("{schedule}\nrun 1s")).expect("a schedule").run(&mut ());
+    let outcome = parse_schedule(&format!("{schedule}\nrun 1s"))
+        .expect("a schedule")
+        .run(&mut ());
     assert_eq!(outcome.failure, None, "{schedule}");
     let anomaly = runs::first_anomaly(&outcome.recording, outcome.end)?;
-    Some(Found { recording: outcome.recording, anomaly })
+    Some(Found {
+        recording: outcome.recording,
+        anomaly,
+    })
 }
 
 fn first_anomaly(schedule: &str) -> Found {
@@ -58,15 +65,26 @@ fn small(found: Found) -> Option<Found> {
         return Some(found);
     }
     let small = shrink_anomaly(&found.recording, &found.anomaly)?;
-    Some(Found { anomaly: small.anomaly()?, recording: small.recording })
+    Some(Found {
+        anomaly: small.anomaly()?,
+        recording: small.recording,
+    })
 }
 
 /// Returns random runs that have an anomaly, with their seeds: of each store in turn.
 fn random_runs(count: usize) -> impl Iterator<Item = (u64, Found)> {
     let first: u64 = std::env::var("KVS_SEED").map_or(1, |seed| seed.parse().expect("a number"));
     let mut seeds = first..;
-    let next_of = move |store| seeds.find_map(|seed| Some((seed, runs::run(store, seed)?))).expect("seeds don't end");
-    Vec::from_iter(catalog().stores().iter()).into_iter().cycle().take(count).map(next_of)
+    let next_of = move |store| {
+        seeds
+            .find_map(|seed| Some((seed, runs::run(store, seed)?)))
+            .expect("seeds don't end")
+    };
+    Vec::from_iter(catalog().stores().iter())
+        .into_iter()
+        .cycle()
+        .take(count)
+        .map(next_of)
 }
 
 /// Returns the arrows and the remedy.
@@ -79,7 +97,10 @@ fn gist(explanation: &Explanation) -> Vec<String> {
 fn checked_report(found: &Found, name: &str) -> Report {
     evidence::check(found, &explain(found), name);
     let mut report = Report::from_anomaly(&found.recording, &found.anomaly);
-    assert_eq!(report.counterexample.recording, found.recording, "{name}: telling a run never changes it");
+    assert_eq!(
+        report.counterexample.recording, found.recording,
+        "{name}: telling a run never changes it"
+    );
     // The lines of rules move with each edit of a store.
     for step in report.story.iter_mut().flat_map(|story| &mut story.steps) {
         step.rule = None;
@@ -127,14 +148,21 @@ fn facts_of_random_runs_have_their_evidence() {
     let (mut all, mut unexplained) = (0, String::new());
     for (seed, found) in random_runs(effort(20, 160)) {
         all += 1;
-        let long =
-            format!("== seed {seed}, not shrunk\n{}{:?}\n", Schedule::from_recording(&found.recording), found.anomaly);
+        let long = format!(
+            "== seed {seed}, not shrunk\n{}{:?}\n",
+            Schedule::from_recording(&found.recording),
+            found.anomaly
+        );
         let Some(found) = small(found) else {
             unexplained += &long;
             continue;
         };
         if let Some(folder) = std::env::var_os("KVS_WRITE") {
-            let schedule = format!("{}at {}\n", Schedule::from_recording(&found.recording), found.anomaly.at);
+            let schedule = format!(
+                "{}at {}\n",
+                Schedule::from_recording(&found.recording),
+                found.anomaly.at
+            );
             std::fs::write(std::path::Path::new(&folder).join(format!("{seed}.kvs")), schedule).expect("a folder");
         }
         let explanation = explain(&found);
@@ -161,7 +189,10 @@ fn gist_after(found: &Found, change: impl FnOnce(&mut Vec<(Moment, Input)>)) -> 
     let mut inputs = recording.swap_tail(0, Vec::new());
     change(&mut inputs);
     recording.swap_tail(0, inputs);
-    gist(&explain(&Found { recording, anomaly: found.anomaly.clone() }))
+    gist(&explain(&Found {
+        recording,
+        anomaly: found.anomaly.clone(),
+    }))
 }
 
 #[test]
@@ -172,8 +203,10 @@ fn renamed_values_and_a_harmless_fault_change_no_fact() {
             && let KVSOperation::Put(_, value) = &mut Arc::make_mut(call).op
         {
             // Equally long, and in the same order.
-            let letters =
-                value.as_str().chars().map(|it| it.to_digit(10).map_or(it, |n| char::from_u32(65 + n).unwrap()));
+            let letters = value
+                .as_str()
+                .chars()
+                .map(|it| it.to_digit(10).map_or(it, |n| char::from_u32(65 + n).unwrap()));
             *value = Value::new(&String::from_iter(letters)).expect("as long as before");
         }
     };
@@ -185,7 +218,11 @@ fn renamed_values_and_a_harmless_fault_change_no_fact() {
         assert_eq!(with_fault, facts, "seed {seed}: a pause that takes no time");
         // These operations write or compare values, too.
         if !found.recording.config.supports(OperationKind::Command) {
-            assert_eq!(gist_after(&found, |inputs| inputs.iter_mut().for_each(rename)), facts, "seed {seed}");
+            assert_eq!(
+                gist_after(&found, |inputs| inputs.iter_mut().for_each(rename)),
+                facts,
+                "seed {seed}"
+            );
         }
     }
 }
@@ -195,7 +232,11 @@ fn an_unneeded_fault_or_another_key_change_no_fact() {
     for (name, old, new) in [
         ("crash_of_an_empty_spare", "crash S4\nrestart S4\n", ""),
         ("same_value_under_another_key", "y=1", "y=7"),
-        ("same_value_written_again", "replicated\nC1: put x=1", "replicated\nC1: put x=0"),
+        (
+            "same_value_written_again",
+            "replicated\nC1: put x=1",
+            "replicated\nC1: put x=0",
+        ),
         ("cut", "run 5s", "crash R2\nrun 5s"),
     ] {
         assert!(case(name).contains(old), "{name}");
@@ -208,7 +249,10 @@ fn an_unneeded_fault_or_another_key_change_no_fact() {
 fn a_fault_that_would_defeat_the_remedy_changes_no_other_fact() {
     let with = case("wipe_that_does_not_matter");
     let [one, other] = [with, &with.replace("wipe T1\nrestart T1\n", "")].map(|it| gist(&explain(&first_anomaly(it))));
-    assert_eq!([one, vec!["With “Isolation” “Snapshot isolation”".into()]].concat(), other);
+    assert_eq!(
+        [one, vec!["With “Isolation” “Snapshot isolation”".into()]].concat(),
+        other
+    );
 }
 
 /// The explanations of scenes must be true, too. `KVS_WRITE=folder` saves them.
@@ -220,16 +264,30 @@ fn facts_of_scenes_have_their_evidence() {
     let mut paths = vec![root.join("../book/src/scenes"), root.join("tests/schedules")];
     while let Some(path) = paths.pop() {
         if path.is_dir() {
-            paths.extend(path.read_dir().expect("a folder").map(|entry| entry.expect("a file").path()));
+            paths.extend(
+                path.read_dir()
+                    .expect("a folder")
+                    .map(|entry| entry.expect("a file").path()),
+            );
             continue;
         }
         // Scenes that run the book's own stores don't parse here.
-        let Ok(Ok(scene)) = std::fs::read_to_string(&path).map(|text| parse_schedule(&text)) else { continue };
+        let Ok(Ok(scene)) = std::fs::read_to_string(&path).map(|text| parse_schedule(&text)) else {
+            continue;
+        };
         for schedule in scene.parts() {
             let ScheduleOutcome { recording, end, .. } = schedule.run(&mut ());
-            let Some(anomaly) = runs::first_anomaly(&recording, end) else { continue };
+            let Some(anomaly) = runs::first_anomaly(&recording, end) else {
+                continue;
+            };
             let found = Found { recording, anomaly };
-            writeln!(text, "== {}\n{}\n", path.display(), checked_report(&found, &path.to_string_lossy())).unwrap();
+            writeln!(
+                text,
+                "== {}\n{}\n",
+                path.display(),
+                checked_report(&found, &path.to_string_lossy())
+            )
+            .unwrap();
         }
     }
     assert!(text.matches("== ").count() >= 20, "{text}");
@@ -298,7 +356,12 @@ fn a_rule_leaves_its_mark_only_if_it_is_off() {
         let config = parse_schedule(&format!("zoo {store}")).expect("a store").config;
         let option = store
             .split([' ', '='])
-            .find(|word| catalog().options().into_iter().any(|option| option.name == *word && option.mark.is_some()))
+            .find(|word| {
+                catalog()
+                    .options()
+                    .into_iter()
+                    .any(|option| option.name == *word && option.mark.is_some())
+            })
             .expect("an option");
         let has_mark = |seed| {
             let (recording, until) = runs::run_of(config.clone(), seed);

@@ -51,7 +51,11 @@ impl Luck {
 fn config(store: &Store, luck: &mut Luck) -> ClusterConfig {
     let mut config = store.config();
     config.clients = luck.pick(&[2, 2, 3, 4]);
-    let changes = if config.acts_as_one_copy() { [1, 2, 2, 3, 4] } else { [0, 0, 1, 2, 3] };
+    let changes = if config.acts_as_one_copy() {
+        [1, 2, 2, 3, 4]
+    } else {
+        [0, 0, 1, 2, 3]
+    };
     for _ in 0..luck.pick(&changes) {
         let only_safety = luck.one_in(2);
         let settings: Vec<(&str, String)> = (config.options())
@@ -59,13 +63,16 @@ fn config(store: &Store, luck: &mut Luck) -> ClusterConfig {
             .flat_map(|(option, _)| match option.kind {
                 OptionKind::Switch => vec![(option.name, "off".into()), (option.name, "on".into())],
                 OptionKind::Choice(choices) => choices.iter().map(|(name, _)| (option.name, (*name).into())).collect(),
-                _ if ["replicas", "shards", "spares"].contains(&option.name) => {
-                    [1, 2, 3, 4].iter().map(|count: &u32| (option.name, count.to_string())).collect()
-                }
+                _ if ["replicas", "shards", "spares"].contains(&option.name) => [1, 2, 3, 4]
+                    .iter()
+                    .map(|count: &u32| (option.name, count.to_string()))
+                    .collect(),
                 _ => Vec::new(),
             })
             .collect();
-        let Some((name, value)) = (!settings.is_empty()).then(|| luck.pick(&settings)) else { continue };
+        let Some((name, value)) = (!settings.is_empty()).then(|| luck.pick(&settings)) else {
+            continue;
+        };
         let mut changed = config.clone();
         if changed.set(name, &value).is_ok() && changed.validate().is_ok() {
             config = changed;
@@ -87,19 +94,31 @@ impl Run {
     fn new(recording: Recording) -> Self {
         let mut check = LiveCheck::new(&recording.config);
         let replay = Replay::new(&recording, &mut check);
-        Self { recording, replay, check, last_input: Time::ZERO, found: None }
+        Self {
+            recording,
+            replay,
+            check,
+            last_input: Time::ZERO,
+            found: None,
+        }
     }
 
     fn note_step(&mut self, keys: usize) {
         let world = self.replay.sim().world();
         self.check.look_for_missing_values(world, self.recording.inputs());
-        self.check.look_for_lost_writes(keys, &self.recording.config, world, self.last_input);
+        self.check
+            .look_for_lost_writes(keys, &self.recording.config, world, self.last_input);
         self.found = self.check.take();
     }
 
     fn advance(&mut self, span: Span) {
         let until = self.replay.moment().time + span;
-        while self.found.is_none() && self.replay.next_moment(&self.recording).is_some_and(|next| next.time <= until) {
+        while self.found.is_none()
+            && self
+                .replay
+                .next_moment(&self.recording)
+                .is_some_and(|next| next.time <= until)
+        {
             if self.replay.progress() > STEPS_MAX {
                 // Some runs multiply their messages without end.
                 return;
@@ -123,7 +142,12 @@ impl Run {
 /// Returns the anomaly at which the page would stop in a recording.
 pub(crate) fn first_anomaly(recording: &Recording, until: Time) -> Option<Anomaly> {
     let mut run = Run::new(recording.clone());
-    while run.found.is_none() && run.replay.next_moment(&run.recording).is_some_and(|next| next.time <= until) {
+    while run.found.is_none()
+        && run
+            .replay
+            .next_moment(&run.recording)
+            .is_some_and(|next| next.time <= until)
+    {
         let input = run.replay.next_input(&run.recording).map(|(at, _)| at.time);
         run.last_input = input.unwrap_or(run.last_input);
         run.replay.step(&run.recording, &mut run.check);
@@ -137,7 +161,10 @@ pub(crate) fn run(store: &Store, seed: u64) -> Option<Found> {
     let mut luck = Luck(Stream::new(seed, StreamPurpose::Workload));
 
     let run = play(config(store, &mut luck), seed, luck);
-    Some(Found { recording: run.recording, anomaly: run.found? })
+    Some(Found {
+        recording: run.recording,
+        anomaly: run.found?,
+    })
 }
 
 /// Returns random requests and faults for a store, and their end.
@@ -156,10 +183,19 @@ fn play(config: ClusterConfig, seed: u64, mut luck: Luck) -> Run {
     }
     if has_traffic {
         let every = Span::from_ms(luck.pick(&[50, 100, 250, 500]));
-        run.act(Input::Traffic(Some(Traffic { every, keys, reads_percent: luck.pick(&[30, 50, 70]) })));
+        run.act(Input::Traffic(Some(Traffic {
+            every,
+            keys,
+            reads_percent: luck.pick(&[30, 50, 70]),
+        })));
     }
     if luck.one_in(6) {
-        let traffic = OpenTraffic { rate: luck.pick(&[1, 5, 20]), keys, reads_percent: 60, popular_percent: 0 };
+        let traffic = OpenTraffic {
+            rate: luck.pick(&[1, 5, 20]),
+            keys,
+            reads_percent: 60,
+            popular_percent: 0,
+        };
         run.act(Input::OpenTraffic(Some(traffic)));
     }
     let may_fail = !luck.one_in(8);
@@ -219,9 +255,15 @@ fn request(run: &Run, luck: &mut Luck, keys: u32, number: u32, distinct: u32) ->
         11 if config.supports(OperationKind::Command) => command(luck, key, value),
         _ => KVSOperation::Put(key, value),
     };
-    let servers: Vec<NodeId> = config.server_ids().filter(|server| config.takes_requests(*server)).collect();
+    let servers: Vec<NodeId> = config
+        .server_ids()
+        .filter(|server| config.takes_requests(*server))
+        .collect();
     let to = luck.one_in(2).then(|| luck.pick(&servers));
-    Some(Input::Call { client, call: Arc::new(Call { op, to }) })
+    Some(Input::Call {
+        client,
+        call: Arc::new(Call { op, to }),
+    })
 }
 
 /// Draws an operation that only replicated state machines support.
@@ -244,8 +286,10 @@ fn fault(run: &Run, luck: &mut Luck) -> Option<Input> {
     Some(match luck.below(33) {
         0..4 => Input::Crash(server),
         4..8 => {
-            let down =
-                servers.into_iter().filter(|server| !run.replay.sim().world().is_up(*server)).collect::<Vec<_>>();
+            let down = servers
+                .into_iter()
+                .filter(|server| !run.replay.sim().world().is_up(*server))
+                .collect::<Vec<_>>();
             Input::Restart(*down.first()?)
         }
         8 => Input::Wipe(server),
@@ -256,39 +300,82 @@ fn fault(run: &Run, luck: &mut Luck) -> Option<Input> {
         }
         14..16 => Input::HealAll,
         16 => Input::Pause(server),
-        17..19 => Input::Resume(servers.into_iter().find(|server| run.replay.sim().world().is_paused(*server))?),
+        17..19 => Input::Resume(
+            servers
+                .into_iter()
+                .find(|server| run.replay.sim().world().is_paused(*server))?,
+        ),
         19 => {
             // Only the clocks of clients matter for transactions.
-            let node = if config.clients_run_transactions() { other } else { server };
-            Input::Clock { node, offset_us: luck.pick(&[-5_000_000, -300_000, 300_000, 5_000_000]) }
+            let node = if config.clients_run_transactions() {
+                other
+            } else {
+                server
+            };
+            Input::Clock {
+                node,
+                offset_us: luck.pick(&[-5_000_000, -300_000, 300_000, 5_000_000]),
+            }
         }
         20 => {
             let usual = config.links;
             let [loss, duplication] = [(); 2].map(|()| Probability::from_percent(luck.pick(&[0, 10, 30])));
-            Input::LinksEverywhere(LinkOptions { loss, duplication, ..usual })
+            Input::LinksEverywhere(LinkOptions {
+                loss,
+                duplication,
+                ..usual
+            })
         }
         21..23 if !in_flight.is_empty() => {
             let (id, ..) = in_flight[luck.below(in_flight.len())];
-            Input::Message { id, fate: luck.pick(&[Fate::Drop, Fate::Duplicate, Fate::Hold, Fate::Deliver]) }
+            Input::Message {
+                id,
+                fate: luck.pick(&[Fate::Drop, Fate::Duplicate, Fate::Hold, Fate::Deliver]),
+            }
         }
         23 if !in_flight.is_empty() => {
             let (_, _, envelope) = &in_flight[luck.below(in_flight.len())];
             let pattern = Pattern::from_envelope(envelope);
-            if luck.one_in(2) { Input::Hold(pattern) } else { Input::DropNext(pattern) }
+            if luck.one_in(2) {
+                Input::Hold(pattern)
+            } else {
+                Input::DropNext(pattern)
+            }
         }
         24..26 => run.replay.sim().membership_change(&[server], luck.one_in(2)).ok()?,
-        26 => Input::ClockSpeed { node: server, percent: luck.pick(&[10, 90, 110, 1_000]) },
-        27 => Input::Cut(Links::OneWay { from: [server].into(), to: [other].into() }),
+        26 => Input::ClockSpeed {
+            node: server,
+            percent: luck.pick(&[10, 90, 110, 1_000]),
+        },
+        27 => Input::Cut(Links::OneWay {
+            from: [server].into(),
+            to: [other].into(),
+        }),
         28 => {
             let timers = run.replay.sim().world().timers(server);
-            Input::Fire { node: server, timer: timers.get(luck.below(timers.len().max(1)))?.0.name().into() }
+            Input::Fire {
+                node: server,
+                timer: timers.get(luck.below(timers.len().max(1)))?.0.name().into(),
+            }
         }
         29..31 => {
             let mut inputs = run.recording.inputs().iter().rev();
-            let held = inputs.find_map(|(_, input)| if let Input::Hold(held) = input { Some(held) } else { None });
+            let held = inputs.find_map(|(_, input)| {
+                if let Input::Hold(held) = input {
+                    Some(held)
+                } else {
+                    None
+                }
+            });
             Input::Release(held?.clone())
         }
-        31 => Input::Slow { node: server, by: luck.ms(300) },
-        _ => Input::FlipBit { node: server, byte: luck.0.choose(1_000) },
+        31 => Input::Slow {
+            node: server,
+            by: luck.ms(300),
+        },
+        _ => Input::FlipBit {
+            node: server,
+            byte: luck.0.choose(1_000),
+        },
     })
 }

@@ -53,7 +53,10 @@ impl Edn {
             '"' => Self::read_text(&text[1..]),
             ':' => {
                 let (word, rest) = text[1..].split_at(end(&text[1..]));
-                assert!(word.bytes().all(|letter| letter.is_ascii_lowercase() || letter == b'-'), "{word}");
+                assert!(
+                    word.bytes().all(|letter| letter.is_ascii_lowercase() || letter == b'-'),
+                    "{word}"
+                );
                 (Self::Word(word.to_owned()), rest)
             }
             _ => {
@@ -113,7 +116,10 @@ impl Edn {
     }
 
     fn values(values: &[Value]) -> Self {
-        let texts: Vec<_> = values.iter().map(|value| Self::Text(value.as_str().to_owned())).collect();
+        let texts: Vec<_> = values
+            .iter()
+            .map(|value| Self::Text(value.as_str().to_owned()))
+            .collect();
         match &texts[..] {
             [] => Self::Nil,
             [text] => text.clone(),
@@ -134,18 +140,32 @@ struct Told {
 
 fn read_jepsen(text: &str) -> Vec<Told> {
     let lines = lines(text);
-    let Some((head, lines)) = lines.split_first() else { panic!("it names its model") };
+    let Some((head, lines)) = lines.split_first() else {
+        panic!("it names its model")
+    };
     assert!(head.starts_with(foreign::MODEL_COMMENT), "{head}");
     let read = |(index, line): (usize, &&str)| {
-        let (Edn::Map(mut map), "") = Edn::read(line) else { panic!("not a map: {line}") };
+        let (Edn::Map(mut map), "") = Edn::read(line) else {
+            panic!("not a map: {line}")
+        };
         let mut take = |key: &str| map.remove(&Edn::word(key)).expect(key);
         assert_eq!(take("index"), Edn::Number(index as u128));
-        let (Edn::Number(process), Edn::Number(time)) = (take("process"), take("time")) else { panic!("{line}") };
-        let Edn::Word(kind) = take("type") else { panic!("{line}") };
+        let (Edn::Number(process), Edn::Number(time)) = (take("process"), take("time")) else {
+            panic!("{line}")
+        };
+        let Edn::Word(kind) = take("type") else {
+            panic!("{line}")
+        };
         let what = [take("f"), take("key"), take("value")];
         let error = map.remove(&Edn::word("error"));
         assert!(map.is_empty(), "{line}");
-        Told { process, kind, time, what, error }
+        Told {
+            process,
+            kind,
+            time,
+            what,
+            error,
+        }
     };
     lines.iter().enumerate().map(read).collect()
 }
@@ -183,9 +203,11 @@ fn expected_in_jepsen(operation: &Operation) -> ([Edn; 3], [Edn; 3]) {
         KVSOperation::PutIf(k, value, version) => [Edn::word("put"), key(k), versioned(value, *version)],
         KVSOperation::Get(k) => [Edn::word("get"), key(k), Edn::Nil],
         KVSOperation::Delete(k) => [Edn::word("delete"), key(k), Edn::Nil],
-        KVSOperation::MGet(keys) => {
-            [Edn::word("mget"), Edn::Nil, Edn::Map(keys.iter().map(|k| (key(k), Edn::Nil)).collect())]
-        }
+        KVSOperation::MGet(keys) => [
+            Edn::word("mget"),
+            Edn::Nil,
+            Edn::Map(keys.iter().map(|k| (key(k), Edn::Nil)).collect()),
+        ],
         KVSOperation::GetAll => [Edn::word("getall"), Edn::Nil, Edn::Map(BTreeMap::new())],
         KVSOperation::PutFor(k, value, _) => [Edn::word("put-for"), key(k), Edn::values(std::slice::from_ref(value))],
         KVSOperation::Exists(k) => [Edn::word("exists"), key(k), Edn::Nil],
@@ -201,13 +223,20 @@ fn expected_in_jepsen(operation: &Operation) -> ([Edn; 3], [Edn; 3]) {
             KVSResponse::GetResult { values, .. } => back[2] = Edn::values(values),
             KVSResponse::GetAt(read) => back[2] = versioned(&read.value, read.version),
             KVSResponse::Items(items) | KVSResponse::All { items, .. } => {
-                back[2] = Edn::Map(items.iter().map(|item| (key(&item.key), Edn::values(&item.values))).collect());
+                back[2] = Edn::Map(
+                    items
+                        .iter()
+                        .map(|item| (key(&item.key), Edn::values(&item.values)))
+                        .collect(),
+                );
             }
             KVSResponse::Exists(is_there) => back[2] = Edn::Flag(*is_there),
             KVSResponse::Keys(keys) => back[2] = Edn::Vector(keys.iter().map(key).collect()),
             KVSResponse::Size(size) => back[2] = Edn::Number(u128::from(*size)),
             KVSResponse::Batch(results) => {
-                let KVSOperation::Batch(commands) = operation.op() else { panic!("no batch was asked for") };
+                let KVSOperation::Batch(commands) = operation.op() else {
+                    panic!("no batch was asked for")
+                };
                 back[2] = expected_batch(commands, results);
             }
             KVSResponse::PutAt(made) => {
@@ -247,7 +276,14 @@ fn expected_batch(commands: &[BatchOperation], results: &[BatchResult]) -> Edn {
             }
             _ => Edn::Nil,
         };
-        Edn::Vector([Edn::word(f), command.key().map_or(Edn::Nil, key), asked.unwrap_or(answered)].into())
+        Edn::Vector(
+            [
+                Edn::word(f),
+                command.key().map_or(Edn::Nil, key),
+                asked.unwrap_or(answered),
+            ]
+            .into(),
+        )
     };
     Edn::Vector(commands.iter().enumerate().map(one).collect())
 }
@@ -265,14 +301,25 @@ fn check_jepsen(name: &str, config: &ClusterConfig, history: &History) {
     let mut pairs: BTreeMap<u128, Vec<(&Told, Option<&Told>)>> = BTreeMap::new();
     let mut calls = Vec::new();
     for line in &told {
-        assert!(!finished.contains(&line.process), "{name}: a process goes on after :info");
+        assert!(
+            !finished.contains(&line.process),
+            "{name}: a process goes on after :info"
+        );
         if line.kind == "invoke" {
-            assert!(open.insert(line.process, line).is_none(), "{name}: a process has only one open call");
+            assert!(
+                open.insert(line.process, line).is_none(),
+                "{name}: a process has only one open call"
+            );
             pairs.entry(line.process).or_default().push((line, None));
             calls.push(line);
         } else {
             open.remove(&line.process).expect("it was called");
-            pairs.get_mut(&line.process).expect("it was called").last_mut().expect("it was called").1 = Some(line);
+            pairs
+                .get_mut(&line.process)
+                .expect("it was called")
+                .last_mut()
+                .expect("it was called")
+                .1 = Some(line);
             if line.kind == "info" {
                 finished.insert(line.process);
             }
@@ -290,11 +337,18 @@ fn check_jepsen(name: &str, config: &ClusterConfig, history: &History) {
             sessions.push(session);
         }
         session_of.push(session);
-        if operation.ended.as_ref().is_some_and(|ended| ended.outcome == Outcome::MaybeClosed) {
+        if operation
+            .ended
+            .as_ref()
+            .is_some_and(|ended| ended.outcome == Outcome::MaybeClosed)
+        {
             *over.entry(client).or_default() += 1;
         }
     }
-    assert!(pairs.keys().copied().eq(0..sessions.len() as u128), "{name}: processes are numbered without gaps");
+    assert!(
+        pairs.keys().copied().eq(0..sessions.len() as u128),
+        "{name}: processes are numbered without gaps"
+    );
     let mut taken: BTreeMap<u128, usize> = BTreeMap::new();
     for (operation, own) in operations.iter().zip(session_of) {
         let process = sessions.iter().position(|session| *session == own).expect("above") as u128;
@@ -326,35 +380,53 @@ fn check_jepsen(name: &str, config: &ClusterConfig, history: &History) {
 /// A transaction is exported as one operation. The tests of isolation cover that.
 fn runs_of_gets_and_puts() -> Vec<super::Run> {
     let is_plain = |config: &ClusterConfig| !config.clients_run_transactions() && config.workload().has_keys();
-    runs().into_iter().filter(|run| is_plain(&run.recording.config)).collect()
+    runs()
+        .into_iter()
+        .filter(|run| is_plain(&run.recording.config))
+        .collect()
 }
 
 #[test]
 fn jepsen_export_contains_every_call_and_return() {
     let runs = runs_of_gets_and_puts();
-    runs.iter().for_each(|run| check_jepsen(&run.name, &run.recording.config, &run.history));
+    runs.iter()
+        .for_each(|run| check_jepsen(&run.name, &run.recording.config, &run.history));
     let operations = || runs.iter().flat_map(|run| run.history.operations());
     let outcome = |operation: &Operation| operation.ended.as_ref().map(|ended| ended.outcome.clone());
-    assert!(operations().any(|operation| outcome(operation).is_none()), "one is pending");
-    assert!(operations().any(|operation| outcome(operation) == Some(Outcome::Maybe)), "one has an unknown outcome");
+    assert!(
+        operations().any(|operation| outcome(operation).is_none()),
+        "one is pending"
+    );
+    assert!(
+        operations().any(|operation| outcome(operation) == Some(Outcome::Maybe)),
+        "one has an unknown outcome"
+    );
     let siblings =
         |outcome| matches!(outcome, Some(Outcome::Ok(KVSResponse::GetResult { values, .. })) if values.len() > 1);
-    assert!(operations().any(|operation| siblings(outcome(operation))), "one has siblings");
+    assert!(
+        operations().any(|operation| siblings(outcome(operation))),
+        "one has siblings"
+    );
 }
 
 /// Returns the linearizability verdicts of the run itself and of its export.
 fn verdicts(config: &ClusterConfig, world: &World, history: &History, inputs: &[(Moment, Input)]) -> [&'static str; 2] {
     let run = check::CheckedRun::new(config, world, history, history.events().len(), inputs);
     let judgments = check::Judge::new(config).judge(&run, Budget::LIVE);
-    let found = judgments.into_iter().find(|judgment| judgment.guarantee == Guarantee::Linearizability);
+    let found = judgments
+        .into_iter()
+        .find(|judgment| judgment.guarantee == Guarantee::Linearizability);
     let own = found.expect("every store is checked for it").verdict;
 
     let text = written(|out| export::jepsen(out, config, history));
     let mut reader = foreign::Reader::default();
-    let read =
-        reader.read(text.as_bytes()).and_then(|()| reader.finish()).unwrap_or_else(|error| panic!("{error}\n{text}"));
-    let (_, back) =
-        read.judge(&foreign::CheckOptions::default(), Budget::LIVE).unwrap_or_else(|error| panic!("{error}\n{text}"));
+    let read = reader
+        .read(text.as_bytes())
+        .and_then(|()| reader.finish())
+        .unwrap_or_else(|error| panic!("{error}\n{text}"));
+    let (_, back) = read
+        .judge(&foreign::CheckOptions::default(), Budget::LIVE)
+        .unwrap_or_else(|error| panic!("{error}\n{text}"));
     fn word<T>(verdict: &Verdict<T>) -> &'static str {
         match verdict {
             Verdict::Holds => "holds",
@@ -375,11 +447,16 @@ fn exported_scenes_get_the_same_verdict() {
         let [own, back] = verdicts(config, replay.sim().world(), &run.history, run.recording.inputs());
         assert_eq!(own, back, "{}", run.name);
         let text = written(|out| export::jepsen(out, config, &run.history));
-        *seen.entry((text.lines().next().expect("a model").to_owned(), own)).or_insert(0) += 1;
+        *seen
+            .entry((text.lines().next().expect("a model").to_owned(), own))
+            .or_insert(0) += 1;
     }
     for model in ["map", "versioned", "store"] {
         for verdict in ["holds", "broken"] {
-            assert!(seen.contains_key(&(format!("{}{model}", foreign::MODEL_COMMENT), verdict)), "{model}: {seen:?}");
+            assert!(
+                seen.contains_key(&(format!("{}{model}", foreign::MODEL_COMMENT), verdict)),
+                "{model}: {seen:?}"
+            );
         }
     }
 }
@@ -400,7 +477,9 @@ fn exported_random_runs_get_the_same_verdict() {
     ] {
         let mut config = catalog().find(name).expect("it is there").config();
         for (option, value) in options {
-            config.set(option, value).unwrap_or_else(|error| panic!("{name}: {error}"));
+            config
+                .set(option, value)
+                .unwrap_or_else(|error| panic!("{name}: {error}"));
         }
         let hunt = RandomRuns::new(config);
         for seed in 0..30 {
@@ -448,7 +527,11 @@ fn the_export_of_every_store_is_read_back() {
     let kinds: Vec<String> = CRDTS.iter().map(|crdt| format!("values={}", crdt.name)).collect();
     let mut seen = BTreeSet::new();
     for store in catalog().stores() {
-        for values in kinds.iter().map(String::as_str).chain(["", "eviction=lru max-entries=1"]) {
+        for values in kinds
+            .iter()
+            .map(String::as_str)
+            .chain(["", "eviction=lru max-entries=1"])
+        {
             let zoo = format!("zoo {} {values}\nrun 1s\n", store.name);
             if parse_schedule(&zoo).is_err() {
                 continue;
@@ -495,20 +578,42 @@ fn exported_counters_and_sets_are_judged() {
 #[test]
 fn simultaneous_events_keep_their_order() {
     let mut history = History::default();
-    let client = |node, session| ClientId { node: NodeId(node), session };
+    let client = |node, session| ClientId {
+        node: NodeId(node),
+        session,
+    };
     let mut tell = |time, message: Message| {
-        let event = WorldEvent::ToOutside { node: NodeId(0), message: &message };
+        let event = WorldEvent::ToOutside {
+            node: NodeId(0),
+            message: &message,
+        };
         history.on_event(Time::from_us(time), event);
     };
     let call = |client, sequence| {
         let op = KVSOperation::Get(Key::new("k").unwrap());
         let id = RequestId { client, sequence };
         let (context, seen) = Default::default();
-        Message::Called(Arc::new(Request { id, op, called: Time::ZERO, context, seen, epoch: 1 }))
+        Message::Called(Arc::new(Request {
+            id,
+            op,
+            called: Time::ZERO,
+            context,
+            seen,
+            epoch: 1,
+        }))
     };
-    let back =
-        |client, sequence, outcome| Message::Returned(Arc::new(Return { id: RequestId { client, sequence }, outcome }));
-    let read = || Outcome::Ok(KVSResponse::GetResult { values: Vec::new(), context: VectorClock::default() });
+    let back = |client, sequence, outcome| {
+        Message::Returned(Arc::new(Return {
+            id: RequestId { client, sequence },
+            outcome,
+        }))
+    };
+    let read = || {
+        Outcome::Ok(KVSResponse::GetResult {
+            values: Vec::new(),
+            context: VectorClock::default(),
+        })
+    };
     tell(0, call(client(5, 0), 1));
     tell(7, back(client(5, 0), 1, read()));
     tell(7, call(client(5, 0), 2));
@@ -519,7 +624,10 @@ fn simultaneous_events_keep_their_order() {
     let config = catalog().find("local").expect("it is there").config();
     check_jepsen("one instant", &config, &history);
     let told = read_jepsen(&written(|out| export::jepsen(out, &config, &history)));
-    let order: Vec<_> = told.iter().map(|line| (line.time, line.process, line.kind.as_str())).collect();
+    let order: Vec<_> = told
+        .iter()
+        .map(|line| (line.time, line.process, line.kind.as_str()))
+        .collect();
     assert_eq!(
         order,
         [
@@ -532,5 +640,10 @@ fn simultaneous_events_keep_their_order() {
             (18_446_744_073_709_551_615_000, 2, "ok"),
         ]
     );
-    assert_eq!(written(|out| export::jepsen(out, &config, &History::default())).lines().count(), 1);
+    assert_eq!(
+        written(|out| export::jepsen(out, &config, &History::default()))
+            .lines()
+            .count(),
+        1
+    );
 }

@@ -91,20 +91,29 @@ impl Run {
         let schedule = parse_schedule(text).unwrap_or_else(|error| panic!("{name}: {error}\n{text}"));
         let outcome = schedule.run(&mut ());
         assert_eq!(outcome.failure, None, "{name}");
-        Self { name: name.to_owned(), recording: outcome.recording, history: outcome.history, end: outcome.end }
+        Self {
+            name: name.to_owned(),
+            recording: outcome.recording,
+            history: outcome.history,
+            end: outcome.end,
+        }
     }
 }
 
 /// Returns all known runs, and some that are harder to export.
 fn runs() -> Vec<Run> {
     // A run with a thousand replicas is slow, and its history is like any other.
-    let mut texts: Vec<_> =
-        crate::known::schedules().into_iter().filter(|(_, text)| !text.contains("replicas=1000")).collect();
+    let mut texts: Vec<_> = crate::known::schedules()
+        .into_iter()
+        .filter(|(_, text)| !text.contains("replicas=1000"))
+        .collect();
     for zoo in ["local", "replicated replicas=2"] {
         let mut text = format!("zoo {zoo}\n");
         for (place, word) in AWKWARD.iter().enumerate() {
             let other = AWKWARD[(place + 5) % AWKWARD.len()];
-            text.push_str(&format!("put {word}={other}\nC2: put {word}={word}\nrun 1s\nget {word}\nrun 300ms\n"));
+            text.push_str(&format!(
+                "put {word}={other}\nC2: put {word}={word}\nrun 1s\nget {word}\nrun 300ms\n"
+            ));
         }
         text.push_str("delete \"a\\nb\"\nC2: put k=unanswered\n");
         texts.push((format!("awkward {zoo}"), text));

@@ -62,7 +62,10 @@ const MUTANTS: [&[Mutant]; 12] = [
 /// Returns the mutants with `KVS_MUTANT` in their names, or all.
 fn mutants() -> impl Iterator<Item = &'static Mutant> {
     let named = std::env::var("KVS_MUTANT").ok();
-    MUTANTS.into_iter().flatten().filter(move |mutant| named.as_ref().is_none_or(|name| mutant.id.contains(name)))
+    MUTANTS
+        .into_iter()
+        .flatten()
+        .filter(move |mutant| named.as_ref().is_none_or(|name| mutant.id.contains(name)))
 }
 
 /// Returns the options of a mutant's runs. Multi-Paxos has two cases: with separate roles, and without.
@@ -75,7 +78,15 @@ fn cases(mutant: &Mutant) -> Vec<Vec<(&'static str, &'static str)>> {
 }
 
 fn run(mutant: &Mutant, options: &[(&str, &str)], seed: u64) -> Option<Box<Counterexample>> {
-    simulate(mutant.kind, seed, options, (mutant.mix, Variety::Usual), |usual| usual, &mut Coverage::default()).err()
+    simulate(
+        mutant.kind,
+        seed,
+        options,
+        (mutant.mix, Variety::Usual),
+        |usual| usual,
+        &mut Coverage::default(),
+    )
+    .err()
 }
 
 #[test]
@@ -89,7 +100,10 @@ fn every_disabled_safety_option_is_detected() {
                 run(mutant, &options, seed).filter(|found| mutant.seen_by.contains(&found.violation.name()))
             });
             if detected.is_none() {
-                missed.push(format!("{name}: not detected in {} runs with {options:?}", mutant.budget));
+                missed.push(format!(
+                    "{name}: not detected in {} runs with {options:?}",
+                    mutant.budget
+                ));
             }
         }
     }
@@ -116,14 +130,32 @@ fn enabled_safety_options_prevent_all_violations() {
 #[test]
 fn overload_alone_detects_a_lease_that_lasts_too_long() {
     let is_found = |options: &str, overload| {
-        let store = parse_schedule(&format!("zoo raft reads=lease {options}")).expect("a store").config;
-        let faults = Faults::new(if overload { &[Fault::Roaming, Fault::Overload] } else { &[Fault::Roaming] });
-        let hunt = RandomRuns { faults, style: Some(Style::Steady), checks_progress: false, ..RandomRuns::new(store) };
+        let store = parse_schedule(&format!("zoo raft reads=lease {options}"))
+            .expect("a store")
+            .config;
+        let faults = Faults::new(if overload {
+            &[Fault::Roaming, Fault::Overload]
+        } else {
+            &[Fault::Roaming]
+        });
+        let hunt = RandomRuns {
+            faults,
+            style: Some(Style::Steady),
+            checks_progress: false,
+            ..RandomRuns::new(store)
+        };
         (1..=60).any(|seed| hunt.run(seed).is_some())
     };
-    let found =
-        [is_found("lease-from-request=off", true), is_found("lease-from-request=off", false), is_found("", true)];
-    assert_eq!(found, [true, false, false], "without the rule, without overload, and with the rule");
+    let found = [
+        is_found("lease-from-request=off", true),
+        is_found("lease-from-request=off", false),
+        is_found("", true),
+    ];
+    assert_eq!(
+        found,
+        [true, false, false],
+        "without the rule, without overload, and with the rule"
+    );
 }
 
 /// These faults are too rare in random runs, or end the guarantee there, so schedules trigger them: a chain's tail
@@ -146,7 +178,11 @@ fn schedules_detect_what_random_runs_miss() {
         let run = play(&schedule, &mut ());
         assert_eq!(run.failure, None, "{name}");
         // Clock drift ends the guarantee of a store with leases, so this is no violation.
-        assert_eq!(first_violation(&run.recording, run.end, true).map(|found| found.violation.name()), None, "{name}");
+        assert_eq!(
+            first_violation(&run.recording, run.end, true).map(|found| found.violation.name()),
+            None,
+            "{name}"
+        );
     }
 }
 

@@ -17,7 +17,12 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     Mutant {
         id: "M40: forwarded requests have no view number",
         kind: "primary-backup",
-        under: &[("replicas", "3"), ("clients", "3"), ("views", "service"), ("duplication", "25%")],
+        under: &[
+            ("replicas", "3"),
+            ("clients", "3"),
+            ("views", "service"),
+            ("duplication", "25%"),
+        ],
         mix: Mix::Races,
         off: ("view-fencing", "off"),
         seen_by: &[
@@ -45,7 +50,12 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     Mutant {
         id: "M40: gaps in the sequence numbers",
         kind: "primary-backup",
-        under: &[("views", "service"), ("backups", "2"), ("replicas", "3"), ("loss", "25%")],
+        under: &[
+            ("views", "service"),
+            ("backups", "2"),
+            ("replicas", "3"),
+            ("loss", "25%"),
+        ],
         mix: Mix::Usual,
         off: ("resend", "once"),
         seen_by: &["equal backups", "operations in order", "liveness"],
@@ -65,10 +75,21 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     Mutant {
         id: "primary-backup: the disks ignore fsync",
         kind: "primary-backup",
-        under: &[("journal", "on"), ("crash-fate", "dropped"), ("sync-latency", "30ms"), ("replicas", "3")],
+        under: &[
+            ("journal", "on"),
+            ("crash-fate", "dropped"),
+            ("sync-latency", "30ms"),
+            ("replicas", "3"),
+        ],
         mix: Mix::Usual,
         off: ("disk", "lying"),
-        seen_by: &["one primary per view", "equal backups", "primary completeness", "Linearizable", "Durable"],
+        seen_by: &[
+            "one primary per view",
+            "equal backups",
+            "primary completeness",
+            "Linearizable",
+            "Durable",
+        ],
         budget: 500,
         seeds: &[8],
     },
@@ -78,7 +99,13 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         under: CHAIN,
         mix: Mix::Usual,
         off: ("answered-by", "head"),
-        seen_by: &["one primary per view", "primary completeness", "equal replies", "Linearizable", "Durable"],
+        seen_by: &[
+            "one primary per view",
+            "primary completeness",
+            "equal replies",
+            "Linearizable",
+            "Durable",
+        ],
         budget: 200,
         seeds: &[4],
     },
@@ -105,7 +132,12 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     Mutant {
         id: "chain: the view service ignores leases",
         kind: "primary-backup",
-        under: &[("form", "chain"), ("views", "service"), ("primary-reads", "lease"), ("lease", "5s")],
+        under: &[
+            ("form", "chain"),
+            ("views", "service"),
+            ("primary-reads", "lease"),
+            ("lease", "5s"),
+        ],
         mix: Mix::Usual,
         off: ("leases-bind", "off"),
         seen_by: &["primary lease", "Linearizable"],
@@ -115,4 +147,9 @@ pub(crate) const MUTANTS: &[Mutant] = &[
 ];
 
 /// A chain of three servers, with a fourth server as a spare.
-const CHAIN: &[(&str, &str)] = &[("form", "chain"), ("views", "service"), ("replicas", "4"), ("backups", "2")];
+const CHAIN: &[(&str, &str)] = &[
+    ("form", "chain"),
+    ("views", "service"),
+    ("replicas", "4"),
+    ("backups", "2"),
+];

@@ -94,10 +94,20 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     Mutant {
         id: "Raft: several members change at once",
         kind: "raft",
-        under: &[("replicas", "3"), ("spares", "2"), ("latency-max", "60ms"), ("election-timeout", "300ms")],
+        under: &[
+            ("replicas", "3"),
+            ("spares", "2"),
+            ("latency-max", "60ms"),
+            ("election-timeout", "300ms"),
+        ],
         mix: Mix::Usual,
         off: ("one-change-at-a-time", "off"),
-        seen_by: &["election safety", "leader completeness", "state machine safety", "overlapping majorities"],
+        seen_by: &[
+            "election safety",
+            "leader completeness",
+            "state machine safety",
+            "overlapping majorities",
+        ],
         budget: 50,
         seeds: &[9],
     },
@@ -122,8 +132,13 @@ pub(crate) const MUTANTS: &[Mutant] = &[
 ];
 
 /// The checks that can find the loss of a committed entry.
-const LOST_ENTRIES: &[&str] =
-    &["leader completeness", "state machine safety", "equal states", "Linearizable", "Durable"];
+const LOST_ENTRIES: &[&str] = &[
+    "leader completeness",
+    "state machine safety",
+    "equal states",
+    "Linearizable",
+    "Durable",
+];
 
 /// The checks that can find a server that has lost entries, its vote or its term.
 const FORGOTTEN_PROMISES: &[&str] = &[
@@ -137,8 +152,13 @@ const FORGOTTEN_PROMISES: &[&str] = &[
 ];
 
 /// Options that cause many elections.
-const ELECTIONS: &[(&str, &str)] =
-    &[("replicas", "3"), ("spares", "0"), ("pre-vote", "off"), ("latency-max", "60ms"), ("election-timeout", "300ms")];
+const ELECTIONS: &[(&str, &str)] = &[
+    ("replicas", "3"),
+    ("spares", "0"),
+    ("pre-vote", "off"),
+    ("latency-max", "60ms"),
+    ("election-timeout", "300ms"),
+];
 
 /// Options that cause late and duplicated messages.
 const LATE_MESSAGES: &[(&str, &str)] = &[

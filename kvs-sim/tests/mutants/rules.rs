@@ -42,9 +42,16 @@ pub(crate) const RULES: [(&str, Option<&str>); 27] = [
 ];
 
 fn schedule(name: &str, option: &str) -> Schedule {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/rules").join(name).with_extension("kvs");
+    let path = Path::new(env!("CARGO_MANIFEST_DIR"))
+        .join("tests/rules")
+        .join(name)
+        .with_extension("kvs");
     let text = fs::read_to_string(path).expect("a schedule");
-    let zoo = text.lines().find(|line| line.starts_with("zoo ")).expect("it names the store").to_owned();
+    let zoo = text
+        .lines()
+        .find(|line| line.starts_with("zoo "))
+        .expect("it names the store")
+        .to_owned();
     parse_schedule(&text.replace(&zoo, &format!("{zoo} {option}"))).unwrap_or_else(|error| panic!("{name}: {error}"))
 }
 
@@ -54,9 +61,16 @@ fn schedules_hold_with_their_rule_and_fail_without_it() {
         let run = play(&schedule(name, ""), &mut ());
         assert_eq!(run.failure, None, "{name}");
         let violation = first_violation(&run.recording, run.end, true);
-        assert!(violation.is_none(), "{name}: {:?}", violation.map(|found| found.violation.to_string()));
+        assert!(
+            violation.is_none(),
+            "{name}: {:?}",
+            violation.map(|found| found.violation.to_string())
+        );
         if let Some(off) = off {
-            assert!(play(&schedule(name, off), &mut ()).failure.is_some(), "{name} holds with {off} as well");
+            assert!(
+                play(&schedule(name, off), &mut ()).failure.is_some(),
+                "{name} holds with {off} as well"
+            );
         }
     }
 }
@@ -64,8 +78,12 @@ fn schedules_hold_with_their_rule_and_fail_without_it() {
 #[test]
 fn every_schedule_is_listed() {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/rules");
-    let files = fs::read_dir(folder).expect("the folder").map(|entry| entry.expect("a file").path());
-    let mut names: Vec<String> = files.map(|path| path.file_stem().expect("a name").display().to_string()).collect();
+    let files = fs::read_dir(folder)
+        .expect("the folder")
+        .map(|entry| entry.expect("a file").path());
+    let mut names: Vec<String> = files
+        .map(|path| path.file_stem().expect("a name").display().to_string())
+        .collect();
     names.sort();
     assert!(names.iter().eq(RULES.iter().map(|(name, _)| name)), "{names:?}");
 }

@@ -45,12 +45,20 @@ impl Search {
         let mut parts = line.split(" | ");
         let store = parts.next().expect("a store").to_owned();
         let mut run = || parts.next().expect("a run, or a hyphen").parse().ok();
-        Self { store, by_clients: run(), by_invariants: run() }
+        Self {
+            store,
+            by_clients: run(),
+            by_invariants: run(),
+        }
     }
 
     /// The last option is the one that is off.
     fn option(&self) -> &str {
-        self.store.rsplit(' ').next().and_then(|option| option.split('=').next()).unwrap_or_default()
+        self.store
+            .rsplit(' ')
+            .next()
+            .and_then(|option| option.split('=').next())
+            .unwrap_or_default()
     }
 
     /// Returns the usual search, which stops at its first failure.
@@ -58,11 +66,18 @@ impl Search {
         let schedule = parse_schedule(&format!("zoo {}", self.store)).unwrap_or_else(|error| panic!("{error}"));
         let mut search = search::Search::new(schedule.config, CheckTarget::Claims, &[]);
         search.settings.checks_invariants = watches_inside;
-        search::Search { shrinks: false, runs_after_stall: 0, ..search }
+        search::Search {
+            shrinks: false,
+            runs_after_stall: 0,
+            ..search
+        }
     }
 
     fn first_failure(&self, watches_inside: bool, runs: u32) -> Option<u32> {
-        let limits = Limits { runs: Some(runs), ..Limits::default() };
+        let limits = Limits {
+            runs: Some(runs),
+            ..Limits::default()
+        };
         match self.search(watches_inside).run_on_threads(limits, &mut |_| {}) {
             SearchVerdict::Failed { runs, .. } => Some(runs),
             SearchVerdict::Passed(_) | SearchVerdict::Invalid(_) => None,
@@ -122,7 +137,10 @@ fn search_keeps_the_promise_of_the_page() {
     };
     let by_clients = percent(|search| search.by_clients);
     let by_invariants = percent(|search| search.by_invariants);
-    assert!((58..=75).contains(&by_clients) && by_invariants >= 75, "{by_clients} % and {by_invariants} %");
+    assert!(
+        (58..=75).contains(&by_clients) && by_invariants >= 75,
+        "{by_clients} % and {by_invariants} %"
+    );
 }
 
 #[test]
@@ -133,12 +151,23 @@ fn every_safety_option_is_in_the_list() {
         .flat_map(|search| search.store.split(' ').skip(1))
         .filter_map(|option| option.split('=').next())
         .collect();
-    let safety = catalog().options().into_iter().filter(|option| option.group == "Safety").map(|option| option.name);
+    let safety = catalog()
+        .options()
+        .into_iter()
+        .filter(|option| option.group == "Safety")
+        .map(|option| option.name);
     // Without a journal, a store claims less, so the search has nothing to find.
     let safety = safety.filter(|name| *name != "journal");
-    let missing: BTreeSet<&str> = safety.filter(|name| !listed.contains(name) && !HARMLESS.contains(name)).collect();
+    let missing: BTreeSet<&str> = safety
+        .filter(|name| !listed.contains(name) && !HARMLESS.contains(name))
+        .collect();
     assert!(missing.is_empty(), "add a line to searches.txt for each of {missing:?}");
-    assert!(searches.iter().all(|search| catalog().stores().iter().any(|store| search.store.starts_with(store.name))));
+    assert!(searches.iter().all(|search| {
+        catalog()
+            .stores()
+            .iter()
+            .any(|store| search.store.starts_with(store.name))
+    }));
 }
 
 /// The list also has options that the search never finds. Another test must catch these.
@@ -148,7 +177,12 @@ fn every_safety_option_is_caught_by_a_test() {
     let (_, searches) = list();
     let found = searches.iter().filter(|search| search.by_invariants.is_some());
     let mut caught: BTreeSet<String> = found.map(|search| search.option().into()).collect();
-    caught.extend(super::MUTANTS.into_iter().flatten().map(|mutant| mutant.off.0.to_owned()));
+    caught.extend(
+        super::MUTANTS
+            .into_iter()
+            .flatten()
+            .map(|mutant| mutant.off.0.to_owned()),
+    );
     caught.extend(super::rules::RULES.into_iter().filter_map(|(_, off)| off).map(name));
     // These tests run a schedule twice: after `{head}` alone, and with an option.
     caught.extend(include_str!("../paxos.rs").split("{head} ").skip(1).map(name));
@@ -156,7 +190,15 @@ fn every_safety_option_is_caught_by_a_test() {
     for text in crate::known::schedules().values() {
         caught.extend(text.lines().filter_map(|line| line.strip_prefix("fix ")).map(name));
     }
-    let safety = catalog().options().into_iter().filter(|option| option.group == "Safety").map(|option| option.name);
+    let safety = catalog()
+        .options()
+        .into_iter()
+        .filter(|option| option.group == "Safety")
+        .map(|option| option.name);
     let missing: BTreeSet<&str> = safety.filter(|name| !caught.contains(*name)).collect();
-    assert_eq!(missing, HARMLESS.into(), "add a mutant or a schedule for each option that changes a guarantee");
+    assert_eq!(
+        missing,
+        HARMLESS.into(),
+        "add a mutant or a schedule for each option that changes a guarantee"
+    );
 }

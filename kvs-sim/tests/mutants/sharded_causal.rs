@@ -23,7 +23,12 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     Mutant {
         id: "M42: the nearest dependencies are not enough",
         kind: "sharded-causal",
-        under: &[("replicas", "3"), ("rumors", "off"), ("direct-mail", "off"), ("journal", "off")],
+        under: &[
+            ("replicas", "3"),
+            ("rumors", "off"),
+            ("direct-mail", "off"),
+            ("journal", "off"),
+        ],
         mix: Mix::Usual,
         off: ("read-context", "nearest"),
         seen_by: CAUSAL,
@@ -33,7 +38,12 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     Mutant {
         id: "reads don't wait for their client's dependencies",
         kind: "sharded-causal",
-        under: &[("replicas", "3"), ("rumors", "off"), ("direct-mail", "off"), ("journal", "off")],
+        under: &[
+            ("replicas", "3"),
+            ("rumors", "off"),
+            ("direct-mail", "off"),
+            ("journal", "off"),
+        ],
         mix: Mix::Usual,
         off: ("wait-for-causes", "off"),
         seen_by: CAUSAL,
@@ -63,7 +73,12 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     Mutant {
         id: "M45: a deletion without its version",
         kind: "sharded-causal",
-        under: &[("replicas", "3"), ("rumors", "off"), ("direct-mail", "off"), ("journal", "off")],
+        under: &[
+            ("replicas", "3"),
+            ("rumors", "off"),
+            ("direct-mail", "off"),
+            ("journal", "off"),
+        ],
         mix: Mix::Usual,
         off: ("name-deletions", "off"),
         seen_by: CAUSAL,

@@ -5,8 +5,13 @@ use super::Mutant;
 use crate::rig::Mix;
 
 /// Elections take little of the time, and keys move often.
-const MOVES: &[(&str, &str)] =
-    &[("shards", "2"), ("spares", "1"), ("replicas", "3"), ("latency-max", "60ms"), ("clients", "3")];
+const MOVES: &[(&str, &str)] = &[
+    ("shards", "2"),
+    ("spares", "1"),
+    ("replicas", "3"),
+    ("latency-max", "60ms"),
+    ("clients", "3"),
+];
 
 pub(crate) const MUTANTS: &[Mutant] = &[
     Mutant {

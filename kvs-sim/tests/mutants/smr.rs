@@ -57,7 +57,12 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     Mutant {
         id: "M34: values expire by the local clock",
         kind: "smr",
-        under: &[("replicas", "3"), ("latency-max", "500ms"), ("eviction", "none"), ("max-entries", "10000")],
+        under: &[
+            ("replicas", "3"),
+            ("latency-max", "500ms"),
+            ("eviction", "none"),
+            ("max-entries", "10000"),
+        ],
         mix: Mix::Usual,
         off: ("expiry", "local"),
         seen_by: &["equal states", "ordered notifications"],
@@ -77,7 +82,12 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     Mutant {
         id: "M34: local reads count as uses",
         kind: "smr",
-        under: &[("replicas", "3"), ("eviction", "lru"), ("max-entries", "2"), ("reads", "local")],
+        under: &[
+            ("replicas", "3"),
+            ("eviction", "lru"),
+            ("max-entries", "2"),
+            ("reads", "local"),
+        ],
         mix: Mix::Usual,
         off: ("touches", "local"),
         seen_by: &["equal states"],

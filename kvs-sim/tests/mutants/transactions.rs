@@ -17,7 +17,12 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     Mutant {
         id: "Transactions: readers ignore locks",
         kind: "transactions",
-        under: &[("isolation", "snapshot"), ("clients", "5"), ("latency-max", "60ms"), ("retry-after", "2s")],
+        under: &[
+            ("isolation", "snapshot"),
+            ("clients", "5"),
+            ("latency-max", "60ms"),
+            ("retry-after", "2s"),
+        ],
         mix: Mix::Races,
         off: ("heed-locks", "off"),
         seen_by: &["Snapshot isolation"],
@@ -37,7 +42,12 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     Mutant {
         id: "Transactions: shards forget rollbacks",
         kind: "transactions",
-        under: &[("isolation", "snapshot"), ("clients", "3"), ("lock-timeout", "10ms"), ("latency-max", "60ms")],
+        under: &[
+            ("isolation", "snapshot"),
+            ("clients", "3"),
+            ("lock-timeout", "10ms"),
+            ("latency-max", "60ms"),
+        ],
         mix: Mix::Usual,
         off: ("note-rollbacks", "off"),
         seen_by: &["atomic commit", "committed writes stay", "Snapshot isolation"],
@@ -50,7 +60,12 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         under: USUAL,
         mix: Mix::Usual,
         off: ("keep-timestamps", "off"),
-        seen_by: &["atomic commit", "one commit timestamp", "unique timestamps", "Snapshot isolation"],
+        seen_by: &[
+            "atomic commit",
+            "one commit timestamp",
+            "unique timestamps",
+            "Snapshot isolation",
+        ],
         budget: 50,
         seeds: &[8],
     },

@@ -47,7 +47,12 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     Mutant {
         id: "the server executes duplicates that clients rule out",
         kind: "versioned",
-        under: &[("duplication", "25%"), ("drop-copies", "on"), ("assume-no-dup", "on"), ("engine", "memory")],
+        under: &[
+            ("duplication", "25%"),
+            ("drop-copies", "on"),
+            ("assume-no-dup", "on"),
+            ("engine", "memory"),
+        ],
         mix: Mix::Usual,
         off: ("drop-copies", "off"),
         seen_by: &["versions count puts", "Linearizable"],
@@ -57,7 +62,12 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     Mutant {
         id: "clients wrongly rule out duplicates",
         kind: "versioned",
-        under: &[("duplication", "25%"), ("drop-copies", "off"), ("assume-no-dup", "off"), ("engine", "memory")],
+        under: &[
+            ("duplication", "25%"),
+            ("drop-copies", "off"),
+            ("assume-no-dup", "off"),
+            ("engine", "memory"),
+        ],
         mix: Mix::Usual,
         off: ("assume-no-dup", "on"),
         seen_by: &["versions count puts", "Linearizable"],
@@ -67,7 +77,11 @@ pub(crate) const MUTANTS: &[Mutant] = &[
     Mutant {
         id: "M39: the file is rewritten in place",
         kind: "versioned",
-        under: &[("engine", "flat-file"), ("flat-file", "atomic-replace"), ("crash-fate", "torn")],
+        under: &[
+            ("engine", "flat-file"),
+            ("flat-file", "atomic-replace"),
+            ("crash-fate", "torn"),
+        ],
         mix: Mix::Usual,
         off: ("flat-file", "rewrite-in-place"),
         seen_by: &["confirmed puts on disk", "durable versions", "Linearizable", "Durable"],

@@ -26,7 +26,11 @@ const UNSAFE_MARKS: [&str; 6] = [
 /// Returns what all runs have reached, or those of one kind of store.
 fn coverage(kind: Option<&'static str>) -> Vec<&'static Coverage> {
     // From the end, while the other tests work from the beginning.
-    RUNS.iter().rev().filter(|row| kind.is_none_or(|kind| row.kind == kind)).map(|row| run(row.name)).collect()
+    RUNS.iter()
+        .rev()
+        .filter(|row| kind.is_none_or(|kind| row.kind == kind))
+        .map(|row| run(row.name))
+        .collect()
 }
 
 #[test]
@@ -53,8 +57,19 @@ fn each_fault_hits_each_role_of_each_store() {
                 }
                 _ => true,
             };
-            let faults =
-                [Crash, Wipe, FlippedBit, DamagedFile, Pause, Overload, Skew, Drift, EarlyTimer, CutLink, Delay];
+            let faults = [
+                Crash,
+                Wipe,
+                FlippedBit,
+                DamagedFile,
+                Pause,
+                Overload,
+                Skew,
+                Drift,
+                EarlyTimer,
+                CutLink,
+                Delay,
+            ];
             for fault in faults.into_iter().filter(applies) {
                 if !all.iter().any(|coverage| coverage.faults.contains(&(role, fault))) {
                     missing.push(format!("{}, {}: {fault}", store.name, role.title()));
@@ -71,7 +86,10 @@ fn each_fault_hits_each_role_of_each_store() {
 #[test]
 #[ignore = "slow: the second tier runs it"]
 fn each_option_and_each_choice_is_used() {
-    let used: BTreeSet<&(&str, String)> = coverage(None).into_iter().flat_map(|coverage| &coverage.settings).collect();
+    let used: BTreeSet<&(&str, String)> = coverage(None)
+        .into_iter()
+        .flat_map(|coverage| &coverage.settings)
+        .collect();
     let mut missing = BTreeSet::new();
     for option in catalog().options() {
         match option.kind {
@@ -91,7 +109,10 @@ fn each_option_and_each_choice_is_used() {
 
 /// Adds the texts of the marks that the source files in a folder declare.
 fn find_marks(folder: &Path, marks: &mut BTreeSet<String>) {
-    for path in fs::read_dir(folder).expect("a folder").map(|entry| entry.expect("an entry").path()) {
+    for path in fs::read_dir(folder)
+        .expect("a folder")
+        .map(|entry| entry.expect("an entry").path())
+    {
         if path.is_dir() {
             find_marks(&path, marks);
             continue;
@@ -116,7 +137,12 @@ fn each_mark_is_reached() {
     // All servers of a simulation run one type of machine. The tests in `commands.rs` reach this mark.
     assert!(missing.remove(kvs_core::consensus::FOREIGN_SNAPSHOT.0));
     // The tests of explanations reach the marks of rules that are switched off.
-    missing.retain(|mark| catalog().options().into_iter().all(|option| option.mark.is_none_or(|rule| rule.0 != mark)));
+    missing.retain(|mark| {
+        catalog()
+            .options()
+            .into_iter()
+            .all(|option| option.mark.is_none_or(|rule| rule.0 != mark))
+    });
     let all = coverage(None);
     missing.retain(|mark| all.iter().all(|coverage| !coverage.marks.contains(mark.as_str())));
     assert!(missing.is_empty(), "no run had: {missing:#?}");

@@ -31,12 +31,22 @@ struct Run {
 
 impl Run {
     const fn of(name: &'static str, kind: &'static str) -> Self {
-        Self { name, kind, options: &[], requests: |usual| usual, count: 160 }
+        Self {
+            name,
+            kind,
+            options: &[],
+            requests: |usual| usual,
+            count: 160,
+        }
     }
 
     /// A combination of options that the random ones rarely have, but that some rules need. All clients use one key.
     const fn rare(name: &'static str, kind: &'static str) -> Self {
-        Self { requests: |usual| RequestMix { keys: 1, ..usual }, count: 100, ..Self::of(name, kind) }
+        Self {
+            requests: |usual| RequestMix { keys: 1, ..usual },
+            count: 100,
+            ..Self::of(name, kind)
+        }
     }
 }
 
@@ -51,8 +61,12 @@ const WITH_PRIMARIES: &[(&str, &[&str])] = &[
 ];
 
 /// Among few servers, faults often hit the proxy.
-const BEHIND_A_PROXY: &[(&str, &[&str])] =
-    &[("routing", &["proxy"]), ("shards", &["1"]), ("spares", &["1"]), ("replicas", &["1"])];
+const BEHIND_A_PROXY: &[(&str, &[&str])] = &[
+    ("routing", &["proxy"]),
+    ("shards", &["1"]),
+    ("spares", &["1"]),
+    ("replicas", &["1"]),
+];
 
 /// The runs of the test command.
 const RUNS: [Run; 49] = [
@@ -60,10 +74,19 @@ const RUNS: [Run; 49] = [
     Run::of("Gossip replication", "replicated"),
     Run::of("Sharded", "sharded"),
     Run::of("Sharded + replicated", "sharded-replicated"),
-    Run { options: BEHIND_A_PROXY, ..Run::of("Behind a proxy", "sharded-replicated") },
-    Run { options: &[("routing", &["proxy"]), ("shards", &["1"])], ..Run::of("Sharded behind a proxy", "sharded") },
+    Run {
+        options: BEHIND_A_PROXY,
+        ..Run::of("Behind a proxy", "sharded-replicated")
+    },
+    Run {
+        options: &[("routing", &["proxy"]), ("shards", &["1"])],
+        ..Run::of("Sharded behind a proxy", "sharded")
+    },
     Run::of("Sharded + causal", "sharded-causal"),
-    Run { options: BEHIND_A_PROXY, ..Run::of("Causal behind a proxy", "sharded-causal") },
+    Run {
+        options: BEHIND_A_PROXY,
+        ..Run::of("Causal behind a proxy", "sharded-causal")
+    },
     Run::of("Raft", "raft"),
     Run::of("Sharded Raft", "sharded-raft"),
     // A server that is its whole group decides alone, before its disk has synced.
@@ -78,7 +101,11 @@ const RUNS: [Run; 49] = [
         ..Run::rare("Sharded Raft, one server in each shard", "sharded-raft")
     },
     Run {
-        options: &[("ordering", &["rabia"]), ("replicas", &["3"]), ("latency-max", &["5ms", "60ms"])],
+        options: &[
+            ("ordering", &["rabia"]),
+            ("replicas", &["3"]),
+            ("latency-max", &["5ms", "60ms"]),
+        ],
         ..Run::rare("Sharded Rabia", "sharded-raft")
     },
     Run {
@@ -90,21 +117,38 @@ const RUNS: [Run; 49] = [
         ],
         ..Run::rare("Sharded Multi-Paxos", "sharded-raft")
     },
-    Run { options: WITH_PRIMARIES, ..Run::rare("Sharded primary-backup and chain", "sharded-raft") },
+    Run {
+        options: WITH_PRIMARIES,
+        ..Run::rare("Sharded primary-backup and chain", "sharded-raft")
+    },
     Run::of("Rabia", "smr"),
     Run::of("Primary-backup", "primary-backup"),
-    Run { options: &[("form", &["chain"])], ..Run::of("Chain replication", "primary-backup") },
     Run {
-        options: &[("views", &["service"]), ("form", &["primary-backup", "chain"]), ("primary-reads", &["lease"])],
+        options: &[("form", &["chain"])],
+        ..Run::of("Chain replication", "primary-backup")
+    },
+    Run {
+        options: &[
+            ("views", &["service"]),
+            ("form", &["primary-backup", "chain"]),
+            ("primary-reads", &["lease"]),
+        ],
         ..Run::of("Primary-backup and chain with leases", "primary-backup")
     },
     Run::of("ABD registers", "abd"),
     Run::of("Multi-Paxos", "linearizable"),
-    Run { options: &[("roles", &["together"])], ..Run::of("Multi-Paxos, roles together", "linearizable") },
+    Run {
+        options: &[("roles", &["together"])],
+        ..Run::of("Multi-Paxos, roles together", "linearizable")
+    },
     Run::of("Versioned", "versioned"),
     Run::of("Transactions", "transactions"),
     Run {
-        options: &[("ordering", &["rabia"]), ("replicas", &["3"]), ("latency-max", &["5ms", "60ms"])],
+        options: &[
+            ("ordering", &["rabia"]),
+            ("replicas", &["3"]),
+            ("latency-max", &["5ms", "60ms"]),
+        ],
         ..Run::rare("Transactions over Rabia", "transactions")
     },
     Run {
@@ -116,9 +160,16 @@ const RUNS: [Run; 49] = [
         ],
         ..Run::rare("Transactions over Multi-Paxos", "transactions")
     },
-    Run { options: WITH_PRIMARIES, ..Run::rare("Transactions over primary-backup and chain", "transactions") },
+    Run {
+        options: WITH_PRIMARIES,
+        ..Run::rare("Transactions over primary-backup and chain", "transactions")
+    },
     // A crash keeps any subset of the unsynced writes.
-    Run { options: &[("crash-fate", &["reordered"])], count: 40, ..Run::of("Raft, disks that reorder", "raft") },
+    Run {
+        options: &[("crash-fate", &["reordered"])],
+        count: 40,
+        ..Run::of("Raft, disks that reorder", "raft")
+    },
     Run {
         options: &[("crash-fate", &["reordered"])],
         count: 40,
@@ -134,19 +185,32 @@ const RUNS: [Run; 49] = [
         ..Run::of("Versioned in a flat file, disks that reorder", "versioned")
     },
     Run {
-        options: &[("engine", &["embedded"]), ("log-sync", &["on"]), ("crash-fate", &["reordered"])],
+        options: &[
+            ("engine", &["embedded"]),
+            ("log-sync", &["on"]),
+            ("crash-fate", &["reordered"]),
+        ],
         count: 40,
         ..Run::of("Versioned in an embedded database, disks that reorder", "versioned")
     },
     // Rare combinations.
-    Run { options: &[("values", &["counter", "set"])], count: 40, ..Run::of("Counters and sets", "replicated") },
+    Run {
+        options: &[("values", &["counter", "set"])],
+        count: 40,
+        ..Run::of("Counters and sets", "replicated")
+    },
     Run {
         options: &[("request-time", &["20ms"]), ("queue-limit", &["1", "3"])],
         count: 40,
         ..Run::of("Raft, full queues", "raft")
     },
     Run {
-        options: &[("reads", &["lease"]), ("f", &["1"]), ("clients", &["3"]), ("lease", &["500ms", "5s"])],
+        options: &[
+            ("reads", &["lease"]),
+            ("f", &["1"]),
+            ("clients", &["3"]),
+            ("lease", &["500ms", "5s"]),
+        ],
         ..Run::rare("Multi-Paxos, lease reads", "linearizable")
     },
     Run {
@@ -165,7 +229,12 @@ const RUNS: [Run; 49] = [
         ..Run::rare("Chain of three, lease reads", "primary-backup")
     },
     Run {
-        options: &[("replicas", &["3"]), ("clients", &["3"]), ("loss", &["25%"]), ("quorum-resend", &["300ms", "60s"])],
+        options: &[
+            ("replicas", &["3"]),
+            ("clients", &["3"]),
+            ("loss", &["25%"]),
+            ("quorum-resend", &["300ms", "60s"]),
+        ],
         ..Run::rare("ABD registers, one key", "abd")
     },
     Run {
@@ -187,7 +256,11 @@ const RUNS: [Run; 49] = [
             ("latency-max", &["5ms"]),
             ("anti-entropy-interval", &["100ms"]),
         ],
-        requests: |usual| RequestMix { keys: 2, deletes_percent: 40, ..usual },
+        requests: |usual| RequestMix {
+            keys: 2,
+            deletes_percent: 40,
+            ..usual
+        },
         ..Run::rare("Gossip replication, short-lived tombstones", "replicated")
     },
     Run {
@@ -208,8 +281,17 @@ const RUNS: [Run; 49] = [
         ..Run::rare("Raft, lease reads", "raft")
     },
     Run {
-        options: &[("reads", &["read-index"]), ("replicas", &["3"]), ("clients", &["5"]), ("pre-vote", &["off"])],
-        requests: |usual| RequestMix { keys: 1, reads_percent: 60, ..usual },
+        options: &[
+            ("reads", &["read-index"]),
+            ("replicas", &["3"]),
+            ("clients", &["5"]),
+            ("pre-vote", &["off"]),
+        ],
+        requests: |usual| RequestMix {
+            keys: 1,
+            reads_percent: 60,
+            ..usual
+        },
         ..Run::rare("Raft, reads from new leaders", "raft")
     },
     // A leader that was cut off returns with several entries of its own, and gets the new ones one by one.
@@ -226,7 +308,12 @@ const RUNS: [Run; 49] = [
     },
     // Several proposers use the same number in their ballots.
     Run {
-        options: &[("f", &["1", "2"]), ("proposers", &["4"]), ("loss", &["5%", "25%"]), ("clients", &["5"])],
+        options: &[
+            ("f", &["1", "2"]),
+            ("proposers", &["4"]),
+            ("loss", &["5%", "25%"]),
+            ("clients", &["5"]),
+        ],
         ..Run::rare("Multi-Paxos, competing proposers", "linearizable")
     },
     Run {
@@ -240,12 +327,20 @@ const RUNS: [Run; 49] = [
     },
     // With many keys, transactions often read a key that has no value yet.
     Run {
-        options: &[("isolation", &["serializable"]), ("clients", &["5"]), ("replicas", &["1"])],
+        options: &[
+            ("isolation", &["serializable"]),
+            ("clients", &["5"]),
+            ("replicas", &["1"]),
+        ],
         requests: |usual| RequestMix { keys: 12, ..usual },
         ..Run::rare("Transactions, serializable", "transactions")
     },
     Run {
-        options: &[("replicas", &["2", "3"]), ("spares", &["2"]), ("snapshot-every", &["1", "4"])],
+        options: &[
+            ("replicas", &["2", "3"]),
+            ("spares", &["2"]),
+            ("snapshot-every", &["1", "4"]),
+        ],
         ..Run::rare("Raft, changing members", "raft")
     },
     Run {
@@ -278,7 +373,11 @@ const RUNS: [Run; 49] = [
             ("certificate-age", &["1s"]),
             ("dormant-age", &["2s"]),
         ],
-        requests: |usual| RequestMix { keys: 2, deletes_percent: 40, ..usual },
+        requests: |usual| RequestMix {
+            keys: 2,
+            deletes_percent: 40,
+            ..usual
+        },
         ..Run::rare("Sharded + replicated, short-lived tombstones", "sharded-replicated")
     },
 ];
@@ -295,7 +394,11 @@ fn mix_of(seed: u64) -> Mix {
 
 fn number(name: &str) -> Option<u64> {
     let value = std::env::var(name).ok()?;
-    Some(value.parse().unwrap_or_else(|_| panic!("{name} must be a number, not `{value}`")))
+    Some(
+        value
+            .parse()
+            .unwrap_or_else(|_| panic!("{name} must be a number, not `{value}`")),
+    )
 }
 
 /// Returns the seeds that the environment asks for, and then the usual ones.
@@ -309,7 +412,10 @@ fn seeds(usual: u64) -> impl Iterator<Item = u64> {
 fn run(name: &str) -> &'static Coverage {
     static DONE: [OnceLock<Result<Coverage, String>>; RUNS.len()] = [const { OnceLock::new() }; RUNS.len()];
     let index = RUNS.iter().position(|run| run.name == name).expect("it is in the list");
-    DONE[index].get_or_init(|| simulate_all(&RUNS[index])).as_ref().unwrap_or_else(|failure| panic!("{failure}"))
+    DONE[index]
+        .get_or_init(|| simulate_all(&RUNS[index]))
+        .as_ref()
+        .unwrap_or_else(|failure| panic!("{failure}"))
 }
 
 /// Returns the combination of these values of options that has this place among all.
@@ -324,17 +430,35 @@ fn in_turn(options: &[(&'static str, &[&'static str])], mut place: u64) -> Vec<(
 }
 
 /// Runs a store with random faults.
-fn simulate_all(Run { name, kind, options, requests, count }: &Run) -> Result<Coverage, String> {
+fn simulate_all(
+    Run {
+        name,
+        kind,
+        options,
+        requests,
+        count,
+    }: &Run,
+) -> Result<Coverage, String> {
     let mut coverage = Coverage::default();
     for seed in seeds(*count) {
         let fixed = in_turn(options, seed / 16);
-        if let Err(broken) = simulate(kind, seed, &fixed, (mix_of(seed), Variety::All), *requests, &mut coverage) {
+        if let Err(broken) = simulate(
+            kind,
+            seed,
+            &fixed,
+            (mix_of(seed), Variety::All),
+            *requests,
+            &mut coverage,
+        ) {
             return Err(format!("{name}, KVS_SEED={seed}: {}", report(&broken)));
         }
     }
     // A search for an order of many concurrent operations can take too long, rarely.
     if coverage.undecided.len() > seeds(*count).count().div_ceil(200) {
-        return Err(format!("{name}: with these seeds, a check ran out of its budget: {:?}", coverage.undecided));
+        return Err(format!(
+            "{name}: with these seeds, a check ran out of its budget: {:?}",
+            coverage.undecided
+        ));
     }
     Ok(coverage)
 }
@@ -342,8 +466,13 @@ fn simulate_all(Run { name, kind, options, requests, count }: &Run) -> Result<Co
 /// Checks that the runs had these events, and lost messages in each way.
 #[track_caller]
 fn assert_seen(coverage: &Coverage, marks: &[Mark]) {
-    let marks = marks.iter().map(|mark| mark.0).filter(|mark| !coverage.marks.contains(mark));
-    let losses = ["Random", "Cut", "Down", "Dropped"].into_iter().filter(|loss| !coverage.losses.contains(*loss));
+    let marks = marks
+        .iter()
+        .map(|mark| mark.0)
+        .filter(|mark| !coverage.marks.contains(mark));
+    let losses = ["Random", "Cut", "Down", "Dropped"]
+        .into_iter()
+        .filter(|loss| !coverage.losses.contains(*loss));
     let missing: Vec<_> = marks.chain(losses).collect();
     assert!(missing.is_empty(), "no run had: {missing:#?}");
 }
@@ -363,7 +492,10 @@ fn replicated_keeps_its_invariants() {
     use kvs_core::server::REPEATED;
     use kvs_process::client::{GAVE_UP, RETRIED};
     let coverage = run("Gossip replication");
-    assert_seen(coverage, &[COOLED, DIFFERENCE_FOUND, DROPPED, REPEATED, RETRIED, GAVE_UP]);
+    assert_seen(
+        coverage,
+        &[COOLED, DIFFERENCE_FOUND, DROPPED, REPEATED, RETRIED, GAVE_UP],
+    );
     assert!(coverage.siblings, "no read returned siblings");
 }
 
@@ -373,7 +505,16 @@ fn sharded_keeps_its_invariants() {
     use kvs_core::server::{RECOVERED, REPEATED};
     use kvs_core::sharding::{AWAITS_HANDOFF, FORWARDED, HANDED_OVER, INSTALLED, WRONG_SHARD};
     use kvs_process::client::REROUTED;
-    let marks = [AWAITS_HANDOFF, FORWARDED, HANDED_OVER, INSTALLED, WRONG_SHARD, RECOVERED, REPEATED, REROUTED];
+    let marks = [
+        AWAITS_HANDOFF,
+        FORWARDED,
+        HANDED_OVER,
+        INSTALLED,
+        WRONG_SHARD,
+        RECOVERED,
+        REPEATED,
+        REROUTED,
+    ];
     assert_seen(run("Sharded"), &marks);
 }
 
@@ -384,7 +525,16 @@ fn sharded_raft_keeps_its_invariants() {
     use kvs_core::sharding::{HANDED_OVER, INSTALLED, WRONG_SHARD};
     use kvs_core::stores::raft::{COMPACTED, ELECTED};
     use kvs_process::client::{REDIRECTED, REROUTED};
-    let marks = [ELECTED, COMPACTED, HANDED_OVER, INSTALLED, WRONG_SHARD, REDIRECTED, REPEATED, REROUTED];
+    let marks = [
+        ELECTED,
+        COMPACTED,
+        HANDED_OVER,
+        INSTALLED,
+        WRONG_SHARD,
+        REDIRECTED,
+        REPEATED,
+        REROUTED,
+    ];
     assert_seen(run("Sharded Raft"), &marks);
     run("Sharded Raft, one server in each shard");
 }
@@ -401,7 +551,10 @@ fn sharded_rabia_keeps_its_invariants() {
 fn sharded_paxos_keeps_its_invariants() {
     use kvs_core::sharding::{HANDED_OVER, INSTALLED, WRONG_SHARD};
     use kvs_process::client::REROUTED;
-    assert_seen(run("Sharded Multi-Paxos"), &[HANDED_OVER, INSTALLED, WRONG_SHARD, REROUTED]);
+    assert_seen(
+        run("Sharded Multi-Paxos"),
+        &[HANDED_OVER, INSTALLED, WRONG_SHARD, REROUTED],
+    );
     run("Transactions over Multi-Paxos");
 }
 
@@ -410,13 +563,19 @@ fn sharded_paxos_keeps_its_invariants() {
 fn shards_with_primaries_keep_their_invariants() {
     use kvs_core::sharding::{HANDED_OVER, INSTALLED, WRONG_SHARD};
     use kvs_core::stores::primary_backup::{FINISHED, IN_PLACE};
-    assert_seen(run("Sharded primary-backup and chain"), &[FINISHED, IN_PLACE, HANDED_OVER, INSTALLED, WRONG_SHARD]);
+    assert_seen(
+        run("Sharded primary-backup and chain"),
+        &[FINISHED, IN_PLACE, HANDED_OVER, INSTALLED, WRONG_SHARD],
+    );
 }
 
 #[test]
 #[ignore = "slow: the second tier runs it"]
 fn transactions_over_primaries_keep_their_invariants() {
-    assert_seen(run("Transactions over primary-backup and chain"), &[kvs_core::sharding::HANDED_OVER]);
+    assert_seen(
+        run("Transactions over primary-backup and chain"),
+        &[kvs_core::sharding::HANDED_OVER],
+    );
 }
 
 #[test]
@@ -437,7 +596,15 @@ fn transactions_over_rabia_keep_their_invariants() {
 fn sharded_and_replicated_keeps_its_invariants() {
     use kvs_core::gossip::DIFFERENCE_FOUND;
     use kvs_core::sharding::{AWAITS_HANDOFF, FORWARDED, HANDED_OVER, INSTALLED, STRAY, WRONG_SHARD};
-    let marks = [DIFFERENCE_FOUND, AWAITS_HANDOFF, FORWARDED, HANDED_OVER, INSTALLED, STRAY, WRONG_SHARD];
+    let marks = [
+        DIFFERENCE_FOUND,
+        AWAITS_HANDOFF,
+        FORWARDED,
+        HANDED_OVER,
+        INSTALLED,
+        STRAY,
+        WRONG_SHARD,
+    ];
     assert_seen(run("Sharded + replicated"), &marks);
     assert_seen(run("Behind a proxy"), &[WRONG_SHARD]);
 }
@@ -447,7 +614,16 @@ fn sharded_and_replicated_keeps_its_invariants() {
 fn sharded_causal_keeps_its_invariants() {
     use kvs_core::server::{HELD_BACK, PARKED};
     use kvs_core::sharding::{AWAITS_HANDOFF, FORWARDED, HANDED_OVER, INSTALLED, STRAY, WRONG_SHARD};
-    let marks = [HELD_BACK, PARKED, AWAITS_HANDOFF, FORWARDED, HANDED_OVER, INSTALLED, STRAY, WRONG_SHARD];
+    let marks = [
+        HELD_BACK,
+        PARKED,
+        AWAITS_HANDOFF,
+        FORWARDED,
+        HANDED_OVER,
+        INSTALLED,
+        STRAY,
+        WRONG_SHARD,
+    ];
     assert_seen(run("Sharded + causal"), &marks);
 }
 
@@ -460,8 +636,25 @@ fn raft_keeps_its_invariants() {
         NOT_YET_COMMITTED, OLD_TERM, OUTDATED_LOG, OVERWRITTEN, READ_WAITS, REFUSED_VOTE, RETIRED,
     };
     use kvs_process::client::REDIRECTED;
-    let votes = [ELECTED, NOT_YET_COMMITTED, DEPOSED, REFUSED_VOTE, OUTDATED_LOG, LEADER_HEARD, OLD_TERM];
-    let entries = [MISSING, OVERWRITTEN, COMPACTED, INSTALLED, READ_WAITS, ALREADY_THERE, REPEATED, REDIRECTED];
+    let votes = [
+        ELECTED,
+        NOT_YET_COMMITTED,
+        DEPOSED,
+        REFUSED_VOTE,
+        OUTDATED_LOG,
+        LEADER_HEARD,
+        OLD_TERM,
+    ];
+    let entries = [
+        MISSING,
+        OVERWRITTEN,
+        COMPACTED,
+        INSTALLED,
+        READ_WAITS,
+        ALREADY_THERE,
+        REPEATED,
+        REDIRECTED,
+    ];
     let members = [JOINS, CATCHES_UP, LEAVES, RETIRED];
     assert_seen(run("Raft"), &[&votes[..], &entries[..], &members[..]].concat());
 }
@@ -475,7 +668,10 @@ fn smr_keeps_its_invariants() {
     };
     use kvs_process::client::RETRIED;
     let slots = [ADOPTED, FORFEITED, PUSHED_BACK, TOSSED, REPEATED, RETRIED];
-    assert_seen(run("Rabia"), &[&slots[..], &[CAUGHT_UP, COMPACTED, RESUMED, STRAGGLER_TOLD]].concat());
+    assert_seen(
+        run("Rabia"),
+        &[&slots[..], &[CAUGHT_UP, COMPACTED, RESUMED, STRAGGLER_TOLD]].concat(),
+    );
 }
 
 #[test]
@@ -484,8 +680,19 @@ fn primary_backup_keeps_its_invariants() {
     use kvs_core::stores::primary_backup::{
         BEHIND, DEPOSED, ENTERED, GAP, IN_PLACE, INSTALLED, REFUSED, REPEATED, STUCK, VIEW_CHANGED, WITHOUT_STATE,
     };
-    let marks =
-        [BEHIND, DEPOSED, ENTERED, GAP, IN_PLACE, INSTALLED, REFUSED, REPEATED, STUCK, VIEW_CHANGED, WITHOUT_STATE];
+    let marks = [
+        BEHIND,
+        DEPOSED,
+        ENTERED,
+        GAP,
+        IN_PLACE,
+        INSTALLED,
+        REFUSED,
+        REPEATED,
+        STUCK,
+        VIEW_CHANGED,
+        WITHOUT_STATE,
+    ];
     assert_seen(run("Primary-backup"), &marks);
 }
 
@@ -495,8 +702,19 @@ fn primary_backup_in_a_chain_keeps_its_invariants() {
     use kvs_core::stores::primary_backup::{
         BEHIND, ENTERED, FINISHED, GAP, IN_PLACE, INSTALLED, REFUSED, REPEATED, STUCK, VIEW_CHANGED, WITHOUT_STATE,
     };
-    let marks =
-        [BEHIND, ENTERED, FINISHED, GAP, IN_PLACE, INSTALLED, REFUSED, REPEATED, STUCK, VIEW_CHANGED, WITHOUT_STATE];
+    let marks = [
+        BEHIND,
+        ENTERED,
+        FINISHED,
+        GAP,
+        IN_PLACE,
+        INSTALLED,
+        REFUSED,
+        REPEATED,
+        STUCK,
+        VIEW_CHANGED,
+        WITHOUT_STATE,
+    ];
     assert_seen(run("Chain replication"), &marks);
 }
 
@@ -513,7 +731,10 @@ fn abd_keeps_its_invariants() {
     use kvs_core::server::{OUTDATED, RECOVERED};
     use kvs_core::stores::abd::{HAS_NEWER, KEEPS_TAG, WRITES_BACK};
     use kvs_process::client::{GAVE_UP, RETRIED};
-    assert_seen(run("ABD registers"), &[HAS_NEWER, KEEPS_TAG, WRITES_BACK, GAVE_UP, OUTDATED, RECOVERED, RETRIED]);
+    assert_seen(
+        run("ABD registers"),
+        &[HAS_NEWER, KEEPS_TAG, WRITES_BACK, GAVE_UP, OUTDATED, RECOVERED, RETRIED],
+    );
 }
 
 #[test]
@@ -525,9 +746,24 @@ fn linearizable_keeps_its_invariants() {
     };
     let coverage = run("Multi-Paxos");
     assert_seen(coverage, &[ASKED, BEHIND, CAUGHT_UP, CHECKPOINT, FILLED, LEADS]);
-    assert_seen(coverage, &[LEASED, NO_LEASE, QUEUED, STALE_BALLOT, STALE_VOTE, STEPPED_DOWN]);
+    assert_seen(
+        coverage,
+        &[LEASED, NO_LEASE, QUEUED, STALE_BALLOT, STALE_VOTE, STEPPED_DOWN],
+    );
     let together = run("Multi-Paxos, roles together");
-    assert_seen(together, &[BEHIND, CAUGHT_UP, CHECKPOINT, FILLED, LEADS, LEASED, STALE_BALLOT, STEPPED_DOWN]);
+    assert_seen(
+        together,
+        &[
+            BEHIND,
+            CAUGHT_UP,
+            CHECKPOINT,
+            FILLED,
+            LEADS,
+            LEASED,
+            STALE_BALLOT,
+            STEPPED_DOWN,
+        ],
+    );
 }
 
 #[test]
@@ -540,7 +776,14 @@ fn versioned_keeps_its_invariants() {
     };
     use kvs_core::stores::versioned::{ANSWER_DROPPED, COPY_DROPPED};
     use kvs_process::client::{GAVE_UP, RETRIED};
-    let sent = [REQUEST_DROPPED, ANSWER_DROPPED, COPY_DROPPED, RETRIED, GAVE_UP, RECOVERED];
+    let sent = [
+        REQUEST_DROPPED,
+        ANSWER_DROPPED,
+        COPY_DROPPED,
+        RETRIED,
+        GAVE_UP,
+        RECOVERED,
+    ];
     let concluded = [
         COPIES_POSSIBLE,
         CONFLICT_ON_ONLY_ATTEMPT,
@@ -572,7 +815,10 @@ fn engines_survive_disks_that_reorder() {
 fn leases_hold_in_races_for_one_key() {
     use kvs_core::stores::{paxos, primary_backup};
     assert_seen(run("Multi-Paxos, lease reads"), &[paxos::LEASED, paxos::NO_LEASE]);
-    assert_seen(run("Chain of three, lease reads"), &[primary_backup::LEASED, primary_backup::NO_LEASE]);
+    assert_seen(
+        run("Chain of three, lease reads"),
+        &[primary_backup::LEASED, primary_backup::NO_LEASE],
+    );
     assert_seen(run("Raft, lease reads"), &[]);
 }
 
@@ -589,7 +835,10 @@ fn competing_leaders_agree_on_one_log() {
 fn majorities_agree_on_one_key() {
     run("Multi-Paxos, read index");
     run("Multi-Paxos, roles together, one key");
-    assert_seen(run("ABD registers, one key"), &[kvs_core::stores::abd::HAS_NEWER, kvs_core::stores::abd::WRITES_BACK]);
+    assert_seen(
+        run("ABD registers, one key"),
+        &[kvs_core::stores::abd::HAS_NEWER, kvs_core::stores::abd::WRITES_BACK],
+    );
     run("ABD registers, quorums of other sizes");
 }
 
@@ -616,7 +865,10 @@ fn members_and_shard_maps_change_one_server_at_a_time() {
 #[ignore = "slow: the second tier runs it"]
 fn counters_sets_and_full_queues_break_no_invariant() {
     run("Counters and sets");
-    assert!(run("Raft, full queues").losses.contains("Overload"), "no queue was full");
+    assert!(
+        run("Raft, full queues").losses.contains("Overload"),
+        "no queue was full"
+    );
 }
 
 /// Regression tests: random runs that once broke something, with their options.
@@ -683,7 +935,9 @@ fn past_failures_stay_fixed() {
     for (seed, left_out, zoo) in broken {
         let mut hunt = Mix::Usual.hunt(parse_schedule(&format!("zoo {zoo}")).expect("a store").config);
         hunt.style = Some(Style::Steady);
-        hunt.faults = hunt.faults.without(&[BadLinks, Delay, EarlyTimer, Overload, PartialView, Partition]);
+        hunt.faults = hunt
+            .faults
+            .without(&[BadLinks, Delay, EarlyTimer, Overload, PartialView, Partition]);
         hunt.faults = hunt.faults.without(left_out);
         if let Err(broken) = simulate_hunt(&hunt, seed, &mut Coverage::default()) {
             panic!("{zoo}, seed {seed}: {}", report(&broken));

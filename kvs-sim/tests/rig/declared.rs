@@ -29,11 +29,14 @@ pub(crate) fn is_safe(option: &OptionSpec, value: &str) -> bool {
 fn values(option: &OptionSpec, present: OptionValue) -> Vec<String> {
     match (option.kind, present) {
         (OptionKind::Choice(names), _) => names.iter().map(|(name, _)| (*name).to_owned()).collect(),
-        (OptionKind::Count { min, max }, OptionValue::Count(count)) => {
-            [count / 2, count + 1, count * 2].map(|count| count.clamp(min, max).to_string()).into()
-        }
+        (OptionKind::Count { min, max }, OptionValue::Count(count)) => [count / 2, count + 1, count * 2]
+            .map(|count| count.clamp(min, max).to_string())
+            .into(),
         (OptionKind::Span { min, max }, OptionValue::Span(span)) => {
-            let spans = [Span::from_us(span.as_us() / 2), span.saturating_mul(2).max(Span::from_ms(1))];
+            let spans = [
+                Span::from_us(span.as_us() / 2),
+                span.saturating_mul(2).max(Span::from_ms(1)),
+            ];
             spans.map(|span| span.clamp(min, max).to_string()).into()
         }
         (OptionKind::Percent, _) => ["5%", "25%"].map(str::to_owned).into(),
@@ -47,7 +50,9 @@ pub(super) fn vary(config: &mut ClusterConfig, luck: &mut Luck, fixed: &[(&str, 
     // A change can bring new options, which come later in the list.
     let mut options: Vec<_> = config.options().collect();
     for index in 0.. {
-        let Some((option, present)) = options.get(index).copied() else { return };
+        let Some((option, present)) = options.get(index).copied() else {
+            return;
+        };
         let is_number = !matches!(option.kind, OptionKind::Choice(_) | OptionKind::Switch);
         let is_kept = IN_OWN_RUNS.contains(&option.name)
             || fixed.iter().any(|(name, _)| *name == option.name)
@@ -56,13 +61,21 @@ pub(super) fn vary(config: &mut ClusterConfig, luck: &mut Luck, fixed: &[(&str, 
             continue;
         }
         let values = values(option, present);
-        let safe: Vec<&str> = values.iter().map(String::as_str).filter(|value| is_safe(option, value)).collect();
+        let safe: Vec<&str> = values
+            .iter()
+            .map(String::as_str)
+            .filter(|value| is_safe(option, value))
+            .collect();
         if safe.is_empty() {
             continue;
         }
         let mut changed = config.clone();
-        changed.set(option.name, luck.pick(&safe)).expect("the value is in the option's range");
-        let keeps_fixed = fixed.iter().all(|(name, _)| changed.option(name) == config.option(name));
+        changed
+            .set(option.name, luck.pick(&safe))
+            .expect("the value is in the option's range");
+        let keeps_fixed = fixed
+            .iter()
+            .all(|(name, _)| changed.option(name) == config.option(name));
         if keeps_fixed && changed.validate().is_ok() {
             options = changed.options().collect();
             *config = changed;

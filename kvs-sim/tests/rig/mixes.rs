@@ -46,8 +46,16 @@ impl Mix {
         let usual = RequestMix::default();
         match self {
             Self::Usual => usual,
-            Self::Large => RequestMix { keys: pick(&[3, 6, 12]), moves: pick(&[40, 80, 160]), ..usual },
-            Self::Races => RequestMix { keys: pick(&[1, 2, 4]), moves: pick(&[60, 120]), ..usual },
+            Self::Large => RequestMix {
+                keys: pick(&[3, 6, 12]),
+                moves: pick(&[40, 80, 160]),
+                ..usual
+            },
+            Self::Races => RequestMix {
+                keys: pick(&[1, 2, 4]),
+                moves: pick(&[60, 120]),
+                ..usual
+            },
         }
     }
 
@@ -68,7 +76,10 @@ pub(crate) type Draw = (&'static [&'static str], &'static [&'static [&'static st
 const LARGE: &[Draw] = &[(&["clients"], &[&["3"], &["5"], &["8"]])];
 
 const LATE: &[Draw] = &[
-    (&["latency-min", "latency-max"], &[&["0s", "60ms"], &["0s", "500ms"], &["5ms", "500ms"]]),
+    (
+        &["latency-min", "latency-max"],
+        &[&["0s", "60ms"], &["0s", "500ms"], &["5ms", "500ms"]],
+    ),
     (&["retry-after"], &[&["50ms"], &["300ms"], &["2s"]]),
     (&["retries"], &[&["4"], &["20"]]),
     (&["clients"], &[&["2"], &["3"], &["5"]]),
@@ -79,14 +90,21 @@ fn large(kind: &'static str) -> &'static [Draw] {
         "replicated" => &[
             (&["replicas"], &[&["3"], &["5"], &["7"]]),
             (&["anti-entropy-interval"], &[&["100ms"], &["500ms"]]),
-            (&["certificate-age", "dormant-age"], &[&["1s", "1s"], &["1s", "3600s"], &["5s", "60s"]]),
+            (
+                &["certificate-age", "dormant-age"],
+                &[&["1s", "1s"], &["1s", "3600s"], &["5s", "60s"]],
+            ),
         ],
         "sharded" => &[(&["shards", "spares"], &[&["3", "2"], &["5", "3"], &["8", "4"]])],
-        "sharded-replicated" | "sharded-causal" => {
-            &[(&["shards", "spares", "replicas"], &[&["3", "2", "3"], &["4", "2", "2"], &["6", "3", "1"]])]
-        }
+        "sharded-replicated" | "sharded-causal" => &[(
+            &["shards", "spares", "replicas"],
+            &[&["3", "2", "3"], &["4", "2", "2"], &["6", "3", "1"]],
+        )],
         "sharded-raft" => &[
-            (&["shards", "spares", "replicas"], &[&["3", "2", "3"], &["6", "2", "1"], &["2", "1", "5"]]),
+            (
+                &["shards", "spares", "replicas"],
+                &[&["3", "2", "3"], &["6", "2", "1"], &["2", "1", "5"]],
+            ),
             (&["snapshot-every"], &[&["1"], &["3"], &["8"]]),
         ],
         "raft" => &[
@@ -112,7 +130,11 @@ fn races(kind: &'static str) -> &'static [Draw] {
     match kind {
         "sharded-raft" => &[(
             &["latency-max", "election-timeout", "heartbeat"],
-            &[&["60ms", "120ms", "40ms"], &["60ms", "60ms", "50ms"], &["500ms", "300ms", "100ms"]],
+            &[
+                &["60ms", "120ms", "40ms"],
+                &["60ms", "60ms", "50ms"],
+                &["500ms", "300ms", "100ms"],
+            ],
         )],
         "transactions" => &[
             (&["lock-timeout"], &[&["10ms"], &["100ms"], &["1s"]]),
@@ -122,12 +144,19 @@ fn races(kind: &'static str) -> &'static [Draw] {
             ),
         ],
         "replicated" => &[
-            (&["gossip-interval", "anti-entropy-interval"], &[&["20ms", "50ms"], &["100ms", "300ms"]]),
-            (&["certificate-age", "dormant-age"], &[&["300ms", "1s"], &["300ms", "3600s"]]),
+            (
+                &["gossip-interval", "anti-entropy-interval"],
+                &[&["20ms", "50ms"], &["100ms", "300ms"]],
+            ),
+            (
+                &["certificate-age", "dormant-age"],
+                &[&["300ms", "1s"], &["300ms", "3600s"]],
+            ),
         ],
-        "sharded-replicated" | "sharded-causal" => {
-            &[(&["gossip-interval", "anti-entropy-interval"], &[&["20ms", "50ms"], &["100ms", "300ms"]])]
-        }
+        "sharded-replicated" | "sharded-causal" => &[(
+            &["gossip-interval", "anti-entropy-interval"],
+            &[&["20ms", "50ms"], &["100ms", "300ms"]],
+        )],
         "raft" => &[
             (&["replicas", "spares"], &[&["3", "0"], &["3", "1"], &["5", "0"]]),
             (&["pre-vote"], &[&["off"], &["off"], &["on"]]),
@@ -157,9 +186,10 @@ fn races(kind: &'static str) -> &'static [Draw] {
             ),
             (&["backoff"], &[&["on"], &["off"]]),
         ],
-        "primary-backup" => {
-            &[(&["latency-max", "lease"], &[&["300ms", "1s"], &["750ms", "750ms"], &["20ms", "200ms"]])]
-        }
+        "primary-backup" => &[(
+            &["latency-max", "lease"],
+            &[&["300ms", "1s"], &["750ms", "750ms"], &["20ms", "200ms"]],
+        )],
         _ => &[],
     }
 }

@@ -25,7 +25,10 @@ pub(crate) use mixes::Mix;
 use crate::support::catalog;
 
 /// For the few runs that the checks during the run can't decide. It can take half a minute.
-const FINAL_BUDGET: Budget = Budget { steps: 20_000_000, configurations: 2_000_000 };
+const FINAL_BUDGET: Budget = Budget {
+    steps: 20_000_000,
+    configurations: 2_000_000,
+};
 
 /// The events that occurred in a series of runs. Tests use them to check that the runs exercised what they should.
 #[derive(Default)]
@@ -49,11 +52,18 @@ impl Coverage {
     /// Adds the options and faults of a run that has ended.
     fn count(&mut self, runner: &Runner) {
         let config = runner.config();
-        let choices = config.options().filter(|(option, _)| matches!(option.kind, OptionKind::Choice(_)));
-        self.settings.extend(choices.chain(config.changes()).map(|(option, value)| (option.name, value.to_string())));
+        let choices = config
+            .options()
+            .filter(|(option, _)| matches!(option.kind, OptionKind::Choice(_)));
+        self.settings.extend(
+            choices
+                .chain(config.changes())
+                .map(|(option, value)| (option.name, value.to_string())),
+        );
         self.roles.extend(config.server_ids().map(|server| config.role(server)));
         let has_files = |server: &NodeId| runner.world().disk(*server).files_on_medium().next().is_some();
-        self.with_disk.extend(config.server_ids().filter(has_files).map(|server| config.role(server)));
+        self.with_disk
+            .extend(config.server_ids().filter(has_files).map(|server| config.role(server)));
         let mut damaged = None;
         for (_, input) in runner.inputs() {
             let hit: Vec<NodeId> = match input {
@@ -73,7 +83,10 @@ impl Coverage {
                 Input::Hold(pattern) => pattern.from.into_iter().chain(pattern.to).collect(),
                 _ => continue,
             };
-            self.faults.extend(hit.into_iter().filter_map(|node| Some((config.role(node), input.fault()?))));
+            self.faults.extend(
+                hit.into_iter()
+                    .filter_map(|node| Some((config.role(node), input.fault()?))),
+            );
         }
     }
 }
@@ -89,7 +102,10 @@ impl Observer for Coverage {
             WorldEvent::Lost { why, .. } => {
                 self.losses.insert(format!("{why:?}"));
             }
-            WorldEvent::ToOutside { message: Message::Returned(returned), .. } => {
+            WorldEvent::ToOutside {
+                message: Message::Returned(returned),
+                ..
+            } => {
                 if let Outcome::Ok(KVSResponse::GetResult { values, .. }) = &returned.outcome {
                     self.siblings |= values.len() > 1;
                 }
@@ -181,8 +197,13 @@ fn config<'a>(
             set("routing", luck.pick(&["leader", "leader", "sticky", "round-robin"]));
             set("reads", luck.pick(&["log", "log", "read-index", "lease", "local"]));
             // Raft makes progress only if messages are faster than the election timeout.
-            let (latency, timeout) =
-                luck.pick(&[("5ms", "300ms"), ("60ms", "300ms"), ("60ms", "1s"), ("60ms", "300ms"), ("500ms", "3s")]);
+            let (latency, timeout) = luck.pick(&[
+                ("5ms", "300ms"),
+                ("60ms", "300ms"),
+                ("60ms", "1s"),
+                ("60ms", "300ms"),
+                ("500ms", "3s"),
+            ]);
             set("latency-max", latency);
             set("election-timeout", timeout);
             set("heartbeat", luck.pick(&["50ms", "150ms"]));
@@ -202,7 +223,10 @@ fn config<'a>(
         "transactions" => {
             // A commit takes many requests, each of which needs several messages.
             set("retries", luck.pick(&["20", "40"]));
-            set("isolation", luck.pick(&["snapshot", "snapshot", "serializable", "read-committed"]));
+            set(
+                "isolation",
+                luck.pick(&["snapshot", "snapshot", "serializable", "read-committed"]),
+            );
             set("lock-timeout", luck.pick(&["50ms", "1s"]));
             set("shards", luck.pick(&["1", "2", "3"]));
             set("spares", luck.pick(&["0", "1"]));
@@ -301,12 +325,18 @@ fn config<'a>(
     for (name, value) in fixed {
         set(name, value);
     }
-    let has_timestamps =
-        config.values.merging().is_some_and(|merging| merging.resolution == Some(ConflictResolution::Timestamp));
+    let has_timestamps = config
+        .values
+        .merging()
+        .is_some_and(|merging| merging.resolution == Some(ConflictResolution::Timestamp));
     if has_timestamps && !fixed.iter().any(|(name, _)| *name == "certificates") {
-        config.set("certificates", luck.pick(&["kept", "limited"])).expect("there are timestamps");
+        config
+            .set("certificates", luck.pick(&["kept", "limited"]))
+            .expect("there are timestamps");
     } else if kind == "replicated" && fixed.is_empty() {
-        config.set("delivery", luck.pick(&["eventual", "causal"])).expect("a valid combination");
+        config
+            .set("delivery", luck.pick(&["eventual", "causal"]))
+            .expect("a valid combination");
     }
     (config, chosen)
 }
@@ -337,16 +367,27 @@ pub(crate) fn simulate(
     let workload = requests(mix.workload(&mut |from| luck.pick(from)));
     // Runs are too short to reach the usual limits.
     if config.option("limits").is_some() && !fixed.iter().any(|(name, _)| *name == "limits") {
-        config.set("limits", luck.pick(&["usual", "small"])).expect("the store has limits");
+        config
+            .set("limits", luck.pick(&["usual", "small"]))
+            .expect("the store has limits");
     }
     declared::reset_options_without_effect(&mut config);
     if variety == Variety::All {
         declared::vary(&mut config, &mut luck, fixed, &chosen);
     }
-    let mut hunt = RandomRuns { workload, ..mix.hunt(config) };
+    let mut hunt = RandomRuns {
+        workload,
+        ..mix.hunt(config)
+    };
     // An outage outlasts each tombstone that has a limit, and then deleted values rightly come back.
     if variety == Variety::All && hunt.config.replication().tombstone_lifetime().is_some() {
-        let styles = [Style::Mixed, Style::Network, Style::Crashes, Style::OneKey, Style::Epochs];
+        let styles = [
+            Style::Mixed,
+            Style::Network,
+            Style::Crashes,
+            Style::OneKey,
+            Style::Epochs,
+        ];
         hunt.style = hunt.style.or(Some(luck.pick(&styles)));
     }
     simulate_hunt(&hunt, seed, coverage)
@@ -355,8 +396,13 @@ pub(crate) fn simulate(
 /// Simulates the run of this seed.
 pub(crate) fn simulate_hunt(hunt: &RandomRuns, seed: u64, coverage: &mut Coverage) -> Result<(), Box<Counterexample>> {
     let mut run = RandomRun::new(hunt, seed, coverage);
-    let mut outcome =
-        run.play_fault_phase().and_then(|()| if hunt.checks_progress { recover(&mut run) } else { run.judge() });
+    let mut outcome = run.play_fault_phase().and_then(|()| {
+        if hunt.checks_progress {
+            recover(&mut run)
+        } else {
+            run.judge()
+        }
+    });
     let mut is_undecided = !run.checks().out_of_budget().is_empty();
     if is_undecided && outcome.is_ok() {
         let mut judge = Judge::new(run.runner().config());
@@ -385,7 +431,13 @@ fn recover(run: &mut RandomRun<'_>) -> Result<(), Violation> {
     if is_stuck(&config, run.runner().world()) {
         return Ok(());
     }
-    if let Some(open) = run.runner().history().operations().iter().find(|operation| operation.ended.is_none()) {
+    if let Some(open) = run
+        .runner()
+        .history()
+        .operations()
+        .iter()
+        .find(|operation| operation.ended.is_none())
+    {
         return Err(Violation::invariant("liveness", format!("{} got no reply", open.op())));
     }
     run.checks().invariants().when_quiet(run.runner().world())
@@ -399,20 +451,37 @@ fn serve_all_clients(run: &mut RandomRun<'_>, config: &ClusterConfig) -> Result<
     while !waiting.is_empty() {
         let before = run.runner().history().operations().len();
         for &client in &waiting {
-            let (key, value) = (Key::abridged("k1"), Value::abridged(&format!("last{before}-{}", client.0)));
+            let (key, value) = (
+                Key::abridged("k1"),
+                Value::abridged(&format!("last{before}-{}", client.0)),
+            );
             let writes = (run.runner().recording().seed + u64::from(client.0)).is_multiple_of(2);
-            let op = if writes { KVSOperation::Put(key, value) } else { KVSOperation::Get(key) };
-            run.act(Input::Call { client, call: Call { op, to: None }.into() })?;
+            let op = if writes {
+                KVSOperation::Put(key, value)
+            } else {
+                KVSOperation::Get(key)
+            };
+            run.act(Input::Call {
+                client,
+                call: Call { op, to: None }.into(),
+            })?;
         }
         while !run.clients_are_idle() && run.runner().now() < deadline && run.step()? {}
         let asked = run.runner().history().operations()[before..].iter();
-        let unanswered = asked.filter(|it| !it.ended.as_ref().is_some_and(|end| matches!(end.outcome, Outcome::Ok(_))));
+        let unanswered = asked.filter(|it| {
+            !it.ended
+                .as_ref()
+                .is_some_and(|end| matches!(end.outcome, Outcome::Ok(_)))
+        });
         waiting = unanswered.map(kvs_sim::Operation::client).collect();
         if is_stuck(config, run.runner().world()) {
             break;
         }
         if !waiting.is_empty() && (run.runner().now() >= deadline || !run.clients_are_idle()) {
-            return Err(Violation::invariant("liveness", format!("{waiting:?} get no reply, without any fault")));
+            return Err(Violation::invariant(
+                "liveness",
+                format!("{waiting:?} get no reply, without any fault"),
+            ));
         }
     }
     Ok(())

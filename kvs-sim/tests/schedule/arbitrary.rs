@@ -88,7 +88,10 @@ fn expected() -> impl Strategy<Value = ExpectedOutcome> {
 
 fn version() -> impl Strategy<Value = Version> {
     (any::<u64>(), any::<u32>(), 0..3_u32).prop_map(|(number, incarnation, deletions)| {
-        let generation = Generation { incarnation: incarnation % 3, deletions };
+        let generation = Generation {
+            incarnation: incarnation % 3,
+            deletions,
+        };
         Version { generation, number }
     })
 }
@@ -144,59 +147,101 @@ fn statement(config: &ClusterConfig) -> impl Strategy<Value = Statement> + use<>
     let server = (0..servers).prop_map(NodeId).boxed();
     let client = (servers..nodes).prop_map(NodeId).boxed();
     let node = (0..nodes).prop_map(NodeId).boxed();
-    let call = (client.clone(), operation(), proptest::option::of(server.clone()), proptest::option::of(expected()));
+    let call = (
+        client.clone(),
+        operation(),
+        proptest::option::of(server.clone()),
+        proptest::option::of(expected()),
+    );
     let traffic = (1..u64::MAX, 1..=1_000_u32, 0..=100_u32).prop_map(|(every, keys, reads_percent)| Traffic {
         every: Span::from_us(every),
         keys,
         reads_percent,
     });
     let open_traffic = (1..=OpenTraffic::RATE_MAX, 1..=1_000_u32, 0..=100_u32, 0..=100_u32).prop_map(
-        |(rate, keys, reads_percent, popular_percent)| OpenTraffic { rate, keys, reads_percent, popular_percent },
+        |(rate, keys, reads_percent, popular_percent)| OpenTraffic {
+            rate,
+            keys,
+            reads_percent,
+            popular_percent,
+        },
     );
-    let changes: [(&str, &str); 5] =
-        [("loss", "2.5%"), ("duplication", "100%"), ("latency-min", "5ms"), ("latency-max", "1.25s"), ("fifo", "on")];
-    let changes = proptest::sample::subsequence(changes.to_vec(), 1..4)
-        .prop_map(|changes| changes.into_iter().map(|(name, value)| (name.into(), value.into())).collect());
+    let changes: [(&str, &str); 5] = [
+        ("loss", "2.5%"),
+        ("duplication", "100%"),
+        ("latency-min", "5ms"),
+        ("latency-max", "1.25s"),
+        ("fifo", "on"),
+    ];
+    let changes = proptest::sample::subsequence(changes.to_vec(), 1..4).prop_map(|changes| {
+        changes
+            .into_iter()
+            .map(|(name, value)| (name.into(), value.into()))
+            .collect()
+    });
     let network = prop_oneof![
         links(nodes).prop_map(Input::Cut).prop_map(Statement::Act),
         links(nodes).prop_map(Input::Heal).prop_map(Statement::Act),
         Just(Statement::Act(Input::HealAll)),
         (proptest::option::of(links(nodes)), changes).prop_map(|(links, changes)| Statement::Links { links, changes }),
-        (proptest::sample::select(&FATES[..]), pattern(nodes, kinds.clone()), proptest::option::of(1..u32::MAX))
+        (
+            proptest::sample::select(&FATES[..]),
+            pattern(nodes, kinds.clone()),
+            proptest::option::of(1..u32::MAX)
+        )
             .prop_map(|(fate, pattern, index)| Statement::Message { fate, pattern, index }),
-        pattern(nodes, kinds.clone()).prop_map(Input::DropNext).prop_map(Statement::Act),
-        (0..=1_000_000_u32, proptest::option::of(0..=1_000_000_u32), any::<bool>()).prop_map(
-            |(one, other, is_first)| {
+        pattern(nodes, kinds.clone())
+            .prop_map(Input::DropNext)
+            .prop_map(Statement::Act),
+        (
+            0..=1_000_000_u32,
+            proptest::option::of(0..=1_000_000_u32),
+            any::<bool>()
+        )
+            .prop_map(|(one, other, is_first)| {
                 let (one, other) = (Some(Probability::from_ppm(one)), other.map(Probability::from_ppm));
                 let (requests, replies) = if is_first { (one, other) } else { (other, one) };
                 Statement::PacketLoss { requests, replies }
-            }
-        ),
+            }),
     ];
     let machines = prop_oneof![
         server.clone().prop_map(Input::Crash).prop_map(Statement::Act),
         server.clone().prop_map(Input::Restart).prop_map(Statement::Act),
         server.clone().prop_map(Input::Wipe).prop_map(Statement::Act),
         (server.clone(), any::<u32>()).prop_map(|(node, byte)| Statement::Act(Input::FlipBit { node, byte })),
-        (server.clone(), prop::sample::select(FileDamage::ALL.to_vec()), any::<u32>())
+        (
+            server.clone(),
+            prop::sample::select(FileDamage::ALL.to_vec()),
+            any::<u32>()
+        )
             .prop_map(|(node, how, byte)| Statement::Act(Input::DamageFile { node, how, byte })),
         server.clone().prop_map(Input::Pause).prop_map(Statement::Act),
         server.clone().prop_map(Input::Resume).prop_map(Statement::Act),
         (server.clone(), any::<i64>()).prop_map(|(node, offset_us)| Statement::Act(Input::Clock { node, offset_us })),
         (server.clone(), CLOCK_SPEEDS).prop_map(|(node, percent)| Statement::Act(Input::ClockSpeed { node, percent })),
-        (server.clone(), 0..=SLOWDOWN_MAX.as_us())
-            .prop_map(|(node, us)| Statement::Act(Input::Slow { node, by: Span::from_us(us) })),
-        (proptest::sample::select(timer_names(config)).prop_map(Into::into), node.clone())
+        (server.clone(), 0..=SLOWDOWN_MAX.as_us()).prop_map(|(node, us)| Statement::Act(Input::Slow {
+            node,
+            by: Span::from_us(us)
+        })),
+        (
+            proptest::sample::select(timer_names(config)).prop_map(Into::into),
+            node.clone()
+        )
             .prop_map(|(timer, node)| Statement::Act(Input::Fire { timer, node })),
         (client.clone(), server.clone(), key(), any::<bool>()).prop_map(|(client, server, prefix, is_on)| {
-            Statement::Act(Input::Watch { client, watch: Arc::new(Watch { server, prefix, is_on }) })
+            Statement::Act(Input::Watch {
+                client,
+                watch: Arc::new(Watch { server, prefix, is_on }),
+            })
         }),
     ];
     let time = prop_oneof![
         any::<u64>().prop_map(|us| Statement::Run(Span::from_us(us))),
         any::<u32>().prop_map(Statement::Step),
-        (any::<u64>(), proptest::option::of(any::<u32>()))
-            .prop_map(|(us, events)| Statement::At { time: Time::from_us(us), events }),
+        (any::<u64>(), proptest::option::of(any::<u32>())).prop_map(|(us, events)| Statement::At {
+            time: Time::from_us(us),
+            events
+        }),
         Just(Statement::Settle),
     ];
     let expectations = prop_oneof![
@@ -209,9 +254,17 @@ fn statement(config: &ClusterConfig) -> impl Strategy<Value = Statement> + use<>
         (text(), node).prop_map(|(mark, node)| Statement::ExpectMark { mark, node }),
     ];
     prop_oneof![
-        call.prop_map(|(client, op, to, expect)| Statement::Call { client, call: Arc::new(Call { op, to }), expect }),
-        proptest::option::of(traffic).prop_map(Input::Traffic).prop_map(Statement::Act),
-        proptest::option::of(open_traffic).prop_map(Input::OpenTraffic).prop_map(Statement::Act),
+        call.prop_map(|(client, op, to, expect)| Statement::Call {
+            client,
+            call: Arc::new(Call { op, to }),
+            expect
+        }),
+        proptest::option::of(traffic)
+            .prop_map(Input::Traffic)
+            .prop_map(Statement::Act),
+        proptest::option::of(open_traffic)
+            .prop_map(Input::OpenTraffic)
+            .prop_map(Statement::Act),
         network,
         machines,
         time,
@@ -226,7 +279,11 @@ fn answers() -> impl Strategy<Value = Vec<QuizAnswer>> {
     let answers = proptest::collection::vec((text(), text()), 2..5);
     (answers, any::<Index>()).prop_map(|(answers, right)| {
         let right = right.index(answers.len());
-        let answer = |(place, (text, why))| QuizAnswer { text, why, is_right: place == right };
+        let answer = |(place, (text, why))| QuizAnswer {
+            text,
+            why,
+            is_right: place == right,
+        };
         answers.into_iter().enumerate().map(answer).collect()
     })
 }
@@ -236,7 +293,11 @@ fn lines(first: usize, statements: Vec<Statement>) -> (Vec<Line>, usize) {
     let mut next = first;
     let line = |statement: Statement| {
         let number = u32::try_from(next).expect("few");
-        next += 1 + if let Statement::Ask { answers, .. } = &statement { answers.len() } else { 0 };
+        next += 1 + if let Statement::Ask { answers, .. } = &statement {
+            answers.len()
+        } else {
+            0
+        };
         Line { number, statement }
     };
     (statements.into_iter().map(line).collect(), next)
@@ -258,7 +319,11 @@ pub(super) fn schedule() -> impl Strategy<Value = Schedule> {
                 OptionKind::Choice(names) => choice.get(names).0.into(),
             };
             let before = config.clone();
-            if config.set(option.name, &value).and_then(|()| config.validate()).is_err() {
+            if config
+                .set(option.name, &value)
+                .and_then(|()| config.validate())
+                .is_err()
+            {
                 config = before;
             }
         }
@@ -277,9 +342,22 @@ pub(super) fn schedule() -> impl Strategy<Value = Schedule> {
                 let mut config = config.clone();
                 config.set(name, value).expect("it was tried");
                 let lines = self::lines(next + 1, statements).0;
-                Schedule { header: SceneHeader::default(), config, seed, lines, second_part: None }.into()
+                Schedule {
+                    header: SceneHeader::default(),
+                    config,
+                    seed,
+                    lines,
+                    second_part: None,
+                }
+                .into()
             });
-            Schedule { header: front, config: config.clone(), seed, lines, second_part: fixed }
+            Schedule {
+                header: front,
+                config: config.clone(),
+                seed,
+                lines,
+                second_part: fixed,
+            }
         })
     })
 }
@@ -287,7 +365,11 @@ pub(super) fn schedule() -> impl Strategy<Value = Schedule> {
 /// The texts at the head of a scene.
 fn front() -> impl Strategy<Value = SceneHeader> {
     let words = proptest::option::of(text()).boxed();
-    (words.clone(), words).prop_map(|(title, rule)| SceneHeader { title, rule, ..SceneHeader::default() })
+    (words.clone(), words).prop_map(|(title, rule)| SceneHeader {
+        title,
+        rule,
+        ..SceneHeader::default()
+    })
 }
 
 /// Returns the switches that can be changed in this store, with their other values.
@@ -301,5 +383,9 @@ fn changeable_switches(config: &ClusterConfig) -> Vec<(String, String)> {
             (is_other && has_same_messages).then(|| (name.to_owned(), value.to_owned()))
         })
     };
-    catalog().options().into_iter().filter_map(|option| other(option.name)).collect()
+    catalog()
+        .options()
+        .into_iter()
+        .filter_map(|option| other(option.name))
+        .collect()
 }

@@ -9,7 +9,9 @@ use crate::support::parse_schedule;
 
 /// Runs a schedule, in which all expectations must hold.
 fn holds(text: &str) -> Recording {
-    let outcome = parse_schedule(text).unwrap_or_else(|error| panic!("{error}\n{text}")).run(&mut ());
+    let outcome = parse_schedule(text)
+        .unwrap_or_else(|error| panic!("{error}\n{text}"))
+        .run(&mut ());
     assert_eq!(outcome.failure.map(|failure| failure.to_string()), None, "{text}");
     outcome.recording
 }
@@ -63,12 +65,23 @@ fn names_are_case_insensitive() {
 
 #[test]
 fn any_text_can_be_a_key_or_value() {
-    for text in ["\"\"", "\"none\"", "🦓", "مرحبا", "\"a b\\t\\\"c\\\"\\\\ \\u{1f993}\"", "a->", "50%", "-"] {
+    for text in [
+        "\"\"",
+        "\"none\"",
+        "🦓",
+        "مرحبا",
+        "\"a b\\t\\\"c\\\"\\\\ \\u{1f993}\"",
+        "a->",
+        "50%",
+        "-",
+    ] {
         if text == "a->" {
             parse_schedule(&format!("put k={text} -> R1")).expect_err("an arrow is part of the syntax");
             continue;
         }
-        holds(&format!("put {text}={text} -> R1 expect ok\nget {text} -> R1 expect {text}\nexpect R1 {text} = {text}"));
+        holds(&format!(
+            "put {text}={text} -> R1 expect ok\nget {text} -> R1 expect {text}\nexpect R1 {text} = {text}"
+        ));
     }
 }
 
@@ -80,11 +93,21 @@ fn expectations_wait_for_their_own_operation() {
 #[test]
 fn drop_next_ignores_messages_in_flight() {
     let on_its_way = holds("zoo local\nput k=1\ndrop Request\nrun 1s\nexpect C1 ok");
-    assert!(on_its_way.inputs().iter().any(|(_, input)| matches!(input, Input::Message { fate: Fate::Drop, .. })));
+    assert!(
+        on_its_way
+            .inputs()
+            .iter()
+            .any(|(_, input)| matches!(input, Input::Message { fate: Fate::Drop, .. }))
+    );
     let to_come = holds(
         "zoo local\nC1: put k=1\ndrop next Request\nC2: put k=2\nrun 100ms\nexpect S1 k = 1\nrun 2s\nexpect S1 k = 2",
     );
-    assert!(to_come.inputs().iter().any(|(_, input)| matches!(input, Input::DropNext(_))));
+    assert!(
+        to_come
+            .inputs()
+            .iter()
+            .any(|(_, input)| matches!(input, Input::DropNext(_)))
+    );
 }
 
 #[test]
@@ -96,7 +119,11 @@ fn links_keep_options_that_a_line_does_not_set() {
             losses.push(options.loss.as_ppm());
         }
     }
-    assert_eq!(losses, [1_000_000, 1_000_000, 0, 0, 0, 0], "R1 to R2, then each of four directions, then all");
+    assert_eq!(
+        losses,
+        [1_000_000, 1_000_000, 0, 0, 0, 0],
+        "R1 to R2, then each of four directions, then all"
+    );
 }
 
 #[test]
@@ -141,13 +168,29 @@ fn scenes_round_trip_as_text() {
     let scene = parse_schedule(SCENE).expect("a valid schedule");
     let again = parse_schedule(&scene.to_string()).unwrap_or_else(|error| panic!("{error}\n{scene}"));
     assert_eq!(again.header, scene.header);
-    assert!(again.lines.iter().map(|line| &line.statement).eq(scene.lines.iter().map(|line| &line.statement)));
-    assert_eq!((scene.header.buttons[1].statements.len(), scene.header.controls.len()), (2, 2));
+    assert!(
+        again
+            .lines
+            .iter()
+            .map(|line| &line.statement)
+            .eq(scene.lines.iter().map(|line| &line.statement))
+    );
+    assert_eq!(
+        (scene.header.buttons[1].statements.len(), scene.header.controls.len()),
+        (2, 2)
+    );
 }
 
 #[test]
 fn set_repeats_the_run_with_another_option() {
-    assert_eq!(holds(SCENE).config.option("read-quorum").map(|r| r.to_string()).as_deref(), Some("2"));
+    assert_eq!(
+        holds(SCENE)
+            .config
+            .option("read-quorum")
+            .map(|r| r.to_string())
+            .as_deref(),
+        Some("2")
+    );
 }
 
 #[test]
@@ -160,11 +203,19 @@ fn repairs_do_not_count_as_faults() {
                 Request #1";
     let run = parse_schedule(text).expect("a valid schedule").run(&mut ());
     assert_eq!(run.failure, None);
-    let kinds: Vec<_> = run.recording.inputs().iter().filter_map(|(_, input)| input.fault()).collect();
+    let kinds: Vec<_> = run
+        .recording
+        .inputs()
+        .iter()
+        .filter_map(|(_, input)| input.fault())
+        .collect();
     use kvs_process::store::Fault::{
         BadLinks, Crash, CutLink, Delay, Duplicate, EarlyTimer, Loss, Partition, Pause, Skew, Wipe,
     };
-    assert_eq!(kinds[..8], [Partition, Partition, Crash, Wipe, Pause, Skew, Loss, Delay]);
+    assert_eq!(
+        kinds[..8],
+        [Partition, Partition, Crash, Wipe, Pause, Skew, Loss, Delay]
+    );
     assert_eq!(kinds[8..], [BadLinks, EarlyTimer, Duplicate, Delay, Delay, Loss]);
     let [first, second] = [0, 1].map(kvs_process::process::NodeId);
     assert_eq!(Input::Cut(kvs_sim::Links::pair(first, second)).fault(), Some(CutLink));
@@ -197,9 +248,15 @@ fn unexpected_verdict_fails_its_line() {
         play(&schedule, &mut ()).failure.map(|failure| failure.to_string())
     };
     let stale = "zoo replicated\nput k=x -> R1 expect ok\nget k -> R3 expect none\n";
-    assert_eq!(outcome(&format!("{stale}expect linearizable broken\nexpect durable holds\n")), None);
+    assert_eq!(
+        outcome(&format!("{stale}expect linearizable broken\nexpect durable holds\n")),
+        None
+    );
     let wrong = outcome(&format!("{stale}expect linearizable holds\n")).expect("it fails");
-    assert!(wrong.starts_with("line 4: expected linearizable holds, found it is broken: "), "{wrong}");
+    assert!(
+        wrong.starts_with("line 4: expected linearizable holds, found it is broken: "),
+        "{wrong}"
+    );
     // A guarantee is judged by the history up to its line.
     assert_eq!(
         outcome("zoo replicated\nput k=x -> R1 expect ok\nexpect linearizable holds\nget k -> R3 expect none"),
@@ -215,20 +272,35 @@ fn unexpected_verdict_fails_its_line() {
     // A single server can't diverge, so the guarantee doesn't apply and has no verdict.
     for verdict in ["holds", "broken"] {
         let missing = outcome(&format!("zoo local\nput k=x expect ok\nexpect convergent {verdict}")).expect("it fails");
-        assert_eq!(missing, format!("line 3: expected convergent {verdict}, found this store isn't checked for it"));
+        assert_eq!(
+            missing,
+            format!("line 3: expected convergent {verdict}, found this store isn't checked for it")
+        );
     }
     for guarantee in Guarantee::ALL {
         let text = format!("zoo local\nseed 1\nexpect {} holds\n", guarantee.name());
-        assert_eq!(parse_schedule(&text).unwrap_or_else(|error| panic!("{error}")).to_string(), text);
+        assert_eq!(
+            parse_schedule(&text)
+                .unwrap_or_else(|error| panic!("{error}"))
+                .to_string(),
+            text
+        );
     }
     let error = parse_schedule("expect linearizable maybe").expect_err("it is one or the other");
-    assert_eq!(error.to_string(), "line 1, column 21: expected holds or broken, not `maybe`");
+    assert_eq!(
+        error.to_string(),
+        "line 1, column 21: expected holds or broken, not `maybe`"
+    );
 }
 
 #[test]
 fn example_in_the_language_description_runs() {
     let description = include_str!("../../src/schedule/language.md");
-    let example = description.split("```text\n").nth(1).and_then(|rest| rest.split("```").next()).expect("an example");
+    let example = description
+        .split("```text\n")
+        .nth(1)
+        .and_then(|rest| rest.split("```").next())
+        .expect("an example");
     let schedule = parse_schedule(example).expect("it is right");
     assert_eq!(schedule.run(&mut ()).failure, None);
 }
@@ -238,11 +310,17 @@ fn example_in_the_language_description_runs() {
 fn run_time_grows_linearly_with_length() {
     let mut text = String::from("zoo local\nC2: put a=1 expect ok\n");
     for line in 0..33_000 {
-        text += &format!("put k{}=v{line} expect ok\nexpect C2 ok\nlinks S1->C1 loss=0%\n", line % 50);
+        text += &format!(
+            "put k{}=v{line} expect ok\nexpect C2 ok\nlinks S1->C1 loss=0%\n",
+            line % 50
+        );
     }
     let schedule = parse_schedule(&text).expect("a valid schedule");
     assert_eq!(schedule.run(&mut ()).failure, None);
-    assert_eq!(parse_schedule(&schedule.to_string()).map(|again| again.lines.len()), Ok(schedule.lines.len()));
+    assert_eq!(
+        parse_schedule(&schedule.to_string()).map(|again| again.lines.len()),
+        Ok(schedule.lines.len())
+    );
 }
 
 #[test]
@@ -250,8 +328,17 @@ fn another_ending_goes_on_from_the_last_text() {
     let text =
         "zoo local\nsay \"a\"\nput x=1 expect ok\nsay \"b\"\nput x=2 expect ok\ninstead\nsay \"c\"\nget x expect 1";
     let schedule = parse_schedule(text).expect("a valid schedule");
-    assert_eq!(schedule.parts().map(|half| half.run(&mut ()).failure).collect::<Vec<_>>(), [None, None]);
+    assert_eq!(
+        schedule
+            .parts()
+            .map(|half| half.run(&mut ()).failure)
+            .collect::<Vec<_>>(),
+        [None, None]
+    );
     let printed = schedule.to_string();
-    assert!(printed.ends_with("x=2 expect ok\ninstead\nsay \"c\"\nC1: get x expect 1\n"), "{printed}");
+    assert!(
+        printed.ends_with("x=2 expect ok\ninstead\nsay \"c\"\nC1: get x expect 1\n"),
+        "{printed}"
+    );
     assert!(parse_schedule(&format!("{text}\nfix dedupe=off")).is_err());
 }

@@ -51,12 +51,19 @@ pub struct AnomalyExplanation {
 impl AnomalyExplanation {
     /// Says what is wrong in a player's run, in as much detail as a few milliseconds allow.
     pub fn preliminary(player: &Player, anomaly: &Anomaly) -> Self {
-        let outline = if is_short(player) { Explanation::outline(player.recording(), anomaly) } else { None };
+        let outline = if is_short(player) {
+            Explanation::outline(player.recording(), anomaly)
+        } else {
+            None
+        };
         let summary = match outline {
             Some(outline) => Self::summary(player, anomaly, &outline),
             None => Self::generic(player, anomaly),
         };
-        Self { is_partial: player.progress() <= WORKER_STEPS_MAX, ..summary }
+        Self {
+            is_partial: player.progress() <= WORKER_STEPS_MAX,
+            ..summary
+        }
     }
 
     /// Explains an anomaly in full, with its steps and a fix. This can take several seconds.
@@ -64,14 +71,25 @@ impl AnomalyExplanation {
         let Some(explanation) = Explanation::new(player.recording(), anomaly) else {
             return Self::generic(player, anomaly);
         };
-        let summary = Self { fix: RunWithFix::new(&explanation), ..Self::summary(player, anomaly, &explanation) };
+        let summary = Self {
+            fix: RunWithFix::new(&explanation),
+            ..Self::summary(player, anomaly, &explanation)
+        };
         if let Some(steps) = describe_steps(&Counterexample::from_anomaly(player.recording(), anomaly)) {
-            return Self { steps, background: explanation.background(), ..summary };
+            return Self {
+                steps,
+                background: explanation.background(),
+                ..summary
+            };
         }
 
         let small = shrink_anomaly(player.recording(), anomaly);
         let small_run = small.map(|small| share::encode(&small.recording, small.at));
-        Self { background: Some("The run is too long to list its steps.".into()), small_run, ..summary }
+        Self {
+            background: Some("The run is too long to list its steps.".into()),
+            small_run,
+            ..summary
+        }
     }
 
     /// Says what is wrong and which messages are involved, without the steps or a fix.
@@ -90,7 +108,9 @@ impl AnomalyExplanation {
             outcome: explanation.outcome(),
             guarantee: explanation.guarantee(),
             legs: legs.collect(),
-            highlight: Some(AnomalyHighlight { legs: explanation.path.clone() }),
+            highlight: Some(AnomalyHighlight {
+                legs: explanation.path.clone(),
+            }),
             ..Self::generic(player, anomaly)
         }
     }
@@ -172,7 +192,10 @@ fn describe_steps(counterexample: &Counterexample) -> Option<Vec<ExplainedStep>>
     let mut steps = Vec::new();
     for step in Story::if_short(counterexample)?.steps {
         let evidence = collect_evidence(&mut runner, step.progress);
-        steps.push(ExplainedStep { text: step.text, evidence });
+        steps.push(ExplainedStep {
+            text: step.text,
+            evidence,
+        });
     }
     Some(steps)
 }

@@ -19,7 +19,11 @@ use kvs_sim::{Operation, TraceEntry, TraceEvent};
 /// the store's clients have no clerk.
 pub fn thoughts(player: &Player, operation: &Operation) -> Option<String> {
     player.config().protocol.downcast_ref::<ConditionalPuts>()?;
-    let outcome = operation.ended.as_ref().filter(|ended| ended.at <= player.now()).map(|ended| &ended.outcome);
+    let outcome = operation
+        .ended
+        .as_ref()
+        .filter(|ended| ended.at <= player.now())
+        .map(|ended| &ended.outcome);
     let op = operation.op();
     let marks = marks_during(player.trace(), operation);
     let attempts = Attempts::count(&marks);
@@ -27,7 +31,11 @@ pub fn thoughts(player: &Player, operation: &Operation) -> Option<String> {
     let Some(outcome) = outcome else {
         return explain_waiting(op, attempts);
     };
-    marks.iter().rev().find_map(|mark| explain_mark(op, *mark)).or_else(|| explain_outcome(op, outcome, attempts))
+    marks
+        .iter()
+        .rev()
+        .find_map(|mark| explain_mark(op, *mark))
+        .or_else(|| explain_outcome(op, outcome, attempts))
 }
 
 /// How often a clerk has tried a request.
@@ -43,7 +51,10 @@ impl Attempts {
     fn count(marks: &[Mark]) -> Self {
         let count = |wanted: Mark| marks.iter().filter(|mark| **mark == wanted).count();
         let tried = 1 + count(RETRIED);
-        Self { tried, sent: tried.saturating_sub(count(REQUEST_DROPPED)) }
+        Self {
+            tried,
+            sent: tried.saturating_sub(count(REQUEST_DROPPED)),
+        }
     }
 }
 
@@ -53,11 +64,17 @@ fn marks_during(trace: &[TraceEntry], operation: &Operation) -> Vec<Mark> {
     let client = operation.client();
     let start = trace.partition_point(|entry| entry.time < operation.called);
     let is_call = |what: &TraceEvent| match what {
-        TraceEvent::ToOutside { message: Message::Called(request), .. } => request.id == id,
+        TraceEvent::ToOutside {
+            message: Message::Called(request),
+            ..
+        } => request.id == id,
         _ => false,
     };
     let is_return = |what: &TraceEvent| match what {
-        TraceEvent::ToOutside { message: Message::Returned(returned), .. } => returned.id == id,
+        TraceEvent::ToOutside {
+            message: Message::Returned(returned),
+            ..
+        } => returned.id == id,
         _ => false,
     };
 
@@ -156,7 +173,10 @@ fn explain_outcome(op: &KVSOperation, outcome: &Outcome, Attempts { tried, sent 
             )
         }
         Outcome::Unavailable => {
-            format!("I have asked {} and got no reply. A read changes nothing, so nothing is in doubt.", times(tried))
+            format!(
+                "I have asked {} and got no reply. A read changes nothing, so nothing is in doubt.",
+                times(tried)
+            )
         }
         Outcome::Ok(KVSResponse::PutAt(_)) if sent > 1 => format!(
             "I have asked {}. A version can be replaced only once, and the reply says that my request did it. So the \

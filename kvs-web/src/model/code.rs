@@ -41,7 +41,12 @@ impl ExecutedLine {
             return None;
         }
         let words = describe(entry, player.names())?;
-        Some(Self { line: entry.line, time: entry.time, words, is_ahead: false })
+        Some(Self {
+            line: entry.line,
+            time: entry.time,
+            words,
+            is_ahead: false,
+        })
     }
 }
 
@@ -56,10 +61,21 @@ pub fn sending_line(player: &Player, id: Sequence) -> Option<ExecutedLine> {
             due: envelope.sent,
             message: envelope.message.clone(),
         };
-        return ExecutedLine::new(&TraceEntry { time: envelope.sent, event: what, line: envelope.line }, player);
+        return ExecutedLine::new(
+            &TraceEntry {
+                time: envelope.sent,
+                event: what,
+                line: envelope.line,
+            },
+            player,
+        );
     }
 
-    let mut current_entries = player.trace().iter().rev().take_while(|entry| entry.time == player.now());
+    let mut current_entries = player
+        .trace()
+        .iter()
+        .rev()
+        .take_while(|entry| entry.time == player.now());
     current_entries.find_map(|entry| match entry.event {
         TraceEvent::Sent { id: other, .. } | TraceEvent::Lost { id: other, .. } if other == id => {
             ExecutedLine::new(entry, player)
@@ -114,7 +130,9 @@ fn arriving_reply_line(trace: &[TraceEntry], player: &Player) -> Option<Executed
         return None;
     }
 
-    let reply = trace.iter().rfind(|entry| matches!(entry.event, TraceEvent::Sent { to, .. } if is_client(to)))?;
+    let reply = trace
+        .iter()
+        .rfind(|entry| matches!(entry.event, TraceEvent::Sent { to, .. } if is_client(to)))?;
     ExecutedLine::new(reply, player)
 }
 
@@ -163,14 +181,23 @@ fn notable_line(step: &[TraceEntry], run: &GuidedPlayer) -> Option<ExecutedLine>
     };
 
     // Marks take precedence: they show a server's decisions, such as skipping a rule that is switched off.
-    let marks = step.iter().filter(|entry| matches!(entry.event, TraceEvent::Marked { .. }));
-    marks.chain(step).filter(is_notable).find_map(|entry| ExecutedLine::new(entry, &run.player))
+    let marks = step
+        .iter()
+        .filter(|entry| matches!(entry.event, TraceEvent::Marked { .. }));
+    marks
+        .chain(step)
+        .filter(is_notable)
+        .find_map(|entry| ExecutedLine::new(entry, &run.player))
 }
 
 /// Returns a line of text for each safety rule that is switched off: `option=value`, a space, and the option's help.
 pub fn rules_off(run: &GuidedPlayer) -> String {
     // Naming the rule would give away the answer to a question that the scene has yet to ask.
-    if run.playthrough.as_ref().is_some_and(Playthrough::has_unanswered_question) {
+    if run
+        .playthrough
+        .as_ref()
+        .is_some_and(Playthrough::has_unanswered_question)
+    {
         return String::new();
     }
 

@@ -57,7 +57,10 @@ struct Stack {
     open: Vec<Compound>,
 }
 
-#[expect(clippy::unnecessary_wraps, reason = "the methods of `Serializer` return these results directly")]
+#[expect(
+    clippy::unnecessary_wraps,
+    reason = "the methods of `Serializer` return these results directly"
+)]
 impl Stack {
     fn add(&mut self, content: SerdeValue) -> Result<(), Unserializable> {
         self.values.push(content);
@@ -66,13 +69,21 @@ impl Stack {
 
     /// Wraps the top value in a newtype struct or variant.
     fn wrap(&mut self, kind: CompoundKind, name: &'static str) -> Result<(), Unserializable> {
-        let fields = self.values.pop().map_or(Fields::None, |content| Fields::One(content.into()));
+        let fields = self
+            .values
+            .pop()
+            .map_or(Fields::None, |content| Fields::One(content.into()));
         self.add(kind.with_fields(name, fields))
     }
 
     /// Begins a compound value. Everything that is pushed until [`Self::finish`] becomes a part of it.
     fn begin(&mut self, kind: CompoundKind, name: &'static str) -> Result<&mut Self, Unserializable> {
-        self.open.push(Compound { first_part: self.values.len(), kind, name, field_names: Vec::new() });
+        self.open.push(Compound {
+            first_part: self.values.len(),
+            kind,
+            name,
+            field_names: Vec::new(),
+        });
         Ok(self)
     }
 
@@ -85,7 +96,15 @@ impl Stack {
 
     /// Replaces the parts of the innermost compound value with the finished value.
     fn finish(&mut self) -> Result<(), Unserializable> {
-        let Some(Compound { first_part, kind, name, field_names }) = self.open.pop() else { return Ok(()) };
+        let Some(Compound {
+            first_part,
+            kind,
+            name,
+            field_names,
+        }) = self.open.pop()
+        else {
+            return Ok(());
+        };
         let mut parts = self.values.split_off(first_part);
         self.add(match kind {
             CompoundKind::List => SerdeValue::List(parts),
@@ -134,7 +153,11 @@ enum CompoundKind {
 
 impl CompoundKind {
     fn with_fields(self, name: &'static str, fields: Fields) -> SerdeValue {
-        if self == Self::Variant { SerdeValue::Variant { name, fields } } else { SerdeValue::Struct { name, fields } }
+        if self == Self::Variant {
+            SerdeValue::Variant { name, fields }
+        } else {
+            SerdeValue::Struct { name, fields }
+        }
     }
 }
 
@@ -200,7 +223,10 @@ impl Serializer for &mut Stack {
     }
 
     fn serialize_unit_variant(self, _: &'static str, _: u32, name: &'static str) -> Result<(), Unserializable> {
-        self.add(SerdeValue::Variant { name, fields: Fields::None })
+        self.add(SerdeValue::Variant {
+            name,
+            fields: Fields::None,
+        })
     }
 
     fn serialize_newtype_struct<T: Serialize + ?Sized>(

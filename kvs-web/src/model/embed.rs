@@ -19,8 +19,9 @@ use super::start::{DEFAULT_SEED, Start};
 use super::zoo::opening::preset_start;
 
 /// The known attributes.
-pub const ATTRIBUTES: [&str; 11] =
-    ["preset", "store", "options", "seed", "schedule", "run", "at", "speed", "autoplay", "figure", "code"];
+pub const ATTRIBUTES: [&str; 11] = [
+    "preset", "store", "options", "seed", "schedule", "run", "at", "speed", "autoplay", "figure", "code",
+];
 
 /// The most characters of an invalid value that an error message quotes.
 const QUOTED_CHARS_MAX: usize = 40;
@@ -93,7 +94,11 @@ pub enum EmbedError {
 
 impl EmbedError {
     fn invalid_value(attribute: &'static str, expected: &'static str, found: &str) -> Self {
-        Self::Value { attribute, expected, found: shorten(found) }
+        Self::Value {
+            attribute,
+            expected,
+            found: shorten(found),
+        }
     }
 }
 
@@ -151,7 +156,10 @@ impl<'a> AttributeValues<'a> {
     }
 
     fn get(&self, name: &str) -> Option<&'a str> {
-        ATTRIBUTES.iter().position(|known| *known == name).and_then(|index| self.0[index])
+        ATTRIBUTES
+            .iter()
+            .position(|known| *known == name)
+            .and_then(|index| self.0[index])
     }
 
     fn has(&self, name: &str) -> bool {
@@ -169,7 +177,9 @@ impl<'a> AttributeValues<'a> {
 
     fn seed(&self) -> Result<Option<u64>, EmbedError> {
         let Some(text) = self.get("seed") else { return Ok(None) };
-        text.parse().map(Some).map_err(|_| EmbedError::invalid_value("seed", "a whole number", text))
+        text.parse()
+            .map(Some)
+            .map_err(|_| EmbedError::invalid_value("seed", "a whole number", text))
     }
 
     fn apply_options(&self, config: ClusterConfig) -> Result<ClusterConfig, EmbedError> {
@@ -250,7 +260,10 @@ fn open_schedule(text: &str, attributes: &AttributeValues<'_>, library: &Library
         && name != in_schedule
         && (author::is_rust_file(name) || find_store(name, library.catalog())?.name != in_schedule)
     {
-        return Err(EmbedError::OtherStore { in_schedule, in_attribute: shorten(name) });
+        return Err(EmbedError::OtherStore {
+            in_schedule,
+            in_attribute: shorten(name),
+        });
     }
 
     let mut schedule = Schedule::parse_for(text, &attributes.apply_options(config)?)?;
@@ -273,12 +286,18 @@ fn blame_attributes(error: EmbedError, text: &str, attributes: &AttributeValues<
         EmbedError::Failed(problem) => problem.clone(),
         _ => return error,
     };
-    let suspects: Vec<_> =
-        ["options", "seed"].into_iter().filter(|name| attributes.has(name)).map(|name| format!("`{name}`")).collect();
+    let suspects: Vec<_> = ["options", "seed"]
+        .into_iter()
+        .filter(|name| attributes.has(name))
+        .map(|name| format!("`{name}`"))
+        .collect();
     if suspects.is_empty() || open_schedule(text, &AttributeValues::default(), library).is_err() {
         return error;
     }
-    EmbedError::Unsuitable { attributes: suspects.join(" or "), problem }
+    EmbedError::Unsuitable {
+        attributes: suspects.join(" or "),
+        problem,
+    }
 }
 
 /// Returns a schedule up to and including its `zoo` line, which names the store. Empty if there is no such line.
@@ -293,12 +312,19 @@ fn up_to_store_line(text: &str) -> String {
 fn find_store(name: &str, catalog: &Catalog) -> Result<Store, EmbedError> {
     catalog.find(name).ok_or_else(|| {
         let known: Vec<_> = catalog.stores().iter().map(|store| store.name).collect();
-        EmbedError::Store { name: shorten(name), known: known.join(", ") }
+        EmbedError::Store {
+            name: shorten(name),
+            known: known.join(", "),
+        }
     })
 }
 
 fn parse_instant(text: &str, end: Time) -> Result<Time, EmbedError> {
-    let at = if text == "end" { Some(end) } else { parse_span(text).map(|span| Time::ZERO + span) };
+    let at = if text == "end" {
+        Some(end)
+    } else {
+        parse_span(text).map(|span| Time::ZERO + span)
+    };
     at.filter(|at| *at <= share::AT_MAX)
         .ok_or_else(|| EmbedError::invalid_value("at", "a time of at most 24 hours, such as 1.5s, or `end`", text))
 }
@@ -343,9 +369,16 @@ mod tests {
 
     #[test]
     fn a_store_with_options_starts_at_time_zero() {
-        let start =
-            parse(&[("store", "replicated"), ("options", "replicas=5 loss=10%"), ("seed", "42")]).expect("it is valid");
-        assert_eq!((start.recording.config.servers, start.recording.seed, start.at), (5, 42, Time::ZERO));
+        let start = parse(&[
+            ("store", "replicated"),
+            ("options", "replicas=5 loss=10%"),
+            ("seed", "42"),
+        ])
+        .expect("it is valid");
+        assert_eq!(
+            (start.recording.config.servers, start.recording.seed, start.at),
+            (5, 42, Time::ZERO)
+        );
         assert!(!start.autoplay && start.scene.is_none() && start.recording.inputs().is_empty());
         assert_eq!(parse(&[]).expect("a default").recording.config.servers, 3);
     }
@@ -359,7 +392,10 @@ C2: get x -> R3 expect none";
         assert_eq!(start.scene.expect("a scene").first_run(), (&start.recording, start.at));
         assert!(start.autoplay && start.recording.inputs().len() == 3);
         let later = parse(&[("schedule", STALE_READ), ("at", "2s"), ("speed", "1/5")]).expect("it is valid");
-        assert_eq!((later.at, later.speed.label(), later.scene), (Time::from_us(2_000_000), "1/5×", None));
+        assert_eq!(
+            (later.at, later.speed.label(), later.scene),
+            (Time::from_us(2_000_000), "1/5×", None)
+        );
         let end = parse(&[("schedule", STALE_READ), ("at", "end")]).expect("it is valid");
         assert_eq!((end.at, end.scene), (start.at, None));
     }
@@ -368,10 +404,20 @@ C2: get x -> R3 expect none";
     fn the_run_attribute_accepts_a_shared_link() {
         let start = parse(&[("schedule", "zoo replicated\nput x=1 -> R1\nrun 1s")]).expect("it is valid");
         let link = share::encode(&start.recording, start.at);
-        for run in [link.clone(), format!("#{link}"), format!("https://example.org/kvs/#{link}")] {
-            let again = Start::parse([("store", "raft"), ("seed", "7"), ("run", run.as_str())], test_library())
-                .expect("its own link");
-            assert_eq!((&again.recording, again.at), (&start.recording, Time::from_us(1_000_000)));
+        for run in [
+            link.clone(),
+            format!("#{link}"),
+            format!("https://example.org/kvs/#{link}"),
+        ] {
+            let again = Start::parse(
+                [("store", "raft"), ("seed", "7"), ("run", run.as_str())],
+                test_library(),
+            )
+            .expect("its own link");
+            assert_eq!(
+                (&again.recording, again.at),
+                (&start.recording, Time::from_us(1_000_000))
+            );
         }
     }
 
@@ -381,8 +427,13 @@ C2: get x -> R3 expect none";
         let start = parse(&[("schedule", text), ("options", "replicas=5 clients=4")]).expect("it has these nodes");
         assert_eq!(start.recording.config.servers, 5);
         for options in ["replicas=2", "clients=1"] {
-            let sentence = parse(&[("schedule", STALE_READ), ("options", options)]).expect_err(options).to_string();
-            assert!(sentence.contains("fails with the given `options`: remove"), "{sentence}");
+            let sentence = parse(&[("schedule", STALE_READ), ("options", options)])
+                .expect_err(options)
+                .to_string();
+            assert!(
+                sentence.contains("fails with the given `options`: remove"),
+                "{sentence}"
+            );
         }
     }
 
@@ -391,25 +442,45 @@ C2: get x -> R3 expect none";
         let race = "zoo local\nput x=1\nC2: put x=2\nrun 1s\nget x expect 1";
         let with_seed =
             |text: &str, seed: u32| Start::parse([("schedule", text), ("seed", &seed.to_string())], test_library());
-        let race = if with_seed(race, 1).is_ok() { race.into() } else { race.replace("expect 1", "expect 2") };
-        let sentence = (2..50).find_map(|seed| with_seed(&race, seed).err()).expect("the other one wins").to_string();
+        let race = if with_seed(race, 1).is_ok() {
+            race.into()
+        } else {
+            race.replace("expect 1", "expect 2")
+        };
+        let sentence = (2..50)
+            .find_map(|seed| with_seed(&race, seed).err())
+            .expect("the other one wins")
+            .to_string();
         assert!(sentence.contains("fails with the given `seed`: remove"), "{sentence}");
-        let sentence =
-            parse(&[("schedule", "get x -> R1 expect 1"), ("seed", "42")]).expect_err("it fails").to_string();
+        let sentence = parse(&[("schedule", "get x -> R1 expect 1"), ("seed", "42")])
+            .expect_err("it fails")
+            .to_string();
         assert_eq!(sentence, "the schedule fails: line 1: expected 1, found none");
     }
 
     #[test]
     fn invalid_attributes_are_rejected_with_a_clear_error() {
         let cases: &[(&[(&str, &str)], &str)] = &[
-            (&[("stroe", "local")], "there is no attribute `stroe`; there are preset, store, options"),
+            (
+                &[("stroe", "local")],
+                "there is no attribute `stroe`; there are preset, store, options",
+            ),
             (&[("preset", "local"), ("seed", "2")], "so it can't have `seed`"),
-            (&[("store", "elephant")], "there is no store `elephant`; there are local,"),
-            (&[("figure", "pie")], "there is no figure `pie`; there are network, time,"),
+            (
+                &[("store", "elephant")],
+                "there is no store `elephant`; there are local,",
+            ),
+            (
+                &[("figure", "pie")],
+                "there is no figure `pie`; there are network, time,",
+            ),
             (&[("seed", "many")], "`seed` must be a whole number, not `many`"),
             (&[("options", "replicas")], "`options` must be"),
             (&[("options", "replicas=many")], "replicas"),
-            (&[("options", "replicas=3 replicas=5")], "`replicas` is given twice, as 3 and as 5"),
+            (
+                &[("options", "replicas=3 replicas=5")],
+                "`replicas` is given twice, as 3 and as 5",
+            ),
             (&[("seed", "1"), ("seed", "2")], "`seed` is given twice"),
             (
                 &[("schedule", STALE_READ), ("store", "local")],
@@ -417,14 +488,26 @@ C2: get x -> R3 expect none";
             ),
             (&[("run", "replicated?run=AAAA")], "This link is damaged"),
             (&[("schedule", "jump")], "line 1, column 1"),
-            (&[("schedule", "get x -> R1 expect 1")], "line 1: expected 1, found none"),
+            (
+                &[("schedule", "get x -> R1 expect 1")],
+                "line 1: expected 1, found none",
+            ),
         ];
         for (pairs, words) in cases {
-            let sentence = Start::parse(pairs.iter().copied(), test_library()).expect_err(words).to_string();
+            let sentence = Start::parse(pairs.iter().copied(), test_library())
+                .expect_err(words)
+                .to_string();
             assert!(sentence.contains(words) && !sentence.contains("Here is"), "{sentence}");
         }
-        for (name, value) in [("at", "soon"), ("at", "9999999999s"), ("speed", "3"), ("autoplay", "maybe")] {
-            let sentence = Start::parse([(name, value)], test_library()).expect_err(name).to_string();
+        for (name, value) in [
+            ("at", "soon"),
+            ("at", "9999999999s"),
+            ("speed", "3"),
+            ("autoplay", "maybe"),
+        ] {
+            let sentence = Start::parse([(name, value)], test_library())
+                .expect_err(name)
+                .to_string();
             assert!(sentence.contains(name) && sentence.contains(value), "{sentence}");
         }
     }

@@ -1,8 +1,11 @@
 //! Parses the inline Markdown in the texts of scenes: `**term**`, `*name*`, and code between backticks.
 
 /// The delimiters with their styles. `**` comes before `*`, so that the longer one matches first.
-const DELIMITERS: [(&str, InlineStyle); 3] =
-    [("**", InlineStyle::Term), ("*", InlineStyle::Name), ("`", InlineStyle::Code)];
+const DELIMITERS: [(&str, InlineStyle); 3] = [
+    ("**", InlineStyle::Term),
+    ("*", InlineStyle::Name),
+    ("`", InlineStyle::Code),
+];
 
 /// How a part of a text is shown.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -47,10 +50,16 @@ struct DelimitedSpan<'a> {
 impl<'a> DelimitedSpan<'a> {
     /// Parses the span at the very beginning of `text`, if there is one.
     fn parse(text: &'a str) -> Option<Self> {
-        let (delimiter, style) = DELIMITERS.into_iter().find(|(delimiter, _)| text.starts_with(delimiter))?;
+        let (delimiter, style) = DELIMITERS
+            .into_iter()
+            .find(|(delimiter, _)| text.starts_with(delimiter))?;
         let (content, _) = text[delimiter.len()..].split_once(delimiter)?;
         let starts_with_word = content.starts_with(|first: char| !first.is_whitespace());
-        starts_with_word.then_some(Self { style, content, len: content.len() + 2 * delimiter.len() })
+        starts_with_word.then_some(Self {
+            style,
+            content,
+            len: content.len() + 2 * delimiter.len(),
+        })
     }
 }
 
@@ -61,7 +70,10 @@ mod tests {
 
     #[test]
     fn marks_need_a_partner_and_do_not_count_in_code() {
-        assert_eq!(spans("**A** *b* `c*d*`"), [(Term, "A"), (None, " "), (Name, "b"), (None, " "), (Code, "c*d*")]);
+        assert_eq!(
+            spans("**A** *b* `c*d*`"),
+            [(Term, "A"), (None, " "), (Name, "b"), (None, " "), (Code, "c*d*")]
+        );
         assert_eq!(spans("2 * 3 * 4 `é"), [(None, "2 * 3 * 4 `é")]);
     }
 }

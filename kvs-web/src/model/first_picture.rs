@@ -22,7 +22,12 @@ pub fn first_picture(scene: &Rc<Scene>, width: u32, height: u32) -> Option<Strin
         diagram.board().draw(width.into(), height.into())
     } else {
         let options = playthrough.stage_options(&reader.player);
-        return Some(stage::to_bare_svg(&reader.player, &options, width.into(), height.into()));
+        return Some(stage::to_bare_svg(
+            &reader.player,
+            &options,
+            width.into(),
+            height.into(),
+        ));
     };
 
     let mut svg = String::new();

@@ -54,11 +54,19 @@ impl Tree {
     }
 
     fn leaf(label: String, value: impl Into<String>) -> Self {
-        Self { label, value: value.into(), children: Vec::new() }
+        Self {
+            label,
+            value: value.into(),
+            children: Vec::new(),
+        }
     }
 
     fn branch(label: String, value: impl Into<String>, children: Vec<Self>) -> Self {
-        Self { label, value: value.into(), children }
+        Self {
+            label,
+            value: value.into(),
+            children,
+        }
     }
 }
 
@@ -79,7 +87,10 @@ fn convert(label: String, content: &SerdeValue, names: &Names) -> Tree {
             }
             collection(
                 label,
-                entries.iter().map(|(key, value)| convert(format_key(key, names), value, names)).collect(),
+                entries
+                    .iter()
+                    .map(|(key, value)| convert(format_key(key, names), value, names))
+                    .collect(),
             )
         }
         SerdeValue::Struct { fields, .. } => convert_fields(label, String::new(), fields, names),
@@ -94,12 +105,21 @@ fn convert_fields(label: String, name: String, fields: &Fields, names: &Names) -
         Fields::One(value) => {
             // A newtype shares a node with the value that it wraps.
             let inner = convert(label, value, names);
-            let separator = if name.is_empty() || inner.value.is_empty() { "" } else { ": " };
-            Tree { value: format!("{name}{separator}{}", inner.value), ..inner }
+            let separator = if name.is_empty() || inner.value.is_empty() {
+                ""
+            } else {
+                ": "
+            };
+            Tree {
+                value: format!("{name}{separator}{}", inner.value),
+                ..inner
+            }
         }
         Fields::Unnamed(items) => Tree::branch(label, name, convert_items(items, names)),
         Fields::Named(fields) => {
-            let children = fields.iter().map(|(field, value)| convert(split_words(field), value, names));
+            let children = fields
+                .iter()
+                .map(|(field, value)| convert(split_words(field), value, names));
             Tree::branch(label, name, children.collect())
         }
     }
@@ -107,7 +127,11 @@ fn convert_fields(label: String, name: String, fields: &Fields, names: &Names) -
 
 /// Converts values without names. Their labels are numbers, from 1.
 fn convert_items(items: &[SerdeValue], names: &Names) -> Vec<Tree> {
-    items.iter().enumerate().map(|(index, item)| convert((index + 1).to_string(), item, names)).collect()
+    items
+        .iter()
+        .enumerate()
+        .map(|(index, item)| convert((index + 1).to_string(), item, names))
+        .collect()
 }
 
 fn collection(label: String, children: Vec<Tree>) -> Tree {
@@ -146,14 +170,21 @@ fn format_inline(tree: &Tree) -> String {
     if tree.children.is_empty() {
         return tree.value.clone();
     }
-    tree.children.iter().map(format_inline).filter(|part| part != "0" && part != "none").collect::<Vec<_>>().join(" · ")
+    tree.children
+        .iter()
+        .map(format_inline)
+        .filter(|part| part != "0" && part != "none")
+        .collect::<Vec<_>>()
+        .join(" · ")
 }
 
 /// Formats a map as a vector clock, such as `R1:2 R2:1`, if its keys are replica IDs.
 fn format_vector_clock(entries: &[(SerdeValue, SerdeValue)], names: &Names) -> Option<String> {
     let mut parts = Vec::new();
     for (key, value) in entries {
-        let SerdeValue::Struct { name: "ReplicaId", .. } = key else { return None };
+        let SerdeValue::Struct { name: "ReplicaId", .. } = key else {
+            return None;
+        };
         let SerdeValue::Number(count) = value else { return None };
         parts.push(format!("{}:{count}", format_key(key, names)));
     }
@@ -195,9 +226,15 @@ mod tests {
 
     #[test]
     fn a_server_shows_its_values_and_what_the_last_step_changed() {
-        let mut player = Player::new(Recording::new(kvs_core::catalog::built_in().get("replicated").config(), 1));
+        let mut player = Player::new(Recording::new(
+            kvs_core::catalog::built_in().get("replicated").config(),
+            1,
+        ));
         let op = KVSOperation::Put(Key::new("k").expect("short"), Value::new("x").expect("short"));
-        let call = Input::Call { client: NodeId(3), call: Arc::new(Call { op, to: None }) };
+        let call = Input::Call {
+            client: NodeId(3),
+            call: Arc::new(Call { op, to: None }),
+        };
         let names = player.names().clone();
         let show = |player: &Player| tree("R1", &**player.world().node(NodeId(0)), &names);
         let before = show(&player);
@@ -223,16 +260,29 @@ mod tests {
         let names = Names::new(&kvs_core::catalog::built_in().get("local").config());
         let words = |kind: Kind| {
             let tree = tree("kind", &kind, &names);
-            let parts = tree.children.iter().map(|part| format!(" {}={}", part.label, part.value));
+            let parts = tree
+                .children
+                .iter()
+                .map(|part| format!(" {}={}", part.label, part.value));
             tree.value.clone() + &parts.collect::<String>()
         };
         assert_eq!(words(Kind::Empty), "Empty");
-        assert_eq!([Some(5), None].map(|part| words(Kind::OnePart(part))), ["One part: 5", "One part: none"]);
+        assert_eq!(
+            [Some(5), None].map(|part| words(Kind::OnePart(part))),
+            ["One part: 5", "One part: none"]
+        );
         assert_eq!(words(Kind::Parts(1, true)), "Parts 1=1 2=yes");
         assert_eq!(words(Kind::Named { first_name: "" }), "Named first name=\"\"");
         let map = SortedMap::from([("a", vec![1, 2]), ("b", Vec::new())]);
         let tree = tree("map", &map, &names);
-        let parts: Vec<_> = tree.children.iter().map(|part| (part.label.as_str(), part.value.as_str())).collect();
-        assert_eq!((tree.value.as_str(), parts), ("2 entries", vec![("a", "2 entries"), ("b", "none")]));
+        let parts: Vec<_> = tree
+            .children
+            .iter()
+            .map(|part| (part.label.as_str(), part.value.as_str()))
+            .collect();
+        assert_eq!(
+            (tree.value.as_str(), parts),
+            ("2 entries", vec![("a", "2 entries"), ("b", "none")])
+        );
     }
 }

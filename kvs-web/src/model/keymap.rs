@@ -49,7 +49,11 @@ pub struct Binding {
 
 impl Binding {
     const fn new(keys: &'static str, description: &'static str, actions: &'static [(&'static str, KeyAction)]) -> Self {
-        Self { keys, description, actions }
+        Self {
+            keys,
+            description,
+            actions,
+        }
     }
 }
 
@@ -61,7 +65,11 @@ pub const BINDINGS: &[Binding] = &[
         "one step forward: the next event, or the next message if you are following a request",
         &[("ArrowRight", KeyAction::StepForward), (".", KeyAction::StepForward)],
     ),
-    Binding::new("← or ,", "one step back", &[("ArrowLeft", KeyAction::StepBack), (",", KeyAction::StepBack)]),
+    Binding::new(
+        "← or ,",
+        "one step back",
+        &[("ArrowLeft", KeyAction::StepBack), (",", KeyAction::StepBack)],
+    ),
     Binding::new("Home", "to the beginning", &[("Home", KeyAction::ToStart)]),
     Binding::new("End", "to the end of the run", &[("End", KeyAction::ToHorizon)]),
     Binding::new("+", "faster", &[("+", KeyAction::Faster), ("=", KeyAction::Faster)]),
@@ -71,9 +79,21 @@ pub const BINDINGS: &[Binding] = &[
     // `lookup` parses the digits, so they need no entries here.
     Binding::new("1 to 9", "select a server", &[]),
     Binding::new("c", "crash or restart the selected server", &[("c", KeyAction::Crash)]),
-    Binding::new("i", "isolate the selected server, or reconnect it", &[("i", KeyAction::Isolate)]),
-    Binding::new("Tab, Enter", "move through the picture; cut or heal a link, open a node or a message", &[]),
-    Binding::new("Esc", "clear the selection, close what is open", &[("Escape", KeyAction::Escape)]),
+    Binding::new(
+        "i",
+        "isolate the selected server, or reconnect it",
+        &[("i", KeyAction::Isolate)],
+    ),
+    Binding::new(
+        "Tab, Enter",
+        "move through the picture; cut or heal a link, open a node or a message",
+        &[],
+    ),
+    Binding::new(
+        "Esc",
+        "clear the selection, close what is open",
+        &[("Escape", KeyAction::Escape)],
+    ),
     Binding::new("?", "this help", &[("?", KeyAction::Help)]),
 ];
 
@@ -82,7 +102,11 @@ pub fn lookup(key: &str) -> Option<KeyAction> {
     if let Ok(number @ 1..=9) = key.parse() {
         return Some(KeyAction::Pick(number - 1));
     }
-    BINDINGS.iter().flat_map(|binding| binding.actions).find(|(name, _)| *name == key).map(|(_, action)| *action)
+    BINDINGS
+        .iter()
+        .flat_map(|binding| binding.actions)
+        .find(|(name, _)| *name == key)
+        .map(|(_, action)| *action)
 }
 
 impl KeyAction {
@@ -106,7 +130,11 @@ mod tests {
 
     #[test]
     fn no_key_has_two_bindings() {
-        let mut keys: Vec<&str> = BINDINGS.iter().flat_map(|binding| binding.actions).map(|(key, _)| *key).collect();
+        let mut keys: Vec<&str> = BINDINGS
+            .iter()
+            .flat_map(|binding| binding.actions)
+            .map(|(key, _)| *key)
+            .collect();
         let before = keys.len();
         keys.sort_unstable();
         keys.dedup();

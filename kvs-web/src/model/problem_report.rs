@@ -26,7 +26,10 @@ impl ProblemReport {
     pub fn new(run: &GuidedPlayer, scene_address: &str, playground: &str) -> Option<Self> {
         let playthrough = run.playthrough.as_ref()?;
         let header = &playthrough.scene().header;
-        let title = format!("Problem with the scene “{}”", header.title.as_deref().unwrap_or("Untitled"));
+        let title = format!(
+            "Problem with the scene “{}”",
+            header.title.as_deref().unwrap_or("Untitled")
+        );
         let mut body = format!("What went wrong?\n\n\nScene: {scene_address}\n");
         // A scene about a lattice has no cluster run to attach. The reader's code is enough to reproduce it.
         if header.lattice.is_none() {
@@ -39,7 +42,10 @@ impl ProblemReport {
 /// Returns a link to the run, or its schedule if no playground could open that link.
 fn describe_run(run: &GuidedPlayer, playthrough: &Playthrough, playground: &str) -> String {
     // In a puzzle, the reader's moves are recorded by the diagram, while the player keeps the author's run.
-    let puzzle = playthrough.puzzle_diagram().and_then(RunDiagram::attempt).map(|attempt| attempt.play().runner());
+    let puzzle = playthrough
+        .puzzle_diagram()
+        .and_then(RunDiagram::attempt)
+        .map(|attempt| attempt.play().runner());
 
     // A link can't refer to a store that was loaded from an author's file.
     let scene = playthrough.scene();
@@ -58,6 +64,8 @@ fn describe_run(run: &GuidedPlayer, playthrough: &Playthrough, playground: &str)
     };
     // Replace the store's internal name with the one that its author wrote, so that `kvs run` can open it.
     let store = format!("zoo \"{}\"", scene.library.written_name(scene.config()));
-    let schedule = schedule.to_string().replacen(&format!("zoo {}", scene.config().name()), &store, 1);
+    let schedule = schedule
+        .to_string()
+        .replacen(&format!("zoo {}", scene.config().name()), &store, 1);
     format!("Run:\n\n```\n{schedule}```\n")
 }

@@ -56,16 +56,27 @@ impl PageRoute {
         // Programs that detect URLs in a text often include the punctuation that follows them.
         let fragment = fragment.trim_end_matches(['.', ',', ';', ')', '>']);
         if fragment.is_empty() {
-            return Ok(if front::has_puzzle(library.catalog()) { Self::Front } else { Self::default_run(library) });
+            return Ok(if front::has_puzzle(library.catalog()) {
+                Self::Front
+            } else {
+                Self::default_run(library)
+            });
         }
         if let ("workshop", file) = fragment.split_once('/').unwrap_or((fragment, "")) {
             return Ok(Self::Workshop(file.into()));
         }
         if ComparisonLink::is_comparison(fragment) {
-            return Ok(Self::Comparison(Rc::new(ComparisonLink::decode(fragment, library.catalog())?)));
+            return Ok(Self::Comparison(Rc::new(ComparisonLink::decode(
+                fragment,
+                library.catalog(),
+            )?)));
         }
 
-        let fragment = if fragment == "zoo" { library.catalog().default_store().name } else { fragment };
+        let fragment = if fragment == "zoo" {
+            library.catalog().default_store().name
+        } else {
+            fragment
+        };
         Ok(Self::Run(Rc::new(Self::parse_start(fragment, library)?)))
     }
 
@@ -77,7 +88,10 @@ impl PageRoute {
                 Start::parse([("schedule", text.as_str())], library)
                     .map_err(|error| RouteError::Scene(error.to_string()))
             }
-            Some(("search", link)) => Ok(Start { searches: true, ..Start::from_link(link, library.catalog())? }),
+            Some(("search", link)) => Ok(Start {
+                searches: true,
+                ..Start::from_link(link, library.catalog())?
+            }),
             None if let Some(store) = library.catalog().find(fragment)
                 && let Some(opening) = Opening::new(&store, library.catalog()) =>
             {
@@ -125,13 +139,19 @@ mod tests {
         let start = run("raft");
         assert_eq!((start.recording.config.name(), start.autoplay), ("raft", true));
         let start = run("replicated?replicas=5&at=1.5s");
-        assert_eq!((start.recording.config.servers, start.at), (5, Time::from_us(1_500_000)));
+        assert_eq!(
+            (start.recording.config.servers, start.at),
+            (5, Time::from_us(1_500_000))
+        );
     }
 
     #[test]
     fn an_address_can_open_the_search() {
         let question = run("search/raft?reads=local");
-        assert_eq!((question.searches, question.recording), (true, run("raft?reads=local").recording));
+        assert_eq!(
+            (question.searches, question.recording),
+            (true, run("raft?reads=local").recording)
+        );
     }
 
     #[test]
@@ -174,7 +194,9 @@ mod tests {
             ("schedule/", "This link is damaged"),
             ("?", "names an unknown store"),
         ] {
-            let sentence = PageRoute::parse(fragment, test_library()).expect_err(fragment).to_string();
+            let sentence = PageRoute::parse(fragment, test_library())
+                .expect_err(fragment)
+                .to_string();
             assert!(sentence.contains(words) && sentence.contains("new run"), "{sentence}");
         }
     }

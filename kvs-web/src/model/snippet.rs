@@ -15,8 +15,13 @@ pub fn scene(schedule: &str) -> String {
 /// Returns an element with the menus for composing a store. It opens with `run`, a URL fragment, if that is given, and
 /// otherwise with the opening of `store`.
 pub fn zoo(store: &str, run: Option<&str>) -> String {
-    let run = run.map(|run| format!(" run=\"{}\"", escape_attribute(run))).unwrap_or_default();
-    format!("{SCRIPT}\n<kvs-zoo preset=\"{}\"{run}></kvs-zoo>", escape_attribute(store))
+    let run = run
+        .map(|run| format!(" run=\"{}\"", escape_attribute(run)))
+        .unwrap_or_default();
+    format!(
+        "{SCRIPT}\n<kvs-zoo preset=\"{}\"{run}></kvs-zoo>",
+        escape_attribute(store)
+    )
 }
 
 /// Returns an `<iframe>` that shows the run or scene of a URL fragment. This is for sites that can't host the
@@ -43,12 +48,18 @@ mod tests {
     #[test]
     fn no_text_of_a_schedule_ends_its_attribute_or_its_markdown_block() {
         let html = scene("zoo raft\n\n  \nsay \"Bob's <b> & more\"\n");
-        assert!(html.contains("schedule='\nzoo raft\nsay \"Bob&#39;s &lt;b> &amp; more\"\n'>"), "{html}");
+        assert!(
+            html.contains("schedule='\nzoo raft\nsay \"Bob&#39;s &lt;b> &amp; more\"\n'>"),
+            "{html}"
+        );
     }
 
     #[test]
     fn a_frame_names_the_folder_of_the_playground() {
         let html = frame("https://zoo.example/kvs/index.html?a=/b", "raft?v=1&seed=2");
-        assert!(html.starts_with("<iframe src=\"https://zoo.example/kvs/embed.html#raft?v=1&amp;seed=2\""), "{html}");
+        assert!(
+            html.starts_with("<iframe src=\"https://zoo.example/kvs/embed.html#raft?v=1&amp;seed=2\""),
+            "{html}"
+        );
     }
 }

@@ -64,7 +64,10 @@ impl Start {
 
     /// Returns a new run of the default store.
     pub fn with_default_store(catalog: &Catalog) -> Self {
-        Self::new(Recording::new(catalog.default_store().config(), DEFAULT_SEED), Time::ZERO)
+        Self::new(
+            Recording::new(catalog.default_store().config(), DEFAULT_SEED),
+            Time::ZERO,
+        )
     }
 
     /// Parses a link made by the Share button. If it ends in [`REPLAY`], the run plays from the beginning in real time.
@@ -72,17 +75,37 @@ impl Start {
         if link.ends_with(REPLAY) {
             // Remove all repetitions at once. Otherwise, a link with thousands of them would overflow the stack.
             let start = Self::from_link(link.trim_end_matches(REPLAY), catalog)?;
-            return Ok(Self { at: Time::ZERO, steps_back: 0, speed: Speed::REAL_TIME, autoplay: true, ..start });
+            return Ok(Self {
+                at: Time::ZERO,
+                steps_back: 0,
+                speed: Speed::REAL_TIME,
+                autoplay: true,
+                ..start
+            });
         }
 
         let (recording, at) = share::decode(link, catalog)?;
-        let Presentation { steps_back, figure, hidden } = Presentation::decode(link)?;
-        Ok(Self { steps_back, figure, hidden, ..Self::new(recording, at) })
+        let Presentation {
+            steps_back,
+            figure,
+            hidden,
+        } = Presentation::decode(link)?;
+        Ok(Self {
+            steps_back,
+            figure,
+            hidden,
+            ..Self::new(recording, at)
+        })
     }
 
     pub(super) fn from_scene(scene: Rc<Scene>) -> Self {
         let (recording, end) = scene.first_run();
         let start = Self::new(recording.clone(), end);
-        Self { figure: scene.header.figure, hidden: scene.header.hidden.clone(), scene: Some(scene), ..start }
+        Self {
+            figure: scene.header.figure,
+            hidden: scene.header.hidden.clone(),
+            scene: Some(scene),
+            ..start
+        }
     }
 }

@@ -33,7 +33,10 @@ pub const FILTERS: [(Filter, &str); 4] = [
 impl Filter {
     /// Returns the filter with this label; [`Filter::KeyEvents`] if there is none.
     pub fn from_label(name: &str) -> Self {
-        FILTERS.iter().find(|(_, known)| *known == name).map_or(Self::KeyEvents, |(filter, _)| *filter)
+        FILTERS
+            .iter()
+            .find(|(_, known)| *known == name)
+            .map_or(Self::KeyEvents, |(filter, _)| *filter)
     }
 
     fn admits(self, entry: &TraceEntry) -> bool {
@@ -78,10 +81,19 @@ pub struct LogLine {
 /// Returns the lines up to the current moment, newest first.
 pub fn newest_first(player: &Player, filter: Filter) -> impl Iterator<Item = LogLine> {
     let names = player.names();
-    player.trace().iter().rev().filter(move |entry| filter.admits(entry)).filter_map(|entry| {
-        let words = sentence(&describe(entry, names)?);
-        Some(LogLine { time: entry.time, words, kind: kind(entry) })
-    })
+    player
+        .trace()
+        .iter()
+        .rev()
+        .filter(move |entry| filter.admits(entry))
+        .filter_map(|entry| {
+            let words = sentence(&describe(entry, names)?);
+            Some(LogLine {
+                time: entry.time,
+                words,
+                kind: kind(entry),
+            })
+        })
 }
 
 fn kind(entry: &TraceEntry) -> LineKind {
@@ -96,8 +108,9 @@ fn kind(entry: &TraceEntry) -> LineKind {
 
 /// All lines as text, oldest first.
 pub fn text(player: &Player, filter: Filter) -> String {
-    let mut lines: Vec<String> =
-        newest_first(player, filter).map(|line| format!("{}  {}\n", line.time, line.words)).collect();
+    let mut lines: Vec<String> = newest_first(player, filter)
+        .map(|line| format!("{}  {}\n", line.time, line.words))
+        .collect();
     lines.reverse();
     lines.concat()
 }
@@ -127,11 +140,17 @@ impl Announcer {
         if self.config.as_ref() != Some(player.config()) {
             // A switch of stores replays the run, and that replay shouldn't be read out.
             let announced = if self.config.is_some() { player.entry_count() } else { 0 };
-            *self = Self { announced, config: Some(player.config().clone()), ..Self::default() };
+            *self = Self {
+                announced,
+                config: Some(player.config().clone()),
+                ..Self::default()
+            };
         }
 
         let is_too_soon = player.is_playing()
-            && self.announced_at_ms.is_some_and(|announced_at_ms| now_ms - announced_at_ms < PAUSE_MIN_MS);
+            && self
+                .announced_at_ms
+                .is_some_and(|announced_at_ms| now_ms - announced_at_ms < PAUSE_MIN_MS);
         let entry_count = player.entry_count();
         if is_too_soon || entry_count == self.announced {
             return &self.words;
@@ -174,12 +193,16 @@ mod tests {
     fn player() -> Player {
         let text = "zoo replicated\ncut R1 | R2 R3\nC1: put x=1 -> R1\nrun 500ms\ncrash R2\nrun 500ms\nC2: get x -> \
                     R3\nrun 1s";
-        let outcome = Schedule::parse(text, test_library().catalog()).expect("a schedule").run(&mut ());
+        let outcome = Schedule::parse(text, test_library().catalog())
+            .expect("a schedule")
+            .run(&mut ());
         Player::new(Recording::clone(&outcome.recording))
     }
 
     fn seek_ms(player: &mut Player, ms: u64) {
-        let _changes = player.apply(Command::Seek(Time::from_us(ms * 1_000))).expect("time can be reached");
+        let _changes = player
+            .apply(Command::Seek(Time::from_us(ms * 1_000)))
+            .expect("time can be reached");
     }
 
     #[test]
@@ -187,7 +210,12 @@ mod tests {
         let mut player = player();
         seek_ms(&mut player, 2_000);
         let story = text(&player, Filter::KeyEvents);
-        for words in ["The links between {R1} and {R2, R3} are cut.", "C1 calls put x=1.", "R2 crashes.", "C2 reads"] {
+        for words in [
+            "The links between {R1} and {R2, R3} are cut.",
+            "C1 calls put x=1.",
+            "R2 crashes.",
+            "C2 reads",
+        ] {
             assert!(story.contains(words), "{words} is missing in:\n{story}");
         }
         assert!(!story.contains("receives"), "{story}");
@@ -206,13 +234,20 @@ mod tests {
         assert!(first.contains("put x=1"), "{first}");
         seek_ms(&mut player, 600);
         let second = announcer.say(&player, 100.0).to_owned();
-        assert!(second.ends_with("R2 crashes.") && !second.contains("put x=1"), "{second}");
+        assert!(
+            second.ends_with("R2 crashes.") && !second.contains("put x=1"),
+            "{second}"
+        );
         seek_ms(&mut player, 2_000);
         let _changes = player.apply(Command::Play).expect("it plays");
         assert_eq!(announcer.say(&player, 200.0), second, "too soon");
         let later = announcer.say(&player, 200.0 + PAUSE_MIN_MS).to_owned();
         assert!(later.contains("C2 reads"), "{later}");
         seek_ms(&mut player, 300);
-        assert_eq!(announcer.say(&player, 99_999.0), later, "what is there after a step back is not new");
+        assert_eq!(
+            announcer.say(&player, 99_999.0),
+            later,
+            "what is there after a step back is not new"
+        );
     }
 }

@@ -16,7 +16,9 @@ const VISITED: JsValue = JsValue::TRUE;
 
 /// Returns the current URL, including its fragment.
 pub(super) fn current_url() -> String {
-    web_sys::window().and_then(|window| window.location().href().ok()).unwrap_or_default()
+    web_sys::window()
+        .and_then(|window| window.location().href().ok())
+        .unwrap_or_default()
 }
 
 /// Returns the current URL without its fragment.
@@ -26,7 +28,9 @@ pub(super) fn page_url() -> String {
 
 /// Returns the fragment of the current URL, without the `#`.
 pub(super) fn current_fragment() -> String {
-    let hash = web_sys::window().and_then(|window| window.location().hash().ok()).unwrap_or_default();
+    let hash = web_sys::window()
+        .and_then(|window| window.location().hash().ok())
+        .unwrap_or_default();
     hash.strip_prefix('#').unwrap_or_default().to_owned()
 }
 

@@ -38,7 +38,9 @@ impl DomCanvas {
     /// Shows the prepared picture, if there is one.
     pub(crate) fn show(&mut self) -> Result<(), JsValue> {
         let Some(picture) = self.next.take() else { return Ok(()) };
-        let Some(node) = self.node.cast::<Node>() else { return Ok(()) };
+        let Some(node) = self.node.cast::<Node>() else {
+            return Ok(());
+        };
 
         // If Yew has replaced the element, the old picture is gone, so start over.
         self.painter.take_if(|painter| *painter.root() != node);

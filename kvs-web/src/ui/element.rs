@@ -22,9 +22,15 @@ impl MountedApp {
         let container = append_div(&embedding.root).unwrap_or_else(|| embedding.root.clone());
         let focus = FocusKeeper::new(&container);
 
-        let props = AppProps { location: AppLocation::Chapter(embedding.into()) };
+        let props = AppProps {
+            location: AppLocation::Chapter(embedding.into()),
+        };
         let app = Renderer::<App>::with_root_and_props(container.clone(), props).render();
-        Self { app, container, _focus: focus }
+        Self {
+            app,
+            container,
+            _focus: focus,
+        }
     }
 
     /// Destroys the app, and removes it from the document.

@@ -50,7 +50,11 @@ impl FocusKeeper {
             move || restore_focus(&root, &trail)
         });
         let observer = observe_changes(root, &on_change);
-        Self { observer, _on_change: on_change, _on_focus: on_focus }
+        Self {
+            observer,
+            _on_change: on_change,
+            _on_focus: on_focus,
+        }
     }
 }
 
@@ -101,7 +105,9 @@ fn trail_from(target: Element, old_trail: &[Element]) -> Vec<Element> {
 /// Moves the focus along the trail if the focused element has been removed or disabled. If no element accepts the focus
 /// yet, as while a page is loading, the next change of the document causes another attempt.
 fn restore_focus(root: &Element, trail: &FocusTrail) {
-    let Some(focused) = trail.borrow().first().cloned() else { return };
+    let Some(focused) = trail.borrow().first().cloned() else {
+        return;
+    };
     if !focused.is_connected() || focused.matches(":disabled").unwrap_or(false) {
         // Focusing an element runs the `focusin` listener, so the trail must not stay borrowed.
         let fallbacks = trail.borrow()[1..].to_vec();

@@ -61,9 +61,16 @@ impl FrameLoop {
         let frame = Rc::new(Cell::new(None));
         let slot = frame.clone();
         let request = move || slot.set(Some(request_animation_frame(move |now_ms| on_frame.emit(now_ms))));
-        #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "between the two limits")]
+        #[expect(
+            clippy::cast_possible_truncation,
+            clippy::cast_sign_loss,
+            reason = "between the two limits"
+        )]
         let timer = Timeout::new(rest_ms.min(REST_MAX_MS) as u32, request);
-        self.requested = Some(PendingFrame::AfterRest { _timer: timer, _frame: frame });
+        self.requested = Some(PendingFrame::AfterRest {
+            _timer: timer,
+            _frame: frame,
+        });
     }
 
     /// Records that the requested frame has arrived. Returns the milliseconds since the previous frame, or 0 if the
@@ -108,5 +115,7 @@ pub(crate) fn prefers_reduced_motion() -> bool {
 }
 
 pub(crate) fn reduced_motion_query() -> Option<web_sys::MediaQueryList> {
-    web_sys::window()?.match_media("(prefers-reduced-motion: reduce)").ok()?
+    web_sys::window()?
+        .match_media("(prefers-reduced-motion: reduce)")
+        .ok()?
 }

@@ -50,13 +50,18 @@ impl InputDevice {
 /// Returns the position of the pointer, relative to the top left corner of the stage.
 pub(super) fn position_on(stage: &NodeRef, event: &PointerEvent) -> Option<Point> {
     let bounds = stage.cast::<Element>()?.get_bounding_client_rect();
-    Some(Point { x: f64::from(event.client_x()) - bounds.left(), y: f64::from(event.client_y()) - bounds.top() })
+    Some(Point {
+        x: f64::from(event.client_x()) - bounds.left(),
+        y: f64::from(event.client_y()) - bounds.top(),
+    })
 }
 
 /// Returns the part of the stage that an event belongs to.
 pub(super) fn part_of(event: &Event) -> Option<StagePart> {
     let target = event.target_dyn_into::<Element>()?;
-    let Some(button) = target.closest("svg [role=button]").ok()? else { return Some(StagePart::Ground) };
+    let Some(button) = target.closest("svg [role=button]").ok()? else {
+        return Some(StagePart::Ground);
+    };
     let number = |name: &str| button.get_attribute(name)?.parse::<u64>().ok();
     let node = |name: &str| Some(NodeId(number(name)?.try_into().ok()?));
 
@@ -99,7 +104,11 @@ pub(super) fn key_on_stage(event: &KeyboardEvent) -> Option<Gesture> {
             None
         }
         "ArrowUp" | "ArrowLeft" => {
-            focus_on(&target.previous_element_sibling().or_else(|| layer.last_element_child())?);
+            focus_on(
+                &target
+                    .previous_element_sibling()
+                    .or_else(|| layer.last_element_child())?,
+            );
             None
         }
         _ => return None,

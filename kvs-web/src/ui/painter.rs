@@ -37,7 +37,9 @@ impl Painter {
 
     /// Replaces the current picture.
     pub fn paint(&mut self, picture: Element) -> Result<(), JsValue> {
-        let Some(document) = self.root.owner_document() else { return Ok(()) };
+        let Some(document) = self.root.owner_document() else {
+            return Ok(());
+        };
         match &mut self.painted {
             Some(painted) => painted.update(picture, &document),
             None => {
@@ -66,13 +68,22 @@ impl PaintedNode {
             node.append_child(&child.node)?;
             children.push(child);
         }
-        Ok(Self { element, node, children })
+        Ok(Self {
+            element,
+            node,
+            children,
+        })
     }
 
     /// Updates the DOM node of an element to a new version of the element.
     fn update(&mut self, mut new: Element, document: &Document) -> Result<(), JsValue> {
         for (name, value) in &new.attributes {
-            if !self.element.attributes.iter().any(|(old_name, old_value)| old_name == name && old_value == value) {
+            if !self
+                .element
+                .attributes
+                .iter()
+                .any(|(old_name, old_value)| old_name == name && old_value == value)
+            {
                 self.node.set_attribute(name, value)?;
             }
         }
@@ -95,7 +106,11 @@ impl PaintedNode {
         let has_same_children =
             self.children.len() == new.len() && self.children.iter().zip(&new).all(|(old, new)| old.matches(new));
         if has_same_children {
-            return self.children.iter_mut().zip(new).try_for_each(|(old, new)| old.update(new, document));
+            return self
+                .children
+                .iter_mut()
+                .zip(new)
+                .try_for_each(|(old, new)| old.update(new, document));
         }
 
         // Remove the children that are gone. There can be a thousand of them, so avoid a quadratic search.
@@ -116,7 +131,8 @@ impl PaintedNode {
                 next.push(painted);
             } else {
                 let painted = Self::new(child, document)?;
-                self.node.insert_before(&painted.node, kept.peek().map(|after| after.node.as_ref()))?;
+                self.node
+                    .insert_before(&painted.node, kept.peek().map(|after| after.node.as_ref()))?;
                 next.push(painted);
             }
         }

@@ -14,7 +14,9 @@ pub(super) fn report_panics() {
         error.set_name(NAME);
 
         let report = Reflect::get(&js_sys::global(), &"reportError".into()).and_then(JsCast::dyn_into::<Function>);
-        let is_reported = report.and_then(|report| report.call1(&JsValue::UNDEFINED, &error)).is_ok();
+        let is_reported = report
+            .and_then(|report| report.call1(&JsValue::UNDEFINED, &error))
+            .is_ok();
         if !is_reported {
             // Node.js has no `reportError`.
             web_sys::console::error_1(&error);

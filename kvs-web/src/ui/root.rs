@@ -44,9 +44,14 @@ fn listen_for_navigation(dispatcher: UseReducerDispatcher<Navigation>) -> Option
 /// The page that a fragment leads to. An invalid fragment leads to a fallback page, which shows the error.
 #[component]
 fn Page(navigation: &Navigation) -> Html {
-    let parsed = use_memo(navigation.clone(), |navigation| match PageRoute::parse(&navigation.fragment, library()) {
-        Ok(route) => (Rc::new(route), None),
-        Err(error) => (Rc::new(PageRoute::fallback(&error, library())), Some(AttrValue::from(error.to_string()))),
+    let parsed = use_memo(navigation.clone(), |navigation| {
+        match PageRoute::parse(&navigation.fragment, library()) {
+            Ok(route) => (Rc::new(route), None),
+            Err(error) => (
+                Rc::new(PageRoute::fallback(&error, library())),
+                Some(AttrValue::from(error.to_string())),
+            ),
+        }
     });
     let (route, error) = &*parsed;
 
@@ -64,7 +69,11 @@ fn Page(navigation: &Navigation) -> Html {
         PageRoute::Workshop(file) => html! { <Workshop {number} file={file.clone()} /> },
         PageRoute::Comparison(link) => html! { <ComparisonPage {number} link={link.clone()} error={error.clone()} /> },
         PageRoute::Run(start) => {
-            let visit = PageVisit { number, start: start.clone(), error: error.clone() };
+            let visit = PageVisit {
+                number,
+                start: start.clone(),
+                error: error.clone(),
+            };
             html! { <App location={AppLocation::Page(visit)} /> }
         }
     }
@@ -81,7 +90,10 @@ struct Navigation {
 
 impl Navigation {
     fn to_current_url(number: u32) -> Self {
-        Self { number, fragment: current_fragment().into() }
+        Self {
+            number,
+            fragment: current_fragment().into(),
+        }
     }
 }
 

@@ -25,7 +25,11 @@ fn setting_key(name: &str) -> String {
 #[hook]
 pub fn use_draft(name: &'static str) -> UseStateHandle<String> {
     let key = format!("kvs-zoo/draft/{name}");
-    let text = use_state(|| session_storage().and_then(|storage| storage.get_item(&key).ok()?).unwrap_or_default());
+    let text = use_state(|| {
+        session_storage()
+            .and_then(|storage| storage.get_item(&key).ok()?)
+            .unwrap_or_default()
+    });
     use_effect_with((*text).clone(), move |text| {
         if let Some(storage) = session_storage() {
             // If the storage is full, the draft only lasts until the dialog closes.

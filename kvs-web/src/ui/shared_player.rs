@@ -27,7 +27,10 @@ impl PartialEq for SharedPlayer {
 impl SharedPlayer {
     /// Wraps a player.
     pub fn new(run: GuidedPlayer) -> Self {
-        Self { run: Rc::new(RefCell::new(run)), revision: 0 }
+        Self {
+            run: Rc::new(RefCell::new(run)),
+            revision: 0,
+        }
     }
 
     /// Reads the player.

@@ -13,11 +13,27 @@ use proptest::test_runner::{Config, RngSeed, TestError, TestRunner};
 use crate::effort::effort;
 
 /// Texts that often upset a parser.
-const AWKWARD: &[&str] = &["", "0", "-1", "4294967296", "18446744073709551615", "\"", "\\", "\n", "{", "]", "=", "é"];
+const AWKWARD: &[&str] = &[
+    "",
+    "0",
+    "-1",
+    "4294967296",
+    "18446744073709551615",
+    "\"",
+    "\\",
+    "\n",
+    "{",
+    "]",
+    "=",
+    "é",
+];
 
 fn samples_in(folder: &str) -> Vec<Vec<u8>> {
     let files = fs::read_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join(folder)).unwrap();
-    let mut paths: Vec<_> = files.map(|file| file.unwrap().path()).filter(|path| path.is_file()).collect();
+    let mut paths: Vec<_> = files
+        .map(|file| file.unwrap().path())
+        .filter(|path| path.is_file())
+        .collect();
     paths.sort_unstable();
     assert!(!paths.is_empty(), "{folder} is empty");
     paths.iter().map(|path| fs::read(path).unwrap()).collect()
@@ -25,7 +41,11 @@ fn samples_in(folder: &str) -> Vec<Vec<u8>> {
 
 /// Replaces a few bytes of a sample, in up to three places.
 fn mutations(samples: Vec<Vec<u8>>) -> impl Strategy<Value = Vec<u8>> {
-    let bytes = prop_oneof![select(AWKWARD).prop_map(Vec::from), vec(b' '..=b'~', 1), vec(any::<u8>(), 1)];
+    let bytes = prop_oneof![
+        select(AWKWARD).prop_map(Vec::from),
+        vec(b' '..=b'~', 1),
+        vec(any::<u8>(), 1)
+    ];
     (select(samples), vec((any::<Index>(), 0..4_usize, bytes), 1..=3)).prop_map(|(mut data, edits)| {
         for (place, length, bytes) in edits {
             let start = place.index(data.len() + 1);
@@ -43,7 +63,12 @@ fn check(folder: &str, property: fn(&[u8])) {
         }
     }
     let cases = effort(2_000, 50_000);
-    let config = Config { cases, rng_seed: RngSeed::Fixed(0), failure_persistence: None, ..Config::default() };
+    let config = Config {
+        cases,
+        rng_seed: RngSeed::Fixed(0),
+        failure_persistence: None,
+        ..Config::default()
+    };
     let outcome = TestRunner::new(config).run(&mutations(samples), |data| {
         property(&data);
         Ok(())
@@ -57,7 +82,11 @@ fn check(folder: &str, property: fn(&[u8])) {
 #[test]
 #[ignore = "slow: the second tier runs it"]
 fn schedules() {
-    for folder in ["tests/damaged_input/samples/schedule", "../kvs-sim/tests/schedules", "../book/src/scenes"] {
+    for folder in [
+        "tests/damaged_input/samples/schedule",
+        "../kvs-sim/tests/schedules",
+        "../book/src/scenes",
+    ] {
         check(folder, properties::schedule);
     }
 }

@@ -20,13 +20,25 @@ const PERIOD_MIN: Span = Span::from_ms(10);
 /// A schedule is understood the same after it was printed, and runs.
 pub(super) fn schedule(data: &[u8]) {
     let Ok(text) = std::str::from_utf8(data) else { return };
-    let Ok(schedule) = Schedule::parse(text, crate::library().catalog()) else { return };
+    let Ok(schedule) = Schedule::parse(text, crate::library().catalog()) else {
+        return;
+    };
     let printed = schedule.to_string();
     let again =
         Schedule::parse(&printed, crate::library().catalog()).unwrap_or_else(|error| panic!("{error}\n{printed}"));
-    let statements = |schedule: &Schedule| schedule.lines.iter().map(|line| line.statement.clone()).collect::<Vec<_>>();
+    let statements = |schedule: &Schedule| {
+        schedule
+            .lines
+            .iter()
+            .map(|line| line.statement.clone())
+            .collect::<Vec<_>>()
+    };
     assert_eq!(statements(&again), statements(&schedule), "{printed}");
-    assert_eq!((&again.config, again.seed), (&schedule.config, schedule.seed), "{printed}");
+    assert_eq!(
+        (&again.config, again.seed),
+        (&schedule.config, schedule.seed),
+        "{printed}"
+    );
     if is_small(&schedule.config) && schedule.lines.iter().all(is_short) && schedule.lines.len() < 100 {
         let _outcome = schedule.run(&mut ());
     }
@@ -56,16 +68,23 @@ fn is_slow(input: &Input) -> bool {
 
 /// A history reads the same in one piece and in many, and is judged. Its first byte says how long the pieces are.
 pub(super) fn foreign(data: &[u8]) {
-    let Some((piece, text)) = data.split_first() else { return };
+    let Some((piece, text)) = data.split_first() else {
+        return;
+    };
     let mut whole = Reader::default();
     let whole = whole.read(text).and_then(|()| whole.finish());
     let mut pieces = Reader::default();
-    let pieces =
-        text.chunks(usize::from(*piece).max(1)).try_for_each(|piece| pieces.read(piece)).and_then(|()| pieces.finish());
+    let pieces = text
+        .chunks(usize::from(*piece).max(1))
+        .try_for_each(|piece| pieces.read(piece))
+        .and_then(|()| pieces.finish());
     match (whole, pieces) {
         (Ok(whole), Ok(pieces)) => {
             assert_eq!(whole.operations(), pieces.operations());
-            let budget = Budget { steps: 20_000, configurations: 20_000 };
+            let budget = Budget {
+                steps: 20_000,
+                configurations: 20_000,
+            };
             let _verdict = whole.report(&CheckOptions::default(), budget, &mut |_| {});
         }
         (Err(whole), Err(pieces)) => assert_eq!(whole, pieces),
@@ -76,7 +95,9 @@ pub(super) fn foreign(data: &[u8]) {
 /// A link that is understood leads to the same run when it is made again, and the run can be looked at.
 pub(super) fn link(data: &[u8]) {
     let Ok(text) = std::str::from_utf8(data) else { return };
-    let Ok((recording, at)) = share::decode(text, crate::library().catalog()) else { return };
+    let Ok((recording, at)) = share::decode(text, crate::library().catalog()) else {
+        return;
+    };
     let made = share::encode(&recording, at);
     let (again, at_again) =
         share::decode(&made, crate::library().catalog()).unwrap_or_else(|error| panic!("{error}\n{made}"));
@@ -94,7 +115,9 @@ pub(super) fn link(data: &[u8]) {
 pub(super) fn options(data: &[u8]) {
     let Ok(text) = std::str::from_utf8(data) else { return };
     let mut lines = text.lines();
-    let Some(store) = lines.next().and_then(|name| crate::library().catalog().find(name)) else { return };
+    let Some(store) = lines.next().and_then(|name| crate::library().catalog().find(name)) else {
+        return;
+    };
     let mut config = store.config();
     for (name, value) in lines.filter_map(|line| line.split_once('=')) {
         if let Err(error) = config.set(name, value) {

@@ -35,7 +35,10 @@ fn main() -> Result<(), Box<dyn Error>> {
     for source in &sources {
         for rule in &source.rules {
             let places = places_of(rule, &source.path, &sources);
-            let lines: Vec<_> = places.iter().map(|place| format!("{}:{}", place.path.display(), place.line)).collect();
+            let lines: Vec<_> = places
+                .iter()
+                .map(|place| format!("{}:{}", place.path.display(), place.line))
+                .collect();
             let Rule { name, help, ident } = rule;
             println!("{{ name: {name:?}, ident: \"{ident}\", help: {help:?}, places: {lines:?} }},");
             with_rules.extend(places.iter().map(|place| (place.path, place.function.first)));
@@ -46,7 +49,14 @@ fn main() -> Result<(), Box<dyn Error>> {
         println!("{path:?}: [");
         // A scene can list any function of its store.
         let is_whole = !path.starts_with("kvs-core") && !path.starts_with("kvs-process");
-        for Function { name, first, text, has_context, .. } in functions {
+        for Function {
+            name,
+            first,
+            text,
+            has_context,
+            ..
+        } in functions
+        {
             if is_whole || *has_context || with_rules.contains(&(path, *first)) {
                 println!("{{ name: {name:?}, first: {first}, text: {text:?} }},");
             }
@@ -62,7 +72,10 @@ fn files_in(folder: &Path) -> std::io::Result<Vec<PathBuf>> {
     let mut files = Vec::new();
     for entry in fs::read_dir(folder)? {
         let path = entry?.path();
-        if path.file_stem().is_some_and(|name| name == "tests" || name == "test_host") {
+        if path
+            .file_stem()
+            .is_some_and(|name| name == "tests" || name == "test_host")
+        {
             continue;
         }
         if path.is_dir() {
@@ -81,13 +94,24 @@ fn places_of<'a>(rule: &Rule, declared_in: &Path, sources: &'a [Source]) -> Vec<
     for Source { path, functions, .. } in sources {
         let closeness = closeness(path, declared_in);
         // The catalog reads options only to describe a store, or to set it up.
-        let is_catalog = path.parent().is_some_and(|folder| folder == Path::new("kvs-process/src/store"))
+        let is_catalog = path
+            .parent()
+            .is_some_and(|folder| folder == Path::new("kvs-process/src/store"))
             || path.ends_with("server/build.rs")
             || path.ends_with("store.rs");
         for function in functions {
             for read in function.reads.iter().filter(|read| read.name == rule.ident) {
-                let rank = if is_catalog { 0 } else { closeness + 10 * usize::from(read.is_of_options) };
-                places.push(Place { path, function, line: read.line, rank });
+                let rank = if is_catalog {
+                    0
+                } else {
+                    closeness + 10 * usize::from(read.is_of_options)
+                };
+                places.push(Place {
+                    path,
+                    function,
+                    line: read.line,
+                    rank,
+                });
             }
         }
     }
@@ -101,7 +125,13 @@ fn places_of<'a>(rule: &Rule, declared_in: &Path, sources: &'a [Source]) -> Vec<
 fn closeness(path: &Path, declared_in: &Path) -> usize {
     if declared_in.starts_with("kvs-process/src/store/component") {
         // The code of a shared component is in another crate, in a module with the same name.
-        return usize::from(path.iter().any(|name| Path::new(name).file_stem() == declared_in.file_stem()));
+        return usize::from(
+            path.iter()
+                .any(|name| Path::new(name).file_stem() == declared_in.file_stem()),
+        );
     }
-    path.iter().zip(declared_in).take_while(|(one, other)| one == other).count()
+    path.iter()
+        .zip(declared_in)
+        .take_while(|(one, other)| one == other)
+        .count()
 }

@@ -52,7 +52,12 @@ impl Source {
     pub(crate) fn read(path: &Path) -> Result<Self, Box<dyn Error>> {
         let text = fs::read_to_string(path)?;
         let file = syn::parse_file(&text)?;
-        let mut source = Self { path: path.to_owned(), functions: Vec::new(), rules: Vec::new(), text };
+        let mut source = Self {
+            path: path.to_owned(),
+            functions: Vec::new(),
+            rules: Vec::new(),
+            text,
+        };
         for item in &file.items {
             match item {
                 Item::Mod(module) if module.ident == "tests" => {}
@@ -69,11 +74,24 @@ impl Source {
     }
 
     fn add_function(&mut self, attributes: &[Attribute], signature: &Signature, body: &Block) {
-        let start = attributes.first().map_or(signature.fn_token.span, |attribute| attribute.pound_token.span);
+        let start = attributes
+            .first()
+            .map_or(signature.fn_token.span, |attribute| attribute.pound_token.span);
         let first = start.start().line;
         let last = body.brace_token.span.close().end().line;
-        let text = self.text.lines().take(last).skip(first - 1).collect::<Vec<_>>().join("\n");
-        let mut function = Function { name: signature.ident.to_string(), first, text, ..Function::default() };
+        let text = self
+            .text
+            .lines()
+            .take(last)
+            .skip(first - 1)
+            .collect::<Vec<_>>()
+            .join("\n");
+        let mut function = Function {
+            name: signature.ident.to_string(),
+            first,
+            text,
+            ..Function::default()
+        };
         function.visit_signature(signature);
         function.visit_block(body);
         self.functions.push(function);
@@ -106,7 +124,11 @@ impl Visit<'_> for Function {
         visit::visit_expr_field(self, access);
         if let Member::Named(field) = &access.member {
             let is_of_options = is_in_options(&access.base);
-            self.reads.push(Read { name: field.clone(), line: field.span().start().line, is_of_options });
+            self.reads.push(Read {
+                name: field.clone(),
+                line: field.span().start().line,
+                is_of_options,
+            });
         }
     }
 
@@ -117,13 +139,20 @@ impl Visit<'_> for Function {
             && let Some(variant) = rule.path.segments.last()
         {
             let line = call.method.span().start().line;
-            self.reads.push(Read { name: variant.ident.clone(), line, is_of_options: true });
+            self.reads.push(Read {
+                name: variant.ident.clone(),
+                line,
+                is_of_options: true,
+            });
         }
     }
 
     /// Looks into macros that are called like functions, such as `matches!`.
     fn visit_macro(&mut self, call: &syn::Macro) {
-        for argument in call.parse_body_with(Punctuated::<Expr, Token![,]>::parse_terminated).unwrap_or_default() {
+        for argument in call
+            .parse_body_with(Punctuated::<Expr, Token![,]>::parse_terminated)
+            .unwrap_or_default()
+        {
             self.visit_expr(&argument);
         }
     }
@@ -134,9 +163,11 @@ fn is_in_options(expression: &Expr) -> bool {
     let is_known = |name: &Ident| ["options", "config", "rules"].iter().any(|known| name == known);
     match expression {
         Expr::Path(variable) => variable.path.get_ident().is_some_and(is_known),
-        Expr::Field(syn::ExprField { base, member: Member::Named(field), .. }) => {
-            is_known(field) || is_in_options(base)
-        }
+        Expr::Field(syn::ExprField {
+            base,
+            member: Member::Named(field),
+            ..
+        }) => is_known(field) || is_in_options(base),
         _ => false,
     }
 }
@@ -147,7 +178,11 @@ fn parse_rules(input: ParseStream<'_>) -> syn::Result<Vec<Rule>> {
     for variant in input.parse::<syn::ItemEnum>()?.variants {
         let name = variant.discriminant.and_then(|(_, texts)| name_of_rule(&texts));
         let name = name.ok_or_else(|| syn::Error::new(variant.ident.span(), "a rule has no name"))?;
-        rules.push(Rule { name, help: help(&variant.attrs), ident: variant.ident });
+        rules.push(Rule {
+            name,
+            help: help(&variant.attrs),
+            ident: variant.ident,
+        });
     }
     Ok(rules)
 }
@@ -160,7 +195,11 @@ fn parse_options(input: ParseStream<'_>) -> syn::Result<Vec<Rule>> {
     input.parse::<Ident>()?;
     let fields;
     syn::braced!(fields in input);
-    Ok(fields.parse_terminated(parse_field, Token![,])?.into_iter().flatten().collect())
+    Ok(fields
+        .parse_terminated(parse_field, Token![,])?
+        .into_iter()
+        .flatten()
+        .collect())
 }
 
 /// Parses a field in `options!`. Returns None unless it is a safety option.
@@ -175,12 +214,18 @@ fn parse_field(input: ParseStream<'_>) -> syn::Result<Option<Rule>> {
     let Some(option) = attributes.iter().find(|attribute| attribute.path().is_ident("option")) else {
         return Ok(None);
     };
-    Ok(name_of_rule(&option.parse_args()?).map(|name| Rule { name, help: help(&attributes), ident }))
+    Ok(name_of_rule(&option.parse_args()?).map(|name| Rule {
+        name,
+        help: help(&attributes),
+        ident,
+    }))
 }
 
 /// Returns the first line of a doc comment.
 fn help(attributes: &[Attribute]) -> String {
-    let line = attributes.iter().find_map(|doc| string(&doc.meta.require_name_value().ok()?.value));
+    let line = attributes
+        .iter()
+        .find_map(|doc| string(&doc.meta.require_name_value().ok()?.value));
     line.unwrap_or_default().trim().to_owned()
 }
 
@@ -198,7 +243,9 @@ fn name_of_rule(option: &Expr) -> Option<String> {
 
 fn string(expression: &Expr) -> Option<String> {
     match expression {
-        Expr::Lit(ExprLit { lit: Lit::Str(text), .. }) => Some(text.value()),
+        Expr::Lit(ExprLit {
+            lit: Lit::Str(text), ..
+        }) => Some(text.value()),
         _ => None,
     }
 }

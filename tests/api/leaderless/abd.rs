@@ -71,7 +71,12 @@ impl Process for Abd {
         if !cx.rule(Rule::SaveTags, last_tag > 0) {
             last_tag = 0;
         }
-        Self { registers, last_tag, attempts: 0, attempt: None }
+        Self {
+            registers,
+            last_tag,
+            attempts: 0,
+            attempt: None,
+        }
     }
 
     fn on_request(&mut self, Request { id: request, op, .. }: Request, cx: &mut Cx<'_>) {
@@ -81,12 +86,24 @@ impl Process for Abd {
             _ => return cx.refuse(request),
         };
         self.attempts += 1;
-        let incarnation = if cx.rule(Rule::FreshIds, cx.incarnation() > 0) { cx.incarnation() } else { 0 };
+        let incarnation = if cx.rule(Rule::FreshIds, cx.incarnation() > 0) {
+            cx.incarnation()
+        } else {
+            0
+        };
         let id = (incarnation, self.attempts);
         for &server in cx.servers() {
             cx.send(server, (id, Message::Query(key.clone())));
         }
-        self.attempt = Some(Attempt { id, request, key, written, newest: None, is_storing: false, voters: Vec::new() });
+        self.attempt = Some(Attempt {
+            id,
+            request,
+            key,
+            written,
+            newest: None,
+            is_storing: false,
+            voters: Vec::new(),
+        });
     }
 
     fn on_message(&mut self, from: NodeId, (id, message): Self::Message, cx: &mut Cx<'_>) {
@@ -108,7 +125,9 @@ impl Abd {
     }
 
     fn on_found(&mut self, from: NodeId, id: AttemptId, found: Tagged, cx: &mut Cx<'_>) {
-        let Some(attempt) = self.attempt.as_mut().filter(|attempt| !attempt.is_storing) else { return };
+        let Some(attempt) = self.attempt.as_mut().filter(|attempt| !attempt.is_storing) else {
+            return;
+        };
         if cx.rule(Rule::MatchQueries, id != attempt.id) {
             return;
         }
@@ -149,7 +168,9 @@ impl Abd {
     }
 
     fn on_stored(&mut self, from: NodeId, id: AttemptId, cx: &mut Cx<'_>) {
-        let Some(attempt) = self.attempt.as_mut().filter(|attempt| attempt.is_storing) else { return };
+        let Some(attempt) = self.attempt.as_mut().filter(|attempt| attempt.is_storing) else {
+            return;
+        };
         if cx.rule(Rule::MatchAcks, id != attempt.id) {
             return;
         }
@@ -159,7 +180,15 @@ impl Abd {
     }
 
     fn finish(&mut self, cx: &mut Cx<'_>) {
-        let Some(Attempt { request, written, newest, .. }) = self.attempt.take() else { return };
+        let Some(Attempt {
+            request,
+            written,
+            newest,
+            ..
+        }) = self.attempt.take()
+        else {
+            return;
+        };
         let response = match written {
             Some(_) => KVSResponse::PutOk,
             None => KVSResponse::found(newest.map(|(_, value)| value)),

@@ -119,12 +119,19 @@ impl CasPaxos {
         for &server in cx.servers() {
             cx.durably().send(server, (ballot, Message::Prepare));
         }
-        self.attempt =
-            Some(Attempt { ballot, request, highest: Proposal::default(), response: None, voters: BTreeSet::new() });
+        self.attempt = Some(Attempt {
+            ballot,
+            request,
+            highest: Proposal::default(),
+            response: None,
+            voters: BTreeSet::new(),
+        });
     }
 
     fn on_promise(&mut self, from: NodeId, ballot: Ballot, accepted: Proposal, cx: &mut Cx<'_>) {
-        let Some(attempt) = self.attempt.as_mut().filter(|attempt| attempt.response.is_none()) else { return };
+        let Some(attempt) = self.attempt.as_mut().filter(|attempt| attempt.response.is_none()) else {
+            return;
+        };
         if cx.rule(Rule::MatchPromises, ballot != attempt.ballot) {
             return;
         }
@@ -147,7 +154,9 @@ impl CasPaxos {
     }
 
     fn on_accepted(&mut self, from: NodeId, ballot: Ballot, cx: &mut Cx<'_>) {
-        let Some(attempt) = self.attempt.as_mut().filter(|attempt| attempt.response.is_some()) else { return };
+        let Some(attempt) = self.attempt.as_mut().filter(|attempt| attempt.response.is_some()) else {
+            return;
+        };
         if cx.rule(Rule::MatchVotes, ballot != attempt.ballot) {
             return;
         }
@@ -160,13 +169,21 @@ impl CasPaxos {
     fn on_refused(&mut self, ballot: Ballot, promised: Ballot, cx: &mut Cx<'_>) {
         self.saved.counter = self.saved.counter.max(promised.map_or(0, |(counter, _)| counter));
         // After the first phase, another proposer may have taken the change over. A retry would then make it twice.
-        if let Some(attempt) = self.attempt.take_if(|attempt| attempt.ballot == ballot && attempt.response.is_none()) {
+        if let Some(attempt) = self
+            .attempt
+            .take_if(|attempt| attempt.ballot == ballot && attempt.response.is_none())
+        {
             self.prepare(attempt.request, cx);
         }
     }
 
     fn finish(&mut self, cx: &mut Cx<'_>) {
-        if let Some(Attempt { request, response: Some(response), .. }) = self.attempt.take() {
+        if let Some(Attempt {
+            request,
+            response: Some(response),
+            ..
+        }) = self.attempt.take()
+        {
             cx.reply(request.id, response);
         }
     }

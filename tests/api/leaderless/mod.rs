@@ -23,7 +23,11 @@ fn missed<R: SafetyRule, S: Testable>(without: impl Fn(&str) -> S) -> Vec<&'stat
         let result = hunt(&without(rule)).check(Guarantee::Linearizability);
         result.is_err_and(|error| error.failure().is_some() && error.to_string().contains(&format!("`{rule}`")))
     };
-    R::OPTIONS.iter().map(|rule| rule.name).filter(|rule| !is_found(rule)).collect()
+    R::OPTIONS
+        .iter()
+        .map(|rule| rule.name)
+        .filter(|rule| !is_found(rule))
+        .collect()
 }
 
 #[test]
@@ -42,5 +46,8 @@ fn each_mistake_of_abd_is_found() {
 #[test]
 #[ignore = "slow: the second tier runs it"]
 fn each_mistake_of_cas_paxos_is_found() {
-    assert_eq!(missed::<cas_paxos::Rule, _>(|rule| cas_paxos().option(rule, "off")), [""; 0]);
+    assert_eq!(
+        missed::<cas_paxos::Rule, _>(|rule| cas_paxos().option(rule, "off")),
+        [""; 0]
+    );
 }

@@ -60,7 +60,14 @@ pub fn todc(history: &[Event]) -> bool {
             // The returned value is not known yet when the read is called.
             Op::Read(value) => RegisterOperation::Read((!is_call).then_some(value)),
         };
-        (*client as usize, if *is_call { Action::Call(op) } else { Action::Response(op) })
+        (
+            *client as usize,
+            if *is_call {
+                Action::Call(op)
+            } else {
+                Action::Response(op)
+            },
+        )
     };
     let history = History::from_actions(history.iter().map(action).collect());
     WGLChecker::<RegisterSpecification<u32>>::is_linearizable(history)

@@ -1,6 +1,6 @@
 //! Generates histories of a simulated register that are linearizable, or almost.
 
-use kvs_process::random::{Choose, StreamPurpose, Stream};
+use kvs_process::random::{Choose, Stream, StreamPurpose};
 
 /// An operation of a client.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -49,16 +49,28 @@ impl Recipe {
         let mut kept = vec![0_u32];
         let mut events: Vec<Event> = Vec::new();
         let (mut calls, mut returns) = (0, 0);
-        let mut stale_from = if self.is_legal { u32::MAX } else { self.operations - self.operations / 4 };
+        let mut stale_from = if self.is_legal {
+            u32::MAX
+        } else {
+            self.operations - self.operations / 4
+        };
         while returns < self.operations {
             let client = choices.choose(self.clients);
             let doing = &mut clients[client as usize];
             match *doing {
                 Doing::Nothing if calls < self.operations => {
                     calls += 1;
-                    let op = if choices.choose(2) == 0 { Op::Write(calls) } else { Op::Read(0) };
+                    let op = if choices.choose(2) == 0 {
+                        Op::Write(calls)
+                    } else {
+                        Op::Read(0)
+                    };
                     *doing = Doing::Called(events.len());
-                    events.push(Event { client, op, is_call: true });
+                    events.push(Event {
+                        client,
+                        op,
+                        is_call: true,
+                    });
                 }
                 Doing::Nothing => {}
                 Doing::Called(at) => {
@@ -66,7 +78,11 @@ impl Recipe {
                         Op::Write(value) => kept.push(*value),
                         // Far enough back that even the writes of slow clients had ended long before.
                         Op::Read(seen) => {
-                            let back = if calls >= stale_from { 4 * self.clients as usize + 4 } else { 0 };
+                            let back = if calls >= stale_from {
+                                4 * self.clients as usize + 4
+                            } else {
+                                0
+                            };
                             if back > 0 && kept.len() > back {
                                 stale_from = u32::MAX;
                                 *seen = kept[kept.len() - 1 - back];
@@ -79,7 +95,10 @@ impl Recipe {
                 }
                 Doing::Served(at) => {
                     returns += 1;
-                    events.push(Event { is_call: false, ..events[at] });
+                    events.push(Event {
+                        is_call: false,
+                        ..events[at]
+                    });
                     *doing = Doing::Nothing;
                 }
             }

@@ -43,7 +43,9 @@ pub fn store<'a>(requests: Stream<Request, Cluster<'a, Server>>, ticks: Stream<(
     let (gossip, received) = servers.forward_ref::<Stream<Entry, _, Unbounded, NoOrder>>();
 
     // Merge local writes with received ones, keeping the newest value of each key.
-    let written = requests.clone().filter_map(q!(|request| Some((request.key, (request.time, request.value?)))));
+    let written = requests
+        .clone()
+        .filter_map(q!(|request| Some((request.key, (request.time, request.value?)))));
     let stored = written.merge_unordered(received).fold(
         q!(|| BTreeMap::<String, (u64, String)>::new()),
         q!(
@@ -63,8 +65,14 @@ pub fn store<'a>(requests: Stream<Request, Cluster<'a, Server>>, ticks: Stream<(
         let stored = use::snapshot(stored.clone(), nondet!(/** and may lack the last writes */));
         ticks.cross_singleton(stored).flat_map_unordered(q!(|(_, stored)| stored))
     };
-    let network = TCP.lossy(nondet!(/** the next gossip has it again */)).embedded().name("gossip");
-    gossip.complete(sent.broadcast(&servers, network, nondet!(/** all servers are known from the start */)).values());
+    let network = TCP
+        .lossy(nondet!(/** the next gossip has it again */))
+        .embedded()
+        .name("gossip");
+    gossip.complete(
+        sent.broadcast(&servers, network, nondet!(/** all servers are known from the start */))
+            .values(),
+    );
 
     // Answer each request from the local data.
     let replies = sliced! {
@@ -84,6 +92,9 @@ pub fn store<'a>(requests: Stream<Request, Cluster<'a, Server>>, ticks: Stream<(
         let stored = use::snapshot(stored, nondet!(/** only the last state is shown */));
         stored.into_stream()
     };
-    let contents = contents.map(q!(|stored| stored.into_iter().map(|(key, (_, value))| (key, value)).collect()));
+    let contents = contents.map(q!(|stored| stored
+        .into_iter()
+        .map(|(key, (_, value))| (key, value))
+        .collect()));
     Output { replies, contents }
 }

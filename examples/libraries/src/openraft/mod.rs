@@ -69,7 +69,9 @@ impl AsyncProcess for OpenRaft {
     async fn boot(cx: &Cx) -> Self {
         let storage = Storage::open(cx);
         let network = Network(cx.clone());
-        let raft = openraft::Raft::new(cx.me().0, config(cx), network, storage.clone(), storage.clone()).await.unwrap();
+        let raft = openraft::Raft::new(cx.me().0, config(cx), network, storage.clone(), storage.clone())
+            .await
+            .unwrap();
         if !raft.is_initialized().await.unwrap() {
             raft.initialize(all_servers(cx)).await.unwrap();
         }
@@ -102,7 +104,14 @@ impl AsyncProcess for OpenRaft {
         }
         let members = self.raft.metrics().borrow().membership_config.membership().clone();
         let all_are_voters = members.get_joint_config().len() == 1 && members.learner_ids().next().is_none();
-        vec![Action::TakeSnapshot, if all_are_voters { Action::DemoteOne } else { Action::PromoteAll }]
+        vec![
+            Action::TakeSnapshot,
+            if all_are_voters {
+                Action::DemoteOne
+            } else {
+                Action::PromoteAll
+            },
+        ]
     }
 
     async fn on_action(&self, action: Action, cx: &Cx) {
@@ -123,8 +132,12 @@ impl AsyncProcess for OpenRaft {
         let leader = state.saved.vote.unwrap_or_default().leader_id;
         // Show only the entries after the snapshot. This always skips entry 0, which holds the initial membership.
         let snapshot = state.saved.snapshot.last_index();
-        let log: Vec<LogEntry> =
-            state.saved.log.range(snapshot + 1..).map(|(_, entry)| describe_entry(entry)).collect();
+        let log: Vec<LogEntry> = state
+            .saved
+            .log
+            .range(snapshot + 1..)
+            .map(|(_, entry)| describe_entry(entry))
+            .collect();
         let status = ServerStatus::new(role).in_term_of(leader.term, NodeId(leader.node_id));
         status.with_log_after(snapshot, log, state.machine.last_index())
     }

@@ -41,9 +41,10 @@ impl Call {
             Self::Append(call) => match &call.entries[..] {
                 [] => Label::named("Heartbeat").idle(),
                 [only] => Label::new("Append", format!("entry {}", only.log_id.index)),
-                [first, .., last] => {
-                    Label::new("Append", format!("entries {} to {}", first.log_id.index, last.log_id.index))
-                }
+                [first, .., last] => Label::new(
+                    "Append",
+                    format!("entries {} to {}", first.log_id.index, last.log_id.index),
+                ),
             },
             Self::Snapshot(_, machine) => Label::new("Snapshot", format!("up to {}", machine.last_index())),
         }
@@ -72,9 +73,12 @@ pub(super) async fn serve(raft: &openraft::Raft<Types>, call: Call) -> Reply {
             AppendEntriesResponse::HigherVote(vote) => Reply::HigherVote(vote),
             AppendEntriesResponse::PartialSuccess(_) => unreachable!("only a transport splits a call"),
         },
-        Call::Snapshot(vote, machine) => {
-            Reply::Installed(raft.install_full_snapshot(vote, machine.into_snapshot()).await.unwrap().vote)
-        }
+        Call::Snapshot(vote, machine) => Reply::Installed(
+            raft.install_full_snapshot(vote, machine.into_snapshot())
+                .await
+                .unwrap()
+                .vote,
+        ),
     }
 }
 
@@ -90,7 +94,10 @@ impl RaftNetworkFactory<Types> for Network {
     type Network = Connection;
 
     async fn new_client(&mut self, to: u32, _: &EmptyNode) -> Connection {
-        Connection { cx: self.0.clone(), to: NodeId(to) }
+        Connection {
+            cx: self.0.clone(),
+            to: NodeId(to),
+        }
     }
 }
 
@@ -124,7 +131,13 @@ impl RaftNetwork<Types> for Connection {
         _cancel: impl Future<Output = ReplicationClosed> + Send + 'static,
         option: RPCOption,
     ) -> Result<SnapshotResponse<u32>, StreamingError<Types, Fatal<u32>>> {
-        let call = Call::Snapshot(vote, Machine { meta: snapshot.meta, data: *snapshot.snapshot });
+        let call = Call::Snapshot(
+            vote,
+            Machine {
+                meta: snapshot.meta,
+                data: *snapshot.snapshot,
+            },
+        );
         match tokio::time::timeout(option.hard_ttl(), self.cx.call(self.to, call)).await {
             Ok(Reply::Installed(vote)) => Ok(SnapshotResponse::new(vote)),
             Ok(other) => unreachable!("{other:?} answers another call"),

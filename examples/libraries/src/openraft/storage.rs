@@ -52,7 +52,13 @@ impl Machine {
 
     pub(super) fn into_snapshot(self) -> Snapshot<Types> {
         let snapshot_id = self.last_index().to_string();
-        Snapshot { meta: SnapshotMeta { snapshot_id, ..self.meta }, snapshot: Box::new(self.data) }
+        Snapshot {
+            meta: SnapshotMeta {
+                snapshot_id,
+                ..self.meta
+            },
+            snapshot: Box::new(self.data),
+        }
     }
 
     fn apply(&mut self, entry: Entry) -> Option<KVSResponse> {
@@ -73,7 +79,10 @@ impl Storage {
     pub(super) fn open(cx: &Cx) -> Self {
         let saved: Saved = cx.disk().load().unwrap().unwrap_or_default();
         let machine = saved.snapshot.clone();
-        Self { state: Arc::new(Mutex::new(State { saved, machine })), cx: cx.clone() }
+        Self {
+            state: Arc::new(Mutex::new(State { saved, machine })),
+            cx: cx.clone(),
+        }
     }
 
     pub(super) fn lock(&self) -> MutexGuard<'_, State> {
@@ -90,7 +99,13 @@ impl Storage {
 
 impl RaftLogReader<Types> for Storage {
     async fn try_get_log_entries<R: RangeBounds<u64> + Send>(&mut self, range: R) -> StorageResult<Vec<Entry>> {
-        Ok(self.lock().saved.log.range(range).map(|(_, entry)| entry.clone()).collect())
+        Ok(self
+            .lock()
+            .saved
+            .log
+            .range(range)
+            .map(|(_, entry)| entry.clone())
+            .collect())
     }
 }
 
@@ -100,7 +115,10 @@ impl RaftLogStorage<Types> for Storage {
     async fn get_log_state(&mut self) -> StorageResult<LogState<Types>> {
         let Saved { log, purged, .. } = &self.lock().saved;
         let last = log.values().next_back().map(|entry| entry.log_id);
-        Ok(LogState { last_purged_log_id: *purged, last_log_id: last.or(*purged) })
+        Ok(LogState {
+            last_purged_log_id: *purged,
+            last_log_id: last.or(*purged),
+        })
     }
 
     async fn get_log_reader(&mut self) -> Self {
@@ -121,7 +139,10 @@ impl RaftLogStorage<Types> for Storage {
         entries: I,
         flushed: LogFlushed<Types>,
     ) -> StorageResult<()> {
-        self.lock().saved.log.extend(entries.into_iter().map(|entry| (entry.log_id.index, entry)));
+        self.lock()
+            .saved
+            .log
+            .extend(entries.into_iter().map(|entry| (entry.log_id.index, entry)));
         self.persist().await?;
         flushed.log_io_completed(Ok(()));
         Ok(())
@@ -160,7 +181,10 @@ impl RaftStateMachine<Types> for Storage {
         &mut self,
         entries: I,
     ) -> StorageResult<Vec<Option<KVSResponse>>> {
-        Ok(entries.into_iter().map(|entry| self.lock().machine.apply(entry)).collect())
+        Ok(entries
+            .into_iter()
+            .map(|entry| self.lock().machine.apply(entry))
+            .collect())
     }
 
     async fn get_snapshot_builder(&mut self) -> Self {
@@ -172,7 +196,10 @@ impl RaftStateMachine<Types> for Storage {
     }
 
     async fn install_snapshot(&mut self, meta: &SnapshotMeta, data: Box<KeyValue>) -> StorageResult<()> {
-        let machine = Machine { meta: meta.clone(), data: *data };
+        let machine = Machine {
+            meta: meta.clone(),
+            data: *data,
+        };
         self.lock().saved.snapshot = machine.clone();
         self.lock().machine = machine;
         self.persist().await
@@ -180,6 +207,10 @@ impl RaftStateMachine<Types> for Storage {
 
     async fn get_current_snapshot(&mut self) -> StorageResult<Option<Snapshot<Types>>> {
         let snapshot = self.lock().saved.snapshot.clone();
-        Ok(if snapshot.meta.last_log_id.is_some() { Some(snapshot.into_snapshot()) } else { None })
+        Ok(if snapshot.meta.last_log_id.is_some() {
+            Some(snapshot.into_snapshot())
+        } else {
+            None
+        })
     }
 }

@@ -25,7 +25,10 @@ impl<'a> VersionTable<'a> {
         // If a value was appended twice, there is no telling which of the appends a list shows.
         for ListRead { key, values, .. } in &reads {
             let is_repeated = |value: &u32| {
-                let second = self.writes_of_value(*key, Some(*value)).nth(1).map(|index| self.writes[index as usize]);
+                let second = self
+                    .writes_of_value(*key, Some(*value))
+                    .nth(1)
+                    .map(|index| self.writes[index as usize]);
                 second.is_some_and(|write| reads_uncommitted || write.visibility != WriteVisibility::Aborted)
             };
             if values.iter().any(is_repeated) {
@@ -46,12 +49,22 @@ impl<'a> VersionTable<'a> {
     /// Marks the keys that hold lists. Returns the longest read of each key, indexed by key, followed by the reads that
     /// disagree with it. All other reads are prefixes of these, and add nothing to the order.
     fn collect_list_reads(&mut self) -> Vec<ListRead<'a>> {
-        let mut reads: Vec<_> =
-            (0..to_u32(self.key_count())).map(|key| ListRead { key, reader: NONE, values: &[] }).collect();
+        let mut reads: Vec<_> = (0..to_u32(self.key_count()))
+            .map(|key| ListRead {
+                key,
+                reader: NONE,
+                values: &[],
+            })
+            .collect();
         for (reader, transaction) in (0..).zip(self.transactions) {
             for request in &transaction.requests {
-                let (MicroOp::Append { key, .. } | MicroOp::ReadList { key, .. }) = *request else { continue };
-                self.lists[key as usize].get_or_insert(ListOrder::Known { writes: Vec::new(), reader: NONE });
+                let (MicroOp::Append { key, .. } | MicroOp::ReadList { key, .. }) = *request else {
+                    continue;
+                };
+                self.lists[key as usize].get_or_insert(ListOrder::Known {
+                    writes: Vec::new(),
+                    reader: NONE,
+                });
 
                 if let MicroOp::ReadList { values, .. } = request
                     && transaction.ended().is_some()
@@ -116,7 +129,9 @@ impl<'a> VersionTable<'a> {
     /// Combines the order in one list with what other lists have shown.
     fn merge_order(&mut self, list: ListRead<'_>, found: Option<Vec<u32>>, anomalies: &mut Vec<IsolationAnomaly>) {
         let order = &mut self.lists[list.key as usize];
-        let Some(ListOrder::Known { writes, reader }) = order else { return };
+        let Some(ListOrder::Known { writes, reader }) = order else {
+            return;
+        };
         match found {
             Some(found) if found.starts_with(writes) => {
                 *writes = found;
@@ -167,7 +182,9 @@ impl<'a> VersionTable<'a> {
         // The list must end with the transaction's own appends. Strip them to get what the others wrote.
         let mut misses_own_write = false;
         for request in earlier {
-            let MicroOp::Append { value, .. } = request else { continue };
+            let MicroOp::Append { value, .. } = request else {
+                continue;
+            };
             let Some(before) = values.strip_suffix(&[*value]) else {
                 report_read(anomalies, Phenomenon::OwnWriteMissed, reader, reader, key);
                 misses_own_write = true;
@@ -177,10 +194,20 @@ impl<'a> VersionTable<'a> {
         }
 
         if values.is_empty() {
-            return Some(ExternalRead { key, sources: 0..0, may_be_initial: true, misses_own_write });
+            return Some(ExternalRead {
+                key,
+                sources: 0..0,
+                may_be_initial: true,
+                misses_own_write,
+            });
         }
         let source = self.list_source(ListRead { key, reader, values }, anomalies)?;
-        Some(ExternalRead { key, sources: source..source + 1, may_be_initial: false, misses_own_write })
+        Some(ExternalRead {
+            key,
+            sources: source..source + 1,
+            may_be_initial: false,
+            misses_own_write,
+        })
     }
 
     /// Returns the write that appended the last value of a list, provided that the reader was allowed to see it.

@@ -125,7 +125,11 @@ impl<'a> VersionTable<'a> {
             transactions,
             evidence: transactions
                 .iter()
-                .map(|transaction| transaction.ended().map_or(CommitEvidence::None, CommitEvidence::Certain))
+                .map(|transaction| {
+                    transaction
+                        .ended()
+                        .map_or(CommitEvidence::None, CommitEvidence::Certain)
+                })
                 .collect(),
             timestamps: transactions.iter().map(|transaction| transaction.timestamp).collect(),
             writes,
@@ -145,11 +149,19 @@ impl<'a> VersionTable<'a> {
     /// has no version, so the dependencies don't reveal this anomaly.
     pub(super) fn report_lost_update_of_invented_value(&self, anomalies: &mut Vec<IsolationAnomaly>) {
         let mut replacers = BTreeMap::new();
-        for (reader, transaction) in
-            (0..).zip(self.transactions).filter(|(_, transaction)| transaction.ended().is_some())
+        for (reader, transaction) in (0..)
+            .zip(self.transactions)
+            .filter(|(_, transaction)| transaction.ended().is_some())
         {
             for (index, request) in transaction.requests.iter().enumerate() {
-                let MicroOp::Read { key, value: value @ Some(_), .. } = *request else { continue };
+                let MicroOp::Read {
+                    key,
+                    value: value @ Some(_),
+                    ..
+                } = *request
+                else {
+                    continue;
+                };
                 if !self.writes_of_value(key, value).is_empty() {
                     continue;
                 }
@@ -192,7 +204,9 @@ impl<'a> VersionTable<'a> {
 
     /// Returns the writes in a range that were not made by `reader`.
     pub(super) fn writes_by_others(&self, reader: u32, range: &Range<u32>) -> impl Iterator<Item = u32> {
-        range.clone().filter(move |index| self.writes[*index as usize].writer != reader)
+        range
+            .clone()
+            .filter(move |index| self.writes[*index as usize].writer != reader)
     }
 
     /// Returns the version that a read saw, if exactly one version can explain its result.
@@ -216,7 +230,9 @@ impl<'a> VersionTable<'a> {
     /// Whether the transaction `first` had ended before `second` began.
     pub(super) fn ends_before(&self, first: u32, second: u32) -> bool {
         let began = self.transactions[second as usize].began;
-        self.transactions[first as usize].ended().is_some_and(|ended| ended < began)
+        self.transactions[first as usize]
+            .ended()
+            .is_some_and(|ended| ended < began)
     }
 
     /// Returns the version that a key has before any write.
@@ -225,7 +241,9 @@ impl<'a> VersionTable<'a> {
     }
 
     pub(super) fn key(&self, version: u32) -> u32 {
-        self.writes.get(version as usize).map_or_else(|| version - to_u32(self.writes.len()), |write| write.key)
+        self.writes
+            .get(version as usize)
+            .map_or_else(|| version - to_u32(self.writes.len()), |write| write.key)
     }
 
     /// Returns the transaction that wrote a version. Returns None for an initial version.
@@ -237,7 +255,11 @@ impl<'a> VersionTable<'a> {
 impl WriteVisibility {
     /// Returns the anomaly of reading a write that is not final.
     fn phenomenon(self) -> Phenomenon {
-        if self == Self::Aborted { Phenomenon::AbortedRead } else { Phenomenon::IntermediateRead }
+        if self == Self::Aborted {
+            Phenomenon::AbortedRead
+        } else {
+            Phenomenon::IntermediateRead
+        }
     }
 }
 
@@ -253,7 +275,11 @@ fn as_write(request: &MicroOp) -> Option<(u32, Option<u32>)> {
 /// Counts the writes of each key to compute [`VersionTable::write_offsets`].
 fn write_offsets(transactions: &[Transaction], keys: usize) -> Vec<u32> {
     let mut offsets = vec![0; keys + 1];
-    for (key, _) in transactions.iter().flat_map(|transaction| &transaction.requests).filter_map(as_write) {
+    for (key, _) in transactions
+        .iter()
+        .flat_map(|transaction| &transaction.requests)
+        .filter_map(as_write)
+    {
         offsets[key as usize + 1] += 1;
     }
     for key in 0..keys {
@@ -282,7 +308,11 @@ fn sorted_writes(transactions: &[Transaction], offsets: &[u32], reads_uncommitte
             CommitStatus::Aborted => true,
             CommitStatus::Unknown => reads_uncommitted,
         };
-        let visibility = if is_aborted { WriteVisibility::Aborted } else { WriteVisibility::Final };
+        let visibility = if is_aborted {
+            WriteVisibility::Aborted
+        } else {
+            WriteVisibility::Final
+        };
         for (key, value) in transaction.requests.iter().filter_map(as_write) {
             let index = next[key as usize] as usize;
             next[key as usize] += 1;
@@ -295,8 +325,14 @@ fn sorted_writes(transactions: &[Transaction], offsets: &[u32], reads_uncommitte
                 previous.visibility = visibility.max(WriteVisibility::Intermediate);
                 earlier_changes = previous.earlier_changes + 1;
             }
-            writes[index] =
-                KeyWrite { value, visibility, timestamp: transaction.timestamp, writer, key, earlier_changes };
+            writes[index] = KeyWrite {
+                value,
+                visibility,
+                timestamp: transaction.timestamp,
+                writer,
+                key,
+                earlier_changes,
+            };
         }
     }
 

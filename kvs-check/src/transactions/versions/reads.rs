@@ -90,7 +90,9 @@ impl VersionTable<'_> {
     /// If the read of a committed transaction has only one source, records that the writer has committed, too, at the
     /// `timestamp` that the read reported.
     fn confirm_writer(&mut self, reader: u32, read: &ExternalRead, timestamp: Option<u64>, committed: &mut Vec<u32>) {
-        let Some(writer) = self.only_source(reader, read).and_then(|version| self.writer(version)) else { return };
+        let Some(writer) = self.only_source(reader, read).and_then(|version| self.writer(version)) else {
+            return;
+        };
         self.timestamps[writer as usize] = self.timestamps[writer as usize].or(timestamp);
         if !self.has_committed(writer) {
             self.evidence[writer as usize] = self.evidence[reader as usize];
@@ -127,19 +129,30 @@ impl VersionTable<'_> {
             // Prefer writes with the reported timestamp, and fall back to writes whose timestamp is unknown.
             let exact = self.narrow(&sources, |write| write.timestamp.cmp(&timestamp));
             let unknown = self.narrow(&sources, |write| write.timestamp.cmp(&None));
-            sources = if self.writes_by_others(reader, &exact).next().is_some() { exact } else { unknown };
+            sources = if self.writes_by_others(reader, &exact).next().is_some() {
+                exact
+            } else {
+                unknown
+            };
         }
 
         // Like an empty result, an older value of the transaction itself needs no other writer to explain it.
         let may_be_initial = value.is_none() || own_values.any(|older| older == value);
         if !may_be_initial && self.writes_by_others(reader, &sources).next().is_none() {
-            let mut hidden = self.writes_by_others(reader, &same_value).map(|index| self.writes[index as usize]);
+            let mut hidden = self
+                .writes_by_others(reader, &same_value)
+                .map(|index| self.writes[index as usize]);
             match hidden.find(|write| write.visibility != WriteVisibility::Final) {
                 Some(write) => report_read(anomalies, write.visibility.phenomenon(), write.writer, reader, key),
                 None => report_read(anomalies, Phenomenon::Invented, reader, reader, key),
             }
         }
-        Some(ExternalRead { key, sources, may_be_initial, misses_own_write })
+        Some(ExternalRead {
+            key,
+            sources,
+            may_be_initial,
+            misses_own_write,
+        })
     }
 }
 
@@ -159,14 +172,27 @@ struct LatestRequest {
 
 impl OwnRequests {
     fn new(keys: usize) -> Self {
-        Self { latest: vec![LatestRequest { transaction: NONE, index: NONE }; keys], previous: Vec::new() }
+        Self {
+            latest: vec![
+                LatestRequest {
+                    transaction: NONE,
+                    index: NONE
+                };
+                keys
+            ],
+            previous: Vec::new(),
+        }
     }
 
     /// Adds the next request. Returns the indices of the earlier requests for its key, the latest first.
     fn add(&mut self, transaction: u32, key: u32) -> impl Iterator<Item = u32> {
         let index = to_u32(self.previous.len());
         let latest = core::mem::replace(&mut self.latest[key as usize], LatestRequest { transaction, index });
-        self.previous.push(if latest.transaction == transaction { latest.index } else { NONE });
+        self.previous.push(if latest.transaction == transaction {
+            latest.index
+        } else {
+            NONE
+        });
         core::iter::successors(self.before(index), |index| self.before(*index))
     }
 

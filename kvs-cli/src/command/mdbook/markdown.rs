@@ -24,7 +24,9 @@ pub(super) fn find_blocks(markdown: &str) -> Vec<SceneBlock> {
     let mut events = events(markdown);
     let mut blocks = Vec::new();
     while let Some((event, range)) = events.next() {
-        let Event::Start(Tag::CodeBlock(CodeBlockKind::Fenced(info))) = event else { continue };
+        let Event::Start(Tag::CodeBlock(CodeBlockKind::Fenced(info))) = event else {
+            continue;
+        };
         let mut words = info.split([' ', '\t', ',']).filter(|word| !word.is_empty());
         if words.next() != Some("kvs") {
             continue;
@@ -35,7 +37,11 @@ pub(super) fn find_blocks(markdown: &str) -> Vec<SceneBlock> {
             schedule.push_str(&text);
         }
         let end = range.start + markdown[range.clone()].trim_end().len();
-        blocks.push(SceneBlock { range: range.start..end, words: words.map(String::from).collect(), schedule });
+        blocks.push(SceneBlock {
+            range: range.start..end,
+            words: words.map(String::from).collect(),
+            schedule,
+        });
     }
     blocks
 }
@@ -44,7 +50,9 @@ pub(super) fn find_blocks(markdown: &str) -> Vec<SceneBlock> {
 /// example, after `"> - "` the prefix is `">   "`.
 pub(super) fn continuation_prefix(before: &str) -> String {
     let line = before.rsplit('\n').next().unwrap_or_default();
-    line.chars().map(|c| if matches!(c, '>' | '\t') { c } else { ' ' }).collect()
+    line.chars()
+        .map(|c| if matches!(c, '>' | '\t') { c } else { ' ' })
+        .collect()
 }
 
 /// Returns the text of each opening tag `<kvs-zoo>` that is neither in code nor in a comment.
@@ -70,7 +78,9 @@ pub(super) fn find_tags(markdown: &str) -> Vec<&str> {
 pub(super) fn attribute<'a>(tag: &'a str, name: &str) -> Option<&'a str> {
     let prefix = format!("{name}=");
     // Require whitespace before the name, so that `src` doesn't match `data-src`.
-    let (start, _) = tag.match_indices(&prefix).find(|(at, _)| tag[..*at].ends_with(char::is_whitespace))?;
+    let (start, _) = tag
+        .match_indices(&prefix)
+        .find(|(at, _)| tag[..*at].ends_with(char::is_whitespace))?;
     let value = &tag[start + prefix.len()..];
     match value.chars().next()? {
         quote @ ('"' | '\'') => value.split(quote).nth(1),

@@ -26,7 +26,11 @@ use crate::{Result, error};
 /// The line in `book.toml` that enables this preprocessor.
 const SETUP: &str = r#"preprocessor.kvs = { command = "kvs mdbook", after = ["links"] }"#;
 /// The default URL of the script that defines `<kvs-zoo>`, pinned to the version of this program.
-const SCRIPT: &str = concat!("https://cdn.jsdelivr.net/npm/kvs-zoo@", env!("CARGO_PKG_VERSION"), "/kvs-zoo.js");
+const SCRIPT: &str = concat!(
+    "https://cdn.jsdelivr.net/npm/kvs-zoo@",
+    env!("CARGO_PKG_VERSION"),
+    "/kvs-zoo.js"
+);
 
 /// Turn an mdBook's `kvs` code blocks into scenes, and check them; mdBook calls this
 #[derive(clap::Args)]
@@ -53,15 +57,28 @@ impl Arguments {
             return Ok(Status::success_if(renderer == "html"));
         }
 
-        let (context, mut book): (Value, Value) = serde_json::from_str(&input::read("-")?)
-            .map_err(|why| error(format!("expected a book from mdBook ({why}); put this into book.toml: {SETUP}")))?;
-        let script = context["config"]["preprocessor"]["kvs"]["script"].as_str().unwrap_or(SCRIPT);
+        let (context, mut book): (Value, Value) = serde_json::from_str(&input::read("-")?).map_err(|why| {
+            error(format!(
+                "expected a book from mdBook ({why}); put this into book.toml: {SETUP}"
+            ))
+        })?;
+        let script = context["config"]["preprocessor"]["kvs"]["script"]
+            .as_str()
+            .unwrap_or(SCRIPT);
         let root = Path::new(context["root"].as_str().unwrap_or_default());
         let folder = root.join(context["config"]["book"]["src"].as_str().unwrap_or("src"));
 
-        let mut preprocessor = Preprocessor { library, folder, script, scenes: Vec::new(), mistakes: Vec::new() };
+        let mut preprocessor = Preprocessor {
+            library,
+            folder,
+            script,
+            scenes: Vec::new(),
+            mistakes: Vec::new(),
+        };
         preprocessor.visit(&mut book["items"]);
-        preprocessor.mistakes.extend(self.checks.mistakes(&preprocessor.scenes, library));
+        preprocessor
+            .mistakes
+            .extend(self.checks.mistakes(&preprocessor.scenes, library));
         preprocessor.mistakes.dedup();
 
         if !preprocessor.mistakes.is_empty() {
@@ -91,7 +108,10 @@ impl Preprocessor<'_> {
         let Some(items) = items.as_array_mut() else { return };
         for chapter in items.iter_mut().filter_map(|item| item.get_mut("Chapter")) {
             let content = chapter["content"].as_str().unwrap_or_default();
-            let path = chapter["source_path"].as_str().or(chapter["path"].as_str()).unwrap_or_default();
+            let path = chapter["source_path"]
+                .as_str()
+                .or(chapter["path"].as_str())
+                .unwrap_or_default();
             let file = self.folder.join(path);
             // mdBook has already expanded includes in `content`, so take line numbers from the file on disk. There may
             // be no such file if another preprocessor has generated the chapter.
@@ -109,8 +129,17 @@ impl Preprocessor<'_> {
         original.folders.insert(0, self.folder.clone());
         for tag in find_tags(content) {
             if let Err(mistake) = self.follow_tag(tag, &original) {
-                let lines_above = original.text.find(tag).map_or(0, |start| line_breaks(&original.text[..start]));
-                self.mistakes.push(ScheduleSource { lines_above, ..original.clone() }.locate(mistake));
+                let lines_above = original
+                    .text
+                    .find(tag)
+                    .map_or(0, |start| line_breaks(&original.text[..start]));
+                self.mistakes.push(
+                    ScheduleSource {
+                        lines_above,
+                        ..original.clone()
+                    }
+                    .locate(mistake),
+                );
             }
         }
     }
@@ -122,7 +151,10 @@ impl Preprocessor<'_> {
         if let Some(path) = local_path("src") {
             let scene = ScheduleSource::read(&chapter.resolve(path)).map_err(at_first_line)?;
             // These attributes change the run, so checking the file would say nothing about what readers see.
-            if ["at", "options", "seed"].iter().all(|name| attribute(tag, name).is_none()) {
+            if ["at", "options", "seed"]
+                .iter()
+                .all(|name| attribute(tag, name).is_none())
+            {
                 self.scenes.push(scene);
             }
         } else if let Some(path) = local_path("store")
@@ -171,7 +203,10 @@ impl Preprocessor<'_> {
         replaced.push_str(&markdown[copied_up_to..]);
 
         if !blocks.is_empty() && !self.script.is_empty() {
-            replaced.push_str(&format!("\n\n<script type=\"module\" src=\"{}\"></script>\n", escape(self.script)));
+            replaced.push_str(&format!(
+                "\n\n<script type=\"module\" src=\"{}\"></script>\n",
+                escape(self.script)
+            ));
         }
         replaced
     }
@@ -184,7 +219,11 @@ fn sources_of_blocks(chapter: &ScheduleSource) -> Vec<ScheduleSource> {
     for SceneBlock { range, schedule, .. } in find_blocks(&chapter.text) {
         let lines_above = line_breaks(&chapter.text[..range.start]) + 1;
         let included = read_include(&schedule, chapter);
-        sources.push(included.unwrap_or_else(|| ScheduleSource { text: schedule, lines_above, ..chapter.clone() }));
+        sources.push(included.unwrap_or_else(|| ScheduleSource {
+            text: schedule,
+            lines_above,
+            ..chapter.clone()
+        }));
     }
     sources
 }
@@ -223,11 +262,17 @@ fn to_html(source: &ScheduleSource, words: &[&str], library: &Library) -> Result
         ["still"] => Moments::Story,
         ["steps"] => Moments::Steps,
         _ => {
-            let message = format!("expected `kvs`, `kvs still` or `kvs steps`, not `kvs {}`", words.join(" "));
+            let message = format!(
+                "expected `kvs`, `kvs still` or `kvs steps`, not `kvs {}`",
+                words.join(" ")
+            );
             return Err(at_first_line(message));
         }
     };
-    Ok(format!("<p><img {}></p>", image_attributes(&scene, &[scene.main_picture()], moments)))
+    Ok(format!(
+        "<p><img {}></p>",
+        image_attributes(&scene, &[scene.main_picture()], moments)
+    ))
 }
 
 /// Returns the `<kvs-zoo>` element for an interactive scene, with a picture of the end of the run as its fallback.
@@ -245,7 +290,10 @@ fn scene_element(scene: &Scene, source: &ScheduleSource, library: &Library) -> R
     };
 
     let files = files_attribute(source, library)?;
-    Ok(format!("<kvs-zoo schedule=\"{}\"{files}>\n{content}\n</kvs-zoo>", escape(&source.text)))
+    Ok(format!(
+        "<kvs-zoo schedule=\"{}\"{files}>\n{content}\n</kvs-zoo>",
+        escape(&source.text)
+    ))
 }
 
 /// Returns an attribute that embeds the files that a scene refers to. A chapter can appear on several pages of the
@@ -276,11 +324,19 @@ fn image_attributes(scene: &Scene, pictures: &[StillKind], moments: Moments) -> 
         }
     }
 
-    let label = svg.split("aria-label=\"").nth(1).and_then(|rest| rest.split('"').next()).unwrap_or_default();
+    let label = svg
+        .split("aria-label=\"")
+        .nth(1)
+        .and_then(|rest| rest.split('"').next())
+        .unwrap_or_default();
     format!("src=\"{url}\" alt=\"{}\"", label.replace('\n', " "))
 }
 
 /// Escapes the value of an attribute, and keeps it on one line.
 fn escape(text: &str) -> String {
-    text.replace('&', "&amp;").replace('"', "&quot;").replace('<', "&lt;").replace('\r', "").replace('\n', "&#10;")
+    text.replace('&', "&amp;")
+        .replace('"', "&quot;")
+        .replace('<', "&lt;")
+        .replace('\r', "")
+        .replace('\n', "&#10;")
 }

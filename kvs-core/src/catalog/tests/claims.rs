@@ -15,11 +15,18 @@ fn promise_of_a_store_with_leases_is_about_clocks() {
             }
             let promise = config.promise();
             assert!(promise.contains("as long as"), "{}: {promise}", store.name);
-            assert!(promise.contains("clocks run at the same speed"), "{}: {promise}", store.name);
+            assert!(
+                promise.contains("clocks run at the same speed"),
+                "{}: {promise}",
+                store.name
+            );
             with_leases += 1;
         }
     }
-    assert_eq!(with_leases, 5, "Raft, its sharded stores, Multi-Paxos and primary-backup have leases");
+    assert_eq!(
+        with_leases, 5,
+        "Raft, its sharded stores, Multi-Paxos and primary-backup have leases"
+    );
 }
 
 #[test]
@@ -27,8 +34,14 @@ fn shards_with_another_protocol_are_not_described_as_raft() {
     let mut config = catalog::built_in().find("sharded-raft").expect("a store").config();
     config.set("ordering", "multi-paxos").expect("an option");
     let Introduction { summary, experiment } = config.introduction();
-    assert!(summary.ends_with("the shards use “Multi-Paxos” instead of Raft.") && experiment.is_none(), "{summary}");
-    assert_eq!(config.promise(), "With these options: Linearizable, Durable, as long as no disk is lost.");
+    assert!(
+        summary.ends_with("the shards use “Multi-Paxos” instead of Raft.") && experiment.is_none(),
+        "{summary}"
+    );
+    assert_eq!(
+        config.promise(),
+        "With these options: Linearizable, Durable, as long as no disk is lost."
+    );
 }
 
 #[test]
@@ -44,6 +57,12 @@ fn promise_is_the_catalogs_only_if_options_change_no_guarantee() {
     let with_journal = "With these options: Linearizable, as long as no disk is lost. Durable, as long as no disk \
         is lost and no disk is damaged.";
     assert_eq!(promise_with("local", "journal", "on"), with_journal);
-    assert_eq!(promise_with("raft", "heartbeat", "50ms"), catalog::built_in().find("raft").expect("a store").promise);
-    assert_eq!(promise_with("raft", "reads", "local"), "With these options: Durable, as long as no disk is lost.");
+    assert_eq!(
+        promise_with("raft", "heartbeat", "50ms"),
+        catalog::built_in().find("raft").expect("a store").promise
+    );
+    assert_eq!(
+        promise_with("raft", "reads", "local"),
+        "With these options: Durable, as long as no disk is lost."
+    );
 }

@@ -18,7 +18,10 @@ fn equal_configs_have_no_differences() {
 #[test]
 fn raft_adds_durability_to_a_single_server() {
     let changes = config("local").claim_changes(&config("raft"));
-    assert!(changes.contains(&ClaimChange::Secured(Guarantee::Durability, Fault::Crash)), "{changes:?}");
+    assert!(
+        changes.contains(&ClaimChange::Secured(Guarantee::Durability, Fault::Crash)),
+        "{changes:?}"
+    );
     assert!(changes.iter().all(ClaimChange::is_gain), "{changes:?}");
 
     let back = config("raft").claim_changes(&config("local"));
@@ -29,12 +32,24 @@ fn raft_adds_durability_to_a_single_server() {
 #[test]
 fn implied_guarantees_are_not_listed() {
     let changes = config("replicated").claim_changes(&config("local"));
-    assert_eq!(changes, [ClaimChange::Gained(Guarantee::Linearizability), ClaimChange::Lost(Guarantee::Convergence)]);
+    assert_eq!(
+        changes,
+        [
+            ClaimChange::Gained(Guarantee::Linearizability),
+            ClaimChange::Lost(Guarantee::Convergence)
+        ]
+    );
 }
 
 #[test]
 fn gossip_trades_linearizability_for_convergence() {
     let changes = config("local").claim_changes(&config("replicated"));
-    assert!(changes.contains(&ClaimChange::Lost(Guarantee::Linearizability)), "{changes:?}");
-    assert!(changes.contains(&ClaimChange::Gained(Guarantee::Convergence)), "{changes:?}");
+    assert!(
+        changes.contains(&ClaimChange::Lost(Guarantee::Linearizability)),
+        "{changes:?}"
+    );
+    assert!(
+        changes.contains(&ClaimChange::Gained(Guarantee::Convergence)),
+        "{changes:?}"
+    );
 }

@@ -49,10 +49,17 @@ fn options_without_effect_are_refused() {
         "replicated rumor-identity=key rumors=off",
         "replicated rumors=off rumor-identity=key",
     ] {
-        assert!(store(text).is_err_and(|error| error.to_string().contains("has no effect")), "{text}");
+        assert!(
+            store(text).is_err_and(|error| error.to_string().contains("has no effect")),
+            "{text}"
+        );
     }
 
-    for text in ["raft disk=lying", "primary-backup disk=lying", "transactions ordering=chain replicas=2 disk=lying"] {
+    for text in [
+        "raft disk=lying",
+        "primary-backup disk=lying",
+        "transactions ordering=chain replicas=2 disk=lying",
+    ] {
         assert_eq!(store(text).err(), None, "{text}");
     }
 }
@@ -73,7 +80,10 @@ fn conditions_name_options_and_their_values() {
                 .options()
                 .into_iter()
                 .any(|option| option.name == name && option.kind.parse(text).is_some()),
-            Condition::Has(name) => catalog::built_in().options().into_iter().any(|option| option.name == name),
+            Condition::Has(name) => catalog::built_in()
+                .options()
+                .into_iter()
+                .any(|option| option.name == name),
             Condition::Any(conditions) => conditions.iter().all(is_known),
         }
     }

@@ -34,6 +34,9 @@ fn every_variant_of_a_store_survives_encoding() {
     let catalog = built_in();
     for config in catalog.stores().iter().flat_map(Store::variants) {
         let bytes = postcard::to_allocvec(&EncodedConfig::from(&config)).expect("plain data");
-        assert_eq!(catalog.decode(&postcard::from_bytes(&bytes).expect("our own bytes")), Some(config));
+        assert_eq!(
+            catalog.decode(&postcard::from_bytes(&bytes).expect("our own bytes")),
+            Some(config)
+        );
     }
 }

@@ -13,13 +13,19 @@ fn ids_are_replaced_only_where_they_name_a_node() {
     let config = catalog::built_in().get("replicated").config();
     let names = Names::new(&config);
     let text = "n0 has request 1 of n3, session 2, but n2 lacks it: n9, in3, n, no “n1”";
-    assert_eq!(names.replace_ids(text), "R1 has request 1 of C1, session 2, but R3 lacks it: n9, in3, n, no “R2”");
+    assert_eq!(
+        names.replace_ids(text),
+        "R1 has request 1 of C1, session 2, but R3 lacks it: n9, in3, n, no “R2”"
+    );
 }
 
 /// Returns the names that the playground shows for a store such as `raft replicas=5`.
 fn playground_names(text: &str) -> Names {
     let mut words = text.split(' ');
-    let mut config = catalog::built_in().get(words.next().expect("a store")).with_plain_names().config();
+    let mut config = catalog::built_in()
+        .get(words.next().expect("a store"))
+        .with_plain_names()
+        .config();
     for (option, value) in words.filter_map(|word| word.split_once('=')) {
         assert_eq!(config.set(option, value), Ok(()));
     }
@@ -30,7 +36,10 @@ fn playground_names(text: &str) -> Names {
 fn plain_names_fill_in_for_the_given_ones() {
     for (store, names) in [
         ("raft", "Berlin Tokyo Lima Alice Bob"),
-        ("raft replicas=5 clients=3", "Berlin Tokyo Lima Oslo Cairo Alice Bob Carol"),
+        (
+            "raft replicas=5 clients=3",
+            "Berlin Tokyo Lima Oslo Cairo Alice Bob Carol",
+        ),
         ("raft names=S1:Home,C1:Shop", "Home Tokyo Lima Shop Bob"),
         ("raft names=S1:Tokyo,C2:alice", "Tokyo Berlin Lima Bob alice"),
         ("primary-backup", "Berlin Tokyo Lima Views Alice Bob"),
@@ -39,9 +48,16 @@ fn plain_names_fill_in_for_the_given_ones() {
             "paxos replicas=2 proposers=2",
             "Berlin Tokyo Proposer1 Proposer2 Acceptor1 Acceptor2 Acceptor3 Proxy Alice Bob",
         ),
-        ("gossip replicas=13", "R1 R2 R3 R4 R5 R6 R7 R8 R9 R10 R11 R12 R13 Alice Bob"),
+        (
+            "gossip replicas=13",
+            "R1 R2 R3 R4 R5 R6 R7 R8 R9 R10 R11 R12 R13 Alice Bob",
+        ),
     ] {
-        assert_eq!(playground_names(store).iter().collect::<Vec<_>>().join(" "), names, "{store}");
+        assert_eq!(
+            playground_names(store).iter().collect::<Vec<_>>().join(" "),
+            names,
+            "{store}"
+        );
     }
 }
 
@@ -57,14 +73,19 @@ fn every_store_has_plain_names_in_the_playground() {
     for store in catalog::built_in().stores() {
         let names = Names::new(&store.with_plain_names().page_config());
         let try_this = names.replace_standard(store.try_this);
-        let mut words = names.iter().chain(try_this.split(|character: char| !character.is_alphanumeric()));
+        let mut words = names
+            .iter()
+            .chain(try_this.split(|character: char| !character.is_alphanumeric()));
         assert_eq!(words.find(|word| looks_standard(word)), None, "{}", store.name);
     }
 }
 
 #[test]
 fn each_name_of_a_node_finds_it_whichever_is_shown() {
-    for names in [playground_names("raft"), Names::new(&catalog::built_in().get("raft").config())] {
+    for names in [
+        playground_names("raft"),
+        Names::new(&catalog::built_in().get("raft").config()),
+    ] {
         assert_eq!(names.node("s2"), Some(NodeId(1)));
         assert_eq!(names.node("Tokyo"), Some(NodeId(1)));
         assert_eq!(names.node("Oslo"), None);
@@ -80,5 +101,9 @@ fn each_name_of_a_node_finds_it_whichever_is_shown() {
 fn a_given_name_differs_from_all_standard_names() {
     let is_valid = |name: &&str| GivenNames::default().give("S1", name).is_ok();
     assert!(["Al", "EU", "DC1", "Node2", "Zoë"].iter().all(is_valid));
-    assert!(!["A", "S2", "n0", "AL1", "VS", "bvs", "KV", "2nd", "a-b", "Thirteenchars"].iter().any(is_valid));
+    assert!(
+        !["A", "S2", "n0", "AL1", "VS", "bvs", "KV", "2nd", "a-b", "Thirteenchars"]
+            .iter()
+            .any(is_valid)
+    );
 }

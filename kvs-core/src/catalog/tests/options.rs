@@ -19,7 +19,11 @@ fn option_values_round_trip() {
             };
             let before = config.clone();
             assert_eq!(config.set(option.name, &value.to_string()), Ok(()));
-            assert_eq!(config, before, "setting {} to its current value changed something", option.name);
+            assert_eq!(
+                config, before,
+                "setting {} to its current value changed something",
+                option.name
+            );
 
             let OptionKind::Choice(names) = option.kind else {
                 continue;
@@ -78,7 +82,10 @@ fn any_two_changes_round_trip_as_text() {
             let mut changed = first.clone();
             assert_eq!(changed.set(option.name, &value), Ok(()));
 
-            for (other, _) in changed.options().filter(|(option, _)| matches!(option.kind, OptionKind::Choice(_))) {
+            for (other, _) in changed
+                .options()
+                .filter(|(option, _)| matches!(option.kind, OptionKind::Choice(_)))
+            {
                 for other_value in some_values(other) {
                     let mut changed = changed.clone();
                     assert_eq!(changed.set(other.name, &other_value), Ok(()));
@@ -87,7 +94,11 @@ fn any_two_changes_round_trip_as_text() {
                     for (option, value) in changed.changes() {
                         assert_eq!(again.set(option.name, &value.to_string()), Ok(()));
                     }
-                    assert_eq!(again, changed, "{}: {}={value}, {}={other_value}", store.name, option.name, other.name);
+                    assert_eq!(
+                        again, changed,
+                        "{}: {}={value}, {}={other_value}",
+                        store.name, option.name, other.name
+                    );
                 }
             }
         }
@@ -118,7 +129,11 @@ fn invalid_values_get_clear_errors() {
     let before = config.clone();
     let refusals = [
         ("replicas", "0", "`replicas` must be a number from 1 to 1000, not `0`"),
-        ("loss", "200%", "`loss` must be a percentage from 0% to 100%, not `200%`"),
+        (
+            "loss",
+            "200%",
+            "`loss` must be a percentage from 0% to 100%, not `200%`",
+        ),
         (
             "values",
             "crdt",
@@ -129,7 +144,10 @@ fn invalid_values_get_clear_errors() {
         ("colour", "red", "the store `gossip` has no option `colour`"),
     ];
     for (name, value, sentence) in refusals {
-        assert_eq!(config.set(name, value).map_err(|error| error.to_string()), Err(sentence.into()));
+        assert_eq!(
+            config.set(name, value).map_err(|error| error.to_string()),
+            Err(sentence.into())
+        );
     }
     assert_eq!(config, before);
     assert_eq!(config.set("fanout", "5"), Ok(()));

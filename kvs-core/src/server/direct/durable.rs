@@ -70,7 +70,14 @@ impl DirectServer {
             return Ok(());
         }
         let recovered = self.journal.recover(cx.disk()).map_err(|damaged| damaged.fault)?;
-        let Checkpoint { core, entries, dormant, clock, served, sharding } = apply_records(recovered);
+        let Checkpoint {
+            core,
+            entries,
+            dormant,
+            clock,
+            served,
+            sharding,
+        } = apply_records(recovered);
 
         if self.options.journal {
             if served.iter().len() > 0 {
@@ -114,7 +121,10 @@ impl DirectServer {
             match &self.entries {
                 Entries::Core(core) => checkpoint.core = core.clone(),
                 Entries::Lattice(store) => {
-                    checkpoint.entries = store.iter().map(|(key, stored)| (key.clone(), stored.clone())).collect();
+                    checkpoint.entries = store
+                        .iter()
+                        .map(|(key, stored)| (key.clone(), stored.clone()))
+                        .collect();
                     checkpoint.clock = store.clock();
                 }
             }
@@ -123,7 +133,10 @@ impl DirectServer {
             }
             checkpoint.served = self.served.clone();
         }
-        checkpoint.sharding = self.sharding.as_ref().map(|sharding| sharding.durable(self.options.journal));
+        checkpoint.sharding = self
+            .sharding
+            .as_ref()
+            .map(|sharding| sharding.durable(self.options.journal));
         self.journal.checkpoint(cx.disk(), &checkpoint);
     }
 
@@ -136,7 +149,13 @@ impl DirectServer {
     ) {
         match &self.entries {
             Entries::Core(_) => {
-                self.log(&Record::Write { id: request.id, op: request.op.clone() }, cx);
+                self.log(
+                    &Record::Write {
+                        id: request.id,
+                        op: request.op.clone(),
+                    },
+                    cx,
+                );
             }
             Entries::Lattice(_) => self.log_changes(response, cx),
         }
@@ -144,19 +163,31 @@ impl DirectServer {
 
     /// In lattice stores: appends the changed keys to the journal.
     pub(super) fn log_changes(&mut self, response: Option<&Arc<Response>>, cx: &mut Context<'_, Self>) {
-        let Entries::Lattice(store) = &mut self.entries else { return };
+        let Entries::Lattice(store) = &mut self.entries else {
+            return;
+        };
         let changed = store.take_changes().into_iter();
         let entries: Vec<_> = changed.map(|key| (key.clone(), store.get(&key).cloned())).collect();
         let clock = store.clock();
         if !entries.is_empty() || response.is_some() {
-            self.log(&Record::Changed { entries, response: response.cloned(), clock }, cx);
+            self.log(
+                &Record::Changed {
+                    entries,
+                    response: response.cloned(),
+                    clock,
+                },
+                cx,
+            );
         }
     }
 
     /// Appends a record, and writes a checkpoint if the journal has grown too long.
     pub(super) fn log(&mut self, record: &Record, cx: &mut Context<'_, Self>) {
         self.journal.append(cx.disk(), record);
-        if self.journal.is_checkpoint_due(self.options.limits.records(CHECKPOINT_AFTER_RECORDS), cx.disk()) {
+        if self
+            .journal
+            .is_checkpoint_due(self.options.limits.records(CHECKPOINT_AFTER_RECORDS), cx.disk())
+        {
             self.checkpoint(cx);
         }
     }
@@ -184,9 +215,20 @@ fn apply_records(recovered: Option<(Checkpoint, Vec<Record>)>) -> Checkpoint {
         match record {
             Record::Write { id, op } => {
                 let result = checkpoint.core.apply_command(&op);
-                checkpoint.served.remember(Response { id, result, seen: Seen::default() }.into());
+                checkpoint.served.remember(
+                    Response {
+                        id,
+                        result,
+                        seen: Seen::default(),
+                    }
+                    .into(),
+                );
             }
-            Record::Changed { entries, response, clock } => {
+            Record::Changed {
+                entries,
+                response,
+                clock,
+            } => {
                 checkpoint.clock = checkpoint.clock.max(clock);
                 for (key, stored) in entries {
                     match stored {

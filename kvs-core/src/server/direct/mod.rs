@@ -215,7 +215,10 @@ impl DirectServer {
 
     /// Makes the server hold writes back until their dependencies are at its site. `empty` is an empty store.
     pub(super) fn with_dependency_checks(self, empty: LatticeKVSCore) -> Self {
-        Self { visibility: Some(Visibility::new(empty).into()), ..self }
+        Self {
+            visibility: Some(Visibility::new(empty).into()),
+            ..self
+        }
     }
 
     pub(crate) fn visibility(&self) -> Option<&Visibility> {

@@ -39,7 +39,11 @@ pub(super) struct ParkedRequest {
 
 impl ParkedRequest {
     fn source(&self) -> RequestSource {
-        if self.is_proxied { RequestSource::Proxy } else { RequestSource::Client }
+        if self.is_proxied {
+            RequestSource::Proxy
+        } else {
+            RequestSource::Client
+        }
     }
 }
 
@@ -73,7 +77,11 @@ impl DirectServer {
         }
 
         let result = self.execute(request, cx);
-        let response = Arc::new(Response { id: request.id, result, seen: self.seen_in_response(request, cx) });
+        let response = Arc::new(Response {
+            id: request.id,
+            result,
+            seen: self.seen_in_response(request, cx),
+        });
         if dedupes {
             self.served.remember(response.clone());
         }
@@ -95,7 +103,9 @@ impl DirectServer {
         source: RequestSource,
         cx: &mut Context<'_, Self>,
     ) -> bool {
-        let Some(sharding) = &mut self.sharding else { return true };
+        let Some(sharding) = &mut self.sharding else {
+            return true;
+        };
         if source == RequestSource::Client && sharding.has_forwarded_after(request.id) {
             cx.mark(OUTDATED, u64::from(request.id.sequence));
             return false;
@@ -112,7 +122,14 @@ impl DirectServer {
 
     fn park(&mut self, from: NodeId, request: &Arc<Request>, source: RequestSource) {
         let is_proxied = source == RequestSource::Proxy;
-        self.parked.insert(request.id.client, ParkedRequest { from, request: request.clone(), is_proxied });
+        self.parked.insert(
+            request.id.client,
+            ParkedRequest {
+                from,
+                request: request.clone(),
+                is_proxied,
+            },
+        );
     }
 
     /// Serves the parked requests that no longer need to wait.
@@ -151,15 +168,23 @@ impl DirectServer {
                 if !op.is_write
                     && let Entries::Lattice(store) = &*entries =>
             {
-                store.get(&op.key).map_or_else(KVSResponse::nothing, StoredCrdt::read_whole)
+                store
+                    .get(&op.key)
+                    .map_or_else(KVSResponse::nothing, StoredCrdt::read_whole)
             }
             KVSOperation::MGet(keys) => entries.as_storage().read_several(keys),
             KVSOperation::GetAll => {
                 // An unsharded store answers as a single shard named "all", in the first epoch.
                 let map = self.sharding.as_ref().map(|sharding| sharding.map());
-                let shard = map.and_then(|map| map.view().shard_of(cx.me())).map_or("all", |shard| shard.name.as_str());
+                let shard = map
+                    .and_then(|map| map.view().shard_of(cx.me()))
+                    .map_or("all", |shard| shard.name.as_str());
                 let epoch = map.map_or(1, |map| map.view().epoch);
-                KVSResponse::All { shard: shard.into(), epoch, items: entries.as_storage().all() }
+                KVSResponse::All {
+                    shard: shard.into(),
+                    epoch,
+                    items: entries.as_storage().all(),
+                }
             }
             _ => self.write(request, cx),
         }
@@ -182,16 +207,20 @@ impl DirectServer {
             Entries::Core(_) => None,
         };
         match total {
-            Some(values) => KVSResponse::GetResult { values, context: VectorClock::default() },
+            Some(values) => KVSResponse::GetResult {
+                values,
+                context: VectorClock::default(),
+            },
             None => KVSResponse::Refused(KVStoreError::Unsupported),
         }
     }
 
     fn write(&mut self, request: &Request, cx: &mut Context<'_, Self>) -> KVSResponse {
         let retained_by = match &request.op {
-            KVSOperation::Delete(_) => {
-                self.gossip.as_ref().and_then(|gossip| gossip.draw_retention_sites(&mut cx.part()))
-            }
+            KVSOperation::Delete(_) => self
+                .gossip
+                .as_ref()
+                .and_then(|gossip| gossip.draw_retention_sites(&mut cx.part())),
             _ => None,
         };
         let me = self.replica_id(cx);
@@ -231,20 +260,32 @@ impl DirectServer {
     fn replica_id(&self, cx: &mut Context<'_, Self>) -> ReplicaId {
         let epoch = self.sharding.as_ref().map_or(0, |sharding| sharding.map().view().epoch);
         let crashes = cx.incarnation();
-        let incarnation = if cx.rule(ServerRule::NewIncarnation, crashes > 0) { crashes } else { 0 };
-        ReplicaId { node: cx.me(), incarnation, epoch }
+        let incarnation = if cx.rule(ServerRule::NewIncarnation, crashes > 0) {
+            crashes
+        } else {
+            0
+        };
+        ReplicaId {
+            node: cx.me(),
+            incarnation,
+            epoch,
+        }
     }
 
     /// Sends a response. If needed, waits until the disk is synced: a crash must not undo a write that the response
     /// confirms or shows.
     #[track_caller]
     fn reply(&self, to: NodeId, response: Arc<Response>, cx: &mut Context<'_, Self>) {
-        cx.durably_if(self.options.syncs_first()).send_common(to, Message::Response(response));
+        cx.durably_if(self.options.syncs_first())
+            .send_common(to, Message::Response(response));
     }
 
     /// Passes the response to a forwarded request back to its client.
     pub(super) fn return_response(&self, from: NodeId, response: Arc<Response>, cx: &mut Context<'_, Self>) {
-        let client = self.sharding.as_ref().and_then(|sharding| sharding.client_of(from, response.id));
+        let client = self
+            .sharding
+            .as_ref()
+            .and_then(|sharding| sharding.client_of(from, response.id));
         if let Some(client) = client {
             cx.send_common(client, Message::Response(response));
         }

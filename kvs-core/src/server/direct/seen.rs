@@ -52,7 +52,9 @@ impl DirectServer {
 
     /// Whether this server has the versions that a read must not miss.
     fn has_dependencies(&self, request: &Request, cx: &mut Context<'_, Self>) -> bool {
-        let Entries::Lattice(store) = &*self.entries_for(request) else { return true };
+        let Entries::Lattice(store) = &*self.entries_for(request) else {
+            return true;
+        };
         let seen = request.seen.versions.as_deref();
         let is_behind = match &request.op {
             KVSOperation::Get(_) | KVSOperation::MGet(_) => request.op.keys().iter().any(|key| {
@@ -62,7 +64,9 @@ impl DirectServer {
             KVSOperation::GetAll => {
                 // The response shows all values together, so it must also include their own dependencies.
                 let value_dependencies = store.iter().filter_map(|(_, stored)| stored.dependencies());
-                seen.into_iter().chain(value_dependencies).any(|needed| self.lacks_any(store, needed))
+                seen.into_iter()
+                    .chain(value_dependencies)
+                    .any(|needed| self.lacks_any(store, needed))
             }
             _ => false,
         };
@@ -72,25 +76,36 @@ impl DirectServer {
     /// Whether `store` lacks any of the `needed` versions. Keys of other shards are ignored.
     fn lacks_any(&self, store: &LatticeKVSCore, needed: &Dependencies) -> bool {
         needed.0.iter().any(|(key, version)| {
-            let owns_key =
-                self.sharding.as_ref().is_none_or(|sharding| sharding.ownership(key) != Ownership::Elsewhere);
+            let owns_key = self
+                .sharding
+                .as_ref()
+                .is_none_or(|sharding| sharding.ownership(key) != Ownership::Elsewhere);
             owns_key && !has_version(store, key, *version)
         })
     }
 
     /// Returns what the client will have seen once it gets the response to `request`.
     pub(super) fn seen_in_response(&self, request: &Request, cx: &mut Context<'_, Self>) -> Seen {
-        let updates = self.updates().map(|updates| updates.applied().clone()).unwrap_or_default();
+        let updates = self
+            .updates()
+            .map(|updates| updates.applied().clone())
+            .unwrap_or_default();
         let time = match &self.entries {
             Entries::Lattice(store) => store.client_timestamp(),
             Entries::Core(_) => HybridTimestamp::default(),
         };
-        Seen { updates, versions: self.dependencies_of(request, cx), time }
+        Seen {
+            updates,
+            versions: self.dependencies_of(request, cx),
+            time,
+        }
     }
 
     /// Returns the versions that a response shows or creates, with their dependencies.
     fn dependencies_of(&self, request: &Request, cx: &mut Context<'_, Self>) -> Option<Arc<Dependencies>> {
-        let Entries::Lattice(store) = &*self.entries_for(request) else { return None };
+        let Entries::Lattice(store) = &*self.entries_for(request) else {
+            return None;
+        };
         let op = &request.op;
         let mut dependencies = Dependencies::default();
         let mut depend_on = |key: &Key, stored: &StoredCrdt| {
@@ -117,7 +132,11 @@ impl DirectServer {
                 depend_on(key, stored);
             }
         }
-        if dependencies.0.is_empty() { None } else { Some(dependencies.into()) }
+        if dependencies.0.is_empty() {
+            None
+        } else {
+            Some(dependencies.into())
+        }
     }
 }
 

@@ -51,7 +51,12 @@ pub(crate) struct Visibility {
 
 impl Visibility {
     pub(super) fn new(empty: LatticeKVSCore) -> Self {
-        Self { visible: empty, held: Vec::new(), inventories: SortedMap::new(), is_checking: false }
+        Self {
+            visible: empty,
+            held: Vec::new(),
+            inventories: SortedMap::new(),
+            is_checking: false,
+        }
     }
 
     pub(crate) fn visible(&self) -> &LatticeKVSCore {
@@ -71,7 +76,11 @@ impl Visibility {
     pub(super) fn shown_to(&self, seen: &Seen) -> LatticeKVSCore {
         let mut shown = self.visible.clone();
         for (key, stored) in &self.held {
-            if seen.versions.as_ref().is_some_and(|seen| seen.0.get(key).copied() == stored.version()) {
+            if seen
+                .versions
+                .as_ref()
+                .is_some_and(|seen| seen.0.get(key).copied() == stored.version())
+            {
                 shown.merge(key, stored);
             }
         }
@@ -82,7 +91,10 @@ impl Visibility {
     pub(super) fn inventory(&self) -> Inventory {
         let mut inventory = Inventory::default();
         for (key, stored) in self.visible.iter() {
-            inventory.visible.0.insert(key.clone(), stored.version().unwrap_or_default());
+            inventory
+                .visible
+                .0
+                .insert(key.clone(), stored.version().unwrap_or_default());
         }
         for (key, stored) in &self.held {
             if let Some(value) = stored.get::<Causal>() {
@@ -109,7 +121,9 @@ impl Visibility {
     }
 
     fn is_held(&self, key: &Key, stored: &StoredCrdt) -> bool {
-        self.held.iter().any(|(other, held)| other == key && held.version() == stored.version())
+        self.held
+            .iter()
+            .any(|(other, held)| other == key && held.version() == stored.version())
     }
 
     /// Shows the held versions whose dependencies are at this site.
@@ -122,14 +136,17 @@ impl Visibility {
 
         let complete = complete_versions(site);
         for (key, stored) in &self.held {
-            let is_complete = complete.iter().any(|held| held.key == *key && Some(held.version) == stored.version());
+            let is_complete = complete
+                .iter()
+                .any(|held| held.key == *key && Some(held.version) == stored.version());
             let must_wait = cx.rule(ServerRule::CheckDependencies, !is_complete);
             if !must_wait {
                 self.visible.merge(key, stored);
             }
         }
         // Drop the released versions, and any older versions that they have overtaken.
-        self.held.retain(|(key, held)| self.visible.get(key).and_then(StoredCrdt::version) < held.version());
+        self.held
+            .retain(|(key, held)| self.visible.get(key).and_then(StoredCrdt::version) < held.version());
     }
 }
 
@@ -145,7 +162,12 @@ fn complete_versions(Inventory { visible, mut held }: Inventory) -> Vec<HeldVers
             available.merge(&Dependencies::on(key, *version));
         }
         let count = held.len();
-        held.retain(|held| held.dependencies.0.iter().all(|(key, version)| available.0.get(key) >= Some(version)));
+        held.retain(|held| {
+            held.dependencies
+                .0
+                .iter()
+                .all(|(key, version)| available.0.get(key) >= Some(version))
+        });
         if held.len() == count {
             return held;
         }
@@ -181,7 +203,12 @@ impl DirectServer {
             visibility.visible.merge(&key, &stored);
         }
 
-        for key in visibility.as_storage().keys().iter().filter(|key| store.get(key).is_none()) {
+        for key in visibility
+            .as_storage()
+            .keys()
+            .iter()
+            .filter(|key| store.get(key).is_none())
+        {
             visibility.visible.forget(key);
         }
         visibility.held.retain(|(key, _)| store.get(key).is_some());

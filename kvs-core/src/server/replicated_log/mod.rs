@@ -116,7 +116,11 @@ impl<A: Agreement> Process for ReplicatedLog<A> {
             leaving: None,
             is_settled: !self.is_moving_keys(),
         });
-        ServerStatus { shards, subscribers: self.subscribers.iter().collect(), ..self.agreement.status() }
+        ServerStatus {
+            shards,
+            subscribers: self.subscribers.iter().collect(),
+            ..self.agreement.status()
+        }
     }
 
     fn values(&self) -> ServerValues<'_> {
@@ -154,7 +158,13 @@ impl<A: ?Sized> ReplicatedLog<A> {
 impl<A: Agreement> ReplicatedLog<A> {
     /// Creates a server that has not started.
     pub fn new(machine: Machine, agreement: A) -> Self {
-        Self { machine, agreement, asked: SortedMap::new(), subscribers: Notifier::default(), mover: Mover::default() }
+        Self {
+            machine,
+            agreement,
+            asked: SortedMap::new(),
+            subscribers: Notifier::default(),
+            mover: Mover::default(),
+        }
     }
 
     /// Passes an event to the protocol.
@@ -227,7 +237,15 @@ impl<A: Agreement> ReplicatedLog<A> {
                 // Send the current shard map along, so that the client can find the right shard.
                 let view = group.map().view().clone();
                 cx.mark(WRONG_SHARD, u64::from(response.id.sequence));
-                (response.id, sharding::Message::WrongShard { id: response.id, epoch: view.epoch, hint: view }.into())
+                (
+                    response.id,
+                    sharding::Message::WrongShard {
+                        id: response.id,
+                        epoch: view.epoch,
+                        hint: view,
+                    }
+                    .into(),
+                )
             }
             Reply::Answer(response, _) => (response.id, Message::Response(response)),
             Reply::Redirect { id, to, .. } => (id, Message::Redirect { id, to }),

@@ -88,7 +88,10 @@ impl Mover {
 
     /// Records the group's progress. Returns a mark for the event log if the group has advanced since the last call.
     fn observe(&mut self, group: &Group) -> Option<Mark> {
-        let now = GroupProgress { epoch: group.epoch(), receivers: group.leaving().len() };
+        let now = GroupProgress {
+            epoch: group.epoch(),
+            receivers: group.leaving().len(),
+        };
         let before = self.seen.replace(now)?;
         if now.epoch > before.epoch {
             Some(INSTALLED)
@@ -103,8 +106,14 @@ impl Mover {
 impl<A: AgreementProgress + ?Sized> ReplicatedLog<A> {
     /// Whether keys are moving between groups, or will move because the server knows a later shard map.
     pub fn is_moving_keys(&self) -> bool {
-        let Some(group) = self.machine.group() else { return false };
-        let is_behind = self.mover.views.last().is_some_and(|newest| newest.epoch > group.epoch());
+        let Some(group) = self.machine.group() else {
+            return false;
+        };
+        let is_behind = self
+            .mover
+            .views
+            .last()
+            .is_some_and(|newest| newest.epoch > group.epoch());
         !self.agreement.is_idle() && (!group.is_settled() || is_behind)
     }
 }
@@ -169,7 +178,12 @@ impl<A: Agreement> ReplicatedLog<A> {
         let own_shard = group.is_settled().then_some(group.name());
         for shard in group.waiting_for().iter().chain(group.leaving()).chain(own_shard) {
             for server in group.servers_of(shard) {
-                cx.send_common(*server, sharding::Message::View { views: self.mover.views.clone() });
+                cx.send_common(
+                    *server,
+                    sharding::Message::View {
+                        views: self.mover.views.clone(),
+                    },
+                );
             }
         }
     }
@@ -194,13 +208,17 @@ impl<A: Agreement> ReplicatedLog<A> {
         }
 
         let mut shards = group.map().view().shards.iter().zip(FIRST_FORGET_SEQUENCE..);
-        let Some((shard, sequence)) = shards.find(|(shard, _)| shard.nodes.contains(&from)) else { return };
+        let Some((shard, sequence)) = shards.find(|(shard, _)| shard.nodes.contains(&from)) else {
+            return;
+        };
         // With some protocols, a server also gets replies to the steps of its own group.
         if shard.name == *group.name() {
             return;
         }
 
-        let Some(step) = self.machine.step_to_forget(&shard.name) else { return };
+        let Some(step) = self.machine.step_to_forget(&shard.name) else {
+            return;
+        };
         let request = self.step_request(step, sequence, cx);
         match self.agreement.head() {
             Some(head) => cx.send_common(head, Message::Request(request)),
@@ -212,7 +230,10 @@ impl<A: Agreement> ReplicatedLog<A> {
     /// if that fails too, the next retry contacts a different server.
     pub(super) fn on_redirect(&self, from: NodeId, to: NodeId, cx: &mut Context<'_, Self>) {
         let Some(group) = self.machine.group() else { return };
-        let receiver = group.leaving().iter().find(|shard| self.mover.contact(group, shard) == Some(from));
+        let receiver = group
+            .leaving()
+            .iter()
+            .find(|shard| self.mover.contact(group, shard) == Some(from));
         if let Some(receiver) = receiver {
             self.hand_over(receiver, to, cx);
         }
@@ -222,8 +243,21 @@ impl<A: Agreement> ReplicatedLog<A> {
     fn step_request(&self, op: KVSOperation, sequence: u32, cx: &Context<'_, Self>) -> Arc<Request> {
         debug_assert!(self.machine.group().is_some(), "only the servers of shards move keys");
         let epoch = self.machine.group().map_or(0, Group::epoch);
-        let id = RequestId { client: ClientId { node: cx.me(), session: epoch }, sequence };
+        let id = RequestId {
+            client: ClientId {
+                node: cx.me(),
+                session: epoch,
+            },
+            sequence,
+        };
         let called = cx.wall_clock();
-        Arc::new(Request { id, op, called, context: Default::default(), seen: Seen::default(), epoch })
+        Arc::new(Request {
+            id,
+            op,
+            called,
+            context: Default::default(),
+            seen: Seen::default(),
+            epoch,
+        })
     }
 }

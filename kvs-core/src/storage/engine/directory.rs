@@ -98,8 +98,9 @@ impl Directory {
 
     fn find_losses(&mut self) -> Result<(), StorageFault> {
         for (file, entry) in self.ledger.entries().iter().filter(|(file, _)| *file != INCARNATIONS) {
-            let found = self
-                .with_file(file, IfMissing::Skip, |file| read_from(file, entry.from, entry.end.length - entry.from))?;
+            let found = self.with_file(file, IfMissing::Skip, |file| {
+                read_from(file, entry.from, entry.end.length - entry.from)
+            })?;
             if !found.is_some_and(|bytes| entry.matches(&bytes)) {
                 self.losses.insert(file.clone(), entry.end.clone());
             }
@@ -133,7 +134,9 @@ impl Directory {
             self.pending_entries.remove(*file);
             self.losses.remove(*file);
         }
-        self.ledger.forget(&self.lock, files).map_err(|error| io_fault(LEDGER, &error))
+        self.ledger
+            .forget(&self.lock, files)
+            .map_err(|error| io_fault(LEDGER, &error))
     }
 
     /// Records the end of a file that was just synced.
@@ -142,7 +145,9 @@ impl Directory {
         if self.losses.contains_key(file) {
             return Ok(());
         }
-        let Some(length) = self.checked_length(file)? else { return Ok(()) };
+        let Some(length) = self.checked_length(file)? else {
+            return Ok(());
+        };
         let is_in_ledger = self.ledger.entries().contains_key(file);
         if is_in_ledger && length == self.synced_length(file) {
             return Ok(());
@@ -150,17 +155,21 @@ impl Directory {
 
         let added = length - self.synced_length(file);
         let from = length.saturating_sub(added.clamp(CHECKED_MIN, CHECKED_MAX));
-        let bytes =
-            self.with_file(file, IfMissing::Skip, |file| read_from(file, from, length - from))?.unwrap_or_default();
+        let bytes = self
+            .with_file(file, IfMissing::Skip, |file| read_from(file, from, length - from))?
+            .unwrap_or_default();
         if !is_in_ledger {
-            self.pending_entries.insert(file.to_owned(), LedgerEntry::new(from, &bytes));
+            self.pending_entries
+                .insert(file.to_owned(), LedgerEntry::new(from, &bytes));
             return Ok(());
         }
         self.add_to_ledger(file.to_owned(), LedgerEntry::new(from, &bytes))
     }
 
     fn add_to_ledger(&mut self, file: String, entry: LedgerEntry) -> Result<(), StorageFault> {
-        self.ledger.record(&self.lock, file, entry).map_err(|error| io_fault(LEDGER, &error))
+        self.ledger
+            .record(&self.lock, file, entry)
+            .map_err(|error| io_fault(LEDGER, &error))
     }
 
     /// Returns the length of a file. Fails if another program has cut off synced bytes while the directory was open.
@@ -189,7 +198,12 @@ impl Directory {
         let mut handles = self.handles.borrow_mut();
         if !handles.contains_key(file) {
             let create = if_missing == IfMissing::Create;
-            match OpenOptions::new().read(true).append(true).create(create).open(self.path(file)?) {
+            match OpenOptions::new()
+                .read(true)
+                .append(true)
+                .create(create)
+                .open(self.path(file)?)
+            {
                 Ok(opened) => {
                     handles.insert(file.to_owned(), opened);
                 }
@@ -197,12 +211,19 @@ impl Directory {
                 Err(error) => return Err(io_fault(file, &error)),
             }
         }
-        handles.get_mut(file).map(action).transpose().map_err(|error| io_fault(file, &error))
+        handles
+            .get_mut(file)
+            .map(action)
+            .transpose()
+            .map_err(|error| io_fault(file, &error))
     }
 }
 
 fn io_fault(file: &str, error: &std::io::Error) -> StorageFault {
-    StorageFault::Io { file: file.to_owned(), why: error.to_string() }
+    StorageFault::Io {
+        file: file.to_owned(),
+        why: error.to_string(),
+    }
 }
 
 fn read_from(file: &mut File, position: u64, length: u64) -> std::io::Result<Vec<u8>> {
@@ -229,7 +250,9 @@ impl Files for Directory {
     }
 
     fn read(&self, file: &str) -> Result<Option<Cow<'_, [u8]>>, StorageFault> {
-        Ok(self.with_file(file, IfMissing::Skip, |file| read_from(file, 0, u64::MAX))?.map(Cow::Owned))
+        Ok(self
+            .with_file(file, IfMissing::Skip, |file| read_from(file, 0, u64::MAX))?
+            .map(Cow::Owned))
     }
 
     fn length(&self, file: &str) -> Result<Option<u64>, StorageFault> {
@@ -237,24 +260,35 @@ impl Files for Directory {
     }
 
     fn read_at(&self, file: &str, position: u64, length: u32) -> Result<Option<Cow<'_, [u8]>>, StorageFault> {
-        Ok(self.with_file(file, IfMissing::Skip, |file| read_from(file, position, length.into()))?.map(Cow::Owned))
+        Ok(self
+            .with_file(file, IfMissing::Skip, |file| read_from(file, position, length.into()))?
+            .map(Cow::Owned))
     }
 
     fn append(&mut self, file: &str, bytes: &[u8]) -> Result<(), StorageFault> {
         // Check the length first: once the file has grown, it may no longer show that synced bytes were cut off.
         self.checked_length(file)?;
-        self.with_file(file, IfMissing::Create, |file| file.write_all(bytes)).map(drop)
+        self.with_file(file, IfMissing::Create, |file| file.write_all(bytes))
+            .map(drop)
     }
 
     fn truncate(&mut self, file: &str) -> Result<(), StorageFault> {
         let has_durable_name = self.ledger.entries().contains_key(file) && !self.losses.contains_key(file);
         self.forget(&[file])?;
         self.with_file(file, IfMissing::Create, |file| file.set_len(0))?;
-        if has_durable_name { self.add_to_ledger(file.to_owned(), LedgerEntry::new(0, &[])) } else { Ok(()) }
+        if has_durable_name {
+            self.add_to_ledger(file.to_owned(), LedgerEntry::new(0, &[]))
+        } else {
+            Ok(())
+        }
     }
 
     fn rename(&mut self, from: &str, to: &str) -> Result<(), StorageFault> {
-        let entry = self.pending_entries.get(from).or(self.ledger.entries().get(from)).cloned();
+        let entry = self
+            .pending_entries
+            .get(from)
+            .or(self.ledger.entries().get(from))
+            .cloned();
         self.forget(&[from, to])?;
         if let Some(entry) = entry {
             self.pending_entries.insert(to.to_owned(), entry);
@@ -292,7 +326,9 @@ impl Files for Directory {
     }
 
     fn verify(&self) -> Result<(), StorageFault> {
-        let Some((file, synced)) = self.losses.first_key_value() else { return Ok(()) };
+        let Some((file, synced)) = self.losses.first_key_value() else {
+            return Ok(());
+        };
         Err(synced.fault(file, self.length(file)?))
     }
 }

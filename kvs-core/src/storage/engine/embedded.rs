@@ -81,7 +81,11 @@ impl EmbeddedDbStorage {
             }
             None => {
                 check_is_new(files, options)?;
-                Manifest { next: 1, generation: incarnation.generation(), ..Manifest::default() }
+                Manifest {
+                    next: 1,
+                    generation: incarnation.generation(),
+                    ..Manifest::default()
+                }
             }
         };
 
@@ -126,7 +130,9 @@ impl EmbeddedDbStorage {
     /// Replays the log. Returns whether it ends in a torn record.
     fn replay_log(&mut self, files: &dyn Files) -> Result<bool, StorageFault> {
         let name = log_name(self.manifest.log);
-        let Some(bytes) = files.read(&name)? else { return Ok(false) };
+        let Some(bytes) = files.read(&name)? else {
+            return Ok(false);
+        };
         let log = read_log::<0>(&bytes);
         if let LogEnd::Damaged { position, .. } = log.end {
             return Err(damaged(&name, position as u64, UNREADABLE));
@@ -251,7 +257,10 @@ impl EmbeddedDbStorage {
     /// Makes all later operations fail.
     fn mark_broken(&mut self, fault: &StorageFault) {
         let why = format!("an earlier change failed: {fault}");
-        self.broken = Some(StorageFault::Io { file: log_name(self.manifest.log), why });
+        self.broken = Some(StorageFault::Io {
+            file: log_name(self.manifest.log),
+            why,
+        });
     }
 
     fn check_usable(&self) -> Result<(), StorageFault> {
@@ -284,7 +293,10 @@ impl Storage for EmbeddedDbStorage {
             return Ok(Vec::new());
         }
 
-        let recent = self.recent.range(range.bounds()).map(|(key, entry)| (key.clone(), entry.clone()));
+        let recent = self
+            .recent
+            .range(range.bounds())
+            .map(|(key, entry)| (key.clone(), entry.clone()));
         let mut merge = MergedCursors::new(&self.tables, recent, range);
         let mut found = Vec::new();
         while let Some((key, entry)) = merge.next(files)? {
@@ -324,7 +336,10 @@ fn check_is_new(files: &dyn Files, options: EmbeddedDbOptions) -> Result<(), Sto
     match names.iter().find(|name| is_log_or_table(name) && !is_first(name)) {
         Some(name) => {
             let why = format!("this file is missing, but {name} shows that the database has data");
-            Err(StorageFault::Io { file: MANIFEST.into(), why })
+            Err(StorageFault::Io {
+                file: MANIFEST.into(),
+                why,
+            })
         }
         None => Ok(()),
     }

@@ -38,7 +38,10 @@ impl From<StorageError> for StorageFault {
     fn from(error: StorageError) -> Self {
         match error {
             StorageError::Fault(fault) => fault,
-            other => Self::Io { file: String::new(), why: other.to_string() },
+            other => Self::Io {
+                file: String::new(),
+                why: other.to_string(),
+            },
         }
     }
 }

@@ -112,8 +112,13 @@ impl Files for Disk {
     }
 
     fn read_at(&self, file: &str, position: u64, length: u32) -> Result<Option<Cow<'_, [u8]>>, StorageFault> {
-        let Some(content) = Self::read(self, file) else { return Ok(None) };
-        let rest = usize::try_from(position).ok().and_then(|position| content.get(position..)).unwrap_or_default();
+        let Some(content) = Self::read(self, file) else {
+            return Ok(None);
+        };
+        let rest = usize::try_from(position)
+            .ok()
+            .and_then(|position| content.get(position..))
+            .unwrap_or_default();
         Ok(Some(Cow::Borrowed(&rest[..rest.len().min(length as usize)])))
     }
 
@@ -148,7 +153,9 @@ impl Files for Disk {
     }
 
     fn verify(&self) -> Result<(), StorageFault> {
-        let Some((file, synced)) = self.losses().next() else { return Ok(()) };
+        let Some((file, synced)) = self.losses().next() else {
+            return Ok(());
+        };
         Err(synced.fault(file, self.length(file)?))
     }
 }

@@ -27,7 +27,9 @@ impl BloomFilter {
     /// Builds a filter from the [hashes](Self::hash) of all keys.
     pub(super) fn new(hashes: &[u64]) -> Self {
         let words = (hashes.len() as u64 * BITS_PER_KEY).div_ceil(WORD_BITS);
-        let mut filter = Self { words: (0..words).map(|_| 0).collect() };
+        let mut filter = Self {
+            words: (0..words).map(|_| 0).collect(),
+        };
         for hash in hashes {
             for (index, mask) in probes(*hash, words) {
                 filter.words[index] |= mask;
@@ -51,7 +53,10 @@ fn probes(hash: u64, words: u64) -> impl Iterator<Item = (usize, u64)> {
     let bit_count = (words * WORD_BITS).max(1);
     (0..PROBES).map(move |probe| {
         let bit = start.wrapping_add(probe.wrapping_mul(stride)) % bit_count;
-        (usize::try_from(bit / WORD_BITS).unwrap_or(usize::MAX), 1 << (bit % WORD_BITS))
+        (
+            usize::try_from(bit / WORD_BITS).unwrap_or(usize::MAX),
+            1 << (bit % WORD_BITS),
+        )
     })
 }
 
@@ -65,7 +70,9 @@ mod tests {
         let hashes: Vec<u64> = (0..2_000).map(|number| BloomFilter::hash(&key(number))).collect();
         let filter = BloomFilter::new(&hashes);
         assert!((0..2_000).all(|number| filter.may_contain(&key(number))));
-        let false_positives = (2_000..12_000).filter(|number| filter.may_contain(&key(*number))).count();
+        let false_positives = (2_000..12_000)
+            .filter(|number| filter.may_contain(&key(*number)))
+            .count();
         assert!(false_positives < 300, "{false_positives} of 10000");
         assert!(BloomFilter::default().may_contain(&key(0)));
     }

@@ -28,7 +28,9 @@ const REPLACEMENT: &str = "store.jsonl.new";
 
 /// Returns how many bytes at the end of a flat file belong to no intact block.
 pub fn unreadable_bytes(format: LineFormat, content: &[u8]) -> u64 {
-    lines::parse(format, content).broken_at.map_or(0, |position| content.len() as u64 - position)
+    lines::parse(format, content)
+        .broken_at
+        .map_or(0, |position| content.len() as u64 - position)
 }
 
 /// A store in a flat file.
@@ -52,8 +54,13 @@ impl FlatFileStorage {
         files: &mut dyn Files,
         incarnation: Incarnation,
     ) -> Result<Self, StorageFault> {
-        let mut store =
-            Self { options, kept: InMemoryStorage::new(incarnation), written: 0, has_file: false, broken: None };
+        let mut store = Self {
+            options,
+            kept: InMemoryStorage::new(incarnation),
+            written: 0,
+            has_file: false,
+            broken: None,
+        };
         if files.length(REPLACEMENT)?.is_some() {
             // A crash interrupted a replacement before the rename, so the old file is still the valid one.
             files.remove(REPLACEMENT)?;
@@ -73,7 +80,9 @@ impl FlatFileStorage {
 
     /// Reads the file into memory, if it exists. Returns whether it ends in a torn block.
     fn load(&mut self, files: &dyn Files) -> Result<bool, StorageFault> {
-        let Some(bytes) = files.read(STORE_FILE)? else { return Ok(false) };
+        let Some(bytes) = files.read(STORE_FILE)? else {
+            return Ok(false);
+        };
         self.has_file = true;
 
         let content = lines::parse(self.options.format, &bytes);
@@ -81,7 +90,11 @@ impl FlatFileStorage {
             && !self.may_be_torn(&content)
         {
             let what = String::from("this line is invalid, or a block's checksum does not match");
-            return Err(StorageFault::Damaged { file: STORE_FILE.into(), position, what });
+            return Err(StorageFault::Damaged {
+                file: STORE_FILE.into(),
+                position,
+                what,
+            });
         }
 
         for effect in content.effects {
@@ -164,7 +177,10 @@ impl Storage for FlatFileStorage {
         let Plan { effect, versions } = self.kept.plan(batch)?;
         if let Err(fault) = self.write(files, effect) {
             let why = format!("an earlier change failed: {fault}");
-            self.broken = Some(StorageFault::Io { file: STORE_FILE.into(), why });
+            self.broken = Some(StorageFault::Io {
+                file: STORE_FILE.into(),
+                why,
+            });
             return Err(fault.into());
         }
         Ok(versions)

@@ -45,7 +45,11 @@ pub(super) struct LedgerEntry {
 impl LedgerEntry {
     /// Describes a file whose content from the offset `from` to its end is `bytes`.
     pub(super) fn new(from: u64, bytes: &[u8]) -> Self {
-        Self { end: SyncedEnd::new(from + bytes.len() as u64, bytes), from, checksum: xxh64(bytes, 0) }
+        Self {
+            end: SyncedEnd::new(from + bytes.len() as u64, bytes),
+            from,
+            checksum: xxh64(bytes, 0),
+        }
     }
 
     pub(super) fn matches(&self, bytes: &[u8]) -> bool {
@@ -68,7 +72,11 @@ pub(super) struct Ledger {
 impl Ledger {
     /// Reads the ledger of a directory up to its first unreadable record, and creates it if necessary.
     pub(super) fn open(lock: &DirectoryLock) -> Result<Self> {
-        let mut file = OpenOptions::new().read(true).append(true).create(true).open(lock.path(LEDGER)?)?;
+        let mut file = OpenOptions::new()
+            .read(true)
+            .append(true)
+            .create(true)
+            .open(lock.path(LEDGER)?)?;
         let mut bytes = Vec::new();
         file.read_to_end(&mut bytes)?;
 
@@ -89,7 +97,13 @@ impl Ledger {
             let file = current.lock().unwrap_or_else(PoisonError::into_inner).clone();
             file.sync_data()
         })?;
-        Ok(Self { file, shared, entries, growth: intact, syncer })
+        Ok(Self {
+            file,
+            shared,
+            entries,
+            growth: intact,
+            syncer,
+        })
     }
 
     pub(super) fn entries(&self) -> &BTreeMap<String, LedgerEntry> {
@@ -114,7 +128,11 @@ impl Ledger {
     pub(super) fn forget(&mut self, lock: &DirectoryLock, names: &[&str]) -> Result<()> {
         let before = self.entries.len();
         self.entries.retain(|name, _| !names.contains(&name.as_str()));
-        if self.entries.len() < before { self.rewrite(lock) } else { Ok(()) }
+        if self.entries.len() < before {
+            self.rewrite(lock)
+        } else {
+            Ok(())
+        }
     }
 
     /// Atomically replaces the ledger with a file that has only the current entries.
@@ -191,6 +209,9 @@ mod tests {
 
         end.send(Err(Error::other("the disk is gone"))).expect("the sync waits");
         begins.recv().expect_err("the thread ends");
-        assert_eq!(syncer.request().map_err(|error| format!("{error}")), Err("the disk is gone".into()));
+        assert_eq!(
+            syncer.request().map_err(|error| format!("{error}")),
+            Err("the disk is gone".into())
+        );
     }
 }

@@ -80,9 +80,15 @@ fn encode_json(effect: &BatchEffect) -> Vec<u8> {
     let mut block = Vec::new();
     for (key, entry) in &effect.entries {
         let line = match entry {
-            Some(Versioned { value, version: Version { number, generation } }) => {
-                FileLine::Put { key: key.clone(), value: value.clone(), version: *number, generation: *generation }
-            }
+            Some(Versioned {
+                value,
+                version: Version { number, generation },
+            }) => FileLine::Put {
+                key: key.clone(),
+                value: value.clone(),
+                version: *number,
+                generation: *generation,
+            },
             None => FileLine::Delete(key.clone()),
         };
         push_line(&mut block, &line);
@@ -156,19 +162,39 @@ fn parse_unterminated_block(block: &[u8]) -> Option<BatchEffect> {
 
 /// Parses the block at the start of `bytes`. Returns its effect and length.
 fn parse_block(bytes: &[u8]) -> Result<(BatchEffect, usize), BrokenBlock> {
-    let broken = |length| BrokenBlock { length, is_damaged: true };
-    let mut effect = BatchEffect { entries: [].into(), generation: Generation::default() };
+    let broken = |length| BrokenBlock {
+        length,
+        is_damaged: true,
+    };
+    let mut effect = BatchEffect {
+        entries: [].into(),
+        generation: Generation::default(),
+    };
     let mut position = 0;
     loop {
         let rest = &bytes[position..];
         let Some(end) = rest.iter().position(|byte| *byte == b'\n') else {
-            return Err(BrokenBlock { length: bytes.len(), is_damaged: false });
+            return Err(BrokenBlock {
+                length: bytes.len(),
+                is_damaged: false,
+            });
         };
 
         let length = end + 1;
         match serde_json::from_slice(&rest[..length]).map_err(|_| broken(position + length))? {
-            FileLine::Put { key, value, version: number, generation } => {
-                effect.entries.insert(key, Some(Versioned { value, version: Version { generation, number } }));
+            FileLine::Put {
+                key,
+                value,
+                version: number,
+                generation,
+            } => {
+                effect.entries.insert(
+                    key,
+                    Some(Versioned {
+                        value,
+                        version: Version { generation, number },
+                    }),
+                );
             }
             FileLine::Delete(key) => {
                 effect.entries.insert(key, None);
@@ -185,13 +211,20 @@ fn parse_block(bytes: &[u8]) -> Result<(BatchEffect, usize), BrokenBlock> {
 
 /// Parses the whole file as one batch, and silently skips invalid lines.
 fn parse_commas(bytes: &[u8]) -> ParsedFile {
-    let mut effect = BatchEffect { entries: [].into(), generation: Generation::default() };
+    let mut effect = BatchEffect {
+        entries: [].into(),
+        generation: Generation::default(),
+    };
     for line in String::from_utf8_lossy(bytes).lines() {
         if let Some((key, entry)) = parse_comma_line(line) {
             effect.entries.insert(key, entry);
         }
     }
-    ParsedFile { effects: [effect].into(), broken_at: None, is_damaged: false }
+    ParsedFile {
+        effects: [effect].into(),
+        broken_at: None,
+        is_damaged: false,
+    }
 }
 
 fn parse_comma_line(line: &str) -> Option<(Key, Option<Versioned>)> {
@@ -199,6 +232,9 @@ fn parse_comma_line(line: &str) -> Option<(Key, Option<Versioned>)> {
     let key = Key::new(fields.next()?).ok()?;
     let value = Value::new(fields.next()?).ok()?;
     let number = fields.next()?.parse().ok()?;
-    let entry = (number > 0).then_some(Versioned { value, version: Version::new(number) });
+    let entry = (number > 0).then_some(Versioned {
+        value,
+        version: Version::new(number),
+    });
     Some((key, entry))
 }

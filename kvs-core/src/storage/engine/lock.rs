@@ -31,18 +31,29 @@ impl DirectoryLock {
         let locked = if cfg!(unix) {
             File::open(path)?
         } else {
-            OpenOptions::new().create(true).truncate(false).write(true).open(path.join(LOCK))?
+            OpenOptions::new()
+                .create(true)
+                .truncate(false)
+                .write(true)
+                .open(path.join(LOCK))?
         };
 
         // Retry for a while, because a process that was just killed keeps its lock until the system has cleaned it up.
         for _ in 0..LOCK_RETRIES {
             match locked.try_lock() {
-                Ok(()) => return Ok(Self { path: path.to_path_buf(), locked }),
+                Ok(()) => {
+                    return Ok(Self {
+                        path: path.to_path_buf(),
+                        locked,
+                    });
+                }
                 Err(TryLockError::WouldBlock) => thread::sleep(LOCK_RETRY_DELAY),
                 Err(TryLockError::Error(error)) => return Err(error),
             }
         }
-        Err(Error::other("another process is using this directory: stop it, or choose another directory"))
+        Err(Error::other(
+            "another process is using this directory: stop it, or choose another directory",
+        ))
     }
 
     /// Returns the path of a file. Fails if the directory was moved or removed, because its path may now belong to
@@ -53,12 +64,20 @@ impl DirectoryLock {
     }
 
     fn check_directory(&self) -> Result<()> {
-        if refers_to(&self.path, &self.locked)? { Ok(()) } else { Err(displaced_error("the directory")) }
+        if refers_to(&self.path, &self.locked)? {
+            Ok(())
+        } else {
+            Err(displaced_error("the directory"))
+        }
     }
 
     /// Checks that `name` still refers to the open `file`, so that its content will be found after a restart.
     pub(super) fn check_file(&self, name: &str, file: &File) -> Result<()> {
-        if refers_to(&self.path(name)?, file)? { Ok(()) } else { Err(displaced_error("this file")) }
+        if refers_to(&self.path(name)?, file)? {
+            Ok(())
+        } else {
+            Err(displaced_error("this file"))
+        }
     }
 
     /// Makes the names of the files durable.
@@ -70,7 +89,9 @@ impl DirectoryLock {
 }
 
 fn displaced_error(what: &str) -> Error {
-    Error::other(format!("{what} was removed, moved or replaced while it was in use: put it back, and start again"))
+    Error::other(format!(
+        "{what} was removed, moved or replaced while it was in use: put it back, and start again"
+    ))
 }
 
 /// Whether a path names the same file as an open handle.
@@ -96,7 +117,10 @@ fn create_durably(path: &Path) -> Result<()> {
     if path.is_dir() {
         return Ok(());
     }
-    let parent = path.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."));
+    let parent = path
+        .parent()
+        .filter(|parent| !parent.as_os_str().is_empty())
+        .unwrap_or(Path::new("."));
     create_durably(parent)?;
 
     if let Err(error) = fs::create_dir(path)

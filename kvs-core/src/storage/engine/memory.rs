@@ -20,7 +20,11 @@ pub struct InMemoryStorage {
 impl InMemoryStorage {
     /// Creates an empty store.
     pub fn new(incarnation: Incarnation) -> Self {
-        Self { generation: incarnation.generation(), counts_deletions: incarnation.is_counted(), ..Self::default() }
+        Self {
+            generation: incarnation.generation(),
+            counts_deletions: incarnation.is_counted(),
+            ..Self::default()
+        }
     }
 
     pub(crate) fn iter(&self) -> impl ExactSizeIterator<Item = (&Key, &Versioned)> {
@@ -29,13 +33,22 @@ impl InMemoryStorage {
 
     /// Returns the effect that recreates this state in an empty store.
     pub(super) fn to_effect(&self) -> BatchEffect {
-        let entries = self.entries.iter().map(|(key, versioned)| (key.clone(), Some(versioned.clone()))).collect();
-        BatchEffect { entries, generation: self.generation }
+        let entries = self
+            .entries
+            .iter()
+            .map(|(key, versioned)| (key.clone(), Some(versioned.clone())))
+            .collect();
+        BatchEffect {
+            entries,
+            generation: self.generation,
+        }
     }
 
     /// Checks a batch and computes its effect, without executing it.
     pub(super) fn plan(&self, batch: &Batch) -> Result<Plan, StorageError> {
-        Plan::new(batch, self.generation, self.counts_deletions, |key| Ok(self.entries.get(key).cloned()))
+        Plan::new(batch, self.generation, self.counts_deletions, |key| {
+            Ok(self.entries.get(key).cloned())
+        })
     }
 
     pub(super) fn apply_effect(&mut self, effect: BatchEffect) {
@@ -58,7 +71,11 @@ impl Storage for InMemoryStorage {
         if range.is_empty() {
             return Ok(Vec::new());
         }
-        Ok(self.entries.range(range.bounds()).map(|(key, versioned)| (key.clone(), versioned.clone())).collect())
+        Ok(self
+            .entries
+            .range(range.bounds())
+            .map(|(key, versioned)| (key.clone(), versioned.clone()))
+            .collect())
     }
 
     fn batch(&mut self, _files: &mut dyn Files, batch: &Batch) -> Result<Vec<Version>, StorageError> {
@@ -88,12 +105,21 @@ mod tests {
         let mut store = InMemoryStorage::new(Incarnation::counted(0));
         let mut batch = Batch::from(put("a", ExpectedVersion::ABSENT));
         batch.changes.push(put("a", Version::new(1).into()));
-        assert_eq!(store.batch(&mut disk, &batch), Ok([Version::new(1), Version::new(2)].into()));
+        assert_eq!(
+            store.batch(&mut disk, &batch),
+            Ok([Version::new(1), Version::new(2)].into())
+        );
 
         let before = store.clone();
         batch.changes[0] = put("b", ExpectedVersion::ABSENT);
         let refused = store.batch(&mut disk, &batch);
-        assert_eq!(refused, Err(StorageError::VersionMismatch { expected: Version::new(1), actual: Version::new(2) }));
+        assert_eq!(
+            refused,
+            Err(StorageError::VersionMismatch {
+                expected: Version::new(1),
+                actual: Version::new(2)
+            })
+        );
         assert_eq!(store, before);
     }
 
@@ -108,9 +134,15 @@ mod tests {
         ];
         for (incarnation, expected, printed) in cases {
             let mut store = InMemoryStorage::new(incarnation);
-            store.batch(&mut disk, &put("a", ExpectedVersion::ABSENT).into()).expect("it is new");
-            store.delete(&mut disk, &key, ExpectedVersion::Any).expect("it is there");
-            store.batch(&mut disk, &put("a", ExpectedVersion::ABSENT).into()).expect("it is new again");
+            store
+                .batch(&mut disk, &put("a", ExpectedVersion::ABSENT).into())
+                .expect("it is new");
+            store
+                .delete(&mut disk, &key, ExpectedVersion::Any)
+                .expect("it is there");
+            store
+                .batch(&mut disk, &put("a", ExpectedVersion::ABSENT).into())
+                .expect("it is new again");
 
             let version = store.get(&disk, &key).expect("it works").expect("it is there").version;
             assert_eq!(version, expected);

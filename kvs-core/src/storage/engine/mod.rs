@@ -105,7 +105,9 @@ pub struct Batch {
 
 impl From<Change> for Batch {
     fn from(change: Change) -> Self {
-        Self { changes: Vec::from([change]) }
+        Self {
+            changes: Vec::from([change]),
+        }
     }
 }
 
@@ -176,7 +178,11 @@ pub trait Storage {
         value: &Value,
         expected: ExpectedVersion,
     ) -> Result<Version, StorageError> {
-        let change = Change::Put { key: key.clone(), value: value.clone(), expected };
+        let change = Change::Put {
+            key: key.clone(),
+            value: value.clone(),
+            expected,
+        };
         let versions = self.batch(files, &change.into())?;
         Ok(single_version(&versions))
     }
@@ -189,7 +195,10 @@ pub trait Storage {
     /// - [`StorageError::VersionMismatch`] if the key has a different version than expected.
     /// - [`StorageError::Fault`] if a file is damaged, or can't be read or written.
     fn delete(&mut self, files: &mut dyn Files, key: &Key, expected: ExpectedVersion) -> Result<Version, StorageError> {
-        let change = Change::Delete { key: key.clone(), expected };
+        let change = Change::Delete {
+            key: key.clone(),
+            expected,
+        };
         let versions = self.batch(files, &change.into())?;
         Ok(single_version(&versions))
     }

@@ -108,5 +108,10 @@ options! {
 
 impl EmbeddedDbOptions {
     /// Limits so small that a user can watch tables being created and merged after only a few changes.
-    pub const SMALL: Self = Self { log_bytes: 1_024, block_bytes: 256, buffer_bytes: 256 << 10, sync: true };
+    pub const SMALL: Self = Self {
+        log_bytes: 1_024,
+        block_bytes: 256,
+        buffer_bytes: 256 << 10,
+        sync: true,
+    };
 }

@@ -45,7 +45,10 @@ impl Plan {
         counts_deletions: bool,
         mut current: impl FnMut(&Key) -> Result<Option<Versioned>, StorageError>,
     ) -> Result<Self, StorageError> {
-        let mut effect = BatchEffect { entries: SortedMap::new(), generation };
+        let mut effect = BatchEffect {
+            entries: SortedMap::new(),
+            generation,
+        };
         let mut versions = Vec::with_capacity(batch.changes.len());
         for change in &batch.changes {
             let key = change.key();
@@ -57,7 +60,13 @@ impl Plan {
             let (version, entry) = match change {
                 Change::Put { value, expected, .. } => {
                     let version = admit_put(old_version, *expected, effect.generation)?;
-                    (version, Some(Versioned { value: value.clone(), version }))
+                    (
+                        version,
+                        Some(Versioned {
+                            value: value.clone(),
+                            version,
+                        }),
+                    )
                 }
                 Change::Delete { expected, .. } => {
                     let version = admit_delete(old_version, *expected)?;

@@ -15,12 +15,18 @@ pub struct KeyRange {
 impl KeyRange {
     /// All keys.
     pub const fn all() -> Self {
-        Self { from: Bound::Unbounded, to: Bound::Unbounded }
+        Self {
+            from: Bound::Unbounded,
+            to: Bound::Unbounded,
+        }
     }
 
     /// The keys from `from` (included) to `to` (excluded).
     pub fn new(from: &Key, to: &Key) -> Self {
-        Self { from: Bound::Included(from.clone()), to: Bound::Excluded(to.clone()) }
+        Self {
+            from: Bound::Included(from.clone()),
+            to: Bound::Excluded(to.clone()),
+        }
     }
 
     /// Whether the range contains a key.

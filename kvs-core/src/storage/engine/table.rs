@@ -40,15 +40,28 @@ struct RawEntry<'a> {
 impl RawEntry<'_> {
     /// Converts the entry into the result of a lookup. Returns None if the value is too long to be valid.
     fn to_lookup(&self) -> Option<TableLookup> {
-        let Some((value, version)) = self.value else { return Some(TableLookup::Deleted) };
-        Some(TableLookup::Found(Versioned { value: Value::new(value).ok()?, version }))
+        let Some((value, version)) = self.value else {
+            return Some(TableLookup::Deleted);
+        };
+        Some(TableLookup::Found(Versioned {
+            value: Value::new(value).ok()?,
+            version,
+        }))
     }
 
     /// Copies the entry out of its block. Returns None if the key or the value is too long to be valid.
     fn to_entry(&self) -> Option<TableEntry> {
         let key = Key::new(self.key).ok()?;
-        let Some((value, version)) = self.value else { return Some((key, None)) };
-        Some((key, Some(Versioned { value: Value::new(value).ok()?, version })))
+        let Some((value, version)) = self.value else {
+            return Some((key, None));
+        };
+        Some((
+            key,
+            Some(Versioned {
+                value: Value::new(value).ok()?,
+                version,
+            }),
+        ))
     }
 }
 
@@ -86,14 +99,19 @@ pub(super) struct Table {
 impl Table {
     pub(super) fn open(file: &str, files: &dyn Files) -> Result<Self, StorageFault> {
         let invalid_at = |position| damaged(file, position, "this is not a table, or its index is damaged");
-        let length = files.length(file)?.ok_or_else(|| damaged(file, 0, "the file is missing"))?;
+        let length = files
+            .length(file)?
+            .ok_or_else(|| damaged(file, 0, "the file is missing"))?;
         let start = length.checked_sub(FOOTER_BYTES.into()).ok_or_else(|| invalid_at(0))?;
         let footer = files.read_at(file, start, FOOTER_BYTES)?.unwrap_or_default();
         let (position, length) = parse_footer(&footer).ok_or_else(|| invalid_at(start))?;
 
         let index = files.read_at(file, position, length)?.unwrap_or_default();
         let index = take_frame(&mut &index[..]).ok_or_else(|| invalid_at(position))?;
-        Ok(Self { file: file.into(), index })
+        Ok(Self {
+            file: file.into(),
+            index,
+        })
     }
 
     pub(super) fn file(&self) -> &str {
@@ -112,7 +130,9 @@ impl Table {
 
         // The key can only be in the last block that starts at or before it.
         let after = self.index.blocks.partition_point(|block| block.first <= *key);
-        let Some(block) = self.index.blocks[..after].last() else { return Ok(TableLookup::Absent) };
+        let Some(block) = self.index.blocks[..after].last() else {
+            return Ok(TableLookup::Absent);
+        };
         self.with_block(files, block, |body| {
             let mut rest = body;
             while !rest.is_empty() {
@@ -147,7 +167,9 @@ impl Table {
         block: &Block,
         parse: impl FnOnce(&[u8]) -> Option<T>,
     ) -> Result<T, StorageFault> {
-        let bytes = files.read_at(&self.file, block.position, block.length)?.unwrap_or_default();
+        let bytes = files
+            .read_at(&self.file, block.position, block.length)?
+            .unwrap_or_default();
         let parsed = take_body(&mut &bytes[..]).and_then(parse);
         parsed.ok_or_else(|| damaged(&self.file, block.position, "the checksum of a block does not match"))
     }
@@ -187,7 +209,12 @@ pub(super) struct TableWriter {
 
 impl TableWriter {
     pub(super) fn new(file: String, block_bytes: u32, buffer_bytes: u32) -> Self {
-        Self { file, block_bytes: block_bytes as usize, buffer_bytes: buffer_bytes as usize, ..Self::default() }
+        Self {
+            file,
+            block_bytes: block_bytes as usize,
+            buffer_bytes: buffer_bytes as usize,
+            ..Self::default()
+        }
     }
 
     /// Adds a value, or a tombstone if `entry` is None.
@@ -198,12 +225,19 @@ impl TableWriter {
         entry: Option<&Versioned>,
     ) -> Result<(), StorageFault> {
         let value = entry.map(|versioned| (versioned.value.as_str(), versioned.version));
-        let raw = RawEntry { key: key.as_str(), value };
+        let raw = RawEntry {
+            key: key.as_str(),
+            value,
+        };
         self.first.get_or_insert_with(|| key.clone());
         self.block.extend(to_bytes(&raw));
         self.index.records += 1;
         self.hashes.push(BloomFilter::hash(key));
-        if self.block.len() >= self.block_bytes { self.end_block(files) } else { Ok(()) }
+        if self.block.len() >= self.block_bytes {
+            self.end_block(files)
+        } else {
+            Ok(())
+        }
     }
 
     fn end_block(&mut self, files: &mut dyn Files) -> Result<(), StorageFault> {
@@ -212,14 +246,22 @@ impl TableWriter {
         self.block.clear();
         // The length fits into 32 bits, because a block exceeds `block_bytes` by at most one small entry.
         let length = u32::try_from(bytes.len()).unwrap_or(u32::MAX);
-        self.index.blocks.push(Block { first, position: self.position, length });
+        self.index.blocks.push(Block {
+            first,
+            position: self.position,
+            length,
+        });
         self.push(files, &bytes)
     }
 
     fn push(&mut self, files: &mut dyn Files, bytes: &[u8]) -> Result<(), StorageFault> {
         self.position += bytes.len() as u64;
         self.buffer.extend_from_slice(bytes);
-        if self.buffer.len() >= self.buffer_bytes { self.flush_buffer(files) } else { Ok(()) }
+        if self.buffer.len() >= self.buffer_bytes {
+            self.flush_buffer(files)
+        } else {
+            Ok(())
+        }
     }
 
     fn flush_buffer(&mut self, files: &mut dyn Files) -> Result<(), StorageFault> {
@@ -251,7 +293,10 @@ impl TableWriter {
         self.flush_buffer(files)?;
         files.sync(&self.file)?;
         files.sync_directory()?;
-        Ok(Some(Table { file: self.file, index: self.index }))
+        Ok(Some(Table {
+            file: self.file,
+            index: self.index,
+        }))
     }
 }
 
@@ -270,23 +315,35 @@ impl TableCursor {
     fn over_table(table: Arc<Table>, range: &KeyRange) -> Self {
         let next_block = match &range.from {
             Bound::Unbounded => 0,
-            Bound::Included(from) | Bound::Excluded(from) => {
-                table.index.blocks.partition_point(|block| block.first <= *from).saturating_sub(1)
-            }
+            Bound::Included(from) | Bound::Excluded(from) => table
+                .index
+                .blocks
+                .partition_point(|block| block.first <= *from)
+                .saturating_sub(1),
         };
-        Self { entries: VecDeque::new(), table: Some(table), next_block, from: range.from.clone() }
+        Self {
+            entries: VecDeque::new(),
+            table: Some(table),
+            next_block,
+            from: range.from.clone(),
+        }
     }
 
     /// Returns the next key, and reads another block if necessary.
     fn peek(&mut self, files: &dyn Files) -> Result<Option<&Key>, StorageFault> {
         while self.entries.is_empty() {
             let Some(table) = &self.table else { break };
-            let Some(block) = table.index.blocks.get(self.next_block) else { break };
+            let Some(block) = table.index.blocks.get(self.next_block) else {
+                break;
+            };
             self.entries = table.entries(files, block)?;
             self.next_block += 1;
 
             // The first block may begin before the start of the range.
-            let range = KeyRange { from: self.from.clone(), to: Bound::Unbounded };
+            let range = KeyRange {
+                from: self.from.clone(),
+                to: Bound::Unbounded,
+            };
             while self.entries.pop_front_if(|(key, _)| !range.contains(key)).is_some() {}
         }
         Ok(self.entries.front().map(|(key, _)| key))
@@ -301,7 +358,10 @@ pub(super) struct MergedCursors {
 
 impl MergedCursors {
     pub(super) fn new(tables: &[Arc<Table>], recent: impl IntoIterator<Item = TableEntry>, range: &KeyRange) -> Self {
-        let mut cursors: Vec<_> = tables.iter().map(|table| TableCursor::over_table(table.clone(), range)).collect();
+        let mut cursors: Vec<_> = tables
+            .iter()
+            .map(|table| TableCursor::over_table(table.clone(), range))
+            .collect();
         cursors.push(TableCursor {
             entries: recent.into_iter().collect(),
             table: None,
@@ -334,5 +394,9 @@ impl MergedCursors {
 }
 
 pub(super) fn damaged(file: &str, position: u64, what: &str) -> StorageFault {
-    StorageFault::Damaged { file: file.to_string(), position, what: what.to_string() }
+    StorageFault::Damaged {
+        file: file.to_string(),
+        position,
+        what: what.to_string(),
+    }
 }

@@ -59,36 +59,66 @@ mod tests {
 
     #[test]
     fn expected_versions_are_enforced() {
-        let now = Generation { incarnation: 2, deletions: 5 };
+        let now = Generation {
+            incarnation: 2,
+            deletions: 5,
+        };
         let three = Version::new(3);
         let four = Version::new(4);
         let put = |current, expected: Version| admit_put(current, expected.into(), now);
 
-        assert_eq!(put(None, Version::ABSENT), Ok(Version { generation: now, number: 1 }));
+        assert_eq!(
+            put(None, Version::ABSENT),
+            Ok(Version {
+                generation: now,
+                number: 1
+            })
+        );
         assert_eq!(put(None, three), Err(StorageError::KeyNotFound));
         assert_eq!(put(Some(three), three), Ok(four));
         assert_eq!(put(Some(three), Version::ABSENT), Err(StorageError::KeyAlreadyExists));
-        assert_eq!(put(Some(three), four), Err(StorageError::VersionMismatch { expected: four, actual: three }));
+        assert_eq!(
+            put(Some(three), four),
+            Err(StorageError::VersionMismatch {
+                expected: four,
+                actual: three
+            })
+        );
         assert_eq!(admit_put(Some(three), ExpectedVersion::Any, now), Ok(four));
 
         assert_eq!(admit_delete(Some(three), three.into()), Ok(three));
         assert_eq!(admit_delete(None, ExpectedVersion::Any), Err(StorageError::KeyNotFound));
-        let mismatch = StorageError::VersionMismatch { expected: Version::ABSENT, actual: three };
+        let mismatch = StorageError::VersionMismatch {
+            expected: Version::ABSENT,
+            actual: three,
+        };
         assert_eq!(admit_delete(Some(three), ExpectedVersion::ABSENT), Err(mismatch));
     }
 
     #[test]
     fn equal_numbers_of_different_generations_differ() {
         let old = Version::new(3);
-        let new = Version { generation: Generation::of_incarnation(1), number: 3 };
+        let new = Version {
+            generation: Generation::of_incarnation(1),
+            number: 3,
+        };
         let refused = admit_put(Some(new), old.into(), new.generation);
-        assert_eq!(refused, Err(StorageError::VersionMismatch { expected: old, actual: new }));
+        assert_eq!(
+            refused,
+            Err(StorageError::VersionMismatch {
+                expected: old,
+                actual: new
+            })
+        );
         assert!(old < new);
     }
 
     #[test]
     fn overflow_of_the_deletion_count_starts_a_new_incarnation() {
-        let last = Generation { incarnation: 1, deletions: u32::MAX };
+        let last = Generation {
+            incarnation: 1,
+            deletions: u32::MAX,
+        };
         assert_eq!(last.after_deletion(), Generation::of_incarnation(2));
     }
 }

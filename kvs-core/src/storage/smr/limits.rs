@@ -13,7 +13,9 @@ pub const ENTRY_OVERHEAD: u64 = 48;
 
 /// Returns the memory that an entry uses, in bytes: its key, its value and [`ENTRY_OVERHEAD`].
 pub fn entry_size(key: &Key, value: &Value) -> u64 {
-    (key.as_str().len() as u64).saturating_add(value.as_str().len() as u64).saturating_add(ENTRY_OVERHEAD)
+    (key.as_str().len() as u64)
+        .saturating_add(value.as_str().len() as u64)
+        .saturating_add(ENTRY_OVERHEAD)
 }
 
 /// Checks the limits that do not depend on the store's content.

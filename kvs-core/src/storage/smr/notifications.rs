@@ -56,8 +56,13 @@ impl NotificationBus {
 
         self.last_id += 1;
         let id = SubscriptionId(self.last_id);
-        let mut subscription =
-            SubscriberQueue { prefix: prefix.into(), after, resync: None, lagged: 0, queue: VecDeque::new() };
+        let mut subscription = SubscriberQueue {
+            prefix: prefix.into(),
+            after,
+            resync: None,
+            lagged: 0,
+            queue: VecDeque::new(),
+        };
         if let Some(after) = after {
             // If `latest` does not cover all changes since then, the subscriber must read the store again.
             if self.recorded_from.is_beyond(after) {
@@ -80,7 +85,9 @@ impl NotificationBus {
     /// the change that follows it.
     pub(crate) fn next_slot(&self, id: SubscriptionId) -> Option<u64> {
         let subscription = self.subscriptions.get(&id)?;
-        subscription.resync.or(subscription.queue.front().map(|published| published.position.slot))
+        subscription
+            .resync
+            .or(subscription.queue.front().map(|published| published.position.slot))
     }
 
     /// Takes a subscriber's next notification. Reports of missed changes come before the queued changes.
@@ -90,15 +97,22 @@ impl NotificationBus {
             return Some(Queued::Resync { slot });
         }
         if subscription.lagged > 0 {
-            return Some(Queued::Lagged { n: core::mem::take(&mut subscription.lagged) });
+            return Some(Queued::Lagged {
+                n: core::mem::take(&mut subscription.lagged),
+            });
         }
         subscription.queue.pop_front().map(Queued::Change)
     }
 
     /// Returns how far a subscriber is behind. An unknown subscription has an empty backlog.
     pub fn backlog(&self, id: SubscriptionId) -> Backlog {
-        let Some(subscription) = self.subscriptions.get(&id) else { return Backlog::default() };
-        Backlog { queued: subscription.queue.len() as u64, dropped: subscription.lagged }
+        let Some(subscription) = self.subscriptions.get(&id) else {
+            return Backlog::default();
+        };
+        Backlog {
+            queued: subscription.queue.len() as u64,
+            dropped: subscription.lagged,
+        }
     }
 
     /// Queues a change for all subscribers that it concerns. Returns how many older changes were dropped for it.

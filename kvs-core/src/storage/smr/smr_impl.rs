@@ -28,7 +28,11 @@ impl StateMachine for KVStoreSMR {
             KVSOperation::GetAll => {
                 let keys: Vec<Key> = self.state().data.keys().cloned().collect();
                 // This store is never sharded, so it answers as a single shard that has all keys.
-                KVSResponse::All { shard: "all".into(), epoch: 1, items: self.read_all(&keys) }
+                KVSResponse::All {
+                    shard: "all".into(),
+                    epoch: 1,
+                    items: self.read_all(&keys),
+                }
             }
             KVSOperation::Cas(key, expected, value) => match self.get(key) {
                 Some(current) if current == expected => {
@@ -126,7 +130,10 @@ impl KVStoreSMR {
     fn read_all(&mut self, keys: &[Key]) -> Arc<[KeyEntry]> {
         let commands: Vec<BatchOperation> = keys.iter().cloned().map(BatchOperation::Get).collect();
         let results = self.apply_commands(&commands);
-        keys.iter().zip(results).map(|(key, result)| to_key_entry(key, result)).collect()
+        keys.iter()
+            .zip(results)
+            .map(|(key, result)| to_key_entry(key, result))
+            .collect()
     }
 }
 
@@ -154,5 +161,10 @@ fn to_key_entry(key: &Key, result: BatchResult) -> KeyEntry {
         BatchResult::Success(BatchData::Value(value)) => Vec::from([value]),
         _ => Vec::new(),
     };
-    KeyEntry { key: key.clone(), values, context: VectorClock::default(), version: None }
+    KeyEntry {
+        key: key.clone(),
+        values,
+        context: VectorClock::default(),
+        version: None,
+    }
 }

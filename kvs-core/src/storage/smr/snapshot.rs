@@ -61,18 +61,26 @@ impl Serialize for Snapshot {
         if serializer.is_human_readable() {
             return self.state.serialize(serializer);
         }
-        encode(&self.state, self.is_compressed).map_err(serde::ser::Error::custom)?.serialize(serializer)
+        encode(&self.state, self.is_compressed)
+            .map_err(serde::ser::Error::custom)?
+            .serialize(serializer)
     }
 }
 
 impl<'de> Deserialize<'de> for Snapshot {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         if deserializer.is_human_readable() {
-            return Ok(Self { state: KVStoreState::deserialize(deserializer)?, is_compressed: false });
+            return Ok(Self {
+                state: KVStoreState::deserialize(deserializer)?,
+                is_compressed: false,
+            });
         }
         let bytes = Vec::<u8>::deserialize(deserializer)?;
         let state = decode(&bytes).map_err(serde::de::Error::custom)?;
-        Ok(Self { state, is_compressed: bytes.get(MAGIC.len()) == Some(&DEFLATED) })
+        Ok(Self {
+            state,
+            is_compressed: bytes.get(MAGIC.len()) == Some(&DEFLATED),
+        })
     }
 }
 

@@ -106,7 +106,10 @@ impl KVStoreSMR {
 
     /// Creates an empty store with notifications enabled, whatever `config` says.
     pub fn new_with_notifications(config: KVStoreConfig) -> Self {
-        Self::new(Arc::new(KVStoreConfig { enable_notifications: true, ..config }))
+        Self::new(Arc::new(KVStoreConfig {
+            enable_notifications: true,
+            ..config
+        }))
     }
 
     /// Begins the next decided slot. `logged` is the time decided with it. `local` is this replica's own clock, which
@@ -139,7 +142,10 @@ impl KVStoreSMR {
             let old = self.swap_entry(&key, None);
             debug_assert!(old.is_some(), "the index has only stored keys");
             if let Some(old) = old {
-                let change = ChangeNotification::KeyDeleted { key, old_value: old.value };
+                let change = ChangeNotification::KeyDeleted {
+                    key,
+                    old_value: old.value,
+                };
                 self.state.last_modified = self.date();
                 self.update_metrics(|metrics| metrics.expired += 1);
                 self.publish(Cause::Ttl, change);
@@ -238,7 +244,10 @@ impl KVStoreSMR {
             }
             OperationOf::Delete(key) => match self.replace(key, None, undo) {
                 Some(old) => {
-                    let change = ChangeNotification::KeyDeleted { key: key.clone(), old_value: old.value };
+                    let change = ChangeNotification::KeyDeleted {
+                        key: key.clone(),
+                        old_value: old.value,
+                    };
                     undo.changes.push((Cause::Client, change));
                     BatchResult::DONE
                 }
@@ -276,7 +285,8 @@ impl KVStoreSMR {
             self.replace(&key, None, undo);
         }
         if key_count > 0 {
-            undo.changes.push((Cause::Client, ChangeNotification::StoreCleared { key_count }));
+            undo.changes
+                .push((Cause::Client, ChangeNotification::StoreCleared { key_count }));
         }
     }
 
@@ -291,19 +301,37 @@ impl KVStoreSMR {
         limits::check_entry(&self.config, key, value)?;
         while !self.has_room_for(key, value) {
             // This only fails if eviction is off: `check_entry` has verified that the entry fits into an empty store.
-            let Some(evicted) = self.index.next_to_evict(key).cloned() else { return Err(KVStoreError::StoreFull) };
+            let Some(evicted) = self.index.next_to_evict(key).cloned() else {
+                return Err(KVStoreError::StoreFull);
+            };
             if let Some(old) = self.replace(&evicted, None, undo) {
                 self.update_metrics(|metrics| metrics.evicted += 1);
-                let change = ChangeNotification::KeyDeleted { key: evicted, old_value: old.value };
+                let change = ChangeNotification::KeyDeleted {
+                    key: evicted,
+                    old_value: old.value,
+                };
                 undo.changes.push((Cause::Evict, change));
             }
         }
 
         let slot = self.current_slot();
-        let due = if self.config.key_expiration_enabled { ttl.map(|ttl| self.state.log_time + ttl) } else { None };
-        let entry = ValueEntry { value: value.clone(), written: slot, touched: slot, due };
+        let due = if self.config.key_expiration_enabled {
+            ttl.map(|ttl| self.state.log_time + ttl)
+        } else {
+            None
+        };
+        let entry = ValueEntry {
+            value: value.clone(),
+            written: slot,
+            touched: slot,
+            due,
+        };
         let old_value = self.replace(key, Some(entry), undo).map(|old| old.value);
-        let change = ChangeNotification::KeySet { key: key.clone(), value: value.clone(), old_value };
+        let change = ChangeNotification::KeySet {
+            key: key.clone(),
+            value: value.clone(),
+            old_value,
+        };
         undo.changes.push((Cause::Client, change));
         Ok(())
     }
@@ -322,8 +350,13 @@ impl KVStoreSMR {
             return;
         }
         let slot = self.current_slot();
-        let Some(entry) = self.state.data.get(key).filter(|entry| entry.touched != slot) else { return };
-        let used = Some(ValueEntry { touched: slot, ..entry.clone() });
+        let Some(entry) = self.state.data.get(key).filter(|entry| entry.touched != slot) else {
+            return;
+        };
+        let used = Some(ValueEntry {
+            touched: slot,
+            ..entry.clone()
+        });
         let before = self.swap_entry(key, used);
         if let Some(undo) = undo {
             undo.old_entries.push((key.clone(), before));
@@ -356,9 +389,16 @@ impl KVStoreSMR {
     }
 
     fn publish(&mut self, cause: Cause, change: ChangeNotification) {
-        let position = ChangePosition { slot: self.current_slot(), i: self.state.changes };
+        let position = ChangePosition {
+            slot: self.current_slot(),
+            i: self.state.changes,
+        };
         self.state.changes = self.state.changes.saturating_add(1);
-        let lagged = self.bus.publish(PublishedChange { position, cause, change });
+        let lagged = self.bus.publish(PublishedChange {
+            position,
+            cause,
+            change,
+        });
         self.update_metrics(|metrics| metrics.lagged += lagged);
     }
 
@@ -394,7 +434,10 @@ impl KVStoreSMR {
     pub fn set_state(&mut self, state: KVStoreState) {
         self.index = Index::new(&state, self.config.eviction);
         self.state = state;
-        self.bus.skip_to(ChangePosition { slot: self.current_slot(), i: self.state.changes });
+        self.bus.skip_to(ChangePosition {
+            slot: self.current_slot(),
+            i: self.state.changes,
+        });
     }
 
     /// Returns the replicated state.

@@ -20,7 +20,11 @@ impl ValueType for KVStoreConfig {
 
     fn operations(&self, protocol_operations: OperationKinds) -> OperationKinds {
         let operations = protocol_operations.with(OperationKind::Command);
-        if self.enable_notifications { operations.with(OperationKind::Subscribe) } else { operations }
+        if self.enable_notifications {
+            operations.with(OperationKind::Subscribe)
+        } else {
+            operations
+        }
     }
 
     fn claims(&self, mut claims: Vec<Claim>) -> Vec<Claim> {
@@ -43,7 +47,11 @@ impl ValueType for KVStoreConfig {
         if !self.enable_notifications {
             return Vocabulary::default();
         }
-        Vocabulary { messages: KINDS, timers: &[RENEW], ..Vocabulary::default() }
+        Vocabulary {
+            messages: KINDS,
+            timers: &[RENEW],
+            ..Vocabulary::default()
+        }
     }
 
     fn validate(&self, config: &ClusterConfig) -> Result<(), OptionError> {

@@ -68,26 +68,39 @@ impl Invariant for AbdInvariants {
     }
 
     fn on_reply(&mut self, server: NodeId, request: &Request, response: &Arc<Response>) -> InvariantResult {
-        self.replies.push(CoordinatorReply { server, op: request.op.clone(), response: response.clone() });
+        self.replies.push(CoordinatorReply {
+            server,
+            op: request.op.clone(),
+            response: response.clone(),
+        });
         Ok(())
     }
 
     fn after_step(&mut self, cluster: &dyn ClusterView, _facts: &RunFacts) -> InvariantResult {
         for reply in core::mem::take(&mut self.replies) {
-            self.check_reply(&reply, cluster).map_err(|violated| violated.at(reply.server))?;
+            self.check_reply(&reply, cluster)
+                .map_err(|violated| violated.at(reply.server))?;
         }
         Ok(())
     }
 
     /// Checks that none of a replica's tags is older than a tag that the replica has reported before.
     fn on_step(&mut self, step: &ObservedStep<'_>) -> InvariantResult {
-        let Some(abd) = step.server().and_then(Server::get::<Abd>) else { return Ok(()) };
+        let Some(abd) = step.server().and_then(Server::get::<Abd>) else {
+            return Ok(());
+        };
         let mut reported = self.reported.get(&step.node).into_iter().flatten();
         match reported.find(|(key, tag)| abd.tags().get(*key) < Some(*tag)) {
             None => Ok(()),
             Some((key, tag)) => {
-                let now = abd.tags().get(key).map_or_else(|| "none".into(), |tag| format!("{tag}"));
-                violated("monotonic tags", format!("its tag of {key} went back from {tag} to {now}"))
+                let now = abd
+                    .tags()
+                    .get(key)
+                    .map_or_else(|| "none".into(), |tag| format!("{tag}"));
+                violated(
+                    "monotonic tags",
+                    format!("its tag of {key} went back from {tag} to {now}"),
+                )
             }
         }
     }
@@ -95,7 +108,10 @@ impl Invariant for AbdInvariants {
 
 impl AbdInvariants {
     pub(super) fn new(options: &Options, replicas: u32) -> Self {
-        Self { quorum: options.quorum_sizes(replicas).write as usize, ..Self::default() }
+        Self {
+            quorum: options.quorum_sizes(replicas).write as usize,
+            ..Self::default()
+        }
     }
 
     fn record_reported(&mut self, replica: NodeId, entries: &[Register]) {
@@ -109,8 +125,12 @@ impl AbdInvariants {
     /// Checks that a write quorum has the value that a reply confirms or returns, or a newer value.
     fn check_reply(&self, reply: &CoordinatorReply, cluster: &dyn ClusterView) -> InvariantResult {
         let Some(key) = reply.op.key() else { return Ok(()) };
-        let Some(coordinator) = cluster.server(reply.server).and_then(Server::get::<Abd>) else { return Ok(()) };
-        let Some(tag) = self.tag_of_response(key, &reply.response) else { return Ok(()) };
+        let Some(coordinator) = cluster.server(reply.server).and_then(Server::get::<Abd>) else {
+            return Ok(());
+        };
+        let Some(tag) = self.tag_of_response(key, &reply.response) else {
+            return Ok(());
+        };
 
         // The coordinator sends no messages to itself, so its tags come straight from its state.
         let copies = self
@@ -122,15 +142,23 @@ impl AbdInvariants {
             .filter(|tags| tags.get(key).is_some_and(|newest| *newest >= tag))
             .count();
         check(copies >= self.quorum, "write quorum", || {
-            format!("{} was answered, but only {copies} replicas have {key} v{tag}", reply.op)
+            format!(
+                "{} was answered, but only {copies} replicas have {key} v{tag}",
+                reply.op
+            )
         })
     }
 
     /// Returns the tag of a confirmed write, or the oldest tag of the value that a read returned. A read that found
     /// nothing has no value to look up, and gives `None`.
     fn tag_of_response(&self, key: &Key, response: &Response) -> Option<Tag> {
-        let Some([read, ..]) = response.result.values() else { return self.tags.get(&response.id).copied() };
-        let lowest = Tag { number: 0, replica: NodeId(0) };
+        let Some([read, ..]) = response.result.values() else {
+            return self.tags.get(&response.id).copied();
+        };
+        let lowest = Tag {
+            number: 0,
+            replica: NodeId(0),
+        };
         self.values
             .range((key.clone(), lowest)..)
             .take_while(|((other, _), _)| other == key)
@@ -140,8 +168,13 @@ impl AbdInvariants {
 
     /// Checks that no two values share a tag.
     fn check_value(&mut self, entry: &Register) -> InvariantResult {
-        let known = self.values.entry((entry.key.clone(), entry.tag)).or_insert_with(|| entry.value.clone());
-        check(*known == entry.value, "unique tags", || format!("{entry} has the tag of another value"))
+        let known = self
+            .values
+            .entry((entry.key.clone(), entry.tag))
+            .or_insert_with(|| entry.value.clone());
+        check(*known == entry.value, "unique tags", || {
+            format!("{entry} has the tag of another value")
+        })
     }
 
     /// Checks that a write has one tag, however often its client has sent it.

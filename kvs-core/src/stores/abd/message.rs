@@ -105,9 +105,9 @@ pub(super) const KINDS: &[MessageKind] = &[
 impl Payload for Message {
     fn carries(&self, write: &Write) -> bool {
         match self {
-            Self::QueryReply { entries, .. } | Self::Update { entries, .. } => {
-                entries.iter().any(|entry| entry.key == write.key && entry.value == write.value)
-            }
+            Self::QueryReply { entries, .. } | Self::Update { entries, .. } => entries
+                .iter()
+                .any(|entry| entry.key == write.key && entry.value == write.value),
             Self::Query { .. } | Self::UpdateAck { .. } => false,
         }
     }
@@ -119,7 +119,13 @@ impl Payload for Message {
                 _ => None,
             },
             Self::Update { entries, .. } => match &entries[..] {
-                [Register { key, value: Some(value), .. }] => Some(format!("{key}={value}")),
+                [
+                    Register {
+                        key,
+                        value: Some(value),
+                        ..
+                    },
+                ] => Some(format!("{key}={value}")),
                 _ => None,
             },
             Self::Query { .. } | Self::UpdateAck { .. } => None,

@@ -164,7 +164,10 @@ impl Process for Abd {
 
         let mut earlier_tag = None;
         if self.dedupe {
-            let running = self.operations.get(&id.client.sender()).map(|operation| operation.request.id);
+            let running = self
+                .operations
+                .get(&id.client.sender())
+                .map(|operation| operation.request.id);
             if running == Some(id) {
                 return;
             }
@@ -172,7 +175,9 @@ impl Process for Abd {
             if running > Some(id) || last_write.is_some_and(|(sequence, _)| sequence > id.sequence) {
                 return cx.mark(OUTDATED, subject);
             }
-            earlier_tag = last_write.filter(|(sequence, _)| *sequence == id.sequence).map(|(_, tag)| tag);
+            earlier_tag = last_write
+                .filter(|(sequence, _)| *sequence == id.sequence)
+                .map(|(_, tag)| tag);
         }
 
         let Some(write) = as_write(&request.op) else {
@@ -217,7 +222,10 @@ impl Process for Abd {
     }
 
     fn status(&self) -> ServerStatus<'_> {
-        ServerStatus { lines: Some(Box::new(|| self.registers.lines())), ..ServerStatus::default() }
+        ServerStatus {
+            lines: Some(Box::new(|| self.registers.lines())),
+            ..ServerStatus::default()
+        }
     }
 
     fn values(&self) -> ServerValues<'_> {
@@ -264,7 +272,10 @@ impl Abd {
     fn write(&mut self, record: &Record, cx: &mut Context<'_, Self>) {
         self.registers.apply(record);
         self.journal.append(cx.disk(), record);
-        if self.journal.is_checkpoint_due(self.options.limits.records(CHECKPOINT_AFTER_RECORDS), cx.disk()) {
+        if self
+            .journal
+            .is_checkpoint_due(self.options.limits.records(CHECKPOINT_AFTER_RECORDS), cx.disk())
+        {
             self.journal.checkpoint(cx.disk(), &self.registers);
         }
     }
@@ -275,7 +286,13 @@ impl Abd {
             match self.tags().get(&entry.key) {
                 Some(tag) if *tag > entry.tag => cx.mark(HAS_NEWER, tag.number),
                 Some(tag) if *tag == entry.tag => {}
-                _ => self.write(&Record { entry: entry.clone(), given_to: None }, cx),
+                _ => self.write(
+                    &Record {
+                        entry: entry.clone(),
+                        given_to: None,
+                    },
+                    cx,
+                ),
             }
         }
     }
@@ -288,7 +305,11 @@ impl Abd {
     }
 
     fn on_query_reply(&mut self, from: NodeId, round: Round, entries: RegisterList, cx: &mut Context<'_, Self>) {
-        let Some(QuorumOperation { request, phase: QuorumPhase::Query(replies), .. }) = self.operation_in_round(round)
+        let Some(QuorumOperation {
+            request,
+            phase: QuorumPhase::Query(replies),
+            ..
+        }) = self.operation_in_round(round)
         else {
             return;
         };
@@ -325,9 +346,18 @@ impl Abd {
         cx: &mut Context<'_, Self>,
     ) {
         let highest = newest.max(self.tags().get(write.key).copied());
-        let tag = Tag { number: highest.map_or(0, |tag| tag.number) + 1, replica: self.me };
+        let tag = Tag {
+            number: highest.map_or(0, |tag| tag.number) + 1,
+            replica: self.me,
+        };
         let entry = write.tagged(tag);
-        self.write(&Record { entry: entry.clone(), given_to: Some(request.id) }, cx);
+        self.write(
+            &Record {
+                entry: entry.clone(),
+                given_to: Some(request.id),
+            },
+            cx,
+        );
         self.update(request, [entry].into(), cx);
     }
 
@@ -339,8 +369,11 @@ impl Abd {
     }
 
     fn on_update_ack(&mut self, from: NodeId, round: Round, cx: &mut Context<'_, Self>) {
-        let Some(QuorumOperation { request, phase: QuorumPhase::Update(entries, stored), .. }) =
-            self.operation_in_round(round)
+        let Some(QuorumOperation {
+            request,
+            phase: QuorumPhase::Update(entries, stored),
+            ..
+        }) = self.operation_in_round(round)
         else {
             return;
         };
@@ -356,8 +389,15 @@ impl Abd {
     /// Starts a phase of a request and sends its message to the other replicas. Returns its round.
     fn start_phase(&mut self, request: &Arc<Request>, phase: QuorumPhase, cx: &mut Context<'_, Self>) -> Round {
         self.rounds += 1;
-        let round = Round { incarnation: cx.incarnation(), number: self.rounds };
-        let operation = QuorumOperation { request: request.clone(), round, phase };
+        let round = Round {
+            incarnation: cx.incarnation(),
+            number: self.rounds,
+        };
+        let operation = QuorumOperation {
+            request: request.clone(),
+            round,
+            phase,
+        };
         operation.send(&self.servers, self.me, cx);
         // If other requests are in progress, the timer is already running. Restarting it for each new request could
         // delay it forever.
@@ -386,10 +426,23 @@ impl QuorumOperation {
         for server in servers.iter().copied().filter(|server| *server != me) {
             match &self.phase {
                 QuorumPhase::Query(replies) if !replies.contains_key(&server) => {
-                    cx.durably().send(server, Message::Query { round, keys: requested_keys(&self.request.op) });
+                    cx.durably().send(
+                        server,
+                        Message::Query {
+                            round,
+                            keys: requested_keys(&self.request.op),
+                        },
+                    );
                 }
                 QuorumPhase::Update(entries, stored) if !stored.contains(&server) => {
-                    cx.durably().send(server, Message::Update { round, id: self.request.id, entries: entries.clone() });
+                    cx.durably().send(
+                        server,
+                        Message::Update {
+                            round,
+                            id: self.request.id,
+                            entries: entries.clone(),
+                        },
+                    );
                 }
                 QuorumPhase::Query(_) | QuorumPhase::Update(..) => {}
             }
@@ -402,7 +455,11 @@ impl QuorumOperation {
 fn quorums(cx: &mut Context<'_, Abd>) -> QuorumSizes {
     let sizes = cx.options().options.quorum_sizes(cx.servers().len() as u32);
     let needs_others = sizes.read > 1 || sizes.write > 1;
-    if cx.rule(Rule::AskMajority, needs_others) { sizes } else { QuorumSizes { read: 1, write: 1 } }
+    if cx.rule(Rule::AskMajority, needs_others) {
+        sizes
+    } else {
+        QuorumSizes { read: 1, write: 1 }
+    }
 }
 
 /// A put or a delete that has no tag yet.
@@ -415,14 +472,21 @@ struct UntaggedWrite<'a> {
 
 impl UntaggedWrite<'_> {
     fn tagged(self, tag: Tag) -> Register {
-        Register { key: self.key.clone(), tag, value: self.value.cloned() }
+        Register {
+            key: self.key.clone(),
+            tag,
+            value: self.value.cloned(),
+        }
     }
 }
 
 /// Returns the key and the value that an operation writes; None unless it is a put or a delete.
 fn as_write(op: &KVSOperation) -> Option<UntaggedWrite<'_>> {
     match op {
-        KVSOperation::Put(key, value) => Some(UntaggedWrite { key, value: Some(value) }),
+        KVSOperation::Put(key, value) => Some(UntaggedWrite {
+            key,
+            value: Some(value),
+        }),
         KVSOperation::Delete(key) => Some(UntaggedWrite { key, value: None }),
         _ => None,
     }
@@ -430,7 +494,11 @@ fn as_write(op: &KVSOperation) -> Option<UntaggedWrite<'_>> {
 
 /// Returns the keys whose registers an operation needs; None for all.
 fn requested_keys(op: &KVSOperation) -> Option<Arc<[Key]>> {
-    if *op == KVSOperation::GetAll { None } else { Some(op.keys().into()) }
+    if *op == KVSOperation::GetAll {
+        None
+    } else {
+        Some(op.keys().into())
+    }
 }
 
 /// Returns the newest entry of each key.
@@ -448,19 +516,37 @@ fn newest_entries(replies: &SortedMap<NodeId, RegisterList>) -> RegisterList {
 /// Returns the response to an operation that has read or written these entries.
 fn response_for(op: &KVSOperation, entries: &[Register]) -> KVSResponse {
     let values = |key: &Key| -> Vec<Value> {
-        entries.iter().filter(|entry| entry.key == *key).filter_map(|entry| entry.value.clone()).collect()
+        entries
+            .iter()
+            .filter(|entry| entry.key == *key)
+            .filter_map(|entry| entry.value.clone())
+            .collect()
     };
-    let key_entry =
-        |key: &Key| KeyEntry { key: key.clone(), values: values(key), context: Default::default(), version: None };
+    let key_entry = |key: &Key| KeyEntry {
+        key: key.clone(),
+        values: values(key),
+        context: Default::default(),
+        version: None,
+    };
     match op {
         KVSOperation::Put(..) => KVSResponse::PutOk,
         KVSOperation::Delete(_) => KVSResponse::DeleteOk,
-        KVSOperation::Get(key) => KVSResponse::GetResult { values: values(key), context: Default::default() },
+        KVSOperation::Get(key) => KVSResponse::GetResult {
+            values: values(key),
+            context: Default::default(),
+        },
         KVSOperation::MGet(keys) => KVSResponse::Items(keys.iter().map(key_entry).collect()),
         _ => {
-            let items =
-                entries.iter().filter(|entry| entry.value.is_some()).map(|entry| key_entry(&entry.key)).collect();
-            KVSResponse::All { shard: "all".into(), epoch: 1, items }
+            let items = entries
+                .iter()
+                .filter(|entry| entry.value.is_some())
+                .map(|entry| key_entry(&entry.key))
+                .collect();
+            KVSResponse::All {
+                shard: "all".into(),
+                epoch: 1,
+                items,
+            }
         }
     }
 }

@@ -53,7 +53,10 @@ impl Options {
     /// Returns the quorum sizes for a group of `replicas`, with a majority in place of each size that is set to 0.
     pub(super) fn quorum_sizes(&self, replicas: u32) -> QuorumSizes {
         let size = |quorum| if quorum == 0 { majority(replicas) } else { quorum };
-        QuorumSizes { read: size(self.read_quorum), write: size(self.write_quorum) }
+        QuorumSizes {
+            read: size(self.read_quorum),
+            write: size(self.write_quorum),
+        }
     }
 }
 

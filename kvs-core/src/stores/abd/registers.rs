@@ -32,7 +32,10 @@ pub(super) struct Registers {
 
 impl Registers {
     pub(super) fn apply(&mut self, record: &Record) {
-        let Record { entry: Register { key, tag, value }, given_to } = record;
+        let Record {
+            entry: Register { key, tag, value },
+            given_to,
+        } = record;
         let command = match value {
             Some(value) => KVSOperation::Put(key.clone(), value.clone()),
             None => KVSOperation::Delete(key.clone()),
@@ -62,13 +65,21 @@ impl Registers {
         self.tags
             .iter()
             .filter(|(key, _)| keys.is_none_or(|keys| keys.contains(key)))
-            .map(|(key, tag)| Register { key: key.clone(), tag: *tag, value: self.values.get(key).cloned() })
+            .map(|(key, tag)| Register {
+                key: key.clone(),
+                tag: *tag,
+                value: self.values.get(key).cloned(),
+            })
             .collect()
     }
 
     /// Returns the stored values as text, such as `x = 1 v3.2`.
     pub(super) fn lines(&self) -> Vec<String> {
         let entries = self.entries(None);
-        entries.iter().filter(|entry| entry.value.is_some()).map(|entry| format!("{entry}")).collect()
+        entries
+            .iter()
+            .filter(|entry| entry.value.is_some())
+            .map(|entry| format!("{entry}"))
+            .collect()
     }
 }

@@ -39,8 +39,18 @@ const INFO: StoreInfo = StoreInfo {
 /// Returns the store with its default options.
 pub fn store() -> Store {
     // A client retries a write only at its coordinator. With few retries, it soon moves on if the coordinator is down.
-    let client = ClientOptions { retries: 3, ..ClientOptions::default() };
-    Store::new(INFO, ClusterConfig { servers: 3, client, ..ClusterConfig::new(Options::default()) })
+    let client = ClientOptions {
+        retries: 3,
+        ..ClientOptions::default()
+    };
+    Store::new(
+        INFO,
+        ClusterConfig {
+            servers: 3,
+            client,
+            ..ClusterConfig::new(Options::default())
+        },
+    )
 }
 
 impl StoreProtocol for Options {
@@ -49,7 +59,10 @@ impl StoreProtocol for Options {
     }
 
     fn build(&self, config: &ClusterConfig, servers: &Arc<[NodeId]>) -> Vec<Server> {
-        let options = Arc::new(AbdConfig { options: Arc::new(self.clone()), dedupe: config.server.dedupe });
+        let options = Arc::new(AbdConfig {
+            options: Arc::new(self.clone()),
+            dedupe: config.server.dedupe,
+        });
         vec![Server::new::<Abd, _>(options, servers.clone()); servers.len()]
     }
 
@@ -59,7 +72,10 @@ impl StoreProtocol for Options {
         if read + write <= config.group_size() {
             return Vec::new();
         }
-        vec![Claim::new(Guarantee::Linearizability, &[Fault::Wipe]), Claim::new(Guarantee::Durability, &[Fault::Wipe])]
+        vec![
+            Claim::new(Guarantee::Linearizability, &[Fault::Wipe]),
+            Claim::new(Guarantee::Durability, &[Fault::Wipe]),
+        ]
     }
 
     fn invariants(&self, config: &ClusterConfig, list: &mut InvariantList) {
@@ -74,7 +90,9 @@ impl StoreProtocol for Options {
     }
 
     fn replication(&self) -> Replication {
-        Replication::Quorums { reacts_within: self.resend_after }
+        Replication::Quorums {
+            reacts_within: self.resend_after,
+        }
     }
 
     fn vocabulary(&self) -> Vocabulary {
@@ -87,7 +105,11 @@ impl StoreProtocol for Options {
     }
 
     fn retries(&self) -> RetryPolicy {
-        if self.one_coordinator { RetryPolicy::ReadsAnywhere } else { RetryPolicy::Anywhere }
+        if self.one_coordinator {
+            RetryPolicy::ReadsAnywhere
+        } else {
+            RetryPolicy::Anywhere
+        }
     }
 
     fn has_server_options(&self) -> bool {
@@ -109,6 +131,8 @@ impl StoreProtocol for Options {
             format!("ABD registers need {REPLICAS_MIN} to {REPLICAS_MAX} replicas, not {servers}")
         })?;
         let largest = self.read_quorum.max(self.write_quorum);
-        check(largest <= servers, || format!("a quorum of {largest} needs {largest} replicas, and there are {servers}"))
+        check(largest <= servers, || {
+            format!("a quorum of {largest} needs {largest} replicas, and there are {servers}")
+        })
     }
 }

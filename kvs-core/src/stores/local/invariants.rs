@@ -52,7 +52,10 @@ pub(super) struct LocalInvariants {
 impl Invariant for LocalInvariants {
     fn on_event(&mut self, event: &WorldEvent<'_>, _facts: &RunFacts) -> InvariantResult {
         match event {
-            WorldEvent::Delivered { message: Message::Request(request), .. } => self.on_request(request),
+            WorldEvent::Delivered {
+                message: Message::Request(request),
+                ..
+            } => self.on_request(request),
             WorldEvent::Crashed { .. } => self.has_crashed = true,
             _ => {}
         }
@@ -72,12 +75,19 @@ impl Invariant for LocalInvariants {
 
 impl LocalInvariants {
     pub(super) fn new(options: &ServerOptions) -> Self {
-        Self { has_journal: options.journal, has_dedupe: options.dedupe, ..Self::default() }
+        Self {
+            has_journal: options.journal,
+            has_dedupe: options.dedupe,
+            ..Self::default()
+        }
     }
 
     /// Applies a request that has reached the server to the reference map, unless it is a duplicate or outdated.
     fn on_request(&mut self, request: &Request) {
-        let last = self.expected.get(&request.id.client).map_or(0, |expected| expected.sequence);
+        let last = self
+            .expected
+            .get(&request.id.client)
+            .map_or(0, |expected| expected.sequence);
         if request.id.sequence <= last {
             return;
         }
@@ -91,7 +101,11 @@ impl LocalInvariants {
         } else if let Some(value) = self.map.get(key) {
             values.push(value.clone());
         }
-        let expected = ExpectedAnswer { sequence: request.id.sequence, values, required_writes: self.writes.len() };
+        let expected = ExpectedAnswer {
+            sequence: request.id.sequence,
+            values,
+            required_writes: self.writes.len(),
+        };
         self.expected.insert(request.id.client, expected);
     }
 
@@ -105,10 +119,16 @@ impl LocalInvariants {
         if let KVSResponse::GetResult { values, .. } = &response.result
             && *values != expected.values
         {
-            let expected = KVSResponse::GetResult { values: expected.values.clone(), context: VectorClock::default() };
+            let expected = KVSResponse::GetResult {
+                values: expected.values.clone(),
+                context: VectorClock::default(),
+            };
             return violated(
                 "reference map",
-                format!("{} was answered {}, but the reference map says {expected}", response.id, response.result),
+                format!(
+                    "{} was answered {}, but the reference map says {expected}",
+                    response.id, response.result
+                ),
             );
         }
         self.required = self.required.max(expected.required_writes);
@@ -117,8 +137,12 @@ impl LocalInvariants {
 
     /// Checks that the server's data equals both the reference map and the result of replaying its journal.
     fn check_state(&mut self, server: &Server, disk: &Disk) -> InvariantResult {
-        let Some(core) = server.storage().machine::<KVSCore>() else { return Ok(()) };
-        let Some(server) = server.get::<DirectServer>() else { return Ok(()) };
+        let Some(core) = server.storage().machine::<KVSCore>() else {
+            return Ok(());
+        };
+        let Some(server) = server.get::<DirectServer>() else {
+            return Ok(());
+        };
         let stored: ReferenceMap = core.iter().map(|(key, value)| (key.clone(), value.clone())).collect();
 
         if self.has_crashed {
@@ -146,8 +170,14 @@ impl LocalInvariants {
     /// Checks the state after a crash. With a journal, it must be the result of a prefix of the writes that
     /// includes all acknowledged ones.
     fn check_recovery(&mut self, sessions: &Sessions, stored: &ReferenceMap) -> InvariantResult {
-        let kept = if self.has_journal { self.surviving_writes(sessions, stored) } else { Some(0) };
-        let Some(kept) = kept else { return violated("durable prefix", self.describe_loss(stored)) };
+        let kept = if self.has_journal {
+            self.surviving_writes(sessions, stored)
+        } else {
+            Some(0)
+        };
+        let Some(kept) = kept else {
+            return violated("durable prefix", self.describe_loss(stored));
+        };
 
         self.writes.truncate(kept);
         self.required = self.required.min(kept);
@@ -160,7 +190,11 @@ impl LocalInvariants {
                 KVSResponse::GetResult { values, .. } => values.clone(),
                 _ => Vec::new(),
             };
-            let expected = ExpectedAnswer { sequence: served.id.sequence, values: answer, required_writes: kept };
+            let expected = ExpectedAnswer {
+                sequence: served.id.sequence,
+                values: answer,
+                required_writes: kept,
+            };
             self.expected.insert(served.id.client, expected);
         }
         Ok(())

@@ -50,9 +50,16 @@ impl StoreProtocol for Unreplicated {
     }
 
     fn claims(&self, config: &ClusterConfig) -> Vec<Claim> {
-        let ended_by: &[Fault] = if config.server.journal { &[Fault::Wipe] } else { &[Fault::Crash, Fault::Wipe] };
+        let ended_by: &[Fault] = if config.server.journal {
+            &[Fault::Wipe]
+        } else {
+            &[Fault::Crash, Fault::Wipe]
+        };
         let lost_by = [ended_by, &[Fault::DamagedDisk]].concat();
-        vec![Claim::new(Guarantee::Linearizability, ended_by), Claim::new(Guarantee::Durability, &lost_by)]
+        vec![
+            Claim::new(Guarantee::Linearizability, ended_by),
+            Claim::new(Guarantee::Durability, &lost_by),
+        ]
     }
 
     fn invariants(&self, config: &ClusterConfig, list: &mut InvariantList) {
@@ -72,11 +79,17 @@ impl StoreProtocol for Unreplicated {
     }
 
     fn membership(&self) -> Membership {
-        Membership { resharding: Resharding::Handoff, ..Membership::default() }
+        Membership {
+            resharding: Resharding::Handoff,
+            ..Membership::default()
+        }
     }
 
     fn vocabulary(&self) -> Vocabulary {
-        Vocabulary { timers: &[DirectServer::SNAPSHOT_TIMER], ..Vocabulary::default() }
+        Vocabulary {
+            timers: &[DirectServer::SNAPSHOT_TIMER],
+            ..Vocabulary::default()
+        }
     }
 
     fn has_server_options(&self) -> bool {

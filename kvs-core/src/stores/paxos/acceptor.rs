@@ -63,7 +63,11 @@ impl Durable {
     /// Returns what every journal record repeats, so that it survives damage to other records: the two parts of the
     /// promised ballot, and [`next_slot`](Self::next_slot).
     fn promise(&self) -> [u64; 3] {
-        [self.promised.num.into(), self.promised.proposer_id.into(), self.next_slot()]
+        [
+            self.promised.num.into(),
+            self.promised.proposer_id.into(),
+            self.next_slot(),
+        ]
     }
 
     fn apply(&mut self, record: Record) {
@@ -151,7 +155,12 @@ impl Process for Acceptor {
 impl Acceptor {
     /// Creates an acceptor that has not booted.
     pub(super) fn new(group: &PaxosGroup) -> Self {
-        Self { config: group.config.clone(), durable: Durable::default(), journal: Journal::default(), lease: None }
+        Self {
+            config: group.config.clone(),
+            durable: Durable::default(),
+            journal: Journal::default(),
+            lease: None,
+        }
     }
 
     /// Recovers the promises and votes from the journal. If the journal is so damaged that even the promised ballot is
@@ -186,7 +195,10 @@ impl Acceptor {
 
         // Leases are not on disk, so assume that one was granted just before the crash.
         if self.config.reads == ReadMode::Lease && self.durable.promised != Ballot::default() {
-            self.lease = Some(Lease { ballot: self.durable.promised, until: cx.now() + self.config.lease });
+            self.lease = Some(Lease {
+                ballot: self.durable.promised,
+                until: cx.now() + self.config.lease,
+            });
         }
     }
 
@@ -207,17 +219,31 @@ impl Acceptor {
         if ballot > self.durable.promised {
             self.persist(&Record::Promised(ballot), cx);
         }
-        let Durable { promised, truncated, .. } = self.durable;
+        let Durable {
+            promised, truncated, ..
+        } = self.durable;
         if promised > ballot {
             cx.mark(STALE_BALLOT, u64::from(ballot.num));
         }
 
         let accepted = if promised == ballot {
-            self.durable.accepted.range(first..).map(|(slot, value)| (*slot, value.clone())).collect()
+            self.durable
+                .accepted
+                .range(first..)
+                .map(|(slot, value)| (*slot, value.clone()))
+                .collect()
         } else {
             Arc::default()
         };
-        cx.durably().send(from, Message::P1b { promised, ballot, accepted, truncated });
+        cx.durably().send(
+            from,
+            Message::P1b {
+                promised,
+                ballot,
+                accepted,
+                truncated,
+            },
+        );
     }
 
     /// Phase 2: accepts the command unless a higher ballot is promised or the slot is truncated. The reply always names
@@ -226,7 +252,10 @@ impl Acceptor {
         let P2a { ballot, slot, .. } = proposal;
         if slot >= self.durable.truncated {
             if ballot >= self.durable.promised {
-                let value = LogValue { ballot, value: proposal.command.clone() };
+                let value = LogValue {
+                    ballot,
+                    value: proposal.command.clone(),
+                };
                 if self.durable.accepted.get(&slot) != Some(&value) {
                     self.persist(&Record::Accepted(proposal), cx);
                 }
@@ -234,8 +263,18 @@ impl Acceptor {
                 cx.mark(STALE_BALLOT, u64::from(ballot.num));
             }
         }
-        let Durable { promised, truncated, .. } = self.durable;
-        cx.durably().send(from, Message::P2b { promised, ballot, slot, truncated });
+        let Durable {
+            promised, truncated, ..
+        } = self.durable;
+        cx.durably().send(
+            from,
+            Message::P2b {
+                promised,
+                ballot,
+                slot,
+                truncated,
+            },
+        );
     }
 
     fn on_truncate(&mut self, upto: u64, cx: &mut Context<'_, Self>) {
@@ -246,21 +285,35 @@ impl Acceptor {
 
     fn on_read_index(&mut self, from: NodeId, id: RequestId, cx: &mut Context<'_, Self>) {
         let next = self.durable.next_slot();
-        cx.durably().send(from, Message::ReadIndexReply { id, promised: self.durable.promised, next });
+        cx.durably().send(
+            from,
+            Message::ReadIndexReply {
+                id,
+                promised: self.durable.promised,
+                next,
+            },
+        );
     }
 
     fn on_lease(&mut self, from: NodeId, ballot: Ballot, round: u32, cx: &mut Context<'_, Self>) {
         if ballot != self.durable.promised || self.is_leased_to_another(ballot, cx) {
             return;
         }
-        self.lease = Some(Lease { ballot, until: cx.now() + self.config.lease });
+        self.lease = Some(Lease {
+            ballot,
+            until: cx.now() + self.config.lease,
+        });
         cx.durably().send(from, Message::LeaseGrant { ballot, round });
     }
 
     /// Whether a lease binds this acceptor to a leader with another ballot.
     fn is_leased_to_another(&self, ballot: Ballot, cx: &mut Context<'_, Self>) -> bool {
         let now = cx.now();
-        cx.rule(Rule::LeasesBind, self.lease.is_some_and(|lease| lease.ballot != ballot && now < lease.until))
+        cx.rule(
+            Rule::LeasesBind,
+            self.lease
+                .is_some_and(|lease| lease.ballot != ballot && now < lease.until),
+        )
     }
 
     /// Returns the lease that currently binds this acceptor, if any. `now` is the acceptor's monotonic clock.

@@ -83,8 +83,16 @@ impl AgreementProgress for AllRoles {
         }
 
         let replica = self.replica.status();
-        let log = replica.log.into_iter().flatten().chain(self.acceptor.entries_from(self.replica.end()));
-        ServerStatus { log: Some(Box::new(log)), next_to_apply: replica.next_to_apply, ..status }
+        let log = replica
+            .log
+            .into_iter()
+            .flatten()
+            .chain(self.acceptor.entries_from(self.replica.end()));
+        ServerStatus {
+            log: Some(Box::new(log)),
+            next_to_apply: replica.next_to_apply,
+            ..status
+        }
     }
 
     fn applied(&self) -> Option<u64> {

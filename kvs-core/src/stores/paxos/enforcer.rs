@@ -20,7 +20,10 @@ pub struct SlotOrderEnforcer {
 impl SlotOrderEnforcer {
     /// Creates an enforcer that starts with slot 0.
     pub fn new(buffer: GapBuffer) -> Self {
-        Self { buffer, ..Self::default() }
+        Self {
+            buffer,
+            ..Self::default()
+        }
     }
 
     /// Returns the next slot to hand out.
@@ -104,7 +107,13 @@ mod tests {
 
     #[test]
     fn slots_are_delivered_in_order_and_once() {
-        for slots in [&[0, 2, 1][..], &[2, 1, 0], &[0, 2, 1, 0], &[0, 0, 1, 1, 2], &[1, 1, 0, 2, 2]] {
+        for slots in [
+            &[0, 2, 1][..],
+            &[2, 1, 0],
+            &[0, 2, 1, 0],
+            &[0, 0, 1, 1, 2],
+            &[1, 1, 0, 2, 2],
+        ] {
             assert_eq!(handed_out(GapBuffer::Kept, slots), vec![0, 1, 2], "{slots:?}");
         }
         assert_eq!(handed_out(GapBuffer::Kept, &[0, 0]), vec![0]);

@@ -80,18 +80,22 @@ impl Invariant for PaxosInvariants {
     fn on_event(&mut self, event: &WorldEvent<'_>, _facts: &RunFacts) -> InvariantResult {
         match event {
             WorldEvent::Sent { from, message, .. }
-            | WorldEvent::Lost { from, message, why: LossReason::Random | LossReason::Cut, .. }
-                if let Some(message) = message.get() =>
-            {
-                self.check_sent(*from, message)
-            }
+            | WorldEvent::Lost {
+                from,
+                message,
+                why: LossReason::Random | LossReason::Cut,
+                ..
+            } if let Some(message) = message.get() => self.check_sent(*from, message),
             _ => Ok(()),
         }
     }
 
     fn on_step(&mut self, step: &ObservedStep<'_>) -> InvariantResult {
         if let Some(acceptor) = acceptor_of(step.state) {
-            let before = self.last_promised.replace(step, acceptor.promised()).unwrap_or_default();
+            let before = self
+                .last_promised
+                .replace(step, acceptor.promised())
+                .unwrap_or_default();
             self.check_acceptor(step.node, before, acceptor, step.cluster)?;
             self.check_granted(step.node, acceptor, step.cluster.monotonic_clock(step.node))?;
         }
@@ -108,7 +112,9 @@ impl Invariant for PaxosInvariants {
     /// Checks the leaders that have passed on reads in this step.
     fn after_step(&mut self, cluster: &dyn ClusterView, _facts: &RunFacts) -> InvariantResult {
         for node in core::mem::take(&mut self.forwarders) {
-            let Some(proposer) = proposer_of(cluster.node(node)) else { continue };
+            let Some(proposer) = proposer_of(cluster.node(node)) else {
+                continue;
+            };
             if proposer.leader().is_some_and(|leader| !leader.has_recovered_log()) {
                 let what = "it answers a read before it knows what earlier leaders have chosen".into();
                 return violated_at("recovery before reads", node, what);
@@ -140,7 +146,12 @@ impl PaxosInvariants {
                 self.supporters.entry(*promised).or_default().insert(from);
             }
             Message::P2a(proposal) => return self.check_proposal(proposal),
-            Message::P2b { promised, ballot, slot, truncated } => {
+            Message::P2b {
+                promised,
+                ballot,
+                slot,
+                truncated,
+            } => {
                 self.record_promise(from, *promised);
                 if promised == ballot && slot >= truncated {
                     return self.check_vote(from, *slot, *ballot);
@@ -148,11 +159,17 @@ impl PaxosInvariants {
             }
             Message::Decide { slot, command } => return self.check_decision(*slot, command),
             Message::LearnReply { decisions, .. } => {
-                return decisions.iter().try_for_each(|(slot, command)| self.check_decision(*slot, command));
+                return decisions
+                    .iter()
+                    .try_for_each(|(slot, command)| self.check_decision(*slot, command));
             }
             Message::ReadAt { slot, request } => {
                 // The network may duplicate the message, and only the first copy counts.
-                let is_new = self.forwarded_reads.insert(ForwardedRead { from, id: request.id, slot: *slot });
+                let is_new = self.forwarded_reads.insert(ForwardedRead {
+                    from,
+                    id: request.id,
+                    slot: *slot,
+                });
                 if is_new {
                     self.forwarders.push(from);
                 }
@@ -188,7 +205,9 @@ impl PaxosInvariants {
     /// Counts a vote. If the command is then chosen, checks that no other command was chosen for the slot, or proposed
     /// in a higher ballot.
     fn check_vote(&mut self, acceptor: NodeId, slot: u64, ballot: Ballot) -> InvariantResult {
-        let Some(command) = self.proposed.get(&(slot, ballot)) else { return Ok(()) };
+        let Some(command) = self.proposed.get(&(slot, ballot)) else {
+            return Ok(());
+        };
         let votes = self.votes.entry((slot, ballot)).or_default();
         votes.insert(acceptor);
         if votes.len() <= self.f as usize {
@@ -201,8 +220,10 @@ impl PaxosInvariants {
         })?;
         *known_by = ballot.min(*known_by);
 
-        let later_proposals =
-            self.proposed.range((slot, ballot)..).take_while(|((other_slot, _), _)| *other_slot == slot);
+        let later_proposals = self
+            .proposed
+            .range((slot, ballot)..)
+            .take_while(|((other_slot, _), _)| *other_slot == slot);
         for ((_, later), other) in later_proposals {
             check(other == command, "chosen values stay", || {
                 format!("{command} was chosen for slot {slot} in ballot {ballot}, but ballot {later} proposes {other}")
@@ -282,9 +303,13 @@ impl PaxosInvariants {
 
     /// Checks that a ballot has one leader, and that `f + 1` acceptors have promised it.
     fn check_proposer(&mut self, node: NodeId, proposer: &Proposer) -> InvariantResult {
-        let Some(ballot) = proposer.leader().map(Leader::ballot) else { return Ok(()) };
+        let Some(ballot) = proposer.leader().map(Leader::ballot) else {
+            return Ok(());
+        };
         let other = *self.leaders.entry(ballot).or_insert(node);
-        check(other == node, "one leader per ballot", || format!("it leads ballot {ballot}, and so does {other}"))?;
+        check(other == node, "one leader per ballot", || {
+            format!("it leads ballot {ballot}, and so does {other}")
+        })?;
 
         let supporters = self.supporters.get(&ballot).map_or(0, SortedSet::len);
         check(supporters > self.f as usize, "one leader per ballot", || {
@@ -301,21 +326,28 @@ impl PaxosInvariants {
         }
 
         for node in self.nodes.clone().map(NodeId).filter(|node| cluster.is_up(*node)) {
-            let Some(proposer) = proposer_of(cluster.node(node)) else { continue };
-            let Some(leader) = proposer.leader().filter(|leader| leader.has_lease(cluster.monotonic_clock(node)))
+            let Some(proposer) = proposer_of(cluster.node(node)) else {
+                continue;
+            };
+            let Some(leader) = proposer
+                .leader()
+                .filter(|leader| leader.has_lease(cluster.monotonic_clock(node)))
             else {
                 continue;
             };
 
             let ballot = leader.ballot();
             let is_bound = |node: NodeId| match acceptor_of(cluster.node(node)) {
-                Some(acceptor) => {
-                    acceptor.lease(cluster.monotonic_clock(node)).is_some_and(|lease| lease.ballot == ballot)
-                }
+                Some(acceptor) => acceptor
+                    .lease(cluster.monotonic_clock(node))
+                    .is_some_and(|lease| lease.ballot == ballot),
                 None => true,
             };
-            let unbound =
-                self.last_promised.iter().filter(|(node, promised)| **promised > ballot || !is_bound(**node)).count();
+            let unbound = self
+                .last_promised
+                .iter()
+                .filter(|(node, promised)| **promised > ballot || !is_bound(**node))
+                .count();
             check(unbound <= self.f as usize, "ballot lease", || {
                 format!("{node} has a lease for ballot {ballot}, but {unbound} acceptors can follow another")
             })?;

@@ -113,7 +113,11 @@ pub(super) struct Leader {
 
 impl Leader {
     pub(super) fn new(config: Arc<PaxosConfig>, cluster: Arc<PaxosNodes>, ballot: Ballot, first: u64) -> Self {
-        let replicas = cluster.replicas.iter().map(|replica| (*replica, ReplicaProgress::default())).collect();
+        let replicas = cluster
+            .replicas
+            .iter()
+            .map(|replica| (*replica, ReplicaProgress::default()))
+            .collect();
         let grants = Votes::new(config.counted);
         Self {
             config,
@@ -126,7 +130,12 @@ impl Leader {
             queue: VecDeque::new(),
             reads: SortedMap::new(),
             replicas,
-            leases: Leases { round: 0, asked: Instant::START, grants, until: None },
+            leases: Leases {
+                round: 0,
+                asked: Instant::START,
+                grants,
+                until: None,
+            },
             truncated: first,
             is_resending: false,
             looked_at: 0,
@@ -176,11 +185,22 @@ impl Leader {
 
     fn send_p2a(&mut self, slot: u64, command: LogCommand, cx: &mut Context<'_, Proposer>) {
         for acceptor in self.cluster.acceptors.iter() {
-            let proposal = P2a { ballot: self.ballot, slot, command: command.clone() };
+            let proposal = P2a {
+                ballot: self.ballot,
+                slot,
+                command: command.clone(),
+            };
             cx.durably().send(*acceptor, Message::P2a(proposal));
         }
         let votes = Votes::new(self.config.counted);
-        self.log.insert(slot, Proposal { command, votes, is_chosen: false });
+        self.log.insert(
+            slot,
+            Proposal {
+                command,
+                votes,
+                is_chosen: false,
+            },
+        );
         self.next_slot = self.next_slot.max(slot + 1);
         self.resend_later(cx);
     }
@@ -231,7 +251,9 @@ impl Leader {
             self.skip_to(truncated, cx);
             return;
         }
-        let Some(proposal) = self.log.get_mut(&slot) else { return cx.mark(STALE_VOTE, slot) };
+        let Some(proposal) = self.log.get_mut(&slot) else {
+            return cx.mark(STALE_VOTE, slot);
+        };
         if promised != ballot || cx.rule(Rule::VotesByBallot, ballot != self.ballot) {
             return cx.mark(STALE_VOTE, slot);
         }
@@ -244,7 +266,13 @@ impl Leader {
         proposal.is_chosen = true;
         let command = proposal.command.clone();
         for replica in self.cluster.replicas.iter() {
-            cx.send(*replica, Message::Decide { slot, command: command.clone() });
+            cx.send(
+                *replica,
+                Message::Decide {
+                    slot,
+                    command: command.clone(),
+                },
+            );
         }
         self.advance_commit(cx);
     }
@@ -288,7 +316,11 @@ impl Leader {
         let open = self.log.range(self.commit..self.looked_at.max(self.commit));
         for (slot, proposal) in open.filter(|(_, proposal)| !proposal.is_chosen) {
             for acceptor in self.missing_voters(&proposal.votes) {
-                let proposal = P2a { ballot: self.ballot, slot: *slot, command: proposal.command.clone() };
+                let proposal = P2a {
+                    ballot: self.ballot,
+                    slot: *slot,
+                    command: proposal.command.clone(),
+                };
                 cx.durably().send(*acceptor, Message::P2a(proposal));
             }
         }
@@ -309,17 +341,27 @@ impl Leader {
 
     /// Returns the acceptors that are not among `votes`.
     fn missing_voters(&self, votes: &Votes) -> impl Iterator<Item = &NodeId> {
-        self.cluster.acceptors.iter().filter(|acceptor| !votes.voters().any(|voter| voter == **acceptor))
+        self.cluster
+            .acceptors
+            .iter()
+            .filter(|acceptor| !votes.voters().any(|voter| voter == **acceptor))
     }
 
     // ---- heartbeats and replicas
 
     /// Sends a heartbeat to the other proposers and to the replicas, and sets the timer for the next one.
     pub(super) fn on_send_i_am_leader(&mut self, cx: &mut Context<'_, Proposer>) {
-        let message = Message::IAmLeader { ballot: self.ballot, commit: self.commit };
-        let PaxosNodes { proposers, replicas, .. } = &*self.cluster;
+        let message = Message::IAmLeader {
+            ballot: self.ballot,
+            commit: self.commit,
+        };
+        let PaxosNodes {
+            proposers, replicas, ..
+        } = &*self.cluster;
         // A server that is both a proposer and a replica needs only one heartbeat.
-        let others = proposers.iter().filter(|proposer| **proposer != cx.me() && !replicas.contains(proposer));
+        let others = proposers
+            .iter()
+            .filter(|proposer| **proposer != cx.me() && !replicas.contains(proposer));
         for node in others.chain(replicas.iter()).copied().collect::<Vec<_>>() {
             cx.send(node, message.clone());
         }
@@ -336,7 +378,13 @@ impl Leader {
         self.leases.asked = cx.now();
         self.leases.grants = Votes::new(self.config.counted);
         for acceptor in self.cluster.acceptors.iter() {
-            cx.send(*acceptor, Message::Lease { ballot: self.ballot, round: self.leases.round });
+            cx.send(
+                *acceptor,
+                Message::Lease {
+                    ballot: self.ballot,
+                    round: self.leases.round,
+                },
+            );
         }
     }
 
@@ -346,7 +394,13 @@ impl Leader {
         for (replica, progress) in self.replicas.iter_mut() {
             let missing = self.log.range(progress.slot_out..progress.owed.max(progress.slot_out));
             for (slot, proposal) in missing.filter(|(_, proposal)| proposal.is_chosen).take(limit) {
-                cx.send(*replica, Message::Decide { slot: *slot, command: proposal.command.clone() });
+                cx.send(
+                    *replica,
+                    Message::Decide {
+                        slot: *slot,
+                        command: proposal.command.clone(),
+                    },
+                );
             }
             progress.owed = self.commit;
         }
@@ -354,7 +408,9 @@ impl Leader {
 
     /// Records a replica's progress, and truncates the slots that enough replicas now have in snapshots.
     pub(super) fn on_applied(&mut self, from: NodeId, slot_out: u64, snapshot: u64, cx: &mut Context<'_, Proposer>) {
-        let Some(progress) = self.replicas.get_mut(&from) else { return };
+        let Some(progress) = self.replicas.get_mut(&from) else {
+            return;
+        };
         // A replica that crashed may have executed less than it reported before.
         progress.slot_out = slot_out;
         progress.snapshot = progress.snapshot.max(snapshot);
@@ -365,7 +421,11 @@ impl Leader {
             TruncatesAt::Quorum => self.config.f as usize + 1,
             TruncatesAt::One => 1,
         };
-        let upto = snapshots.into_iter().nth_back(copies_needed - 1).unwrap_or(0).min(self.commit);
+        let upto = snapshots
+            .into_iter()
+            .nth_back(copies_needed - 1)
+            .unwrap_or(0)
+            .min(self.commit);
         if upto <= self.truncated {
             return;
         }
@@ -382,9 +442,20 @@ impl Leader {
         if slot < self.truncated || slot >= self.commit {
             return;
         }
-        let chosen = self.log.range(slot..self.commit).take(self.config.limits.records(SLOTS_AT_ONCE) as usize);
-        let decisions = chosen.map(|(slot, proposal)| (*slot, proposal.command.clone())).collect();
-        cx.send(from, Message::LearnReply { snapshot: None, decisions });
+        let chosen = self
+            .log
+            .range(slot..self.commit)
+            .take(self.config.limits.records(SLOTS_AT_ONCE) as usize);
+        let decisions = chosen
+            .map(|(slot, proposal)| (*slot, proposal.command.clone()))
+            .collect();
+        cx.send(
+            from,
+            Message::LearnReply {
+                snapshot: None,
+                decisions,
+            },
+        );
     }
 
     // ---- reads
@@ -400,7 +471,15 @@ impl Leader {
             return;
         }
         let votes = Votes::new(self.config.counted);
-        self.reads.insert(sender, Read { request: request.clone(), proxy, index: None, votes });
+        self.reads.insert(
+            sender,
+            Read {
+                request: request.clone(),
+                proxy,
+                index: None,
+                votes,
+            },
+        );
         if self.has_recovered_log() {
             self.begin_read(sender, cx);
         }
@@ -440,7 +519,9 @@ impl Leader {
         cx: &mut Context<'_, Proposer>,
     ) {
         let sender = id.client.sender();
-        let Some(read) = self.reads.get_mut(&sender) else { return };
+        let Some(read) = self.reads.get_mut(&sender) else {
+            return;
+        };
         if read.request.id != id || read.index.is_none() || promised > self.ballot {
             return;
         }
@@ -453,7 +534,13 @@ impl Leader {
 
     /// Passes a confirmed read to a replica, which answers it.
     fn end_read(&mut self, sender: Sender, cx: &mut Context<'_, Proposer>) {
-        let Some(Read { request, proxy, index: Some(slot), .. }) = self.reads.remove(&sender) else {
+        let Some(Read {
+            request,
+            proxy,
+            index: Some(slot),
+            ..
+        }) = self.reads.remove(&sender)
+        else {
             debug_assert!(false, "only a read that has begun ends");
             return;
         };
@@ -482,7 +569,11 @@ impl Leader {
     /// Returns the log, for the proposer's status.
     pub(super) fn entries(&self) -> Box<dyn DoubleEndedIterator<Item = LogEntry> + '_> {
         Box::new(self.log.iter().map(|(slot, proposal)| {
-            let state = if proposal.is_chosen { EntryState::Chosen } else { EntryState::Proposed };
+            let state = if proposal.is_chosen {
+                EntryState::Chosen
+            } else {
+                EntryState::Proposed
+            };
             LogEntry::new(*slot, &proposal.command, self.ballot.as_term(), state)
         }))
     }

@@ -171,7 +171,11 @@ pub(super) const KINDS: &[MessageKind] = &[
     MessageKind::new("Propose", Color::Request, "the proxy forwards a request"),
     MessageKind::new("NotLeader", Color::Rejection, "rejected: another node leads"),
     MessageKind::new("P1a", Color::Election, "phase 1: asks acceptors to promise this ballot"),
-    MessageKind::new("P1b", Color::Election, "phase 1: a promise with all accepted values, or a rejection"),
+    MessageKind::new(
+        "P1b",
+        Color::Election,
+        "phase 1: a promise with all accepted values, or a rejection",
+    ),
     MessageKind::new(
         "P2a",
         Color::Proposal,
@@ -184,12 +188,28 @@ pub(super) const KINDS: &[MessageKind] = &[
     MessageKind::new("Truncate", Color::Repair, "deletes slots that are in snapshots").routine(Routine::Always),
     MessageKind::new("Learn", Color::Query, "asks for chosen slots"),
     MessageKind::new("LearnReply", Color::Answer, "chosen slots, or a snapshot"),
-    MessageKind::new("ReadIndex", Color::Query, "for a read: asks acceptors for their newest slot"),
-    MessageKind::new("ReadIndexReply", Color::Answer, "an acceptor's promise and its newest slot"),
-    MessageKind::new("ReadAt", Color::Request, "a read that a replica answers after a certain slot"),
+    MessageKind::new(
+        "ReadIndex",
+        Color::Query,
+        "for a read: asks acceptors for their newest slot",
+    ),
+    MessageKind::new(
+        "ReadIndexReply",
+        Color::Answer,
+        "an acceptor's promise and its newest slot",
+    ),
+    MessageKind::new(
+        "ReadAt",
+        Color::Request,
+        "a read that a replica answers after a certain slot",
+    ),
     MessageKind::new("Lease", Color::Query, "asks an acceptor for a lease").routine(Routine::Always),
-    MessageKind::new("LeaseGrant", Color::Answer, "a lease: the acceptor follows no other leader for a while")
-        .routine(Routine::AsReply),
+    MessageKind::new(
+        "LeaseGrant",
+        Color::Answer,
+        "a lease: the acceptor follows no other leader for a while",
+    )
+    .routine(Routine::AsReply),
     MessageKind::new("NeedsSlot", Color::Request, "a read that must go through the log"),
 ];
 
@@ -229,24 +249,48 @@ impl Payload for Message {
 
     fn round(&self) -> Option<(RoundId, RoundStep)> {
         Some(match self {
-            Self::P1a { ballot, from } => {
-                (RoundId::Prepare(*ballot), RoundStep::Ask { words: "promise?".into(), first_slot: *from })
-            }
+            Self::P1a { ballot, from } => (
+                RoundId::Prepare(*ballot),
+                RoundStep::Ask {
+                    words: "promise?".into(),
+                    first_slot: *from,
+                },
+            ),
             Self::P1b { promised, ballot, .. } if promised > ballot => {
                 (RoundId::Prepare(*ballot), RoundStep::No(*promised))
             }
-            Self::P1b { ballot, accepted, truncated, .. } => {
-                let newest = accepted.iter().rfind(|(_, accepted)| !accepted.value.requests().is_empty());
+            Self::P1b {
+                ballot,
+                accepted,
+                truncated,
+                ..
+            } => {
+                let newest = accepted
+                    .iter()
+                    .rfind(|(_, accepted)| !accepted.value.requests().is_empty());
                 let has = newest.map_or_else(String::new, |(_, accepted)| accepted.value.brief());
                 let slots = accepted.iter().map(|(slot, _)| *slot).collect();
-                (RoundId::Prepare(*ballot), RoundStep::Yes { has, slots, first_slot: *truncated })
+                (
+                    RoundId::Prepare(*ballot),
+                    RoundStep::Yes {
+                        has,
+                        slots,
+                        first_slot: *truncated,
+                    },
+                )
             }
             Self::P2a(P2a { ballot, slot, command }) => {
                 let value = (*command != LogCommand::Noop).then(|| command.brief());
                 (RoundId::Accept(*ballot, *slot), RoundStep::Store(value))
             }
-            Self::P2b { promised, ballot, slot, .. } => {
-                let vote = if promised > ballot { RoundStep::No(*promised) } else { RoundStep::yes("") };
+            Self::P2b {
+                promised, ballot, slot, ..
+            } => {
+                let vote = if promised > ballot {
+                    RoundStep::No(*promised)
+                } else {
+                    RoundStep::yes("")
+                };
                 (RoundId::Accept(*ballot, *slot), vote)
             }
             _ => return None,
@@ -276,8 +320,14 @@ impl fmt::Display for Message {
             Self::Applied { slot_out, snapshot } => write!(f, "{slot_out} slots, {snapshot} on disk"),
             Self::Truncate { upto } => write!(f, "before slot {upto}"),
             Self::Learn { from } => write!(f, "from slot {from}"),
-            Self::LearnReply { snapshot: Some((slot, _)), .. } => write!(f, "a snapshot of {slot} slots"),
-            Self::LearnReply { snapshot: None, decisions } => match decisions.len() {
+            Self::LearnReply {
+                snapshot: Some((slot, _)),
+                ..
+            } => write!(f, "a snapshot of {slot} slots"),
+            Self::LearnReply {
+                snapshot: None,
+                decisions,
+            } => match decisions.len() {
                 1 => f.write_str("1 slot"),
                 slots => write!(f, "{slots} slots"),
             },

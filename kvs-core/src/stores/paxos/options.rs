@@ -231,13 +231,18 @@ impl PaxosConfig {
     /// Returns how much longer this proposer waits for a heartbeat than the first one. Each waits one heartbeat longer
     /// than the one before it, so that they don't compete.
     pub(super) fn stagger(&self, proposer_id: u32) -> Span {
-        self.i_am_leader_send_timeout.saturating_mul(u64::from(proposer_id.saturating_sub(1)))
+        self.i_am_leader_send_timeout
+            .saturating_mul(u64::from(proposer_id.saturating_sub(1)))
     }
 
     /// Returns the longest time between two checks for a heartbeat, if no proposer was preempted. A proposer tries to
     /// lead if none arrived since its last check, so up to two such times can pass after the last heartbeat.
     pub fn longest_silence(&self) -> Span {
-        let proposers = if self.roles == Roles::Together { self.nodes() } else { self.proposers };
+        let proposers = if self.roles == Roles::Together {
+            self.nodes()
+        } else {
+            self.proposers
+        };
         // The random part of the timeout is at most as long as the timeout itself.
         self.i_am_leader_check_timeout.saturating_mul(2) + self.stagger(proposers)
     }
@@ -291,7 +296,11 @@ mod tests {
     #[test]
     fn every_node_has_one_role_and_replicas_come_first() {
         for f in 1..=2 {
-            let config = PaxosConfig { f, proxies: f, ..PaxosConfig::default() };
+            let config = PaxosConfig {
+                f,
+                proxies: f,
+                ..PaxosConfig::default()
+            };
             let nodes: Vec<NodeId> = (0..config.nodes()).map(NodeId).collect();
             let cluster = PaxosNodes::new(&config, &nodes);
             let all: Vec<u32> = cluster

@@ -113,16 +113,32 @@ impl Process for Proposer {
     fn on_message(&mut self, from: NodeId, message: Message, cx: &mut Context<'_, Self>) {
         match message {
             Message::Propose { request } => {
-                let mode = if request.op.is_write() { ReadMode::Log } else { self.config.reads };
+                let mode = if request.op.is_write() {
+                    ReadMode::Log
+                } else {
+                    self.config.reads
+                };
                 self.on_propose(from, &request, mode, cx);
             }
             Message::NeedsSlot { request } => self.on_propose(from, &request, ReadMode::Log, cx),
-            Message::P1b { promised, ballot, accepted, truncated } => {
+            Message::P1b {
+                promised,
+                ballot,
+                accepted,
+                truncated,
+            } => {
                 self.on_p1b(from, promised, ballot, Promise { accepted, truncated }, cx);
             }
-            Message::P2b { promised, ballot, slot, truncated } => {
+            Message::P2b {
+                promised,
+                ballot,
+                slot,
+                truncated,
+            } => {
                 self.observe_ballot(promised, cx);
-                self.with_leader(cx, |leader, cx| leader.on_p2b(from, promised, ballot, slot, truncated, cx));
+                self.with_leader(cx, |leader, cx| {
+                    leader.on_p2b(from, promised, ballot, slot, truncated, cx)
+                });
             }
             Message::IAmLeader { ballot, .. } => self.on_i_am_leader(ballot, cx),
             Message::Applied { slot_out, snapshot } => {
@@ -235,7 +251,10 @@ impl Proposer {
         let timeout = self.config.i_am_leader_check_timeout;
         let jitter_us = timeout.as_us() * u64::from(cx.random_below(JITTER_STEPS)) / u64::from(JITTER_STEPS);
         let backoff = Span::from_us(jitter_us << self.attempts.min(DOUBLINGS_MAX));
-        cx.set_timer(Timer::CheckIAmLeader, timeout + self.config.stagger(self.proposer_id) + backoff);
+        cx.set_timer(
+            Timer::CheckIAmLeader,
+            timeout + self.config.stagger(self.proposer_id) + backoff,
+        );
     }
 
     /// Tries to lead if no heartbeat has arrived since the last check.
@@ -258,27 +277,49 @@ impl Proposer {
         if cx.rule(Rule::BallotJournal, true) {
             self.persist_ballot(cx);
         }
-        self.ballot = Ballot { num: self.max_num, proposer_id: self.proposer_id };
+        self.ballot = Ballot {
+            num: self.max_num,
+            proposer_id: self.proposer_id,
+        };
         self.seen = self.seen.max(self.ballot);
 
         let votes = Votes::new(self.config.counted);
-        self.phase = ProposerPhase::Prepare(Prepare { from: self.truncated, promises: SortedMap::new(), votes });
+        self.phase = ProposerPhase::Prepare(Prepare {
+            from: self.truncated,
+            promises: SortedMap::new(),
+            votes,
+        });
         cx.cancel_timer(Timer::CheckIAmLeader);
         self.send_p1a(cx);
     }
 
     /// Sends phase 1 requests to the acceptors that have not replied.
     fn send_p1a(&self, cx: &mut Context<'_, Self>) {
-        let ProposerPhase::Prepare(prepare) = &self.phase else { return };
-        for acceptor in self.cluster.acceptors.iter().filter(|node| !prepare.promises.contains_key(node)) {
-            cx.durably().send(*acceptor, Message::P1a { ballot: self.ballot, from: prepare.from });
+        let ProposerPhase::Prepare(prepare) = &self.phase else {
+            return;
+        };
+        for acceptor in self
+            .cluster
+            .acceptors
+            .iter()
+            .filter(|node| !prepare.promises.contains_key(node))
+        {
+            cx.durably().send(
+                *acceptor,
+                Message::P1a {
+                    ballot: self.ballot,
+                    from: prepare.from,
+                },
+            );
         }
         cx.set_timer(Timer::Resend, self.config.resend_after());
     }
 
     fn on_p1b(&mut self, from: NodeId, promised: Ballot, ballot: Ballot, promise: Promise, cx: &mut Context<'_, Self>) {
         self.observe_ballot(promised, cx);
-        let ProposerPhase::Prepare(prepare) = &mut self.phase else { return };
+        let ProposerPhase::Prepare(prepare) = &mut self.phase else {
+            return;
+        };
         if ballot != self.ballot || promised != self.ballot {
             return;
         }
@@ -302,11 +343,23 @@ impl Proposer {
 
         // Only the slots in `first..next` are in doubt. Earlier slots are truncated, so they are chosen. No acceptor of
         // this majority has voted on a later slot, so no lower ballot can have chosen a command there.
-        let first = promises.values().map(|promise| promise.truncated).max().unwrap_or(0).max(from);
-        let reported = promises.values().flat_map(|promise| promise.accepted.iter().map(|(slot, _)| slot + 1));
+        let first = promises
+            .values()
+            .map(|promise| promise.truncated)
+            .max()
+            .unwrap_or(0)
+            .max(from);
+        let reported = promises
+            .values()
+            .flat_map(|promise| promise.accepted.iter().map(|(slot, _)| slot + 1));
         let next = reported.max().unwrap_or(0).max(first);
 
-        let mut leader = Box::new(Leader::new(self.config.clone(), self.cluster.clone(), self.ballot, first));
+        let mut leader = Box::new(Leader::new(
+            self.config.clone(),
+            self.cluster.clone(),
+            self.ballot,
+            first,
+        ));
         for slot in first..next {
             match self.command_to_adopt(slot, &promises, cx) {
                 Some(command) => leader.propose(slot, command, cx),
@@ -327,9 +380,14 @@ impl Proposer {
         promises: &SortedMap<NodeId, Promise>,
         cx: &mut Context<'_, Self>,
     ) -> Option<LogCommand> {
-        let reported: Vec<&LogValue> = promises.values().filter_map(|promise| promise.accepted_in(slot)).collect();
+        let reported: Vec<&LogValue> = promises
+            .values()
+            .filter_map(|promise| promise.accepted_in(slot))
+            .collect();
         let count_reports = |value: &LogValue| reported.iter().filter(|other| other.value == value.value).count();
-        let looks_chosen = reported.iter().any(|value| count_reports(value) > self.config.f as usize);
+        let looks_chosen = reported
+            .iter()
+            .any(|value| count_reports(value) > self.config.f as usize);
         if self.config.reproposes == Reproposes::WhatLooksOpen && looks_chosen {
             return None;
         }
@@ -367,7 +425,13 @@ impl Proposer {
                 }
             }
             ProposerPhase::Follower | ProposerPhase::Prepare(_) => {
-                cx.send(from, Message::NotLeader { id: request.id, ballot: self.seen });
+                cx.send(
+                    from,
+                    Message::NotLeader {
+                        id: request.id,
+                        ballot: self.seen,
+                    },
+                );
             }
         }
     }

@@ -80,7 +80,10 @@ impl Process for Proxy {
     }
 
     fn status(&self) -> ServerStatus<'_> {
-        ServerStatus { term: self.leader.as_term(), ..ServerStatus::new(ServerRole::Proxy) }
+        ServerStatus {
+            term: self.leader.as_term(),
+            ..ServerStatus::new(ServerRole::Proxy)
+        }
     }
 
     fn inspect(&self) -> Option<&dyn Inspect> {
@@ -112,7 +115,11 @@ impl Proxy {
     /// Takes a client's request. It replaces the client's previous request, for which the client no longer waits.
     pub(super) fn submit(&mut self, request: &Arc<Request>, cx: &mut Context<'_, Self>) {
         let sender = request.id.client.sender();
-        if self.pending.get(&sender).is_some_and(|pending| pending.id >= request.id) {
+        if self
+            .pending
+            .get(&sender)
+            .is_some_and(|pending| pending.id >= request.id)
+        {
             // This is a retry or an outdated request. The timer will forward the pending request again anyway.
             return;
         }
@@ -201,7 +208,8 @@ impl Proxy {
     /// Drops the pending requests that the server's state machine has already executed. A request whose effect arrived
     /// in a snapshot produces no reply here, so it would otherwise stay pending.
     pub(super) fn drop_executed(&mut self, machine: &Machine) {
-        self.pending.retain(|_, request| matches!(machine.request_status(request), RequestStatus::New));
+        self.pending
+            .retain(|_, request| matches!(machine.request_status(request), RequestStatus::New));
     }
 
     /// Handles a replica's reply to a request. Returns the client to send it to, or None if the client no longer waits

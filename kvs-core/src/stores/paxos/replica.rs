@@ -109,8 +109,18 @@ impl Agreement for Replica {
         cx.mark(ASKED, u64::from(request.id.sequence));
         // Each replica uses the proxy at its own position, which spreads the replicas over the proxies.
         let proxies = &self.cluster.proxies;
-        let index = self.cluster.replicas.iter().take_while(|replica| **replica != cx.me()).count();
-        cx.send(proxies[index % proxies.len()], Message::Propose { request: request.clone() });
+        let index = self
+            .cluster
+            .replicas
+            .iter()
+            .take_while(|replica| **replica != cx.me())
+            .count();
+        cx.send(
+            proxies[index % proxies.len()],
+            Message::Propose {
+                request: request.clone(),
+            },
+        );
     }
 
     fn describe(message: &Message) -> Label<'_> {
@@ -124,8 +134,10 @@ impl Agreement for Replica {
 
 impl AgreementProgress for Replica {
     fn status(&self) -> ServerStatus<'_> {
-        let executed =
-            self.executed.iter().map(|(slot, command)| LogEntry::new(*slot, command, None, EntryState::Applied));
+        let executed = self
+            .executed
+            .iter()
+            .map(|(slot, command)| LogEntry::new(*slot, command, None, EntryState::Applied));
         let waiting = self
             .enforcer
             .waiting()
@@ -133,7 +145,12 @@ impl AgreementProgress for Replica {
             .map(|(slot, command)| LogEntry::new(*slot, command, None, EntryState::Chosen));
         let missing = self.enforcer.next();
         let has_hole = self.enforcer.has_gap() && self.config.gap_buffer == GapBuffer::Kept;
-        let hole = has_hole.then_some(LogEntry { index: missing, command: None, term: None, state: EntryState::Hole });
+        let hole = has_hole.then_some(LogEntry {
+            index: missing,
+            command: None,
+            term: None,
+            state: EntryState::Hole,
+        });
 
         ServerStatus {
             term: self.leader.as_term(),
@@ -213,8 +230,9 @@ impl Replica {
         }
 
         let next = self.enforcer.next();
-        let (ready, waiting): (SortedMap<_, _>, _) =
-            core::mem::take(&mut self.reads).into_iter().partition(|(_, (slot, _))| *slot <= next);
+        let (ready, waiting): (SortedMap<_, _>, _) = core::mem::take(&mut self.reads)
+            .into_iter()
+            .partition(|(_, (slot, _))| *slot <= next);
         self.reads = waiting;
         for (_, request) in ready.values() {
             self.read(request, cx);
@@ -230,7 +248,13 @@ impl Replica {
         self.snapshot = self.enforcer.next();
         self.executed = self.executed.split_off(&self.snapshot);
         let machine = Self::machine_snapshot(cx);
-        self.snapshots.checkpoint(cx.disk(), &Checkpoint { slot_out: self.snapshot, machine });
+        self.snapshots.checkpoint(
+            cx.disk(),
+            &Checkpoint {
+                slot_out: self.snapshot,
+                machine,
+            },
+        );
     }
 
     /// Returns a snapshot of the machine, which normally includes the last response to each client.
@@ -239,7 +263,11 @@ impl Replica {
         if cx.rule(Rule::TableInSnapshot, true) {
             snapshot
         } else {
-            MachineSnapshot { state: snapshot.state, origin: snapshot.origin, ..MachineSnapshot::default() }
+            MachineSnapshot {
+                state: snapshot.state,
+                origin: snapshot.origin,
+                ..MachineSnapshot::default()
+            }
         }
     }
 
@@ -248,7 +276,10 @@ impl Replica {
         self.commit = self.commit.max(commit);
         // The message leaves once the snapshot is on disk. Acceptors must not delete slots because of a snapshot that
         // is only in memory.
-        let applied = Message::Applied { slot_out: self.enforcer.next(), snapshot: self.snapshot };
+        let applied = Message::Applied {
+            slot_out: self.enforcer.next(),
+            snapshot: self.snapshot,
+        };
         cx.durably().send(from, applied);
         self.check_for_gaps(cx);
     }
@@ -274,10 +305,20 @@ impl Replica {
 
         cx.mark(BEHIND, self.enforcer.next());
         let leader = self.cluster.proposer(self.leader.proposer_id);
-        let others = self.cluster.replicas.iter().copied().filter(|replica| *replica != cx.me());
+        let others = self
+            .cluster
+            .replicas
+            .iter()
+            .copied()
+            .filter(|replica| *replica != cx.me());
         let others: Vec<NodeId> = leader.into_iter().chain(others).collect();
         if let Some(other) = super::next_in_turn(&others, &mut self.turn) {
-            cx.send(other, Message::Learn { from: self.enforcer.next() });
+            cx.send(
+                other,
+                Message::Learn {
+                    from: self.enforcer.next(),
+                },
+            );
         }
         self.check_for_gaps(cx);
     }
@@ -289,13 +330,28 @@ impl Replica {
         }
         if slot < self.snapshot {
             let snapshot = Some((self.enforcer.next(), Arc::new(Self::machine_snapshot(cx))));
-            cx.send(from, Message::LearnReply { snapshot, decisions: Arc::default() });
+            cx.send(
+                from,
+                Message::LearnReply {
+                    snapshot,
+                    decisions: Arc::default(),
+                },
+            );
             return;
         }
 
-        let executed = self.executed.range(slot..).take(self.config.limits.records(SLOTS_AT_ONCE) as usize);
+        let executed = self
+            .executed
+            .range(slot..)
+            .take(self.config.limits.records(SLOTS_AT_ONCE) as usize);
         let decisions = executed.map(|(slot, command)| (*slot, command.clone())).collect();
-        cx.send(from, Message::LearnReply { snapshot: None, decisions });
+        cx.send(
+            from,
+            Message::LearnReply {
+                snapshot: None,
+                decisions,
+            },
+        );
     }
 
     fn on_learn_reply(
@@ -338,7 +394,12 @@ impl Replica {
             }
             cx.read(request);
         } else if let Some(leader) = self.cluster.proposer(self.leader.proposer_id) {
-            cx.send(leader, Message::NeedsSlot { request: request.clone() });
+            cx.send(
+                leader,
+                Message::NeedsSlot {
+                    request: request.clone(),
+                },
+            );
         }
     }
 
@@ -349,12 +410,18 @@ impl Replica {
 
     /// Returns the slot after the last one that the replica knows to be chosen.
     pub(super) fn end(&self) -> u64 {
-        self.enforcer.waiting().last_key_value().map_or(self.enforcer.next(), |(slot, _)| slot + 1)
+        self.enforcer
+            .waiting()
+            .last_key_value()
+            .map_or(self.enforcer.next(), |(slot, _)| slot + 1)
     }
 
     /// Returns the first slot that the snapshot on a disk does not cover; 0 if there is no snapshot.
     pub(super) fn durable_slot(disk: &Disk) -> u64 {
-        let kept = Journal::<Checkpoint, ()>::with_prefix(FILE_PREFIX).recover(disk).ok().flatten();
+        let kept = Journal::<Checkpoint, ()>::with_prefix(FILE_PREFIX)
+            .recover(disk)
+            .ok()
+            .flatten();
         kept.map_or(0, |(snapshot, _)| snapshot.slot_out)
     }
 }

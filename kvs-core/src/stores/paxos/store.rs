@@ -41,8 +41,19 @@ const INFO: StoreInfo = StoreInfo {
 /// Returns the store with its default options.
 pub fn store() -> Store {
     let options = PaxosConfig::default();
-    let client = ClientOptions { retry_after: Span::from_ms(500), retries: 20, ..ClientOptions::default() };
-    Store::new(INFO, ClusterConfig { servers: options.nodes(), client, ..ClusterConfig::new(options) })
+    let client = ClientOptions {
+        retry_after: Span::from_ms(500),
+        retries: 20,
+        ..ClientOptions::default()
+    };
+    Store::new(
+        INFO,
+        ClusterConfig {
+            servers: options.nodes(),
+            client,
+            ..ClusterConfig::new(options)
+        },
+    )
 }
 
 impl StoreProtocol for PaxosConfig {
@@ -51,8 +62,10 @@ impl StoreProtocol for PaxosConfig {
     }
 
     fn build(&self, config: &ClusterConfig, servers: &Arc<[NodeId]>) -> Vec<Server> {
-        let group =
-            Arc::new(PaxosGroup { config: Arc::new(self.clone()), cluster: Arc::new(PaxosNodes::new(self, servers)) });
+        let group = Arc::new(PaxosGroup {
+            config: Arc::new(self.clone()),
+            cluster: Arc::new(PaxosNodes::new(self, servers)),
+        });
         servers
             .iter()
             .zip(0..)
@@ -82,13 +95,21 @@ impl StoreProtocol for PaxosConfig {
     }
 
     fn replication(&self) -> Replication {
-        Replication::Log { reacts_within: self.longest_silence(), commit: Commit::Majority, reads: Some(self.reads) }
+        Replication::Log {
+            reacts_within: self.longest_silence(),
+            commit: Commit::Majority,
+            reads: Some(self.reads),
+        }
     }
 
     fn membership(&self) -> Membership {
         Membership {
             nodes: Some(self.nodes()),
-            nodes_without_copies: if self.roles == Roles::Together { 0 } else { self.nodes() - self.replicas },
+            nodes_without_copies: if self.roles == Roles::Together {
+                0
+            } else {
+                self.nodes() - self.replicas
+            },
             resharding: Resharding::Handoff,
             ..Membership::default()
         }
@@ -137,6 +158,8 @@ impl StoreProtocol for PaxosConfig {
 
         let send = self.i_am_leader_send_timeout;
         let wait = self.i_am_leader_check_timeout;
-        check(send < wait, || format!("i-am-leader-send ({send}) must be shorter than i-am-leader-check ({wait})"))
+        check(send < wait, || {
+            format!("i-am-leader-send ({send}) must be shorter than i-am-leader-check ({wait})")
+        })
     }
 }

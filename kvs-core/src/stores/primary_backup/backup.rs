@@ -31,7 +31,13 @@ impl PrimaryBackup {
         if opn == self.last_op + 1 {
             self.apply(opn, request, cx);
         }
-        cx.durably().send(from, Message::ReplicateAck { view, opn: self.last_op });
+        cx.durably().send(
+            from,
+            Message::ReplicateAck {
+                view,
+                opn: self.last_op,
+            },
+        );
     }
 
     /// Handles the primary's report that all members have applied the operations up to `opn`.
@@ -47,7 +53,13 @@ impl PrimaryBackup {
         if self.asked_after != Some(self.last_op) {
             self.asked_after = Some(self.last_op);
             cx.mark(GAP, self.last_op + 1);
-            cx.durably().send(from, Message::GetOperations { view: self.view.number, opn: self.last_op });
+            cx.durably().send(
+                from,
+                Message::GetOperations {
+                    view: self.view.number,
+                    opn: self.last_op,
+                },
+            );
         }
     }
 
@@ -120,7 +132,14 @@ impl PrimaryBackup {
         if self.complete_in < view && view <= self.has_all_until() + 1 {
             // This server has all operations that were completed before `view`.
             let state = Some(Arc::new(cx.machine.snapshot()));
-            cx.durably().send(from, Message::StateTransfer { view, opn: self.last_op, state });
+            cx.durably().send(
+                from,
+                Message::StateTransfer {
+                    view,
+                    opn: self.last_op,
+                    state,
+                },
+            );
         } else if self.complete_in >= view {
             // `view` or a later view has already started, so the sender is out of date.
             self.refuse(from, view, cx);

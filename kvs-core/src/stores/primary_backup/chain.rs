@@ -62,7 +62,9 @@ impl PrimaryBackup {
 
     /// Returns the last operation that the tail is known to have.
     pub(super) fn last_op_at_tail(&self) -> u64 {
-        self.pending.first_key_value().map_or(self.last_op, |(opn, _)| opn.saturating_sub(1))
+        self.pending
+            .first_key_value()
+            .map_or(self.last_op, |(opn, _)| opn.saturating_sub(1))
     }
 
     /// Takes a client's request if this server is the head; otherwise redirects the client to the head. The head
@@ -78,7 +80,11 @@ impl PrimaryBackup {
 
         // A move from another shard brings that shard's cached responses along. A crash can undo the move until it
         // reaches the tail, so don't repeat any response while a move is pending.
-        let is_moving = || self.pending.values().any(|sent| matches!(sent.op, KVSOperation::Move(_)));
+        let is_moving = || {
+            self.pending
+                .values()
+                .any(|sent| matches!(sent.op, KVSOperation::Move(_)))
+        };
         match cx.machine.request_status(request) {
             RequestStatus::Repeated(response) if self.is_in_place && !is_moving() => {
                 cx.mark(REPEATED, u64::from(request.id.sequence));
@@ -135,7 +141,13 @@ impl PrimaryBackup {
             self.apply_and_forward(opn, request, cx);
         }
         if self.last_op_at_tail() >= opn {
-            cx.durably().send(from, Message::ReplicateAck { view, opn: self.last_op_at_tail() });
+            cx.durably().send(
+                from,
+                Message::ReplicateAck {
+                    view,
+                    opn: self.last_op_at_tail(),
+                },
+            );
         }
     }
 
@@ -156,7 +168,13 @@ impl PrimaryBackup {
 
         cx.mark(FINISHED, opn);
         if let Some(predecessor) = self.predecessor() {
-            cx.durably().send(predecessor, Message::ReplicateAck { view: self.view.number, opn });
+            cx.durably().send(
+                predecessor,
+                Message::ReplicateAck {
+                    view: self.view.number,
+                    opn,
+                },
+            );
         }
     }
 
@@ -199,7 +217,8 @@ impl PrimaryBackup {
     /// and it replies to them.
     pub(super) fn activate_chain(&mut self, cx: &mut Cx<'_>) {
         if let Some(predecessor) = self.predecessor() {
-            cx.durably().send(predecessor, Message::StateTransferAck { view: self.view.number });
+            cx.durably()
+                .send(predecessor, Message::StateTransferAck { view: self.view.number });
         }
         for next in self.receivers() {
             self.forward(next, 0, cx);

@@ -100,12 +100,17 @@ impl Invariant for PrimaryBackupInvariants {
         self.new_answers.push((server, response.clone()));
         let known = self.answers.entry(response.id).or_insert_with(|| response.clone());
         check(known.result == response.result || !self.dedupe, "equal replies", || {
-            format!("{} was answered {} and then {}", response.id, known.result, response.result)
+            format!(
+                "{} was answered {} and then {}",
+                response.id, known.result, response.result
+            )
         })
     }
 
     fn on_step(&mut self, step: &ObservedStep<'_>) -> InvariantResult {
-        let Some(log) = step.state.get::<ReplicatedLog<PrimaryBackup>>() else { return Ok(()) };
+        let Some(log) = step.state.get::<ReplicatedLog<PrimaryBackup>>() else {
+            return Ok(());
+        };
         let machine = log.machine();
         let replica = log.agreement();
         let now = ObservedReplica::new(replica);
@@ -176,11 +181,16 @@ impl PrimaryBackupInvariants {
             if !self.dedupe {
                 continue;
             }
-            let Some(primary) = newest_primary(cluster, &self.servers) else { continue };
+            let Some(primary) = newest_primary(cluster, &self.servers) else {
+                continue;
+            };
             let view = primary.replica.view.number;
             let is_unknown = primary.machine.served.last_sequence(response.id.client) < response.id.sequence;
             if primary.node != node && is_unknown && view >= completing_view {
-                let what = format!("{} is answered, but the primary of view {view} doesn't know it", response.id);
+                let what = format!(
+                    "{} is answered, but the primary of view {view} doesn't know it",
+                    response.id
+                );
                 return violated_at("one primary per view", node, what);
             }
         }
@@ -196,11 +206,15 @@ impl PrimaryBackupInvariants {
         // A server that has restarted may have the state of the view on its disk, but is not a member any more.
         let is_complete = |replica: &PrimaryBackup| replica.is_member() && replica.complete_in == replica.view.number;
         for LiveReplica { node, replica, .. } in live_replicas(cluster, &self.servers) {
-            let Some(Member { node: tail, .. }) = replica.view.members().last() else { continue };
+            let Some(Member { node: tail, .. }) = replica.view.members().last() else {
+                continue;
+            };
             if tail == node || !is_complete(replica) {
                 continue;
             }
-            let Some(tail_state) = find_replica(cluster, &self.servers, tail) else { continue };
+            let Some(tail_state) = find_replica(cluster, &self.servers, tail) else {
+                continue;
+            };
 
             let finished = replica.last_op_at_tail();
             let applied = tail_state.last_op;
@@ -217,8 +231,12 @@ impl PrimaryBackupInvariants {
     /// assumes that its members have the state, so an acknowledgment from another server or an earlier incarnation must
     /// not count.
     fn check_service(&self, cluster: &dyn ClusterView) -> InvariantResult {
-        let Some(node) = self.service.filter(|node| cluster.is_up(*node)) else { return Ok(()) };
-        let Some(service) = cluster.node(node).get::<ViewService>() else { return Ok(()) };
+        let Some(node) = self.service.filter(|node| cluster.is_up(*node)) else {
+            return Ok(());
+        };
+        let Some(service) = cluster.node(node).get::<ViewService>() else {
+            return Ok(());
+        };
         let view = service.view().number;
         if service.acked() && !self.in_place.contains(&view) {
             let what = format!("it counts view {view} as acknowledged, but the primary was never active");
@@ -235,7 +253,10 @@ impl PrimaryBackupInvariants {
         let view = replica.complete_in;
         let opn = replica.last_op;
         let machine = machine.snapshot();
-        let (other, known) = self.states.entry((view, opn)).or_insert_with(|| (node, Arc::new(machine.clone())));
+        let (other, known) = self
+            .states
+            .entry((view, opn))
+            .or_insert_with(|| (node, Arc::new(machine.clone())));
         check(**known == machine, "equal backups", || {
             format!("operation {view}.{opn} has led to a different state than at {other}")
         })
@@ -261,8 +282,10 @@ impl PrimaryBackupInvariants {
             return Ok(());
         }
         let newest = self.in_place.last().copied().unwrap_or(FIRST_VIEW);
-        let service =
-            self.service.filter(|node| cluster.is_up(*node)).and_then(|node| cluster.node(node).get::<ViewService>());
+        let service = self
+            .service
+            .filter(|node| cluster.is_up(*node))
+            .and_then(|node| cluster.node(node).get::<ViewService>());
 
         for LiveReplica { node, replica, .. } in live_replicas(cluster, &self.servers) {
             if !replica.has_lease(cluster.monotonic_clock(node)) {
@@ -276,7 +299,10 @@ impl PrimaryBackupInvariants {
                     format!("it has a lease in view {view}, but view {newest} is active"),
                 );
             }
-            let holder = Member { node, incarnation: cluster.incarnation(node) };
+            let holder = Member {
+                node,
+                incarnation: cluster.incarnation(node),
+            };
             if let Some(next) = service.map(ViewService::view)
                 && !next.members().any(|member| member == holder)
             {
@@ -298,7 +324,12 @@ impl PrimaryBackupInvariants {
             format!("it completes operations in view {view}, and so did {primary}")
         })?;
 
-        for LiveReplica { node: other, replica: backup, .. } in live_replicas(cluster, &self.servers) {
+        for LiveReplica {
+            node: other,
+            replica: backup,
+            ..
+        } in live_replicas(cluster, &self.servers)
+        {
             let is_of_view = backup.is_member() && backup.view.number == view && backup.complete_in == view;
             if is_of_view && backup.last_op < replica.last_op {
                 let opn = replica.last_op;
@@ -313,7 +344,9 @@ impl PrimaryBackupInvariants {
 
     /// Checks that all backups have the same operations as their primary.
     fn check_backups(&self, cluster: &dyn ClusterView) -> InvariantResult {
-        let Some(primary) = newest_primary(cluster, &self.servers) else { return Ok(()) };
+        let Some(primary) = newest_primary(cluster, &self.servers) else {
+            return Ok(());
+        };
         let expected = primary.replica.last_op;
         for LiveReplica { node, replica, .. } in live_replicas(cluster, &self.servers) {
             let applied = replica.last_op;
@@ -332,7 +365,9 @@ impl PrimaryBackupInvariants {
 /// Checks that a server applies the operations of a view in order and without gaps, and never returns to the state of
 /// an older view.
 fn check_order(before: ObservedReplica, now: &PrimaryBackup) -> InvariantResult {
-    let ObservedReplica { complete_in, last_op, .. } = before;
+    let ObservedReplica {
+        complete_in, last_op, ..
+    } = before;
     let view = now.complete_in;
     let opn = now.last_op;
     check(view >= complete_in, "operations in order", || {
@@ -355,7 +390,10 @@ fn check_members(primary: &PrimaryBackup, cluster: &dyn ClusterView, servers: &R
     let view = &primary.view;
     for LiveReplica { node, replica, .. } in live_replicas(cluster, servers) {
         if replica.follows() && replica.view == *view && replica.complete_in < view.number {
-            return violated("state transfer", format!("it leads view {}, whose state {node} lacks", view.number));
+            return violated(
+                "state transfer",
+                format!("it leads view {}, whose state {node} lacks", view.number),
+            );
         }
     }
     Ok(())
@@ -375,19 +413,27 @@ fn live_replicas<'a>(
     let up = servers.clone().map(NodeId).filter(|node| cluster.is_up(*node));
     up.filter_map(|node| {
         let log = cluster.node(node).get::<ReplicatedLog<PrimaryBackup>>()?;
-        Some(LiveReplica { node, machine: log.machine(), replica: log.agreement() })
+        Some(LiveReplica {
+            node,
+            machine: log.machine(),
+            replica: log.agreement(),
+        })
     })
 }
 
 /// Returns the state of `node`, if it is one of `servers` and is up.
 fn find_replica<'a>(cluster: &'a dyn ClusterView, servers: &Range<u32>, node: NodeId) -> Option<&'a PrimaryBackup> {
-    live_replicas(cluster, servers).find(|live| live.node == node).map(|live| live.replica)
+    live_replicas(cluster, servers)
+        .find(|live| live.node == node)
+        .map(|live| live.replica)
 }
 
 /// Returns the view in which a server has applied a request. If that was too long ago to be recorded, returns the
 /// server's current view.
 fn completed_in(cluster: &dyn ClusterView, node: NodeId, id: RequestId) -> u32 {
-    let Some(replica) = cluster.server(node).and_then(agreement::<PrimaryBackup>) else { return 0 };
+    let Some(replica) = cluster.server(node).and_then(agreement::<PrimaryBackup>) else {
+        return 0;
+    };
     let applied = replica.recent.iter().rev().find(|applied| applied.request.id == id);
     applied.map_or(replica.view.number, |applied| applied.view)
 }
@@ -405,7 +451,9 @@ fn newest_primary<'a>(cluster: &'a dyn ClusterView, servers: &Range<u32>) -> Opt
 /// This doesn't rely on what the view service or the servers claim: it looks for the state in the servers themselves.
 /// Only a server that has crashed may lack it. A member that has been up since it was named must have it.
 pub(super) fn is_stuck(config: &ClusterConfig, servers: &Range<u32>, cluster: &dyn ClusterView) -> bool {
-    let service = config.view_service(NodeId(servers.start)).and_then(|node| cluster.node(node).get::<ViewService>());
+    let service = config
+        .view_service(NodeId(servers.start))
+        .and_then(|node| cluster.node(node).get::<ViewService>());
     match service {
         Some(service) => is_stuck_with_service(service, servers, cluster),
         None => is_stuck_with_external_views(servers, cluster),
@@ -424,7 +472,9 @@ fn is_stuck_with_service(service: &ViewService, servers: &Range<u32>, cluster: &
         view.members().all(|member| has_lost_state(member, view.number))
     } else {
         // Until a view is acknowledged, only its primary may lead the next view.
-        view.members().next().is_none_or(|primary| has_lost_state(primary, view.from))
+        view.members()
+            .next()
+            .is_none_or(|primary| has_lost_state(primary, view.from))
     }
 }
 
@@ -440,7 +490,9 @@ fn is_stuck_with_external_views(servers: &Range<u32>, cluster: &dyn ClusterView)
 
     let next = complete_in + 1;
     let next_view = replicas().find_map(|replica| replica.known_view(next));
-    let Some(primary) = next_view.and_then(|view| view.primary) else { return true };
+    let Some(primary) = next_view.and_then(|view| view.primary) else {
+        return true;
+    };
     let has_stayed_up = find_replica(cluster, servers, primary.node).is_some_and(|replica| replica.was_up_before(next));
     !has_stayed_up && cluster.incarnation(primary.node) > 0
 }
@@ -460,6 +512,9 @@ impl LogProtocol for Options {
 
     fn decided(&self, server: &Server) -> Option<DecidedPosition> {
         let replica = agreement::<PrimaryBackup>(server).filter(|replica| replica.applies_last())?;
-        Some(DecidedPosition { view: replica.view.number, slots: replica.last_op })
+        Some(DecidedPosition {
+            view: replica.view.number,
+            slots: replica.last_op,
+        })
     }
 }

@@ -110,7 +110,9 @@ impl Payload for Message {
     fn carries(&self, write: &Write) -> bool {
         match self {
             Self::Replicate { request, .. } => write.is_among(core::slice::from_ref(request)),
-            Self::StateTransfer { state: Some(machine), .. } => machine.carries(write),
+            Self::StateTransfer {
+                state: Some(machine), ..
+            } => machine.carries(write),
             _ => false,
         }
     }
@@ -142,7 +144,11 @@ impl fmt::Display for Message {
                 Some(view) => write!(f, "the current view is {}", view.number),
                 None => Ok(()),
             },
-            Self::StateTransfer { view, state: Some(state), .. } => match state.key_count() {
+            Self::StateTransfer {
+                view,
+                state: Some(state),
+                ..
+            } => match state.key_count() {
                 Some(1) => write!(f, "view {view}, 1 key"),
                 Some(keys) => write!(f, "view {view}, {keys} keys"),
                 None => write!(f, "view {view}"),

@@ -270,7 +270,10 @@ impl PrimaryBackup {
     /// Enters the first view. It needs no state transfer, because all its members start with the same empty state.
     fn enter_first_view(&mut self) {
         let members = match self.options.views {
-            Views::Service => self.servers.get(..=self.options.backups as usize).unwrap_or(&self.servers),
+            Views::Service => self
+                .servers
+                .get(..=self.options.backups as usize)
+                .unwrap_or(&self.servers),
             Views::External => &self.servers,
         };
         self.view = Arc::new(PrimaryView::first(members));
@@ -295,7 +298,17 @@ impl PrimaryBackup {
             cx.mark(LOST_STATE, 0);
             None
         });
-        let Some((Durable { complete_in, last_op, state }, records)) = recovered else { return true };
+        let Some((
+            Durable {
+                complete_in,
+                last_op,
+                state,
+            },
+            records,
+        )) = recovered
+        else {
+            return true;
+        };
 
         self.complete_in = complete_in;
         self.last_op = last_op;
@@ -313,8 +326,14 @@ impl PrimaryBackup {
     /// Writes the whole state to disk, if the journal is on.
     fn checkpoint(&mut self, cx: &mut Cx<'_>) {
         if self.options.journal {
-            let Self { complete_in, last_op, .. } = *self;
-            let durable = Durable { complete_in, last_op, state: cx.machine.snapshot() };
+            let Self {
+                complete_in, last_op, ..
+            } = *self;
+            let durable = Durable {
+                complete_in,
+                last_op,
+                state: cx.machine.snapshot(),
+            };
             self.journal.checkpoint(cx.disk(), &durable);
         }
     }
@@ -332,10 +351,23 @@ impl PrimaryBackup {
         if self.recent.len() >= StatusSnapshot::LOG_MAX {
             self.recent.remove(0);
         }
-        self.recent.push(AppliedOperation { opn, view: self.view.number, request: request.clone() });
+        self.recent.push(AppliedOperation {
+            opn,
+            view: self.view.number,
+            request: request.clone(),
+        });
         if self.options.journal {
-            self.journal.append(cx.disk(), &Record { opn, request: request.clone() });
-            if self.journal.is_checkpoint_due(self.options.limits.records(CHECKPOINT_AFTER_RECORDS), cx.disk()) {
+            self.journal.append(
+                cx.disk(),
+                &Record {
+                    opn,
+                    request: request.clone(),
+                },
+            );
+            if self
+                .journal
+                .is_checkpoint_due(self.options.limits.records(CHECKPOINT_AFTER_RECORDS), cx.disk())
+            {
                 self.checkpoint(cx);
             }
         }
@@ -367,7 +399,9 @@ impl PrimaryBackup {
         let view = self.view.clone();
         let indices = match self.options.form {
             // The head is not among the backups, so `backups[position]` is this server's successor.
-            Form::Chain => self.position().map_or(0..0, |position| position..(position + 1).min(view.backups.len())),
+            Form::Chain => self
+                .position()
+                .map_or(0..0, |position| position..(position + 1).min(view.backups.len())),
             Form::PrimaryBackup if self.leads() => 0..view.backups.len(),
             Form::PrimaryBackup => 0..0,
         };

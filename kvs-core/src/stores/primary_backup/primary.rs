@@ -101,7 +101,11 @@ impl PrimaryBackup {
     pub(super) fn transfer_state(&self, cx: &mut Cx<'_>) {
         let state = self.options.transfers_state.then(|| Arc::new(cx.machine.snapshot()));
         for receiver in self.receivers().filter(|receiver| !self.has.contains_key(receiver)) {
-            let transfer = Message::StateTransfer { view: self.view.number, opn: self.last_op, state: state.clone() };
+            let transfer = Message::StateTransfer {
+                view: self.view.number,
+                opn: self.last_op,
+                state: state.clone(),
+            };
             cx.durably().send(receiver, transfer);
         }
     }
@@ -140,7 +144,11 @@ impl PrimaryBackup {
     /// Sends a server all pending operations after `after`.
     pub(super) fn forward(&self, to: NodeId, after: u64, cx: &mut Cx<'_>) {
         for (opn, request) in self.pending.range(after.saturating_add(1)..) {
-            let next = Message::Replicate { view: self.view.number, opn: *opn, request: request.clone() };
+            let next = Message::Replicate {
+                view: self.view.number,
+                opn: *opn,
+                request: request.clone(),
+            };
             cx.durably().send(to, next);
         }
     }
@@ -166,7 +174,10 @@ impl PrimaryBackup {
     /// Applies the operations that all backups have applied, and replies to the clients.
     fn apply_acknowledged(&mut self, cx: &mut Cx<'_>) {
         let acknowledged_by_all = self.has.values().min().copied().unwrap_or(u64::MAX);
-        while self.pending.first_key_value().is_some_and(|(opn, _)| *opn <= acknowledged_by_all)
+        while self
+            .pending
+            .first_key_value()
+            .is_some_and(|(opn, _)| *opn <= acknowledged_by_all)
             && let Some((opn, request)) = self.pending.pop_first()
         {
             self.apply(opn, &request, cx);
@@ -179,7 +190,13 @@ impl PrimaryBackup {
     fn report_done(&self, cx: &mut Cx<'_>) {
         if self.has_subscriptions {
             for backup in self.receivers() {
-                cx.durably().send(backup, Message::ReplicateAck { view: self.view.number, opn: self.last_op });
+                cx.durably().send(
+                    backup,
+                    Message::ReplicateAck {
+                        view: self.view.number,
+                        opn: self.last_op,
+                    },
+                );
             }
         }
     }
@@ -245,7 +262,11 @@ impl PrimaryBackup {
 
     #[track_caller]
     pub(super) fn redirect(&self, id: RequestId, cx: &mut Cx<'_>) {
-        let to = self.view.primary.map(|primary| primary.node).filter(|primary| *primary != self.me);
+        let to = self
+            .view
+            .primary
+            .map(|primary| primary.node)
+            .filter(|primary| *primary != self.me);
         cx.redirect(id, to);
     }
 
@@ -253,6 +274,11 @@ impl PrimaryBackup {
     #[track_caller]
     pub(super) fn refuse(&self, to: NodeId, view: u32, cx: &mut Cx<'_>) {
         cx.mark(REFUSED, u64::from(view));
-        cx.durably().send(to, Message::OldView { views: self.views_after(view) });
+        cx.durably().send(
+            to,
+            Message::OldView {
+                views: self.views_after(view),
+            },
+        );
     }
 }

@@ -30,7 +30,11 @@ impl AgreementProgress for PrimaryBackup {
     fn undecided(&self) -> Option<u64> {
         if self.is_in_place {
             // A primary applies an operation after its backups. In a chain, the tail may still lack the pending ones.
-            return Some(if self.options.form == Form::Chain { self.pending.len() as u64 } else { 0 });
+            return Some(if self.options.form == Form::Chain {
+                self.pending.len() as u64
+            } else {
+                0
+            });
         }
         let done = self.has.get(&self.view.primary?.node)?;
         Some(self.last_op.saturating_sub(*done))
@@ -46,7 +50,11 @@ impl AgreementProgress for PrimaryBackup {
     }
 
     fn head(&self) -> Option<NodeId> {
-        if self.leads() { None } else { Some(self.view.primary?.node) }
+        if self.leads() {
+            None
+        } else {
+            Some(self.view.primary?.node)
+        }
     }
 
     fn is_idle(&self) -> bool {
@@ -55,7 +63,11 @@ impl AgreementProgress for PrimaryBackup {
 
     fn reply_route(&self) -> ReplyRoute<'_> {
         // The tail of a chain replies to clients that sent their requests to the head.
-        if self.options.form == Form::Chain { ReplyRoute::Client } else { ReplyRoute::Discarded }
+        if self.options.form == Form::Chain {
+            ReplyRoute::Client
+        } else {
+            ReplyRoute::Discarded
+        }
     }
 }
 
@@ -85,7 +97,10 @@ impl PrimaryBackup {
             Form::PrimaryBackup => EntryState::Proposed,
             Form::Chain => EntryState::Accepted,
         };
-        let pending = self.pending.iter().map(move |(opn, request)| log_entry(*opn, self.view.number, request, state));
+        let pending = self
+            .pending
+            .iter()
+            .map(move |(opn, request)| log_entry(*opn, self.view.number, request, state));
         completed.chain(pending)
     }
 }

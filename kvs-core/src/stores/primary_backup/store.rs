@@ -40,7 +40,14 @@ const INFO: StoreInfo = StoreInfo {
 /// Returns the store with its default options.
 pub fn store() -> Store {
     let primary_backup = ClusterConfig::new(Options::default());
-    Store::new(INFO, ClusterConfig { servers: 4, routing: RoutingOptions::Leader, ..primary_backup })
+    Store::new(
+        INFO,
+        ClusterConfig {
+            servers: 4,
+            routing: RoutingOptions::Leader,
+            ..primary_backup
+        },
+    )
 }
 
 impl StoreProtocol for Options {
@@ -53,8 +60,16 @@ impl StoreProtocol for Options {
 
     fn build(&self, config: &ClusterConfig, servers: &Arc<[NodeId]>) -> Vec<Server> {
         let options = Arc::new(self.clone());
-        let service = if self.views == Views::Service { servers.last().copied() } else { None };
-        let replicas: Arc<[NodeId]> = servers.iter().copied().filter(|server| Some(*server) != service).collect();
+        let service = if self.views == Views::Service {
+            servers.last().copied()
+        } else {
+            None
+        };
+        let replicas: Arc<[NodeId]> = servers
+            .iter()
+            .copied()
+            .filter(|server| Some(*server) != service)
+            .collect();
 
         let mut nodes = Vec::with_capacity(servers.len());
         for me in replicas.iter().copied() {
@@ -71,10 +86,21 @@ impl StoreProtocol for Options {
     fn claims(&self, _config: &ClusterConfig) -> Vec<Claim> {
         // When all servers with the current state have lost it, the store stops answering: writes are lost, but no
         // reply is wrong.
-        let lost_by: &[Fault] = if self.journal { &[Fault::Wipe] } else { &[Fault::LostMemory, Fault::Wipe] };
+        let lost_by: &[Fault] = if self.journal {
+            &[Fault::Wipe]
+        } else {
+            &[Fault::LostMemory, Fault::Wipe]
+        };
         let has_leases = self.reads == Reads::Lease;
-        let ended_by: &[Fault] = if has_leases { &[Fault::Wipe, Fault::Drift] } else { &[Fault::Wipe] };
-        vec![Claim::new(Guarantee::Linearizability, ended_by), Claim::new(Guarantee::Durability, lost_by)]
+        let ended_by: &[Fault] = if has_leases {
+            &[Fault::Wipe, Fault::Drift]
+        } else {
+            &[Fault::Wipe]
+        };
+        vec![
+            Claim::new(Guarantee::Linearizability, ended_by),
+            Claim::new(Guarantee::Durability, lost_by),
+        ]
     }
 
     fn invariants(&self, config: &ClusterConfig, list: &mut InvariantList) {
@@ -87,11 +113,19 @@ impl StoreProtocol for Options {
 
     fn survives(&self, _config: &ClusterConfig) -> Option<Survives> {
         // Without a view service, only an administrator can replace a server.
-        Some(if self.views == Views::Service { Survives::AllBut(2) } else { Survives::TransientFaults })
+        Some(if self.views == Views::Service {
+            Survives::AllBut(2)
+        } else {
+            Survives::TransientFaults
+        })
     }
 
     fn replication(&self) -> Replication {
-        Replication::Log { reacts_within: self.failover_time(), commit: Commit::All, reads: None }
+        Replication::Log {
+            reacts_within: self.failover_time(),
+            commit: Commit::All,
+            reads: None,
+        }
     }
 
     fn membership(&self) -> Membership {
@@ -117,7 +151,11 @@ impl StoreProtocol for Options {
     }
 
     fn client(&self, _config: &ClusterConfig, _index: u32, plain: ClientNode) -> ClientNode {
-        if self.reads_through_chain() { plain.answered_by_others() } else { plain }
+        if self.reads_through_chain() {
+            plain.answered_by_others()
+        } else {
+            plain
+        }
     }
 
     fn has_server_options(&self) -> bool {
@@ -125,7 +163,11 @@ impl StoreProtocol for Options {
     }
 
     fn role(&self, index: u32, servers: u32) -> Role {
-        if self.views == Views::Service && index + 1 == servers { Role::ViewService } else { Role::Server }
+        if self.views == Views::Service && index + 1 == servers {
+            Role::ViewService
+        } else {
+            Role::Server
+        }
     }
 
     fn validate(&self, config: &ClusterConfig) -> Result<(), OptionError> {

@@ -35,7 +35,12 @@ pub struct PrimaryView {
 impl PrimaryView {
     /// Returns the empty view, without a primary.
     pub(super) fn none() -> Self {
-        Self { number: 0, primary: None, backups: Arc::new([]), from: 0 }
+        Self {
+            number: 0,
+            primary: None,
+            backups: Arc::new([]),
+            from: 0,
+        }
     }
 
     /// Returns the first view: the first of these servers is primary, the others are backups.
@@ -53,7 +58,12 @@ impl PrimaryView {
     fn new(number: u32, from: u32, nodes: &[NodeId]) -> Self {
         let mut members = nodes.iter().map(|&node| Member { node, incarnation: 0 });
         let primary = members.next();
-        Self { number, primary, backups: members.collect(), from }
+        Self {
+            number,
+            primary,
+            backups: members.collect(),
+            from,
+        }
     }
 
     /// Returns all members, the primary first.

@@ -26,17 +26,31 @@ impl PrimaryBackup {
     /// because the service takes the current view's number as confirmation of that.
     pub(super) fn ping(&self, cx: &mut Cx<'_>) {
         let is_waiting = self.leads() && !self.is_in_place;
-        let view = if is_waiting { self.complete_in.min(self.view.from) } else { self.complete_in };
+        let view = if is_waiting {
+            self.complete_in.min(self.view.from)
+        } else {
+            self.complete_in
+        };
         if let Some(service) = self.service {
             let at = cx.now();
-            cx.durably().send(service, Message::Ping { view, incarnation: self.incarnation, at });
+            cx.durably().send(
+                service,
+                Message::Ping {
+                    view,
+                    incarnation: self.incarnation,
+                    at,
+                },
+            );
         }
     }
 
     /// Takes views that an administrator has announced. After a crash, the first announcement only tells the server
     /// which views existed before it restarted.
     pub(super) fn on_announced(&mut self, views: &[Arc<ShardView>], cx: &mut Cx<'_>) {
-        let views: Vec<Arc<PrimaryView>> = views.iter().map(|view| Arc::new(PrimaryView::announced(view))).collect();
+        let views: Vec<Arc<PrimaryView>> = views
+            .iter()
+            .map(|view| Arc::new(PrimaryView::announced(view)))
+            .collect();
         if self.born_in.is_none()
             && let Some(newest) = views.last()
         {
@@ -94,7 +108,10 @@ impl PrimaryBackup {
     }
 
     fn next_known_view(&self) -> Option<Arc<PrimaryView>> {
-        self.known.iter().find(|view| view.number == self.view.number + 1).cloned()
+        self.known
+            .iter()
+            .find(|view| view.number == self.view.number + 1)
+            .cloned()
     }
 
     fn enter_view(&mut self, view: Arc<PrimaryView>, cx: &mut Cx<'_>) {
@@ -142,7 +159,12 @@ impl PrimaryBackup {
         match self.options.views {
             Views::Service => self.ping(cx),
             Views::External => {
-                cx.send(from, Message::GetView { view: self.known.last().map_or(0, |view| view.number) });
+                cx.send(
+                    from,
+                    Message::GetView {
+                        view: self.known.last().map_or(0, |view| view.number),
+                    },
+                );
             }
         }
     }
@@ -151,7 +173,11 @@ impl PrimaryBackup {
     pub(super) fn on_get_view(&mut self, from: NodeId, view: u32, cx: &mut Cx<'_>) {
         cx.durably().send(
             from,
-            Message::ViewReply { views: self.views_after(view), acked: self.is_in_place(), asked_at: None },
+            Message::ViewReply {
+                views: self.views_after(view),
+                acked: self.is_in_place(),
+                asked_at: None,
+            },
         );
     }
 

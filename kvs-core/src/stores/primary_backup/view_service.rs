@@ -78,7 +78,12 @@ impl Process for ViewService {
     type Options = Options;
 
     fn boot(cx: &mut Context<'_, Self>) -> Self {
-        let servers = cx.servers().iter().copied().filter(|server| *server != cx.me()).collect();
+        let servers = cx
+            .servers()
+            .iter()
+            .copied()
+            .filter(|server| *server != cx.me())
+            .collect();
         let mut service = Self::new(Arc::new(cx.options().clone()), servers);
         service.on_boot(cx);
         service
@@ -101,7 +106,11 @@ impl Process for ViewService {
 
     fn status(&self) -> ServerStatus<'_> {
         ServerStatus {
-            activity: Some(Activity { name: "view", number: self.view.number.into(), is_tentative: !self.acked }),
+            activity: Some(Activity {
+                name: "view",
+                number: self.view.number.into(),
+                is_tentative: !self.acked,
+            }),
             timer: Some((Timer::PingCheck.into(), PING_CHECK_INTERVAL)),
             ..ServerStatus::new(ServerRole::ViewService)
         }
@@ -125,7 +134,14 @@ impl ViewService {
     fn new(options: Arc<Options>, servers: Arc<[NodeId]>) -> Self {
         let members = servers.get(..=options.backups as usize).unwrap_or(&servers);
         let view = Arc::new(PrimaryView::first(members));
-        Self { options, servers, view, acked: true, journal: Journal::default(), heard: SortedMap::new() }
+        Self {
+            options,
+            servers,
+            view,
+            acked: true,
+            journal: Journal::default(),
+            heard: SortedMap::new(),
+        }
     }
 
     /// Returns the current view.
@@ -152,18 +168,40 @@ impl ViewService {
         self.persist(cx);
 
         let heard_at = cx.now();
-        let heard = |incarnation| LastPing { incarnation, complete_in: 0, missed: 0, has_pinged: true, heard_at };
-        self.heard = self.view.members().map(|member| (member.node, heard(member.incarnation))).collect();
+        let heard = |incarnation| LastPing {
+            incarnation,
+            complete_in: 0,
+            missed: 0,
+            has_pinged: true,
+            heard_at,
+        };
+        self.heard = self
+            .view
+            .members()
+            .map(|member| (member.node, heard(member.incarnation)))
+            .collect();
         cx.set_timer(Timer::PingCheck, PING_CHECK_INTERVAL);
     }
 
     fn persist(&mut self, cx: &mut Context<'_, Self>) {
-        self.journal.checkpoint(cx.disk(), &Durable { view: self.view.clone(), acked: self.acked });
+        self.journal.checkpoint(
+            cx.disk(),
+            &Durable {
+                view: self.view.clone(),
+                acked: self.acked,
+            },
+        );
     }
 
     /// Handles a server's ping. Information from earlier incarnations of the server is dropped.
     fn on_ping(&mut self, from: NodeId, view: u32, incarnation: u32, at: Instant, cx: &mut Context<'_, Self>) {
-        let new = LastPing { incarnation, complete_in: view, missed: 0, has_pinged: true, heard_at: cx.now() };
+        let new = LastPing {
+            incarnation,
+            complete_in: view,
+            missed: 0,
+            has_pinged: true,
+            heard_at: cx.now(),
+        };
         if !self.servers.contains(&from) {
             return;
         }
@@ -171,16 +209,28 @@ impl ViewService {
         if incarnation < heard.incarnation {
             return;
         }
-        let complete_in = if incarnation == heard.incarnation { heard.complete_in.max(view) } else { view };
+        let complete_in = if incarnation == heard.incarnation {
+            heard.complete_in.max(view)
+        } else {
+            view
+        };
         *heard = LastPing { complete_in, ..new };
 
-        let is_from_primary = self.view.primary == Some(Member { node: from, incarnation });
+        let is_from_primary = self.view.primary
+            == Some(Member {
+                node: from,
+                incarnation,
+            });
         if !self.acked && view == self.view.number && is_from_primary {
             self.acked = true;
             self.persist(cx);
         }
 
-        let reply = Message::ViewReply { views: Arc::new([self.view.clone()]), acked: self.acked, asked_at: Some(at) };
+        let reply = Message::ViewReply {
+            views: Arc::new([self.view.clone()]),
+            acked: self.acked,
+            asked_at: Some(at),
+        };
         cx.durably().send(from, reply);
     }
 
@@ -188,7 +238,11 @@ impl ViewService {
     /// in a row is considered dead.
     fn on_ping_check(&mut self, cx: &mut Context<'_, Self>) {
         for heard in self.heard.values_mut() {
-            heard.missed = if heard.has_pinged { 0 } else { heard.missed.saturating_add(1) };
+            heard.missed = if heard.has_pinged {
+                0
+            } else {
+                heard.missed.saturating_add(1)
+            };
             heard.has_pinged = false;
         }
 
@@ -224,24 +278,41 @@ impl ViewService {
             Form::PrimaryBackup => 1,
             Form::Chain => usize::MAX,
         };
-        self.view.members().take(holders).filter(|holder| !self.is_alive(*holder)).any(|holder| {
-            let heard = self.heard.get(&holder.node).filter(|heard| heard.incarnation == holder.incarnation);
-            heard.is_some_and(|heard| now < heard.heard_at + self.options.lease)
-        })
+        self.view
+            .members()
+            .take(holders)
+            .filter(|holder| !self.is_alive(*holder))
+            .any(|holder| {
+                let heard = self
+                    .heard
+                    .get(&holder.node)
+                    .filter(|heard| heard.incarnation == holder.incarnation);
+                heard.is_some_and(|heard| now < heard.heard_at + self.options.lease)
+            })
     }
 
     /// Decides on the next view: drops dead members, and, if the current view is confirmed, fills up the backups with
     /// idle servers.
     fn next_view(&self) -> ViewDecision {
-        let Some(primary) = self.view.primary else { return ViewDecision::Keep };
-        let alive: Vec<Member> = self.view.backups.iter().copied().filter(|backup| self.is_alive(*backup)).collect();
+        let Some(primary) = self.view.primary else {
+            return ViewDecision::Keep;
+        };
+        let alive: Vec<Member> = self
+            .view
+            .backups
+            .iter()
+            .copied()
+            .filter(|backup| self.is_alive(*backup))
+            .collect();
         let primary = if self.is_alive(primary) {
             if !self.acked && alive.len() == self.view.backups.len() {
                 return ViewDecision::Keep;
             }
             primary
         } else {
-            let Some(successor) = self.successor(&alive) else { return ViewDecision::Stuck };
+            let Some(successor) = self.successor(&alive) else {
+                return ViewDecision::Stuck;
+            };
             successor
         };
 
@@ -249,8 +320,12 @@ impl ViewService {
         if self.acked {
             let is_new = |member: &Member| *member != primary && !backups.contains(member);
             let room = (self.options.backups as usize).saturating_sub(backups.len());
-            let idle: Vec<Member> =
-                self.servers.iter().filter_map(|node| self.live_incarnation(*node)).filter(is_new).collect();
+            let idle: Vec<Member> = self
+                .servers
+                .iter()
+                .filter_map(|node| self.live_incarnation(*node))
+                .filter(is_new)
+                .collect();
             backups.extend(idle.into_iter().take(room));
         }
 
@@ -279,8 +354,11 @@ impl ViewService {
         let needed = if self.acked { self.view.number } else { self.view.from };
         let backups: &[Member] = if self.acked { &self.view.backups } else { &[] };
         for member in self.view.primary.iter().chain(backups) {
-            let has_kept_state =
-                needed > 0 && self.heard.get(&member.node).is_some_and(|heard| heard.complete_in >= needed);
+            let has_kept_state = needed > 0
+                && self
+                    .heard
+                    .get(&member.node)
+                    .is_some_and(|heard| heard.complete_in >= needed);
             if has_kept_state && let Some(restarted) = self.live_incarnation(member.node) {
                 return Some(restarted);
             }
@@ -291,7 +369,10 @@ impl ViewService {
     /// Returns the current incarnation of a server, if it has pinged recently.
     fn live_incarnation(&self, node: NodeId) -> Option<Member> {
         let heard = self.heard.get(&node).filter(|heard| heard.missed < DEAD_AFTER_CHECKS)?;
-        Some(Member { node, incarnation: heard.incarnation })
+        Some(Member {
+            node,
+            incarnation: heard.incarnation,
+        })
     }
 
     /// Whether this incarnation of a server still runs, judging by its pings.

@@ -130,7 +130,10 @@ pub struct SlotAgreement {
 impl SlotAgreement {
     /// Restores the state after a crash from the replica's own messages and the request it had stored.
     pub fn restore(me: NodeId, sent: &[SlotMessage], held: Option<LogCommand>, parameters: Parameters<'_>) -> Self {
-        let mut agreement = Self { held, ..Self::default() };
+        let mut agreement = Self {
+            held,
+            ..Self::default()
+        };
         for said in sent {
             agreement.record(me, said.clone(), parameters);
             agreement.stage = match said {
@@ -163,7 +166,12 @@ impl SlotAgreement {
                 self.proposals.entry(from).or_insert(command);
             }
             SlotMessage::State { phase, value } => {
-                self.phases.entry(phase).or_default().states.entry(from).or_insert(value);
+                self.phases
+                    .entry(phase)
+                    .or_default()
+                    .states
+                    .entry(from)
+                    .or_insert(value);
             }
             SlotMessage::Vote { phase, vote } => {
                 let votes = &mut self.phases.entry(phase).or_default().votes;
@@ -190,7 +198,10 @@ impl SlotAgreement {
         match self.stage {
             AgreementStage::Proposals => {
                 let has_majority = self.majority_proposal(parameters).is_some();
-                Some(AgreementStep::Broadcast { said: self.begin_phase(1, has_majority), by_coin: false })
+                Some(AgreementStep::Broadcast {
+                    said: self.begin_phase(1, has_majority),
+                    by_coin: false,
+                })
             }
             AgreementStage::States(phase) => Some(self.vote(phase, parameters, toss)),
             AgreementStage::Votes(phase) => self.end_phase(phase, parameters, toss),
@@ -225,7 +236,10 @@ impl SlotAgreement {
         let votes = &self.phases.get(&phase)?.votes;
         let votes_for = |value| count(votes.values().filter(|vote| **vote == Some(value)));
 
-        if let Some(value) = [true, false].into_iter().find(|value| votes_for(*value) > parameters.faulty_max()) {
+        if let Some(value) = [true, false]
+            .into_iter()
+            .find(|value| votes_for(*value) > parameters.faulty_max())
+        {
             self.stage = AgreementStage::Decided(value);
             return Some(AgreementStep::Decide(value));
         }
@@ -236,7 +250,10 @@ impl SlotAgreement {
             Coin::Common => parameters.coin(phase),
             Coin::Private => toss(),
         });
-        Some(AgreementStep::Broadcast { said: self.begin_phase(phase + 1, value), by_coin: voted_value.is_none() })
+        Some(AgreementStep::Broadcast {
+            said: self.begin_phase(phase + 1, value),
+            by_coin: voted_value.is_none(),
+        })
     }
 
     /// Computes the vote from the states received so far. States that arrive later do not change it.
@@ -247,7 +264,10 @@ impl SlotAgreement {
             WithoutMajority::Question => majority_state,
             WithoutMajority::Random => majority_state.or_else(|| Some(toss())),
         };
-        AgreementStep::Broadcast { said: SlotMessage::Vote { phase, vote }, by_coin: false }
+        AgreementStep::Broadcast {
+            said: SlotMessage::Vote { phase, vote },
+            by_coin: false,
+        }
     }
 
     fn majority_state(&self, phase: u32, parameters: Parameters<'_>) -> Option<bool> {
@@ -260,7 +280,9 @@ impl SlotAgreement {
     /// Returns a new vote if states that arrived after the replica voted lead to a different one. Sending it is unsafe,
     /// so this is used only if `votes_are_frozen` is off.
     pub(super) fn changed_vote(&self, me: NodeId, parameters: Parameters<'_>) -> Option<SlotMessage> {
-        let AgreementStage::Votes(phase) = self.stage else { return None };
+        let AgreementStage::Votes(phase) = self.stage else {
+            return None;
+        };
         let mine = *self.phases.get(&phase)?.votes.get(&me)?;
         let vote = self.majority_state(phase, parameters);
         (vote != mine).then_some(SlotMessage::Vote { phase, vote })

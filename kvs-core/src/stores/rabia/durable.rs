@@ -73,7 +73,10 @@ impl Rabia {
         if let Some(SlotMessage::Proposal(mine)) = self.said.first() {
             cx.mark(RESUMED, self.slot);
             self.pending.add(mine, cx.machine);
-            let parameters = Parameters { options: &self.options, ..self.parameters() };
+            let parameters = Parameters {
+                options: &self.options,
+                ..self.parameters()
+            };
             self.agreement = SlotAgreement::restore(self.me, &self.said, majority_request, parameters);
         }
         self.checkpoint(cx);
@@ -120,7 +123,8 @@ impl Rabia {
     /// Makes all later journal records repeat the highest slot that the replica may have worked on, so that this number
     /// survives damage to any one record.
     pub(super) fn promise_slot(&mut self) {
-        self.journal.promise([self.slot.max(self.silent_until.saturating_sub(1))]);
+        self.journal
+            .promise([self.slot.max(self.silent_until.saturating_sub(1))]);
     }
 
     pub(super) fn checkpoint(&mut self, cx: &mut Cx<'_>) {
@@ -161,6 +165,10 @@ impl Rabia {
         let mut levels: Vec<u64> = self.levels.values().copied().chain([self.slot]).collect();
         levels.sort_unstable();
         let quorum = majority(self.parameters().replicas);
-        levels.into_iter().rev().nth(quorum.saturating_sub(1) as usize).unwrap_or(0)
+        levels
+            .into_iter()
+            .rev()
+            .nth(quorum.saturating_sub(1) as usize)
+            .unwrap_or(0)
     }
 }

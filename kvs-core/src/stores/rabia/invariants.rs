@@ -58,15 +58,19 @@ impl Invariant for RabiaInvariants {
             WorldEvent::Delivered { from, to, message, .. }
                 if let Some(Message::Vote { slot, phase, vote }) = message.get() =>
             {
-                self.received_votes.entry(((*slot, *phase), *to)).or_default().insert(*from, *vote);
+                self.received_votes
+                    .entry(((*slot, *phase), *to))
+                    .or_default()
+                    .insert(*from, *vote);
                 Ok(())
             }
             WorldEvent::Sent { from, message, .. }
-            | WorldEvent::Lost { from, message, why: LossReason::Random | LossReason::Cut, .. }
-                if let Some(message) = message.get() =>
-            {
-                self.check_sent(*from, message, facts)
-            }
+            | WorldEvent::Lost {
+                from,
+                message,
+                why: LossReason::Random | LossReason::Cut,
+                ..
+            } if let Some(message) = message.get() => self.check_sent(*from, message, facts),
             _ => Ok(()),
         }
     }
@@ -74,7 +78,9 @@ impl Invariant for RabiaInvariants {
     /// Checks that a replica that has sent state 1 for its open slot has the slot's request, even after a crash.
     /// It could be the only running replica that knows the request.
     fn on_step(&mut self, step: &ObservedStep<'_>) -> InvariantResult {
-        let Some(rabia) = step.server().and_then(agreement::<Rabia>) else { return Ok(()) };
+        let Some(rabia) = step.server().and_then(agreement::<Rabia>) else {
+            return Ok(());
+        };
         let slot = rabia.applied();
         let mut phases = self.states.range((slot, 1)..(slot, u32::MAX));
         let has_sent = phases.any(|(_, states)| states.get(&step.node) == Some(&true));
@@ -84,27 +90,43 @@ impl Invariant for RabiaInvariants {
             return Ok(());
         }
 
-        check(rabia.agreement().majority_request(self.parameters(slot)).is_some(), "request retention", || {
-            format!("it has sent state 1 for slot {slot}, but lacks the request")
-        })
+        check(
+            rabia.agreement().majority_request(self.parameters(slot)).is_some(),
+            "request retention",
+            || format!("it has sent state 1 for slot {slot}, but lacks the request"),
+        )
     }
 }
 
 impl RabiaInvariants {
     pub(super) fn new(options: &RabiaOptions, config: &ClusterConfig, servers: &Range<u32>) -> Self {
         let may_repeat = (options.batch_max > 1 && config.server.dedupe) || config.has_groups();
-        Self { options: options.clone(), replicas: servers.end - servers.start, may_repeat, ..Self::default() }
+        Self {
+            options: options.clone(),
+            replicas: servers.end - servers.start,
+            may_repeat,
+            ..Self::default()
+        }
     }
 
     fn parameters(&self, slot: u64) -> Parameters<'_> {
-        Parameters { options: &self.options, replicas: self.replicas, slot }
+        Parameters {
+            options: &self.options,
+            replicas: self.replicas,
+            slot,
+        }
     }
 
     /// Checks a message as it leaves a replica.
     fn check_sent(&mut self, from: NodeId, message: &Message, facts: &RunFacts) -> InvariantResult {
         match message {
             Message::Proposal { slot, command } => {
-                let known = self.proposals.entry(*slot).or_default().entry(from).or_insert_with(|| command.clone());
+                let known = self
+                    .proposals
+                    .entry(*slot)
+                    .or_default()
+                    .entry(from)
+                    .or_insert_with(|| command.clone());
                 check(known == command, "no equivocation", || {
                     format!("it proposed {known} for slot {slot}, and now {command}")
                 })
@@ -112,7 +134,10 @@ impl RabiaInvariants {
             Message::State { slot, phase, value, .. } => self.check_state(from, (*slot, *phase), *value),
             Message::Vote { slot, phase, vote } => self.check_vote(from, (*slot, *phase), *vote),
             Message::Decision { slot, command } => self.check_decision(from, *slot, command, facts),
-            Message::CatchUpReply { missed: MissedSlots::Decisions { from: first, commands }, .. } => {
+            Message::CatchUpReply {
+                missed: MissedSlots::Decisions { from: first, commands },
+                ..
+            } => {
                 for (slot, command) in (*first..).zip(commands.iter()) {
                     self.check_decision(from, slot, command, facts)?;
                 }
@@ -169,9 +194,11 @@ impl RabiaInvariants {
         })?;
 
         let Some(value) = vote else { return Ok(()) };
-        check(!votes.values().any(|other| *other == Some(!value)), "votes agree", || {
-            format!("phase {phase} of slot {slot} has votes for 0 and for 1")
-        })?;
+        check(
+            !votes.values().any(|other| *other == Some(!value)),
+            "votes agree",
+            || format!("phase {phase} of slot {slot} has votes for 0 and for 1"),
+        )?;
 
         let states = self.states.get(&slot_phase).into_iter().flat_map(SortedMap::values);
         let supporters = states.filter(|state| **state == value).count();
@@ -194,9 +221,15 @@ impl RabiaInvariants {
         let is_decided = |value: &bool| {
             votes().filter(|vote| **vote == Some(*value)).count() > self.parameters(slot).faulty_max() as usize
         };
-        let Some(value) = [true, false].into_iter().find(is_decided) else { return Ok(()) };
+        let Some(value) = [true, false].into_iter().find(is_decided) else {
+            return Ok(());
+        };
 
-        let mut next_states = self.states.get(&(slot, phase + 1)).into_iter().flat_map(SortedMap::values);
+        let mut next_states = self
+            .states
+            .get(&(slot, phase + 1))
+            .into_iter()
+            .flat_map(SortedMap::values);
         check(next_states.all(|state| *state == value), "value locking", || {
             format!("phase {phase} of slot {slot} was decided, but another replica continues with a different value")
         })
@@ -222,9 +255,11 @@ impl RabiaInvariants {
 
         for request in command.requests() {
             let is_from_server = matches!(request.op, KVSOperation::Move(_));
-            check(is_from_server || facts.requests.contains_key(&request.id), "validity", || {
-                format!("slot {slot} contains {}, which no client has requested", request.id)
-            })?;
+            check(
+                is_from_server || facts.requests.contains_key(&request.id),
+                "validity",
+                || format!("slot {slot} contains {}, which no client has requested", request.id),
+            )?;
             let known = *self.executed.entry(request.id).or_insert(slot);
             check(known == slot || self.may_repeat, "validity", || {
                 format!("{} is executed in slot {known} and again in slot {slot}", request.id)

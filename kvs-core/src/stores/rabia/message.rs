@@ -108,8 +108,16 @@ impl Timer {
 /// The color and the explanation of each kind of message.
 pub(super) const KINDS: &[MessageKind] = &[
     MessageKind::new("Forward", Color::Data, "a replica sends a request to the others"),
-    MessageKind::new("Proposal", Color::Proposal, "the request that a replica proposes for a slot"),
-    MessageKind::new("State", Color::Query, "says in round 1 whether a majority has proposed the same request"),
+    MessageKind::new(
+        "Proposal",
+        Color::Proposal,
+        "the request that a replica proposes for a slot",
+    ),
+    MessageKind::new(
+        "State",
+        Color::Query,
+        "says in round 1 whether a majority has proposed the same request",
+    ),
     MessageKind::new(
         "Vote",
         Color::Answer,
@@ -127,10 +135,14 @@ impl Payload for Message {
             Self::Forward { command } | Self::Proposal { command, .. } | Self::Decision { command, .. } => {
                 command.carries(write)
             }
-            Self::CatchUpReply { missed: MissedSlots::Decisions { commands, .. }, .. } => {
-                commands.iter().any(|command| command.carries(write))
-            }
-            Self::CatchUpReply { missed: MissedSlots::Snapshot(machine), .. } => machine.carries(write),
+            Self::CatchUpReply {
+                missed: MissedSlots::Decisions { commands, .. },
+                ..
+            } => commands.iter().any(|command| command.carries(write)),
+            Self::CatchUpReply {
+                missed: MissedSlots::Snapshot(machine),
+                ..
+            } => machine.carries(write),
             _ => false,
         }
     }
@@ -139,7 +151,12 @@ impl Payload for Message {
         Some(match self {
             Self::State { value, .. } => yes_or_no(*value).into(),
             Self::Vote { vote, .. } => vote.map_or("unsure", yes_or_no).into(),
-            Self::Decision { command: LogCommand::Noop, .. } | Self::CatchUp { .. } | Self::CatchUpReply { .. } => {
+            Self::Decision {
+                command: LogCommand::Noop,
+                ..
+            }
+            | Self::CatchUp { .. }
+            | Self::CatchUpReply { .. } => {
                 return None;
             }
             Self::Forward { command } | Self::Proposal { command, .. } | Self::Decision { command, .. } => {
@@ -175,13 +192,22 @@ impl fmt::Display for Message {
             Self::Proposal { slot, command } => write!(f, "{command} for slot {slot}"),
             Self::State { slot, phase, value, .. } => write!(f, "{} in phase {phase} of slot {slot}", bit(*value)),
             Self::Vote { slot, phase, vote } => write!(f, "{} in phase {phase} of slot {slot}", vote.map_or('?', bit)),
-            Self::Decision { slot, command: LogCommand::Noop } => write!(f, "slot {slot} stays empty"),
+            Self::Decision {
+                slot,
+                command: LogCommand::Noop,
+            } => write!(f, "slot {slot} stays empty"),
             Self::Decision { slot, command } => write!(f, "{command} in slot {slot}"),
             Self::CatchUp { from } => write!(f, "from slot {from}"),
-            Self::CatchUpReply { until, missed: MissedSlots::Snapshot(_) } => {
+            Self::CatchUpReply {
+                until,
+                missed: MissedSlots::Snapshot(_),
+            } => {
                 write!(f, "snapshot of all slots before {until}")
             }
-            Self::CatchUpReply { until, missed: MissedSlots::Decisions { commands, .. } } => match commands.len() {
+            Self::CatchUpReply {
+                until,
+                missed: MissedSlots::Decisions { commands, .. },
+            } => match commands.len() {
                 0 => write!(f, "nothing new before slot {until}"),
                 1 => f.write_str("1 decision"),
                 count => write!(f, "{count} decisions"),

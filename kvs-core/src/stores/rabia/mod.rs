@@ -150,7 +150,12 @@ impl Agreement for Rabia {
             Event::Receive { from, message } => match message {
                 Message::Forward { command } => self.on_forward(&command, cx),
                 Message::Proposal { slot, command } => self.on_proposal(from, slot, command, cx),
-                Message::State { slot, phase, value, request } => {
+                Message::State {
+                    slot,
+                    phase,
+                    value,
+                    request,
+                } => {
                     self.on_state(from, slot, SlotMessage::State { phase, value }, request, cx);
                 }
                 Message::Vote { slot, phase, vote } => {
@@ -204,10 +209,16 @@ impl Agreement for Rabia {
 
 impl AgreementProgress for Rabia {
     fn status(&self) -> ServerStatus<'_> {
-        let decided =
-            self.decided.iter().map(|(slot, command)| LogEntry::new(*slot, command, None, EntryState::Applied));
+        let decided = self
+            .decided
+            .iter()
+            .map(|(slot, command)| LogEntry::new(*slot, command, None, EntryState::Applied));
         let phase = self.agreement.phase();
-        let state = if phase == 0 { EntryState::Proposed } else { EntryState::Accepted };
+        let state = if phase == 0 {
+            EntryState::Proposed
+        } else {
+            EntryState::Accepted
+        };
         let open = match self.said.first() {
             Some(SlotMessage::Proposal(command)) => Some(LogEntry::new(self.slot, command, None, state)),
             _ => None,
@@ -300,7 +311,11 @@ impl Rabia {
 
     fn on_state(&mut self, from: NodeId, slot: u64, state: SlotMessage, request: Option<LogCommand>, cx: &mut Cx<'_>) {
         self.on_slot_message(from, slot, state, cx);
-        let agreement = if slot == self.slot { Some(&mut self.agreement) } else { self.later.get_mut(&slot) };
+        let agreement = if slot == self.slot {
+            Some(&mut self.agreement)
+        } else {
+            self.later.get_mut(&slot)
+        };
         if let Some(agreement) = agreement
             && let Some(request) = request
         {
@@ -333,8 +348,16 @@ impl Rabia {
             return;
         }
 
-        let parameters = Parameters { options: &self.options, slot, ..self.parameters() };
-        let agreement = if is_open { &mut self.agreement } else { self.later.entry(slot).or_default() };
+        let parameters = Parameters {
+            options: &self.options,
+            slot,
+            ..self.parameters()
+        };
+        let agreement = if is_open {
+            &mut self.agreement
+        } else {
+            self.later.entry(slot).or_default()
+        };
         agreement.record(from, said, parameters);
     }
 
@@ -367,14 +390,19 @@ impl Rabia {
             }
 
             if self.said.is_empty() {
-                let Some(command) = self.pending.first().cloned() else { return };
+                let Some(command) = self.pending.first().cloned() else {
+                    return;
+                };
                 cx.set_timer(Timer::Resend, self.options.resend_after);
                 self.resend_is_set = true;
                 self.send_durably(SlotMessage::Proposal(command), cx);
             }
 
             // Naming `options` again borrows only that field, so that `agreement` can be changed.
-            let parameters = Parameters { options: &self.options, ..self.parameters() };
+            let parameters = Parameters {
+                options: &self.options,
+                ..self.parameters()
+            };
             let step = self.agreement.advance(parameters, &mut || cx.random_below(2) == 1);
             match step {
                 Some(AgreementStep::Broadcast { said, by_coin }) => {
@@ -411,14 +439,29 @@ impl Rabia {
             if !self.has_stored_request
                 && let Some(command) = self.agreement.majority_request(self.parameters()).cloned()
             {
-                self.journal.append(cx.disk(), &Record::Held { slot: self.slot, command });
+                self.journal.append(
+                    cx.disk(),
+                    &Record::Held {
+                        slot: self.slot,
+                        command,
+                    },
+                );
                 self.has_stored_request = true;
             }
-            self.journal.append(cx.disk(), &Record::Said { slot: self.slot, said: said.clone() });
+            self.journal.append(
+                cx.disk(),
+                &Record::Said {
+                    slot: self.slot,
+                    said: said.clone(),
+                },
+            );
         }
 
         self.send_to_all(&self.message(&said), cx);
-        let parameters = Parameters { options: &self.options, ..self.parameters() };
+        let parameters = Parameters {
+            options: &self.options,
+            ..self.parameters()
+        };
         self.agreement.record(self.me, said.clone(), parameters);
         self.said.push(said);
     }
@@ -427,10 +470,22 @@ impl Rabia {
     fn message(&self, said: &SlotMessage) -> Message {
         let slot = self.slot;
         match *said {
-            SlotMessage::Proposal(ref command) => Message::Proposal { slot, command: command.clone() },
+            SlotMessage::Proposal(ref command) => Message::Proposal {
+                slot,
+                command: command.clone(),
+            },
             SlotMessage::State { phase, value } => {
-                let request = if value { self.agreement.majority_request(self.parameters()).cloned() } else { None };
-                Message::State { slot, phase, value, request }
+                let request = if value {
+                    self.agreement.majority_request(self.parameters()).cloned()
+                } else {
+                    None
+                };
+                Message::State {
+                    slot,
+                    phase,
+                    value,
+                    request,
+                }
             }
             SlotMessage::Vote { phase, vote } => Message::Vote { slot, phase, vote },
         }
@@ -440,9 +495,21 @@ impl Rabia {
     /// by votes.
     fn decide(&mut self, command: &LogCommand, source: DecisionSource, cx: &mut Cx<'_>) {
         let slot = self.slot;
-        self.journal.append(cx.disk(), &Record::Decided { slot, command: command.clone() });
+        self.journal.append(
+            cx.disk(),
+            &Record::Decided {
+                slot,
+                command: command.clone(),
+            },
+        );
         if source == DecisionSource::Votes {
-            self.send_to_all(&Message::Decision { slot, command: command.clone() }, cx);
+            self.send_to_all(
+                &Message::Decision {
+                    slot,
+                    command: command.clone(),
+                },
+                cx,
+            );
         }
         if *command == LogCommand::Noop {
             cx.mark(FORFEITED, slot);
@@ -488,7 +555,11 @@ impl Rabia {
 
     fn parameters(&self) -> Parameters<'_> {
         let replicas = u32::try_from(self.replicas.len()).unwrap_or(u32::MAX);
-        Parameters { options: &self.options, replicas, slot: self.slot }
+        Parameters {
+            options: &self.options,
+            replicas,
+            slot: self.slot,
+        }
     }
 
     fn others(&self) -> impl Iterator<Item = NodeId> + use<'_> {

@@ -45,15 +45,23 @@ impl Pending {
 
     /// Removes an executed command, and all others whose requests are executed.
     pub(super) fn remove(&mut self, executed: &LogCommand, machine: &Machine) {
-        self.0.retain(|_, command| command != executed && !is_executed(command, machine));
+        self.0
+            .retain(|_, command| command != executed && !is_executed(command, machine));
     }
 }
 
 fn queue_key(command: &LogCommand) -> QueueKey {
-    command.requests().iter().map(|request| (request.called, request.id)).collect()
+    command
+        .requests()
+        .iter()
+        .map(|request| (request.called, request.id))
+        .collect()
 }
 
 /// Whether all requests of a command are executed.
 fn is_executed(command: &LogCommand, machine: &Machine) -> bool {
-    command.requests().iter().all(|request| machine.request_status(request) != RequestStatus::New)
+    command
+        .requests()
+        .iter()
+        .all(|request| machine.request_status(request) != RequestStatus::New)
 }

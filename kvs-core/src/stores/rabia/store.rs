@@ -40,7 +40,14 @@ const INFO: StoreInfo = StoreInfo {
 /// Returns the store with its default options.
 pub fn store() -> Store {
     let rabia = ClusterConfig::new(RabiaOptions::default()).with_values(KVStoreConfig::default());
-    Store::new(INFO, ClusterConfig { servers: 3, clients: 3, ..rabia })
+    Store::new(
+        INFO,
+        ClusterConfig {
+            servers: 3,
+            clients: 3,
+            ..rabia
+        },
+    )
 }
 
 impl StoreProtocol for RabiaOptions {
@@ -72,11 +79,18 @@ impl StoreProtocol for RabiaOptions {
     }
 
     fn replication(&self) -> Replication {
-        Replication::Log { reacts_within: self.resend_after, commit: Commit::Majority, reads: Some(self.reads) }
+        Replication::Log {
+            reacts_within: self.resend_after,
+            commit: Commit::Majority,
+            reads: Some(self.reads),
+        }
     }
 
     fn membership(&self) -> Membership {
-        Membership { resharding: Resharding::Handoff, ..Membership::default() }
+        Membership {
+            resharding: Resharding::Handoff,
+            ..Membership::default()
+        }
     }
 
     fn vocabulary(&self) -> Vocabulary {

@@ -25,7 +25,13 @@ impl Rabia {
         let Some(command) = self.decided.get(&slot) else { return };
         if cx.rule(Rule::AnswerStragglers, is_behind) {
             cx.mark(STRAGGLER_TOLD, slot);
-            cx.durably().send(node, Message::Decision { slot, command: command.clone() });
+            cx.durably().send(
+                node,
+                Message::Decision {
+                    slot,
+                    command: command.clone(),
+                },
+            );
         }
     }
 
@@ -39,11 +45,20 @@ impl Rabia {
         let commands: Vec<LogCommand> = self.decided.range(from..).map(|(_, command)| command.clone()).collect();
         let is_complete = commands.len() as u64 == self.slot.saturating_sub(from);
         let missed = if is_complete {
-            MissedSlots::Decisions { from, commands: commands.into() }
+            MissedSlots::Decisions {
+                from,
+                commands: commands.into(),
+            }
         } else {
             MissedSlots::Snapshot(Arc::new(cx.machine.snapshot()))
         };
-        cx.durably().send(node, Message::CatchUpReply { until: self.slot, missed });
+        cx.durably().send(
+            node,
+            Message::CatchUpReply {
+                until: self.slot,
+                missed,
+            },
+        );
     }
 
     pub(super) fn on_catch_up_reply(&mut self, node: NodeId, until: u64, missed: &MissedSlots, cx: &mut Cx<'_>) {

@@ -83,10 +83,19 @@ impl Raft {
 
         let [term, vote, last_term, last_index] = damaged.promise.ok_or(damaged.fault)?;
         let before = damaged.before.map(|(durable, records)| durable.replay(records));
-        let mut durable = before.unwrap_or_else(|| Durable { log: self.log.clone(), ..Durable::default() });
+        let mut durable = before.unwrap_or_else(|| Durable {
+            log: self.log.clone(),
+            ..Durable::default()
+        });
         durable.term = term;
-        durable.voted_for = vote.checked_sub(1).and_then(|vote| u32::try_from(vote).ok()).map(NodeId);
-        durable.lost = Position { term: last_term, index: last_index };
+        durable.voted_for = vote
+            .checked_sub(1)
+            .and_then(|vote| u32::try_from(vote).ok())
+            .map(NodeId);
+        durable.lost = Position {
+            term: last_term,
+            index: last_index,
+        };
         cx.mark(super::LOST_ENTRIES, durable.log.last().index + 1);
         Ok(Some(durable))
     }
@@ -109,19 +118,39 @@ impl Raft {
     }
 
     fn vote_to_persist(&self) -> Option<NodeId> {
-        if self.options.rules.is_on(Rule::KeepVote) { self.voted_for } else { None }
+        if self.options.rules.is_on(Rule::KeepVote) {
+            self.voted_for
+        } else {
+            None
+        }
     }
 
     /// Writes the current term and vote to the journal.
     pub(super) fn persist_vote(&mut self, cx: &mut Cx<'_>) {
-        let voted_for = if cx.rule(Rule::KeepVote, self.voted_for.is_some()) { self.voted_for } else { None };
-        self.append_record(&Record::Vote { term: self.term, voted_for }, cx);
+        let voted_for = if cx.rule(Rule::KeepVote, self.voted_for.is_some()) {
+            self.voted_for
+        } else {
+            None
+        };
+        self.append_record(
+            &Record::Vote {
+                term: self.term,
+                voted_for,
+            },
+            cx,
+        );
     }
 
     /// Replaces all entries after an index, in memory and in the journal.
     pub(super) fn replace_after(&mut self, after: u64, entries: &[Entry], cx: &mut Cx<'_>) {
         self.log.replace_after(after, entries);
-        self.append_record(&Record::Entries { after, entries: entries.to_vec() }, cx);
+        self.append_record(
+            &Record::Entries {
+                after,
+                entries: entries.to_vec(),
+            },
+            cx,
+        );
     }
 
     fn append_record(&mut self, record: &Record, cx: &mut Cx<'_>) {
@@ -151,7 +180,11 @@ impl Raft {
 
         let limits = self.options.limits;
         let is_large = self.journal.snapshot_bytes(cx.disk()) >= limits.records(LARGE_SNAPSHOT_BYTES) as usize;
-        self.log.keep_covered(if is_large { limits.records(COVERED_MAX) as usize } else { 0 });
+        self.log.keep_covered(if is_large {
+            limits.records(COVERED_MAX) as usize
+        } else {
+            0
+        });
     }
 
     /// Whether a snapshot up to this index would replace at least `snapshot_every` entries.

@@ -172,7 +172,9 @@ impl Raft {
         if !granted || term != self.term.saturating_add(1) || !self.members().contains(from) {
             return;
         }
-        let RaftRole::PreCandidate(votes) = &mut self.role else { return };
+        let RaftRole::PreCandidate(votes) = &mut self.role else {
+            return;
+        };
 
         let count = votes.add(from);
         if count >= self.majority() {
@@ -214,7 +216,10 @@ impl Raft {
         let granted = if term < self.term {
             cx.mark(OLD_TERM, term);
             false
-        } else if cx.rule(Rule::VoteOnce, self.voted_for.is_some_and(|candidate| candidate != from)) {
+        } else if cx.rule(
+            Rule::VoteOnce,
+            self.voted_for.is_some_and(|candidate| candidate != from),
+        ) {
             cx.mark(REFUSED_VOTE, term);
             false
         } else {
@@ -230,7 +235,13 @@ impl Raft {
                 self.reset_election_timer(cx);
             }
         }
-        cx.durably().send(from, Message::VoteReply { term: self.term, granted });
+        cx.durably().send(
+            from,
+            Message::VoteReply {
+                term: self.term,
+                granted,
+            },
+        );
     }
 
     /// Whether a candidate's log is at least as up to date as this server's. Then it has all committed entries that
@@ -247,7 +258,9 @@ impl Raft {
         if !granted || term != self.term || !self.members().contains(from) {
             return;
         }
-        let RaftRole::Candidate(votes) = &mut self.role else { return };
+        let RaftRole::Candidate(votes) = &mut self.role else {
+            return;
+        };
 
         let count = votes.add(from);
         if count >= self.majority() {

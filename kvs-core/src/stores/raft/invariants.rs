@@ -52,7 +52,12 @@ struct RaftState {
 impl RaftState {
     fn new(raft: &Raft) -> Self {
         // Copies of a log share their entries.
-        Self { term: raft.term(), leads: raft.leads(), committed: raft.committed(), log: raft.log().clone() }
+        Self {
+            term: raft.term(),
+            leads: raft.leads(),
+            committed: raft.committed(),
+            log: raft.log().clone(),
+        }
     }
 
     /// Whether the server led in this term.
@@ -115,7 +120,9 @@ impl Invariant for RaftInvariants {
 
     fn on_step(&mut self, step: &ObservedStep<'_>) -> InvariantResult {
         let Some(server) = step.server() else { return Ok(()) };
-        let Some(raft) = agreement::<Raft>(server) else { return Ok(()) };
+        let Some(raft) = agreement::<Raft>(server) else {
+            return Ok(());
+        };
         let before = self.past.replace(step, RaftState::new(raft));
         self.check_server(step.node, before.as_ref(), raft, step.cluster)?;
         self.reference.check(server, AgreementProgress::applied(raft))
@@ -134,14 +141,20 @@ impl Invariant for RaftInvariants {
             .filter_map(|(_, raft)| raft.requested_members())
             .max_by_key(|asked| asked.view);
         let Some(asked) = asked else { return Ok(()) };
-        let Some((leader, raft)) = leader(cluster, &self.servers) else { return Ok(()) };
+        let Some((leader, raft)) = leader(cluster, &self.servers) else {
+            return Ok(());
+        };
         if raft.members().servers == asked.servers {
             return Ok(());
         }
         violated_at(
             "requested members",
             leader,
-            format!("its members are {}, but view {} requests {asked}", raft.members(), asked.view),
+            format!(
+                "its members are {}, but view {} requests {asked}",
+                raft.members(),
+                asked.view
+            ),
         )
     }
 }
@@ -166,8 +179,10 @@ impl RaftInvariants {
     /// has seen the lost entries, and losing them violates nothing.
     fn forget_lost_entries(&mut self, node: NodeId, kept: &Log) {
         let highest_term = self.terms.get(&node).copied().unwrap_or(0);
-        self.entries.retain(|(index, term), _| *term <= highest_term || has_entry(kept, *index, *term));
-        self.committed.retain(|index, committed| has_entry(kept, *index, committed.term));
+        self.entries
+            .retain(|(index, term), _| *term <= highest_term || has_entry(kept, *index, *term));
+        self.committed
+            .retain(|index, committed| has_entry(kept, *index, committed.term));
 
         self.reference = self.initial_reference.clone();
         self.advance_reference();
@@ -188,7 +203,10 @@ impl RaftInvariants {
         }
 
         // Pre-votes are about a term that has not begun, so they don't bind the server.
-        if !matches!(message, Message::PreVote { .. } | Message::PreVoteReply { granted: true, .. }) {
+        if !matches!(
+            message,
+            Message::PreVote { .. } | Message::PreVoteReply { granted: true, .. }
+        ) {
             let highest_term = self.terms.entry(from).or_default();
             *highest_term = message.term().max(*highest_term);
         }
@@ -204,7 +222,12 @@ impl RaftInvariants {
         cluster: &dyn ClusterView,
     ) -> InvariantResult {
         let term = raft.term();
-        let highest_term = self.terms.get(&node).copied().max(before.map(|before| before.term)).unwrap_or(0);
+        let highest_term = self
+            .terms
+            .get(&node)
+            .copied()
+            .max(before.map(|before| before.term))
+            .unwrap_or(0);
         check(term >= highest_term, "monotonic terms", || {
             format!("it is in term {term}, but was already in term {highest_term}")
         })?;
@@ -282,15 +305,21 @@ impl RaftInvariants {
         for (index, entry) in raft.log().iter() {
             let is_old = is_known(index, entry.term) && is_known(index - 1, previous);
             if !is_old {
-                let (known_previous, command) =
-                    self.entries.entry((index, entry.term)).or_insert_with(|| (previous, entry.command.clone()));
-                check(*known_previous == previous && *command == entry.command, "log matching", || {
-                    format!(
-                        "slot {index} of term {} is {} after term {previous}, but elsewhere {command} after term \
+                let (known_previous, command) = self
+                    .entries
+                    .entry((index, entry.term))
+                    .or_insert_with(|| (previous, entry.command.clone()));
+                check(
+                    *known_previous == previous && *command == entry.command,
+                    "log matching",
+                    || {
+                        format!(
+                            "slot {index} of term {} is {} after term {previous}, but elsewhere {command} after term \
                          {known_previous}",
-                        entry.term, entry.command
-                    )
-                })?;
+                            entry.term, entry.command
+                        )
+                    },
+                )?;
             }
             previous = entry.term;
         }
@@ -303,7 +332,10 @@ impl RaftInvariants {
         let known = before.map_or(0, |before| before.committed);
         let led = before.filter(|before| before.led_in(raft.term()));
         for index in known + 1..=raft.committed() {
-            let entry = raft.log().get(index).or_else(|| led.and_then(|before| before.log.get(index)));
+            let entry = raft
+                .log()
+                .get(index)
+                .or_else(|| led.and_then(|before| before.log.get(index)));
             let Some(entry) = entry else { continue };
             self.committed.entry(index).or_insert_with(|| entry.clone());
         }
@@ -326,10 +358,14 @@ impl RaftInvariants {
             return Ok(());
         }
 
-        let changed = self.committed.range(..=end).rev().find_map(|(_, committed)| match &committed.command {
-            LogCommand::Members(members) => Some(members),
-            _ => None,
-        });
+        let changed = self
+            .committed
+            .range(..=end)
+            .rev()
+            .find_map(|(_, committed)| match &committed.command {
+                LogCommand::Members(members) => Some(members),
+                _ => None,
+            });
         let expected = changed.unwrap_or(&self.first_members);
         check(found.servers == expected.servers, "snapshot members", || {
             format!("its snapshot up to slot {end} has {found}, but {expected} were committed by then")
@@ -356,15 +392,26 @@ impl RaftInvariants {
     fn check_lease(&self, node: NodeId, leader: &Raft, cluster: &dyn ClusterView) -> InvariantResult {
         let term = leader.term();
         let members = leader.members();
-        let has_voted_later = |server| self.votes.range((server, term + 1)..=(server, u64::MAX)).next().is_some();
+        let has_voted_later = |server| {
+            self.votes
+                .range((server, term + 1)..=(server, u64::MAX))
+                .next()
+                .is_some()
+        };
         let may_vote = |server| {
             running_server(cluster, server).is_some_and(|raft| !raft.is_bound_by_lease(cluster.monotonic_clock(server)))
         };
 
-        let unbound = members.servers.iter().filter(|&&server| has_voted_later(server) || may_vote(server)).count();
-        check(members.servers.len() - unbound >= members.majority() as usize, "leader lease", || {
-            format!("{node} has a lease in term {term}, but {unbound} of {members} can vote in a later term")
-        })
+        let unbound = members
+            .servers
+            .iter()
+            .filter(|&&server| has_voted_later(server) || may_vote(server))
+            .count();
+        check(
+            members.servers.len() - unbound >= members.majority() as usize,
+            "leader lease",
+            || format!("{node} has a lease in term {term}, but {unbound} of {members} can vote in a later term"),
+        )
     }
 }
 
@@ -381,12 +428,17 @@ fn servers<'a>(
     cluster: &'a dyn ClusterView,
     servers: &Range<u32>,
 ) -> impl Iterator<Item = (NodeId, &'a Raft)> + use<'a> {
-    servers.clone().map(NodeId).filter_map(|node| Some((node, running_server(cluster, node)?)))
+    servers
+        .clone()
+        .map(NodeId)
+        .filter_map(|node| Some((node, running_server(cluster, node)?)))
 }
 
 /// Returns the leader of the highest term, if there is one.
 fn leader<'a>(cluster: &'a dyn ClusterView, among: &Range<u32>) -> Option<(NodeId, &'a Raft)> {
-    servers(cluster, among).filter(|(_, raft)| raft.leads()).max_by_key(|(_, raft)| raft.term())
+    servers(cluster, among)
+        .filter(|(_, raft)| raft.leads())
+        .max_by_key(|(_, raft)| raft.term())
 }
 
 /// Whether a log has the entry with this index and term, or a snapshot that covers the index.
@@ -432,16 +484,22 @@ fn check_overlapping_majorities(before: Option<&RaftState>, raft: &Raft) -> Inva
 /// them since.
 fn check_match_indices(raft: &Raft, cluster: &dyn ClusterView) -> InvariantResult {
     for (node, matched) in raft.matched() {
-        let Some(follower) = running_server(cluster, node) else { continue };
+        let Some(follower) = running_server(cluster, node) else {
+            continue;
+        };
         // A damaged disk may lose entries. That is safe, because the follower still votes as if it had them.
         if cluster.disk(node).has_rotted() {
             continue;
         }
-        let Some(term) = raft.log().term_at(matched) else { continue };
+        let Some(term) = raft.log().term_at(matched) else {
+            continue;
+        };
 
-        check(follower.term() > raft.term() || has_entry(follower.log(), matched, term), "match index", || {
-            format!("it counts slot {matched} as replicated to {node}, which has another entry there")
-        })?;
+        check(
+            follower.term() > raft.term() || has_entry(follower.log(), matched, term),
+            "match index",
+            || format!("it counts slot {matched} as replicated to {node}, which has another entry there"),
+        )?;
     }
     Ok(())
 }
@@ -492,7 +550,9 @@ impl LogProtocol for RaftOptions {
     }
 
     fn has_replayed_log(&self, server: &Server) -> bool {
-        let Some(raft) = agreement::<Raft>(server) else { return false };
+        let Some(raft) = agreement::<Raft>(server) else {
+            return false;
+        };
         raft.leads() && raft.knows_commit() && raft.applied() == raft.log().last().index
     }
 

@@ -71,10 +71,21 @@ impl Leadership {
         let mut numbers: Vec<u64> = members
             .servers
             .iter()
-            .map(|server| if *server == self.me { mine } else { self.followers.get(server).map_or(0, &number_of) })
+            .map(|server| {
+                if *server == self.me {
+                    mine
+                } else {
+                    self.followers.get(server).map_or(0, &number_of)
+                }
+            })
             .collect();
         numbers.sort_unstable();
-        numbers.iter().rev().nth(members.majority().saturating_sub(1) as usize).copied().unwrap_or(0)
+        numbers
+            .iter()
+            .rev()
+            .nth(members.majority().saturating_sub(1) as usize)
+            .copied()
+            .unwrap_or(0)
     }
 
     /// Returns the last round that a majority of the members has answered.
@@ -84,7 +95,9 @@ impl Leadership {
 
     /// Returns the last index that each follower is known to store.
     pub(super) fn matched(&self) -> impl Iterator<Item = (NodeId, u64)> + '_ {
-        self.followers.iter().map(|(follower, progress)| (*follower, progress.matched))
+        self.followers
+            .iter()
+            .map(|(follower, progress)| (*follower, progress.matched))
     }
 
     /// Starts the next round, and forgets the start times of the rounds before the last confirmed one.
@@ -100,7 +113,9 @@ impl Leadership {
 
     /// Records that a follower has answered a round.
     pub(super) fn note_round(&mut self, from: NodeId, round: u64, members: &Members, now: Instant) {
-        let Some(follower) = self.followers.get_mut(&from) else { return };
+        let Some(follower) = self.followers.get_mut(&from) else {
+            return;
+        };
         follower.round = follower.round.max(round);
         let confirmed = self.confirmed_round(members);
         if confirmed > self.confirmed.0 {
@@ -126,25 +141,37 @@ impl Leadership {
 
     /// Whether a follower has not replied for `timeout`.
     pub(super) fn is_silent(&self, server: NodeId, now: Instant, timeout: Span) -> bool {
-        self.followers.get(&server).is_some_and(|progress| now >= progress.heard_at + timeout)
+        self.followers
+            .get(&server)
+            .is_some_and(|progress| now >= progress.heard_at + timeout)
     }
 
     /// Whether a follower's log is complete enough for it to vote.
     pub(super) fn has_caught_up(&self, server: NodeId) -> bool {
-        self.followers.get(&server).is_some_and(|progress| progress.catching_up.is_none())
+        self.followers
+            .get(&server)
+            .is_some_and(|progress| progress.catching_up.is_none())
     }
 
     /// Checks whether a learner has just caught up. If it reached its goal but took longer than `timeout`, it gets a
     /// new goal: `last`.
     pub(super) fn note_catching_up(&mut self, server: NodeId, last: u64, now: Instant, timeout: Span) -> bool {
-        let Some(progress) = self.followers.get_mut(&server) else { return false };
-        let Some(CatchingUp { upto, since }) = progress.catching_up else { return false };
+        let Some(progress) = self.followers.get_mut(&server) else {
+            return false;
+        };
+        let Some(CatchingUp { upto, since }) = progress.catching_up else {
+            return false;
+        };
         if progress.matched < upto {
             return false;
         }
 
         let is_quick = now < since + timeout;
-        progress.catching_up = if is_quick { None } else { Some(CatchingUp { upto: last, since: now }) };
+        progress.catching_up = if is_quick {
+            None
+        } else {
+            Some(CatchingUp { upto: last, since: now })
+        };
         is_quick
     }
 }
@@ -176,11 +203,21 @@ struct CatchingUp {
 impl FollowerProgress {
     /// Progress of a follower whose log is unknown. The leader first tries to send what follows `last`.
     fn new(last: u64, now: Instant) -> Self {
-        Self { next: last + 1, matched: 0, under_way: None, round: 0, heard_at: now, catching_up: None }
+        Self {
+            next: last + 1,
+            matched: 0,
+            under_way: None,
+            round: 0,
+            heard_at: now,
+            catching_up: None,
+        }
     }
 
     /// Progress of a learner: like [`new`](Self::new), with the goal to reach `last`.
     pub(super) fn for_learner(last: u64, now: Instant) -> Self {
-        Self { catching_up: Some(CatchingUp { upto: last, since: now }), ..Self::new(last, now) }
+        Self {
+            catching_up: Some(CatchingUp { upto: last, since: now }),
+            ..Self::new(last, now)
+        }
     }
 }

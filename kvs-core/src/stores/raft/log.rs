@@ -49,15 +49,22 @@ pub struct Log {
 impl Log {
     /// Creates a log that continues after a snapshot, which ends at `base` with the members `base_members`.
     pub(super) fn new(base: Position, base_members: Members, entries: Vec<Entry>) -> Self {
-        let mut log =
-            Self { base, base_members, entries: entries.into(), covered: SharedVec::new(), changes: SharedVec::new() };
+        let mut log = Self {
+            base,
+            base_members,
+            entries: entries.into(),
+            covered: SharedVec::new(),
+            changes: SharedVec::new(),
+        };
         log.find_changes();
         log
     }
 
     /// Finds the membership changes again, after the log was read from disk.
     pub(super) fn find_changes(&mut self) {
-        let changes = self.iter().filter(|(_, entry)| matches!(entry.command, LogCommand::Members(_)));
+        let changes = self
+            .iter()
+            .filter(|(_, entry)| matches!(entry.command, LogCommand::Members(_)));
         self.changes = changes.map(|(index, _)| index).collect();
     }
 
@@ -67,10 +74,13 @@ impl Log {
 
     /// Returns the membership changes after the snapshot with their indices, newest first.
     pub(super) fn changes(&self) -> impl DoubleEndedIterator<Item = (u64, &Members)> {
-        self.changes.iter().rev().filter_map(|index| match &self.get(*index)?.command {
-            LogCommand::Members(members) => Some((*index, members)),
-            _ => None,
-        })
+        self.changes
+            .iter()
+            .rev()
+            .filter_map(|index| match &self.get(*index)?.command {
+                LogCommand::Members(members) => Some((*index, members)),
+                _ => None,
+            })
     }
 
     /// Returns the current members: those of the newest membership entry, committed or not.
@@ -90,7 +100,10 @@ impl Log {
 
     pub(super) fn last(&self) -> Position {
         let term = self.entries.last().map_or(self.base.term, |entry| entry.term);
-        Position { term, index: self.base.index.saturating_add(self.entries.len() as u64) }
+        Position {
+            term,
+            index: self.base.index.saturating_add(self.entries.len() as u64),
+        }
     }
 
     /// Converts a log index to an index into `entries`. None if the snapshot covers it.
@@ -113,19 +126,27 @@ impl Log {
 
     /// Returns the position at an index, if its term is known.
     pub(super) fn position(&self, index: u64) -> Option<Position> {
-        Some(Position { term: self.term_at(index)?, index })
+        Some(Position {
+            term: self.term_at(index)?,
+            index,
+        })
     }
 
     /// Returns the entries with their indices.
     pub(super) fn iter(&self) -> impl DoubleEndedIterator<Item = (u64, &Entry)> + ExactSizeIterator {
         let first = self.base.index.saturating_add(1);
-        self.entries.iter().enumerate().map(move |(offset, entry)| (first.saturating_add(offset as u64), entry))
+        self.entries
+            .iter()
+            .enumerate()
+            .map(move |(offset, entry)| (first.saturating_add(offset as u64), entry))
     }
 
     /// Returns up to `at_most` entries that follow `index`.
     pub(super) fn after(&self, index: u64, at_most: u32) -> Arc<[Entry]> {
-        let rest =
-            self.offset(index.saturating_add(1)).and_then(|offset| self.entries.get(offset..)).unwrap_or_default();
+        let rest = self
+            .offset(index.saturating_add(1))
+            .and_then(|offset| self.entries.get(offset..))
+            .unwrap_or_default();
         rest.iter().take(at_most as usize).cloned().collect()
     }
 
@@ -147,17 +168,25 @@ impl Log {
     pub(super) fn first_of_term_at(&self, index: u64) -> u64 {
         let Some(term) = self.term_at(index) else { return index };
         let earlier = self.iter().rev().skip_while(|(at, _)| *at > index);
-        earlier.take_while(|(_, entry)| entry.term == term).last().map_or(index, |(first, _)| first)
+        earlier
+            .take_while(|(_, entry)| entry.term == term)
+            .last()
+            .map_or(index, |(first, _)| first)
     }
 
     /// Returns the last index of a term, if the log has an entry of it.
     pub(super) fn last_of_term(&self, term: u64) -> Option<u64> {
-        self.iter().rev().find(|(_, entry)| entry.term == term).map(|(index, _)| index)
+        self.iter()
+            .rev()
+            .find(|(_, entry)| entry.term == term)
+            .map(|(index, _)| index)
     }
 
     /// Replaces everything after `index` with `entries`. Does nothing if `index` is before the end of the snapshot.
     pub(super) fn replace_after(&mut self, index: u64, entries: &[Entry]) {
-        let Some(offset) = self.offset(index.saturating_add(1)) else { return };
+        let Some(offset) = self.offset(index.saturating_add(1)) else {
+            return;
+        };
         let all = self.entries.to_mut();
         all.truncate(offset);
         all.extend_from_slice(entries);
@@ -175,7 +204,9 @@ impl Log {
     /// Moves the entries up to an index to `covered`, because a snapshot has replaced them.
     pub(super) fn compact(&mut self, upto: u64) {
         let Some(base) = self.position(upto) else { return };
-        let Some(offset) = self.offset(upto.saturating_add(1)) else { return };
+        let Some(offset) = self.offset(upto.saturating_add(1)) else {
+            return;
+        };
 
         let last_covered_change = self.changes().find(|(index, _)| *index <= upto);
         if let Some((_, members)) = last_covered_change {
@@ -205,19 +236,44 @@ mod tests {
     use super::*;
 
     fn log(base: (u64, u64), terms: &[u64]) -> Log {
-        let entries = terms.iter().map(|&term| Entry { term, command: LogCommand::Noop }).collect();
-        Log::new(Position { term: base.0, index: base.1 }, Members::default(), entries)
+        let entries = terms
+            .iter()
+            .map(|&term| Entry {
+                term,
+                command: LogCommand::Noop,
+            })
+            .collect();
+        Log::new(
+            Position {
+                term: base.0,
+                index: base.1,
+            },
+            Members::default(),
+            entries,
+        )
     }
 
     #[test]
     fn positions_stay_correct_after_compaction() {
         let mut log = log((0, 0), &[1, 1, 2, 2, 2, 5]);
         assert_eq!(log.last(), Position { term: 5, index: 6 });
-        assert_eq!([log.term_at(0), log.term_at(3), log.term_at(7)], [Some(0), Some(2), None]);
+        assert_eq!(
+            [log.term_at(0), log.term_at(3), log.term_at(7)],
+            [Some(0), Some(2), None]
+        );
         log.compact(4);
-        assert_eq!((log.base(), log.last()), (Position { term: 2, index: 4 }, Position { term: 5, index: 6 }));
-        assert_eq!([log.term_at(3), log.term_at(4), log.term_at(5)], [None, Some(2), Some(2)]);
-        assert_eq!((log.after(4, 9).len(), log.after(5, 9).len(), log.after(3, 9).len()), (2, 1, 0));
+        assert_eq!(
+            (log.base(), log.last()),
+            (Position { term: 2, index: 4 }, Position { term: 5, index: 6 })
+        );
+        assert_eq!(
+            [log.term_at(3), log.term_at(4), log.term_at(5)],
+            [None, Some(2), Some(2)]
+        );
+        assert_eq!(
+            (log.after(4, 9).len(), log.after(5, 9).len(), log.after(3, 9).len()),
+            (2, 1, 0)
+        );
         log.compact(6);
         assert_eq!((log.base(), log.iter().count()), (Position { term: 5, index: 6 }, 0));
     }
@@ -225,26 +281,45 @@ mod tests {
     #[test]
     fn membership_follows_appends_rollbacks_and_compaction() {
         let members = |view| Members::new(view, (0..view).map(NodeId));
-        let change = |view| Entry { term: 1, command: LogCommand::Members(members(view)) };
+        let change = |view| Entry {
+            term: 1,
+            command: LogCommand::Members(members(view)),
+        };
         let mut log = Log::new(Position::default(), members(1), [change(2), change(3)].into());
         assert_eq!((log.members(), log.last_change_index()), (&members(3), 2));
         log.replace_after(1, &[]);
         assert_eq!((log.members(), log.last_change_index()), (&members(2), 1));
         log.compact(1);
-        assert_eq!((log.base_members(), log.last_change_index(), log.changes().count()), (&members(2), 1, 0));
+        assert_eq!(
+            (log.base_members(), log.last_change_index(), log.changes().count()),
+            (&members(2), 1, 0)
+        );
     }
 
     #[test]
     fn finds_first_and_last_entries_of_terms() {
         let log = log((1, 2), &[1, 3, 3, 4]);
-        assert_eq!([log.first_of_term_at(5), log.first_of_term_at(6), log.first_of_term_at(3)], [4, 6, 3]);
+        assert_eq!(
+            [
+                log.first_of_term_at(5),
+                log.first_of_term_at(6),
+                log.first_of_term_at(3)
+            ],
+            [4, 6, 3]
+        );
         assert_eq!([log.last_of_term(3), log.last_of_term(2)], [Some(5), None]);
     }
 
     #[test]
     fn replaces_entries_after_an_index() {
         let mut log = log((1, 2), &[1, 3, 3]);
-        log.replace_after(3, &[Entry { term: 4, command: LogCommand::Noop }]);
+        log.replace_after(
+            3,
+            &[Entry {
+                term: 4,
+                command: LogCommand::Noop,
+            }],
+        );
         assert_eq!(log.last(), Position { term: 4, index: 4 });
         log.replace_after(1, &[]);
         assert_eq!(log.last().index, 4, "entries in the snapshot can't be deleted");

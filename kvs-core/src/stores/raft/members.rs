@@ -78,7 +78,9 @@ impl Raft {
             if !is_last_change_committed || cx.rule(Rule::ChangeAfterOwnEntry, !self.knows_commit()) {
                 return;
             }
-            let Some(next) = self.next_members(&members, &asked, cx) else { return };
+            let Some(next) = self.next_members(&members, &asked, cx) else {
+                return;
+            };
             next
         } else {
             asked
@@ -98,11 +100,25 @@ impl Raft {
     /// A new server that does not reply blocks nothing: the others can leave without it, as long as a majority of the
     /// requested members are members already.
     fn next_members(&mut self, members: &Members, asked: &Members, cx: &mut Cx<'_>) -> Option<Members> {
-        let RaftRole::Leader(leadership) = &self.role else { return None };
+        let RaftRole::Leader(leadership) = &self.role else {
+            return None;
+        };
         let now = cx.now();
         let is_silent = |server: &NodeId| leadership.is_silent(*server, now, self.options.election_timeout);
-        let joining = || asked.servers.iter().copied().filter(|server| !members.contains(*server));
-        let leaving = || members.servers.iter().copied().filter(|server| !asked.contains(*server));
+        let joining = || {
+            asked
+                .servers
+                .iter()
+                .copied()
+                .filter(|server| !members.contains(*server))
+        };
+        let leaving = || {
+            members
+                .servers
+                .iter()
+                .copied()
+                .filter(|server| !asked.contains(*server))
+        };
 
         if let Some(dead) = leaving().find(is_silent) {
             return Some(members.without(asked.view, dead));
@@ -128,7 +144,9 @@ impl Raft {
         // A removal that too few servers can commit would stay pending and block all later changes. So the leader first
         // checks that a majority of the remaining members replies.
         let round = self.ensure_removal_round(cx)?;
-        let RaftRole::Leader(leadership) = &self.role else { return None };
+        let RaftRole::Leader(leadership) = &self.role else {
+            return None;
+        };
         leaving
             .into_iter()
             .map(|server| members.without(asked.view, server))
@@ -137,13 +155,17 @@ impl Raft {
 
     /// Returns the heartbeat round that must be answered before the next removal, and starts it if there is none yet.
     fn ensure_removal_round(&mut self, cx: &mut Cx<'_>) -> Option<u64> {
-        let RaftRole::Leader(leadership) = &self.role else { return None };
+        let RaftRole::Leader(leadership) = &self.role else {
+            return None;
+        };
         if let Some(round) = leadership.removal_round {
             return Some(round);
         }
 
         self.begin_round(cx);
-        let RaftRole::Leader(leadership) = &mut self.role else { return None };
+        let RaftRole::Leader(leadership) = &mut self.role else {
+            return None;
+        };
         leadership.removal_round = Some(leadership.round);
         leadership.removal_round
     }
@@ -153,7 +175,9 @@ impl Raft {
         let me = self.me;
         let last = self.log.last().index;
         for server in asked.servers.iter().copied().filter(|server| *server != me) {
-            let RaftRole::Leader(leadership) = &mut self.role else { return };
+            let RaftRole::Leader(leadership) = &mut self.role else {
+                return;
+            };
             let is_new = leadership.start_replicating(server, FollowerProgress::for_learner(last, cx.now()));
             if is_new {
                 cx.mark(JOINS, server_number(server));
@@ -165,7 +189,9 @@ impl Raft {
     /// Stops replicating to removed servers, after one last message that tells them. If it is lost, a removed server
     /// may request votes, which the members ignore.
     fn remove_servers(&mut self, members: &Members, asked: &Members, cx: &mut Cx<'_>) {
-        let RaftRole::Leader(leadership) = &self.role else { return };
+        let RaftRole::Leader(leadership) = &self.role else {
+            return;
+        };
         let is_gone = |server: &NodeId| !members.contains(*server) && !asked.contains(*server);
         let gone: Vec<NodeId> = leadership.followers().filter(is_gone).collect();
         for server in gone {
@@ -197,7 +223,9 @@ impl Raft {
     /// everything that was in the log. Otherwise it must next receive what was added meanwhile.
     pub(super) fn note_catching_up(&mut self, server: NodeId, cx: &mut Cx<'_>) {
         let last = self.log.last().index;
-        let RaftRole::Leader(leadership) = &mut self.role else { return };
+        let RaftRole::Leader(leadership) = &mut self.role else {
+            return;
+        };
         let has_caught_up = leadership.note_catching_up(server, last, cx.now(), self.options.election_timeout);
         if has_caught_up {
             cx.mark(CATCHES_UP, server_number(server));

@@ -164,7 +164,13 @@ impl fmt::Display for Message {
             Self::PreVoteReply { term, granted } | Self::VoteReply { term, granted } => {
                 write!(f, "{}, term {term}", yes_or_no(*granted))
             }
-            Self::AppendEntries { term, prev, entries, commit, .. } => match &entries[..] {
+            Self::AppendEntries {
+                term,
+                prev,
+                entries,
+                commit,
+                ..
+            } => match &entries[..] {
                 [] => write!(f, "term {term}, no entries, committed up to slot {commit}"),
                 [one] => write!(f, "term {term}, {} in slot {}", one.command, prev.index + 1),
                 several => {
@@ -172,11 +178,21 @@ impl fmt::Display for Message {
                     write!(f, "term {term}, slots {} to {last}", prev.index + 1)
                 }
             },
-            Self::AppendReply { result: AppendResult::UpTo(index), .. } => write!(f, "yes, up to slot {index}"),
-            Self::AppendReply { result: AppendResult::Refused { index, .. }, .. } => {
+            Self::AppendReply {
+                result: AppendResult::UpTo(index),
+                ..
+            } => write!(f, "yes, up to slot {index}"),
+            Self::AppendReply {
+                result: AppendResult::Refused { index, .. },
+                ..
+            } => {
                 write!(f, "no, resend from slot {index}")
             }
-            Self::AppendReply { term, result: AppendResult::TermIsOver, .. } => write!(f, "no, the term is {term}"),
+            Self::AppendReply {
+                term,
+                result: AppendResult::TermIsOver,
+                ..
+            } => write!(f, "no, the term is {term}"),
             Self::InstallSnapshot { last, .. } => write!(f, "up to slot {}", last.index),
         }
     }

@@ -366,7 +366,9 @@ impl AgreementProgress for Raft {
         ServerStatus {
             leads: self.leads(),
             term: Some(Term::Election(self.term)),
-            log: Some(Box::new(self.log.iter().map(|(index, entry)| self.entry_status(index, entry)))),
+            log: Some(Box::new(
+                self.log.iter().map(|(index, entry)| self.entry_status(index, entry)),
+            )),
             next_to_apply: self.applied + 1,
             votes,
             timer: awaits_leader.then(|| (Timer::Election.into(), self.options.longest_election_timeout())),
@@ -414,7 +416,13 @@ impl Raft {
             Message::PreVoteReply { term, granted } => self.on_pre_vote_reply(from, term, granted, cx),
             Message::RequestVote { term, last } => self.on_request_vote(from, term, last, cx),
             Message::VoteReply { term, granted } => self.on_vote_reply(from, term, granted, cx),
-            Message::AppendEntries { term, prev, entries, commit, round } => {
+            Message::AppendEntries {
+                term,
+                prev,
+                entries,
+                commit,
+                round,
+            } => {
                 if self.follow(from, term, round, cx) {
                     self.on_append_entries(from, prev, &entries, commit, round, cx);
                 }
@@ -422,7 +430,13 @@ impl Raft {
             Message::AppendReply { term, round, result } => {
                 self.on_append_reply(from, term, round, result, cx);
             }
-            Message::InstallSnapshot { term, last, machine, members, round } => {
+            Message::InstallSnapshot {
+                term,
+                last,
+                machine,
+                members,
+                round,
+            } => {
                 if self.follow(from, term, round, cx) {
                     self.on_install_snapshot(from, last, &machine, members, round, cx);
                 }
@@ -472,7 +486,9 @@ impl Raft {
     fn peers(&self) -> impl Iterator<Item = NodeId> + use<> {
         let servers = self.members().servers.clone();
         let me = self.me;
-        (0..servers.len()).map(move |index| servers[index]).filter(move |server| *server != me)
+        (0..servers.len())
+            .map(move |index| servers[index])
+            .filter(move |server| *server != me)
     }
 
     fn majority(&self) -> u32 {

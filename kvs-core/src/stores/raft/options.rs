@@ -12,8 +12,10 @@ const TRUSTED_LEASE_TENTHS: u64 = 9;
 
 // Some options have an effect only under one of these conditions.
 const LEASES: &[Condition] = &[Condition::Is("reads", "lease")];
-const READ_ROUNDS: &[Condition] =
-    &[Condition::Any(&[Condition::Is("reads", "read-index"), Condition::Is("reads", "lease")])];
+const READ_ROUNDS: &[Condition] = &[Condition::Any(&[
+    Condition::Is("reads", "read-index"),
+    Condition::Is("reads", "lease"),
+])];
 const SPARES: &[Condition] = &[Condition::IsNot("spares", "0")];
 
 options! {

@@ -24,7 +24,11 @@ pub(super) struct WaitingRead {
 impl Raft {
     /// Takes a client's request: replies to it, appends it to the log, or redirects the client to the leader.
     pub(super) fn on_request(&mut self, request: &Arc<Request>, cx: &mut Cx<'_>) {
-        let mode = if cx.machine.needs_slot(request) { ReadMode::Log } else { self.options.reads };
+        let mode = if cx.machine.needs_slot(request) {
+            ReadMode::Log
+        } else {
+            self.options.reads
+        };
         if mode != ReadMode::Local && !self.leads() {
             cx.redirect(request.id, self.leader);
             return;
@@ -56,7 +60,9 @@ impl Raft {
     /// Whether this request is in the log and not committed yet.
     fn is_in_log(&self, request: &Request) -> bool {
         let waiting = self.log.iter().rev().take_while(|(index, _)| *index > self.commit);
-        waiting.flat_map(|(_, entry)| entry.command.requests()).any(|known| known.id == request.id)
+        waiting
+            .flat_map(|(_, entry)| entry.command.requests())
+            .any(|known| known.id == request.id)
     }
 
     /// Whether this leader has committed an entry of its own term. Only then does it know which earlier entries are
@@ -68,10 +74,16 @@ impl Raft {
     /// Whether a majority has answered a round so recently that no other server can have been elected. `now` is this
     /// server's monotonic clock.
     pub(super) fn has_lease(&self, now: Instant) -> bool {
-        let RaftRole::Leader(leadership) = &self.role else { return false };
+        let RaftRole::Leader(leadership) = &self.role else {
+            return false;
+        };
         let confirmed = leadership.confirmed_round(self.members());
         let began = if self.options.lease_from_request {
-            leadership.rounds.iter().find(|(round, _)| *round == confirmed).map(|(_, began)| *began)
+            leadership
+                .rounds
+                .iter()
+                .find(|(round, _)| *round == confirmed)
+                .map(|(_, began)| *began)
         } else if confirmed > 0 {
             // A deliberate bug: the followers' timeouts began before their replies arrived here.
             let (_, confirmed_at) = leadership.confirmed;
@@ -86,15 +98,24 @@ impl Raft {
     /// arrive during a round wait for the next one.
     fn await_round(&mut self, request: &Arc<Request>, cx: &mut Cx<'_>) {
         let members = self.members().clone();
-        let RaftRole::Leader(leadership) = &mut self.role else { return };
+        let RaftRole::Leader(leadership) = &mut self.role else {
+            return;
+        };
         cx.mark(READ_WAITS, u64::from(request.id.sequence));
 
         let is_round_open = leadership.confirmed_round(&members) < leadership.round;
         // A retry keeps its original round. Otherwise a client that retries often would never get a reply.
         if leadership.reads.iter().all(|read| read.request.id != request.id) {
             let joins_open_round = is_round_open && !cx.rule(Rule::ReadsStartRound, true);
-            let round = if joins_open_round { leadership.round } else { leadership.round + 1 };
-            leadership.reads.push(WaitingRead { request: request.clone(), round });
+            let round = if joins_open_round {
+                leadership.round
+            } else {
+                leadership.round + 1
+            };
+            leadership.reads.push(WaitingRead {
+                request: request.clone(),
+                round,
+            });
         }
 
         if !is_round_open {
@@ -108,7 +129,9 @@ impl Raft {
     pub(super) fn serve_reads(&mut self, cx: &mut Cx<'_>) {
         let members = self.members().clone();
         let knows_commit = self.knows_commit();
-        let RaftRole::Leader(leadership) = &mut self.role else { return };
+        let RaftRole::Leader(leadership) = &mut self.role else {
+            return;
+        };
         let confirmed = leadership.confirmed_round(&members);
         leadership.reads.retain(|read| {
             let is_confirmed = knows_commit && read.round <= confirmed;

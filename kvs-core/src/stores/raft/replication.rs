@@ -20,7 +20,10 @@ use crate::storage::MachineSnapshot;
 impl Raft {
     /// Appends a command to the leader's own log.
     pub(super) fn append(&mut self, command: LogCommand, cx: &mut Cx<'_>) {
-        let entry = Entry { term: self.term, command };
+        let entry = Entry {
+            term: self.term,
+            command,
+        };
         self.replace_after(self.log.last().index, &[entry], cx);
     }
 
@@ -36,7 +39,9 @@ impl Raft {
     /// leader after the round began.
     pub(super) fn begin_round(&mut self, cx: &mut Cx<'_>) {
         let members = self.members().clone();
-        let RaftRole::Leader(leadership) = &mut self.role else { return };
+        let RaftRole::Leader(leadership) = &mut self.role else {
+            return;
+        };
         leadership.begin_round(&members, cx.now());
 
         let followers: Vec<NodeId> = leadership.followers().collect();
@@ -47,7 +52,9 @@ impl Raft {
 
     /// Sends new entries to every follower that lacks some and has nothing in flight.
     pub(super) fn replicate(&mut self, cx: &mut Cx<'_>) {
-        let RaftRole::Leader(leadership) = &self.role else { return };
+        let RaftRole::Leader(leadership) = &self.role else {
+            return;
+        };
         let followers: Vec<NodeId> = leadership.followers().collect();
         for follower in followers {
             self.send_new_entries(follower, cx);
@@ -55,8 +62,12 @@ impl Raft {
     }
 
     fn send_new_entries(&mut self, to: NodeId, cx: &mut Cx<'_>) {
-        let RaftRole::Leader(leadership) = &self.role else { return };
-        let Some(follower) = leadership.followers.get(&to) else { return };
+        let RaftRole::Leader(leadership) = &self.role else {
+            return;
+        };
+        let Some(follower) = leadership.followers.get(&to) else {
+            return;
+        };
         if follower.under_way.is_none() && follower.next <= self.log.last().index {
             self.send_entries(to, cx);
         }
@@ -65,9 +76,13 @@ impl Raft {
     /// Sends a follower its next batch of entries, which may be empty. Sends the snapshot instead if it has replaced
     /// those entries.
     pub(super) fn send_entries(&mut self, to: NodeId, cx: &mut Cx<'_>) {
-        let RaftRole::Leader(leadership) = &mut self.role else { return };
+        let RaftRole::Leader(leadership) = &mut self.role else {
+            return;
+        };
         let round = leadership.round;
-        let Some(follower) = leadership.followers.get_mut(&to) else { return };
+        let Some(follower) = leadership.followers.get_mut(&to) else {
+            return;
+        };
 
         let before = follower.next.saturating_sub(1);
         let Some((prev, entries)) = self.log.following(before, self.options.batch) else {
@@ -75,14 +90,32 @@ impl Raft {
             follower.under_way = Some(last.index);
             let machine = self.snapshot.clone();
             let members = self.log.base_members().clone();
-            cx.durably().send(to, Message::InstallSnapshot { term: self.term, last, machine, members, round });
+            cx.durably().send(
+                to,
+                Message::InstallSnapshot {
+                    term: self.term,
+                    last,
+                    machine,
+                    members,
+                    round,
+                },
+            );
             return;
         };
 
         if !entries.is_empty() {
             follower.under_way = Some(before + entries.len() as u64);
         }
-        cx.durably().send(to, Message::AppendEntries { term: self.term, prev, entries, commit: self.commit, round });
+        cx.durably().send(
+            to,
+            Message::AppendEntries {
+                term: self.term,
+                prev,
+                entries,
+                commit: self.commit,
+                round,
+            },
+        );
     }
 
     /// Checks the term of a leader's message. Returns true and follows the sender if the term is current; otherwise
@@ -91,7 +124,14 @@ impl Raft {
         if term < self.term {
             cx.mark(OLD_TERM, term);
             let result = AppendResult::TermIsOver;
-            cx.durably().send(leader, Message::AppendReply { term: self.term, round, result });
+            cx.durably().send(
+                leader,
+                Message::AppendReply {
+                    term: self.term,
+                    round,
+                    result,
+                },
+            );
             return false;
         }
 
@@ -132,7 +172,14 @@ impl Raft {
             }
         };
         self.apply(cx);
-        cx.durably().send(from, Message::AppendReply { term: self.term, round, result });
+        cx.durably().send(
+            from,
+            Message::AppendReply {
+                term: self.term,
+                round,
+                result,
+            },
+        );
     }
 
     /// Returns the rejection if this server's log has no matching entry at `prev`; None if the entries can be appended.
@@ -143,10 +190,14 @@ impl Raft {
         }
         match self.log.term_at(prev.index) {
             Some(term) if term == prev.term => None,
-            Some(term) => {
-                Some(AppendResult::Refused { term: Some(term), index: self.log.first_of_term_at(prev.index) })
-            }
-            None => Some(AppendResult::Refused { term: None, index: self.log.last().index + 1 }),
+            Some(term) => Some(AppendResult::Refused {
+                term: Some(term),
+                index: self.log.first_of_term_at(prev.index),
+            }),
+            None => Some(AppendResult::Refused {
+                term: None,
+                index: self.log.last().index + 1,
+            }),
         }
     }
 
@@ -184,7 +235,9 @@ impl Raft {
         cx: &mut Cx<'_>,
     ) {
         let last = self.log.last().index;
-        let RaftRole::Leader(leadership) = &mut self.role else { return };
+        let RaftRole::Leader(leadership) = &mut self.role else {
+            return;
+        };
         if cx.rule(Rule::RepliesByTerm, term < self.term) {
             cx.mark(OLD_TERM, term);
             return;
@@ -195,7 +248,9 @@ impl Raft {
         if result != AppendResult::TermIsOver {
             leadership.note_round(from, round, self.log.members(), cx.now());
         }
-        let Some(follower) = leadership.followers.get_mut(&from) else { return };
+        let Some(follower) = leadership.followers.get_mut(&from) else {
+            return;
+        };
         follower.heard_at = cx.now();
         leadership.heard.add(from);
 
@@ -229,7 +284,9 @@ impl Raft {
     /// currentTerm: set commitIndex = N." The leader's own log counts too, because the leader writes entries to its
     /// disk before it sends them.
     pub(super) fn advance_commit(&mut self, cx: &mut Cx<'_>) {
-        let RaftRole::Leader(leadership) = &self.role else { return };
+        let RaftRole::Leader(leadership) = &self.role else {
+            return;
+        };
         let reached =
             leadership.reached_by_majority(self.members(), self.log.last().index, |follower| follower.matched);
         if reached <= self.commit {
@@ -294,6 +351,13 @@ impl Raft {
         }
 
         let result = AppendResult::UpTo(last.index);
-        cx.durably().send(from, Message::AppendReply { term: self.term, round, result });
+        cx.durably().send(
+            from,
+            Message::AppendReply {
+                term: self.term,
+                round,
+                result,
+            },
+        );
     }
 }

@@ -37,7 +37,14 @@ const INFO: StoreInfo = StoreInfo {
 /// Returns the store with its default options.
 pub fn store() -> Store {
     let raft = ClusterConfig::new(RaftOptions::default());
-    Store::new(INFO, ClusterConfig { servers: 3, routing: RoutingOptions::Leader, ..raft })
+    Store::new(
+        INFO,
+        ClusterConfig {
+            servers: 3,
+            routing: RoutingOptions::Leader,
+            ..raft
+        },
+    )
 }
 
 impl StoreProtocol for RaftOptions {
@@ -112,7 +119,10 @@ impl StoreProtocol for RaftOptions {
         })?;
 
         check(self.heartbeat < self.election_timeout, || {
-            format!("heartbeat ({}) must be shorter than election-timeout ({})", self.heartbeat, self.election_timeout)
+            format!(
+                "heartbeat ({}) must be shorter than election-timeout ({})",
+                self.heartbeat, self.election_timeout
+            )
         })
     }
 }

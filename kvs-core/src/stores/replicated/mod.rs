@@ -58,20 +58,33 @@ impl StoreProtocol for GossipConfig {
 
     fn claims(&self, config: &ClusterConfig) -> Vec<Claim> {
         // Without a journal, a crash loses the writes that only the crashed replica had.
-        let crashes: &[Fault] = if config.server.journal { &[Fault::Wipe] } else { &[Fault::Crash, Fault::Wipe] };
+        let crashes: &[Fault] = if config.server.journal {
+            &[Fault::Wipe]
+        } else {
+            &[Fault::Crash, Fault::Wipe]
+        };
         if config.workload().model().is_some() {
             // The other guarantees are about keys, and a set or a counter has none.
-            return vec![Claim::new(Guarantee::Replies, &[crashes, &[Fault::DamagedDisk]].concat())];
+            return vec![Claim::new(
+                Guarantee::Replies,
+                &[crashes, &[Fault::DamagedDisk]].concat(),
+            )];
         }
 
         // A write can lose against an older write if its server's clock is behind, or if their timestamps are equal.
-        let clocks: &[Fault] = if trusts_clocks(config) { &[Fault::Skew, Fault::Tie] } else { &[] };
+        let clocks: &[Fault] = if trusts_clocks(config) {
+            &[Fault::Skew, Fault::Tie]
+        } else {
+            &[]
+        };
         // A replica with a damaged disk never restarts, so the writes that it hasn't passed on are lost.
         let lost_by = [crashes, clocks, &[Fault::DamagedDisk]].concat();
         // If a write is lost, sites that never had it hold back the writes that depend on it.
         let diverges_after = if checks_dependencies(config) { crashes } else { &[] };
-        let mut claims =
-            vec![Claim::new(Guarantee::Convergence, diverges_after), Claim::new(Guarantee::Durability, &lost_by)];
+        let mut claims = vec![
+            Claim::new(Guarantee::Convergence, diverges_after),
+            Claim::new(Guarantee::Durability, &lost_by),
+        ];
 
         if let Some(guarantee) = causal_guarantee(config) {
             claims.push(Claim::new(guarantee, crashes));
@@ -118,8 +131,15 @@ impl StoreProtocol for GossipConfig {
     }
 
     fn membership(&self) -> Membership {
-        let resharding = if self.delivery == Delivery::Eventual { Resharding::Handoff } else { Resharding::Forbidden };
-        Membership { resharding, ..Membership::default() }
+        let resharding = if self.delivery == Delivery::Eventual {
+            Resharding::Handoff
+        } else {
+            Resharding::Forbidden
+        };
+        Membership {
+            resharding,
+            ..Membership::default()
+        }
     }
 
     fn vocabulary(&self) -> Vocabulary {
@@ -173,8 +193,16 @@ impl StoreProtocol for GossipConfig {
 impl GossipConfig {
     /// Returns the longest interval among the enabled kinds of periodic gossip, or zero if none is enabled.
     fn slowest_round(&self) -> Span {
-        let rumors = if self.rumor_mongering { self.gossip_interval } else { Span::ZERO };
-        if self.anti_entropy { rumors.max(self.anti_entropy_interval) } else { rumors }
+        let rumors = if self.rumor_mongering {
+            self.gossip_interval
+        } else {
+            Span::ZERO
+        };
+        if self.anti_entropy {
+            rumors.max(self.anti_entropy_interval)
+        } else {
+            rumors
+        }
     }
 }
 

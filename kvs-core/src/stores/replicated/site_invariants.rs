@@ -36,7 +36,10 @@ impl Invariant for SiteInvariants {
             WorldEvent::Crashed { node } => {
                 self.crashed.insert(self.site_of(*node));
             }
-            WorldEvent::FromOutside { message: Message::Sharding(sharding::Message::View { .. }), .. } => {
+            WorldEvent::FromOutside {
+                message: Message::Sharding(sharding::Message::View { .. }),
+                ..
+            } => {
                 self.has_resharded = true;
             }
             _ => {}
@@ -45,7 +48,9 @@ impl Invariant for SiteInvariants {
     }
 
     fn on_step(&mut self, step: &ObservedStep<'_>) -> InvariantResult {
-        let Some(visibility) = step.state.get().and_then(DirectServer::visibility) else { return Ok(()) };
+        let Some(visibility) = step.state.get().and_then(DirectServer::visibility) else {
+            return Ok(());
+        };
         let site = self.site_of(step.node);
         if self.has_resharded || self.crashed.contains(&site) {
             return Ok(());
@@ -53,10 +58,16 @@ impl Invariant for SiteInvariants {
 
         let before = self.visible.replace(step, visibility.visible().clone());
         for (key, stored) in visibility.visible().iter() {
-            if before.as_ref().and_then(|before| before.get(key)).is_some_and(|old| old.is_same(stored)) {
+            if before
+                .as_ref()
+                .and_then(|before| before.get(key))
+                .is_some_and(|old| old.is_same(stored))
+            {
                 continue;
             }
-            let Some(dependencies) = stored.dependencies() else { continue };
+            let Some(dependencies) = stored.dependencies() else {
+                continue;
+            };
             for (cause, version) in &dependencies.0 {
                 if !self.site_stores(site, cause, *version, step.cluster) {
                     let what = format!("it shows {key}, which depends on a version of {cause} that its site lacks");
@@ -74,7 +85,11 @@ impl Invariant for SiteInvariants {
         for node in cluster.node_ids() {
             let visibility = cluster.node(node).get().and_then(DirectServer::visibility);
             if let Some((key, _)) = visibility.and_then(|visibility| visibility.held().first()) {
-                return violated_at("writes become visible", node, format!("it still holds back a version of {key}"));
+                return violated_at(
+                    "writes become visible",
+                    node,
+                    format!("it still holds back a version of {key}"),
+                );
             }
         }
         Ok(())
@@ -98,6 +113,8 @@ impl SiteInvariants {
     /// Whether a server of a site stores this version of a key, or a greater one.
     fn site_stores(&self, site: u32, key: &Key, version: CausalVersion, cluster: &dyn ClusterView) -> bool {
         let stored_at = |node: NodeId| cluster.server(node)?.storage().entry(key).version;
-        cluster.node_ids().any(|node| self.site_of(node) == site && stored_at(node) >= Some(version))
+        cluster
+            .node_ids()
+            .any(|node| self.site_of(node) == site && stored_at(node) >= Some(version))
     }
 }

@@ -26,8 +26,17 @@ const INFO: StoreInfo = StoreInfo {
 
 /// Returns the store with its default options.
 pub fn store() -> Store {
-    let options = ShardingOptions { misrouted: Misrouted::Forwarded, ..ShardingOptions::default() };
-    let shards = Shards { shards: 2, replicas: 3, spares: 1, options, ..Shards::default() };
+    let options = ShardingOptions {
+        misrouted: Misrouted::Forwarded,
+        ..ShardingOptions::default()
+    };
+    let shards = Shards {
+        shards: 2,
+        replicas: 3,
+        spares: 1,
+        options,
+        ..Shards::default()
+    };
     let gossip = GossipConfig {
         direct_mail: true,
         rumor_mongering: false,

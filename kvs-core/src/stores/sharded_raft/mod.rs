@@ -26,7 +26,13 @@ const INFO: StoreInfo = StoreInfo {
 
 /// Returns the store with its default options.
 pub fn store() -> Store {
-    Store::new(INFO, super::raft::store().config().sharded(Shards { replicas: 3, ..Shards::default() }))
+    Store::new(
+        INFO,
+        super::raft::store().config().sharded(Shards {
+            replicas: 3,
+            ..Shards::default()
+        }),
+    )
 }
 
 /// The protocols that the servers of a shard can use to agree on an order.
@@ -51,9 +57,15 @@ fn protocol(name: &str) -> Option<AnyProtocol> {
     Some(match ordering {
         Ordering::Raft => AnyProtocol::new(RaftOptions::default()),
         // Use only two proposers per shard, so that the drawing of the cluster is less crowded.
-        Ordering::MultiPaxos => AnyProtocol::new(PaxosConfig { proposers: 2, ..Default::default() }),
+        Ordering::MultiPaxos => AnyProtocol::new(PaxosConfig {
+            proposers: 2,
+            ..Default::default()
+        }),
         Ordering::Rabia => AnyProtocol::new(RabiaOptions::default()),
         Ordering::PrimaryBackup => AnyProtocol::new(primary_backup::Options::default()),
-        Ordering::Chain => AnyProtocol::new(primary_backup::Options { form: Form::Chain, ..Default::default() }),
+        Ordering::Chain => AnyProtocol::new(primary_backup::Options {
+            form: Form::Chain,
+            ..Default::default()
+        }),
     })
 }

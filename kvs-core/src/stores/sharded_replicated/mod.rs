@@ -16,6 +16,10 @@ const INFO: StoreInfo = StoreInfo {
 
 /// Returns the store with its default options.
 pub fn store() -> Store {
-    let shards = Shards { replicas: 3, spares: 0, ..Shards::default() };
+    let shards = Shards {
+        replicas: 3,
+        spares: 0,
+        ..Shards::default()
+    };
     Store::new(INFO, super::replicated::store().config().sharded(shards))
 }

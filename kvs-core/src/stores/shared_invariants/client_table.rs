@@ -20,7 +20,10 @@ pub(in crate::stores) struct ClientTableInvariants {
 
 impl ClientTableInvariants {
     pub(in crate::stores) fn new(protocol: Option<Arc<dyn LogProtocol>>) -> Self {
-        Self { protocol, ..Self::default() }
+        Self {
+            protocol,
+            ..Self::default()
+        }
     }
 }
 
@@ -28,12 +31,18 @@ impl Invariant for ClientTableInvariants {
     fn on_step(&mut self, step: &ObservedStep<'_>) -> InvariantResult {
         let Some(server) = step.server() else { return Ok(()) };
         let table = match &self.protocol {
-            Some(protocol) => protocol.log(server).map(|log| (protocol.view(server), &log.machine().served)),
+            Some(protocol) => protocol
+                .log(server)
+                .map(|log| (protocol.view(server), &log.machine().served)),
             None => sessions(server).map(|sessions| (0, sessions)),
         };
         let Some((view, sessions)) = table else { return Ok(()) };
 
-        if self.previous.get(step.node).is_some_and(|(old_view, old)| *old_view == view && old == sessions) {
+        if self
+            .previous
+            .get(step.node)
+            .is_some_and(|(old_view, old)| *old_view == view && old == sessions)
+        {
             return Ok(());
         }
         let Some((old_view, old_sessions)) = self.previous.replace(step, (view, sessions.clone())) else {
@@ -48,7 +57,10 @@ impl Invariant for ClientTableInvariants {
         let mut executed = old_sessions.iter().map(|response| response.id);
         match executed.find(|id| sessions.last_sequence(id.client) < id.sequence) {
             None => Ok(()),
-            Some(id) => violated("client table", format!("the last request of {} was forgotten", id.client.node)),
+            Some(id) => violated(
+                "client table",
+                format!("the last request of {} was forgotten", id.client.node),
+            ),
         }
     }
 }

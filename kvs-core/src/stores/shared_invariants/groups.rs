@@ -55,19 +55,26 @@ struct GroupMemberState {
 impl Invariant for GroupInvariants {
     fn on_event(&mut self, event: &WorldEvent<'_>, _facts: &RunFacts) -> InvariantResult {
         match event {
-            WorldEvent::ToOutside { message: Message::Called(request), .. } => {
+            WorldEvent::ToOutside {
+                message: Message::Called(request),
+                ..
+            } => {
                 self.keys.extend(request.op.keys().iter().cloned());
                 if request.op.is_write() {
                     self.writes.insert(request.id, None);
                 }
             }
-            WorldEvent::FromOutside { message: Message::Sharding(sharding::Message::View { views }), .. } => {
+            WorldEvent::FromOutside {
+                message: Message::Sharding(sharding::Message::View { views }),
+                ..
+            } => {
                 self.newest_epoch = views.last().map_or(0, |view| view.epoch).max(self.newest_epoch);
             }
             WorldEvent::Crashed { node } if self.has_single_server_groups || self.protocol.needs_no_majority() => {
                 if self.has_single_server_groups {
                     self.replaying.insert(*node);
-                    self.groups.retain(|name, (_, group)| !group.servers_of(name).contains(node));
+                    self.groups
+                        .retain(|name, (_, group)| !group.servers_of(name).contains(node));
                 }
                 // The crash may undo writes that no other node has seen. Another group may then execute them, so stop
                 // tracking this server's latest writes.
@@ -84,11 +91,19 @@ impl Invariant for GroupInvariants {
 
     fn on_step(&mut self, step: &ObservedStep<'_>) -> InvariantResult {
         let Some(server) = step.server() else { return Ok(()) };
-        let Some(machine) = self.protocol.log(server).map(ReplicatedLog::machine) else { return Ok(()) };
+        let Some(machine) = self.protocol.log(server).map(ReplicatedLog::machine) else {
+            return Ok(());
+        };
         let Some(group) = machine.group() else { return Ok(()) };
-        let Some(position) = self.protocol.decided(server) else { return Ok(()) };
+        let Some(position) = self.protocol.decided(server) else {
+            return Ok(());
+        };
 
-        let now = GroupMemberState { group: group.clone(), position, sessions: machine.served.clone() };
+        let now = GroupMemberState {
+            group: group.clone(),
+            position,
+            sessions: machine.served.clone(),
+        };
         let before = self.previous.replace(step, now);
         if let Some(before) = before
             && before.group.epoch() == group.epoch()
@@ -112,7 +127,11 @@ impl Invariant for GroupInvariants {
         }
 
         // Only the most advanced server of a group shows which keys the group currently owns.
-        if self.groups.get(group.name()).is_some_and(|(known, _)| *known >= position) {
+        if self
+            .groups
+            .get(group.name())
+            .is_some_and(|(known, _)| *known >= position)
+        {
             return Ok(());
         }
         let has_changed = self.groups.get(group.name()).is_none_or(|(_, known)| known != group);
@@ -124,7 +143,9 @@ impl Invariant for GroupInvariants {
     fn when_quiet(&self, cluster: &dyn ClusterView, _facts: &RunFacts) -> InvariantResult {
         for node in cluster.node_ids().filter(|node| cluster.is_up(*node)) {
             let Some(server) = cluster.server(node) else { continue };
-            let Some(log) = self.protocol.log(server).filter(|log| !log.agreement().is_idle()) else { continue };
+            let Some(log) = self.protocol.log(server).filter(|log| !log.agreement().is_idle()) else {
+                continue;
+            };
             let Some(group) = log.machine().group() else { continue };
 
             let fail = |what| violated_at("groups settle", node, what);
@@ -162,7 +183,12 @@ impl GroupInvariants {
 
     /// Checks that no other group serves a key that `group` serves.
     fn check_owners(&self, group: &Group) -> InvariantResult {
-        let others = || self.groups.values().map(|(_, other)| other).filter(|other| other.name() != group.name());
+        let others = || {
+            self.groups
+                .values()
+                .map(|(_, other)| other)
+                .filter(|other| other.name() != group.name())
+        };
         for key in self.keys.iter().filter(|key| group.serves(key)) {
             if let Some(other) = others().find(|other| other.serves(key)) {
                 return violated(
@@ -179,7 +205,9 @@ impl GroupInvariants {
     fn check_writes(&mut self, before: &Sessions, now: &Sessions, group: &Group) -> InvariantResult {
         let is_new = |id: &RequestId| before.last_sequence(id.client) != id.sequence;
         for id in now.iter().map(|response| response.id).filter(is_new) {
-            let Some(executed_by) = self.writes.get_mut(&id) else { continue };
+            let Some(executed_by) = self.writes.get_mut(&id) else {
+                continue;
+            };
             let other = executed_by.get_or_insert_with(|| group.name().clone());
             check(other == group.name(), "one group per write", || {
                 format!("{id} takes effect here, and has taken effect in shard {other}")
@@ -196,7 +224,10 @@ impl GroupInvariants {
                     || (receiver.epoch() == now.epoch() && receiver.waiting_for().contains(now.name()))
             })
         };
-        let mut deleted = before.leaving().iter().filter(|receiver| !now.leaving().contains(*receiver));
+        let mut deleted = before
+            .leaving()
+            .iter()
+            .filter(|receiver| !now.leaving().contains(*receiver));
         match deleted.find(is_missing) {
             Some(receiver) => violated(
                 "move before deletion",
@@ -214,10 +245,19 @@ impl GroupInvariants {
         group: &Group,
         cluster: &dyn ClusterView,
     ) -> InvariantResult {
-        for source in before.waiting_for().iter().filter(|source| !group.waiting_for().contains(*source)) {
+        for source in before
+            .waiting_for()
+            .iter()
+            .filter(|source| !group.waiting_for().contains(*source))
+        {
             let mut servers = cluster.node_ids().filter_map(|node| cluster.server(node));
-            let Some(sender) = servers.find(|other| self.is_handing_over(other, source, group)) else { continue };
-            if let Some(key) = self.keys.iter().find(|key| group.owns(key) && !has_arrived_intact(key, sender, server))
+            let Some(sender) = servers.find(|other| self.is_handing_over(other, source, group)) else {
+                continue;
+            };
+            if let Some(key) = self
+                .keys
+                .iter()
+                .find(|key| group.owns(key) && !has_arrived_intact(key, sender, server))
             {
                 return violated(
                     "complete moves",
@@ -230,7 +270,9 @@ impl GroupInvariants {
 
     /// Whether `server` belongs to the shard `source`, and still stores the keys that are moving to `receiver`.
     fn is_handing_over(&self, server: &Server, source: &ShardName, receiver: &Group) -> bool {
-        let Some(group) = self.protocol.log(server).and_then(|log| log.machine().group()) else { return false };
+        let Some(group) = self.protocol.log(server).and_then(|log| log.machine().group()) else {
+            return false;
+        };
         self.protocol.decided(server).is_some()
             && group.name() == source
             && group.epoch() == receiver.epoch()

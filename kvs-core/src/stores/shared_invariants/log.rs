@@ -74,7 +74,10 @@ struct ExpectedState {
 impl Invariant for LogInvariants {
     fn on_event(&mut self, event: &WorldEvent<'_>, _facts: &RunFacts) -> InvariantResult {
         match event {
-            WorldEvent::ToOutside { message: Message::Called(request), .. } if !request.op.is_write() => {
+            WorldEvent::ToOutside {
+                message: Message::Called(request),
+                ..
+            } if !request.op.is_write() => {
                 self.required_by_read.insert(request.id, self.max_applied);
             }
             WorldEvent::Crashed { node } => {
@@ -99,20 +102,31 @@ impl Invariant for LogInvariants {
             return Ok(());
         }
 
-        let known = self.write_replies.entry(response.id).or_insert_with(|| response.clone());
+        let known = self
+            .write_replies
+            .entry(response.id)
+            .or_insert_with(|| response.clone());
         check(known.result == response.result, "equal replies", || {
-            format!("{} was answered {} and then {}", response.id, known.result, response.result)
+            format!(
+                "{} was answered {} and then {}",
+                response.id, known.result, response.result
+            )
         })
     }
 
     /// Checks that a server executes no slot twice.
     fn on_step(&mut self, step: &ObservedStep<'_>) -> InvariantResult {
         let Some(server) = step.server() else { return Ok(()) };
-        let Some(applied) = self.applied(server) else { return Ok(()) };
+        let Some(applied) = self.applied(server) else {
+            return Ok(());
+        };
         self.max_applied = applied.max(self.max_applied);
 
         let was_alone = self.protocol.was_alone(step.node, server);
-        let before = self.previous.replace(step, LogProgress { applied, was_alone }).map_or(0, |old| old.applied);
+        let before = self
+            .previous
+            .replace(step, LogProgress { applied, was_alone })
+            .map_or(0, |old| old.applied);
         check(applied >= before, "slots execute once", || {
             format!("it had executed {before} slots, and now only {applied}")
         })?;
@@ -126,7 +140,8 @@ impl Invariant for LogInvariants {
     fn after_step(&mut self, cluster: &dyn ClusterView, _facts: &RunFacts) -> InvariantResult {
         for (node, id) in core::mem::take(&mut self.reads) {
             if let Some(server) = cluster.server(node) {
-                self.check_read(id, server, cluster).map_err(|violated| violated.at(node))?;
+                self.check_read(id, server, cluster)
+                    .map_err(|violated| violated.at(node))?;
             }
         }
         for node in core::mem::take(&mut self.crashed_alone) {
@@ -141,7 +156,8 @@ impl Invariant for LogInvariants {
             if cluster.is_up(node)
                 && let Some(server) = cluster.server(node)
             {
-                self.compare_state(node, server, cluster.now()).map_err(|violated| violated.at(node))?;
+                self.compare_state(node, server, cluster.now())
+                    .map_err(|violated| violated.at(node))?;
             }
         }
         Ok(())
@@ -151,10 +167,14 @@ impl Invariant for LogInvariants {
     /// needed because followers may learn of the last slot only with the next heartbeat.
     fn when_quiet(&self, cluster: &dyn ClusterView, facts: &RunFacts) -> InvariantResult {
         let is_old = |state: &ExpectedState| state.reached_at + facts.catching_up_time <= cluster.now();
-        let Some((&newest, _)) = self.states.iter().rev().find(|(_, state)| is_old(state)) else { return Ok(()) };
+        let Some((&newest, _)) = self.states.iter().rev().find(|(_, state)| is_old(state)) else {
+            return Ok(());
+        };
 
         for node in self.servers.clone().map(NodeId).filter(|node| cluster.is_up(*node)) {
-            let Some(applied) = cluster.server(node).and_then(|server| self.applied(server)) else { continue };
+            let Some(applied) = cluster.server(node).and_then(|server| self.applied(server)) else {
+                continue;
+            };
             if applied < newest && self.protocol.must_catch_up(node, &self.servers, cluster) {
                 return violated_at(
                     "replicas catch up",
@@ -206,8 +226,12 @@ impl LogInvariants {
         if self.trusts_clocks && !cluster.has_bounded_drift() {
             self.are_reads_fresh = false;
         }
-        let Some(applied) = self.applied(server) else { return Ok(()) };
-        let Some(newest) = self.required_by_read.get(&id) else { return Ok(()) };
+        let Some(applied) = self.applied(server) else {
+            return Ok(());
+        };
+        let Some(newest) = self.required_by_read.get(&id) else {
+            return Ok(());
+        };
         check(applied >= *newest || !self.are_reads_fresh, "fresh reads", || {
             format!("{id} reads the state after {applied} slots, but {newest} were executed before its call")
         })
@@ -215,17 +239,31 @@ impl LogInvariants {
 
     /// Checks that a server has the same state as the other servers had after the same number of slots.
     fn compare_state(&mut self, node: NodeId, server: &Server, now: Time) -> InvariantResult {
-        let Some(applied) = self.applied(server) else { return Ok(()) };
-        let Some(log) = self.protocol.log(server) else { return Ok(()) };
+        let Some(applied) = self.applied(server) else {
+            return Ok(());
+        };
+        let Some(log) = self.protocol.log(server) else {
+            return Ok(());
+        };
         self.compared.insert(node, applied);
 
         let machine = log.machine().snapshot();
         let Some(expected) = self.states.get(&applied) else {
-            self.states.insert(applied, ExpectedState { server: node, reached_at: now, machine: Arc::new(machine) });
+            self.states.insert(
+                applied,
+                ExpectedState {
+                    server: node,
+                    reached_at: now,
+                    machine: Arc::new(machine),
+                },
+            );
             return Ok(());
         };
         check(*expected.machine == machine, "equal states", || {
-            format!("after {applied} slots, its state differs from that of {}", expected.server)
+            format!(
+                "after {applied} slots, its state differs from that of {}",
+                expected.server
+            )
         })
     }
 }

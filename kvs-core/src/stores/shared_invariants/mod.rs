@@ -66,7 +66,10 @@ pub(super) trait LogProtocol: Send + Sync + 'static {
 
     /// Returns how many decided slots a server has executed, or `None` if its state may include undecided requests.
     fn decided(&self, server: &Server) -> Option<DecidedPosition> {
-        Some(DecidedPosition { view: 0, slots: self.log(server)?.agreement().applied()? })
+        Some(DecidedPosition {
+            view: 0,
+            slots: self.log(server)?.agreement().applied()?,
+        })
     }
 
     /// Whether a server that is alone in its group has executed its whole log again after a crash.
@@ -143,7 +146,11 @@ pub(super) fn sharding(server: &Server) -> Option<&Sharding> {
 /// Formats a server's data for the description of a violation, such as `x = 1, y = 2`.
 pub(super) fn format_entries(map: &SortedMap<Key, impl Display>) -> String {
     let entries: Vec<String> = map.iter().map(|(key, value)| format!("{key} = {value}")).collect();
-    if entries.is_empty() { "nothing".into() } else { entries.join(", ") }
+    if entries.is_empty() {
+        "nothing".into()
+    } else {
+        entries.join(", ")
+    }
 }
 
 /// Returns what a disk would contain after a power loss now.

@@ -35,7 +35,10 @@ struct ReceivedNotices {
 impl Invariant for NoticeInvariants {
     fn on_event(&mut self, event: &WorldEvent<'_>, _facts: &RunFacts) -> InvariantResult {
         match event {
-            WorldEvent::ToOutside { node, message: Message::Noticed(noticed) } => self.on_notice(*node, noticed),
+            WorldEvent::ToOutside {
+                node,
+                message: Message::Noticed(noticed),
+            } => self.on_notice(*node, noticed),
             _ => Ok(()),
         }
     }
@@ -47,12 +50,15 @@ impl Invariant for NoticeInvariants {
 
 impl NoticeInvariants {
     fn on_notice(&mut self, client: NodeId, noticed: &NoticeReport) -> InvariantResult {
-        let received = self.subscriptions.entry((client, noticed.id)).or_insert_with(|| ReceivedNotices {
-            prefix: noticed.prefix.clone(),
-            latest: None,
-            previous: None,
-            pairs: Vec::new(),
-        });
+        let received = self
+            .subscriptions
+            .entry((client, noticed.id))
+            .or_insert_with(|| ReceivedNotices {
+                prefix: noticed.prefix.clone(),
+                latest: None,
+                previous: None,
+                pairs: Vec::new(),
+            });
         let Notice::Queued(Queued::Change(published)) = &noticed.notice else {
             received.previous = None;
             return Ok(());
@@ -70,7 +76,10 @@ impl NoticeInvariants {
 
         let known = self.known.entry(position).or_insert_with(|| published.clone());
         check(known == published, "ordered notifications", || {
-            format!("its notification {}.{} differs from that of another client", position.slot, position.i)
+            format!(
+                "its notification {}.{} differs from that of another client",
+                position.slot, position.i
+            )
         })
     }
 
@@ -98,10 +107,23 @@ mod tests {
     fn notification(slot: u64, value: &str) -> NoticeReport {
         let key = Key::new("k").expect("short");
         let value = Value::new(value).expect("short");
-        let change = ChangeNotification::KeySet { key: key.clone(), value, old_value: None };
-        let published = PublishedChange { position: ChangePosition { slot, i: 0 }, cause: Cause::Client, change };
+        let change = ChangeNotification::KeySet {
+            key: key.clone(),
+            value,
+            old_value: None,
+        };
+        let published = PublishedChange {
+            position: ChangePosition { slot, i: 0 },
+            cause: Cause::Client,
+            change,
+        };
         let notice = Notice::Queued(Queued::Change(published.into()));
-        NoticeReport { id: 1, server: NodeId(0), prefix: key, notice }
+        NoticeReport {
+            id: 1,
+            server: NodeId(0),
+            prefix: key,
+            notice,
+        }
     }
 
     const ONE: NodeId = NodeId(3);
@@ -109,9 +131,11 @@ mod tests {
 
     #[test]
     fn detects_duplicate_late_and_differing_notifications() {
-        for (client, wrong) in
-            [(ONE, notification(2, "b")), (ONE, notification(1, "a")), (OTHER, notification(1, "other"))]
-        {
+        for (client, wrong) in [
+            (ONE, notification(2, "b")),
+            (ONE, notification(1, "a")),
+            (OTHER, notification(1, "other")),
+        ] {
             let mut invariants = NoticeInvariants::default();
             assert_eq!(invariants.on_notice(ONE, &notification(1, "a")), Ok(()));
             assert_eq!(invariants.on_notice(ONE, &notification(2, "b")), Ok(()));
@@ -121,7 +145,10 @@ mod tests {
 
     #[test]
     fn detects_unreported_gaps_in_notifications() {
-        let lagged = NoticeReport { notice: Notice::Queued(Queued::Lagged { n: 1 }), ..notification(0, "") };
+        let lagged = NoticeReport {
+            notice: Notice::Queued(Queued::Lagged { n: 1 }),
+            ..notification(0, "")
+        };
         for (loss, is_valid) in [(None, false), (Some(lagged), true)] {
             let mut invariants = NoticeInvariants::default();
             for (client, noticed) in [

@@ -30,7 +30,10 @@ impl ReferenceMachine {
     /// Creates a machine that has executed nothing. In a sharded store, `group` says which keys the machine owns.
     pub(in crate::stores) fn new(group: Option<Group>) -> Self {
         let machine = Machine::new(MachineState::new(KVSCore::default()), true, group);
-        Self { machine, states: [KVSCore::default()].into() }
+        Self {
+            machine,
+            states: [KVSCore::default()].into(),
+        }
     }
 
     /// Returns the number of slots executed so far.
@@ -51,10 +54,16 @@ impl ReferenceMachine {
     /// Checks that a server's data equals that of the reference after the same number of slots.
     pub(in crate::stores) fn check(&self, server: &Server, applied: Option<u64>) -> InvariantResult {
         let Some(applied) = applied else { return Ok(()) };
-        let Some(core) = server.storage().machine::<KVSCore>() else { return Ok(()) };
-        let expected = usize::try_from(applied).ok().and_then(|applied| self.states.get(applied));
-        check(expected.is_none_or(|expected| expected == core), "exactly-once execution", || {
-            format!("after {applied} slots, its state differs from executing each request once and in order")
-        })
+        let Some(core) = server.storage().machine::<KVSCore>() else {
+            return Ok(());
+        };
+        let expected = usize::try_from(applied)
+            .ok()
+            .and_then(|applied| self.states.get(applied));
+        check(
+            expected.is_none_or(|expected| expected == core),
+            "exactly-once execution",
+            || format!("after {applied} slots, its state differs from executing each request once and in order"),
+        )
     }
 }

@@ -88,7 +88,10 @@ struct PlacedKeys {
 impl Invariant for ShardingInvariants {
     fn on_event(&mut self, event: &WorldEvent<'_>, _facts: &RunFacts) -> InvariantResult {
         match event {
-            WorldEvent::ToOutside { node, message: Message::Called(request) } => {
+            WorldEvent::ToOutside {
+                node,
+                message: Message::Called(request),
+            } => {
                 self.keys.extend(request.op.keys().iter().cloned());
                 self.routed.push(*node);
             }
@@ -98,11 +101,25 @@ impl Invariant for ShardingInvariants {
             WorldEvent::Sent { from, to, message, .. } if message.get::<gossip::Message>().is_some() => {
                 self.gossiped.push((*from, *to));
             }
-            WorldEvent::Sent { from, to, message: Message::Sharding(message), .. } => self.on_sent(*from, *to, message),
-            WorldEvent::Delivered { from, to, message: Message::Sharding(message), .. } => {
+            WorldEvent::Sent {
+                from,
+                to,
+                message: Message::Sharding(message),
+                ..
+            } => self.on_sent(*from, *to, message),
+            WorldEvent::Delivered {
+                from,
+                to,
+                message: Message::Sharding(message),
+                ..
+            } => {
                 self.on_delivered(*from, *to, message);
             }
-            WorldEvent::Delivered { to, message: Message::Request(request), .. } => self.record_arrival(*to, request),
+            WorldEvent::Delivered {
+                to,
+                message: Message::Request(request),
+                ..
+            } => self.record_arrival(*to, request),
             WorldEvent::Lost {
                 from,
                 message: Message::Sharding(ShardingMessage::WrongShard { id, epoch, .. }),
@@ -115,10 +132,17 @@ impl Invariant for ShardingInvariants {
 
     fn on_step(&mut self, step: &ObservedStep<'_>) -> InvariantResult {
         let Some(server) = step.server() else { return Ok(()) };
-        let Some(sharding) = sharding(server) else { return Ok(()) };
-        let Some(sessions) = sessions(server) else { return Ok(()) };
+        let Some(sharding) = sharding(server) else {
+            return Ok(());
+        };
+        let Some(sessions) = sessions(server) else {
+            return Ok(());
+        };
 
-        let old_sessions = self.previous_sessions.replace(step, sessions.clone()).unwrap_or_default();
+        let old_sessions = self
+            .previous_sessions
+            .replace(step, sessions.clone())
+            .unwrap_or_default();
         self.check_refusals(step.node, &old_sessions, sessions)?;
 
         let keys = server.storage().keys();
@@ -140,7 +164,13 @@ impl Invariant for ShardingInvariants {
 
         self.check_map(sharding.map())?;
         self.check_keys(step.node, &keys, sharding, step.cluster)?;
-        self.previous_placement.replace(step, PlacedKeys { sharding: sharding.clone(), keys });
+        self.previous_placement.replace(
+            step,
+            PlacedKeys {
+                sharding: sharding.clone(),
+                keys,
+            },
+        );
         Ok(())
     }
 
@@ -213,7 +243,11 @@ impl ShardingInvariants {
                 }
             }
             ShardingMessage::HandoffAck { epoch, digest } => {
-                let route = HandoffRoute { sender: to, receiver: from, epoch: *epoch };
+                let route = HandoffRoute {
+                    sender: to,
+                    receiver: from,
+                    epoch: *epoch,
+                };
                 let keys = self.handoffs.remove(&(route, *digest)).unwrap_or_default();
                 self.handed_over.extend(keys.into_iter().map(|key| (route, key)));
             }
@@ -226,7 +260,11 @@ impl ShardingInvariants {
         match message {
             ShardingMessage::Proxy(request) => self.record_arrival(to, request),
             ShardingMessage::Handoff { epoch, parcels, .. } => {
-                let route = HandoffRoute { sender: from, receiver: to, epoch: *epoch };
+                let route = HandoffRoute {
+                    sender: from,
+                    receiver: to,
+                    epoch: *epoch,
+                };
                 let keys = parcels.iter().map(|(key, _)| key.clone()).collect();
                 self.handoffs.insert((route, digest(parcels)), keys);
             }
@@ -252,14 +290,19 @@ impl ShardingInvariants {
     }
 
     fn map_for(&mut self, view: &Arc<ShardView>) -> Arc<ShardMap> {
-        self.maps.entry(view.epoch).or_insert_with(|| self.first_map.with_view(view.clone()).into()).clone()
+        self.maps
+            .entry(view.epoch)
+            .or_insert_with(|| self.first_map.with_view(view.clone()).into())
+            .clone()
     }
 
     /// Checks that a client agrees with the servers on the owner of every key.
     fn check_routing(&mut self, client: &ClientNode) -> InvariantResult {
         let router = client.router();
         let map = self.map_for(router.map().view());
-        let Some(key) = self.keys.iter().find(|key| router.shard(key) != map.owner(key)) else { return Ok(()) };
+        let Some(key) = self.keys.iter().find(|key| router.shard(key) != map.owner(key)) else {
+            return Ok(());
+        };
 
         let shards = &map.view().shards;
         let routed_to = &shards[router.shard(key)].name;
@@ -288,9 +331,14 @@ impl ShardingInvariants {
     /// Checks that a server still knows after a crash which writes it has forwarded. Otherwise a retry could go to
     /// another server.
     fn check_forwarded(&self, node: NodeId, sharding: &Sharding) -> InvariantResult {
-        let Some(forwarded) = &self.forwarded else { return Ok(()) };
+        let Some(forwarded) = &self.forwarded else {
+            return Ok(());
+        };
         for (_, &id) in forwarded.iter().filter(|((server, _), _)| *server == node) {
-            let preceding = RequestId { sequence: id.sequence.saturating_sub(1), ..id };
+            let preceding = RequestId {
+                sequence: id.sequence.saturating_sub(1),
+                ..id
+            };
             if !sharding.has_forwarded_after(preceding) {
                 return violated(
                     "durable forwarding",
@@ -308,7 +356,11 @@ impl ShardingInvariants {
         let is_deleted = |key: &Key| !still_leaving.contains_key(key) && now.ownership(key) == Ownership::Elsewhere;
         for key in before.leaving().keys().into_iter().filter(is_deleted) {
             let has_acknowledged = |owner: &NodeId| {
-                let route = HandoffRoute { sender: node, receiver: *owner, epoch: map.view().epoch };
+                let route = HandoffRoute {
+                    sender: node,
+                    receiver: *owner,
+                    epoch: map.view().epoch,
+                };
                 *owner == node || self.handed_over.contains(&(route, key.clone()))
             };
             if let Some(owner) = map.shard_of(&key).nodes.iter().find(|owner| !has_acknowledged(owner)) {
@@ -324,7 +376,9 @@ impl ShardingInvariants {
     /// Whether two servers were in one shard in any view so far. Their messages may arrive, or be resent, in a later
     /// view.
     fn have_shared_shard(&self, one: NodeId, other: NodeId) -> bool {
-        self.views.values().any(|view| view.shard_of(one).is_some_and(|shard| shard.nodes.contains(&other)))
+        self.views
+            .values()
+            .any(|view| view.shard_of(one).is_some_and(|shard| shard.nodes.contains(&other)))
     }
 
     /// Checks a server's shard map against the other maps of the same epoch, or, if it is the first of its epoch,
@@ -333,7 +387,10 @@ impl ShardingInvariants {
         let view = map.view();
         match self.views.get(&view.epoch) {
             Some(known) if known != view => {
-                return violated("shard map agreement", format!("there are two shard maps with epoch {}", view.epoch));
+                return violated(
+                    "shard map agreement",
+                    format!("there are two shard maps with epoch {}", view.epoch),
+                );
             }
             Some(_) => {}
             None => {
@@ -362,7 +419,10 @@ impl ShardingInvariants {
                 let owner = &map.shard_of(key).name;
                 return violated(
                     "one owner per key",
-                    format!("{key} is stored here, but belongs to shard {owner} in shard map {}", view.epoch),
+                    format!(
+                        "{key} is stored here, but belongs to shard {owner} in shard map {}",
+                        view.epoch
+                    ),
                 );
             }
             if sharding.ownership(key) == Ownership::Here
@@ -382,7 +442,9 @@ impl ShardingInvariants {
     fn other_owner(&self, node: NodeId, key: &Key, map: &ShardMap, cluster: &dyn ClusterView) -> Option<NodeId> {
         let own_shard = &map.shard_of(key).name;
         let serves_key = |other: &NodeId| {
-            let Some(server) = cluster.server(*other) else { return false };
+            let Some(server) = cluster.server(*other) else {
+                return false;
+            };
             let Some(sharding) = sharding(server) else { return false };
             let is_comparable = self.is_unreplicated || sharding.map().view().epoch == map.view().epoch;
             is_comparable
@@ -399,8 +461,13 @@ impl ShardingInvariants {
         if !self.is_ring {
             return Ok(());
         }
-        let names =
-            |map: &ShardMap| map.view().shards.iter().map(|shard| shard.name.clone()).collect::<SortedSet<ShardName>>();
+        let names = |map: &ShardMap| {
+            map.view()
+                .shards
+                .iter()
+                .map(|shard| shard.name.clone())
+                .collect::<SortedSet<ShardName>>()
+        };
         let old = names(before);
         let new = names(after);
 
@@ -421,10 +488,15 @@ impl ShardingInvariants {
     fn check_settled(&self, cluster: &dyn ClusterView) -> InvariantResult {
         let newest = self.views.keys().next_back().copied().unwrap_or(1);
         for node in cluster.node_ids().filter(|node| cluster.is_up(*node)) {
-            let Some(sharding) = cluster.server(node).and_then(sharding) else { continue };
+            let Some(sharding) = cluster.server(node).and_then(sharding) else {
+                continue;
+            };
             let fail = |what: String| violated_at("shards settle", node, what);
             if sharding.map().view().epoch != newest {
-                return fail(format!("it uses shard map {}, but the newest is {newest}", sharding.map().view().epoch));
+                return fail(format!(
+                    "it uses shard map {}, but the newest is {newest}",
+                    sharding.map().view().epoch
+                ));
             }
             if let Some(shard) = sharding.waiting_for().next() {
                 return fail(format!("it waits for shard {shard}, but no message is in flight"));

@@ -70,15 +70,20 @@ pub(super) struct TransactionInvariants {
 impl Invariant for TransactionInvariants {
     fn on_event(&mut self, event: &WorldEvent<'_>, _facts: &RunFacts) -> InvariantResult {
         match event {
-            WorldEvent::ToOutside { node, message: Message::Called(request) } => {
+            WorldEvent::ToOutside {
+                node,
+                message: Message::Called(request),
+            } => {
                 if request.op == KVSOperation::Transaction(TransactionOp::Begin) {
                     // Keep any earlier reads: a second `Begin` is refused, and the open transaction continues.
                     self.read.entry(*node).or_default();
                 }
                 self.last_operation.insert(*node, request.op.clone());
             }
-            WorldEvent::ToOutside { node, message: Message::Returned(returned) } => match self.last_operation.get(node)
-            {
+            WorldEvent::ToOutside {
+                node,
+                message: Message::Returned(returned),
+            } => match self.last_operation.get(node) {
                 Some(KVSOperation::Get(key)) if returned.outcome.is_success() => {
                     if let Some(keys) = self.read.get_mut(node) {
                         keys.insert(key.clone());
@@ -89,8 +94,16 @@ impl Invariant for TransactionInvariants {
                 }
                 _ => {}
             },
-            WorldEvent::Sent { from, message: Message::Request(request), .. }
-            | WorldEvent::Lost { from, message: Message::Request(request), .. } => {
+            WorldEvent::Sent {
+                from,
+                message: Message::Request(request),
+                ..
+            }
+            | WorldEvent::Lost {
+                from,
+                message: Message::Request(request),
+                ..
+            } => {
                 if let KVSOperation::Transaction(TransactionOp::Command(command)) = &request.op {
                     return self.on_command(*from, command);
                 }
@@ -101,8 +114,12 @@ impl Invariant for TransactionInvariants {
     }
 
     fn on_reply(&mut self, _server: NodeId, request: &Request, response: &Arc<Response>) -> InvariantResult {
-        let KVSOperation::Transaction(op) = &request.op else { return Ok(()) };
-        let KVSResponse::Transaction(reply) = &response.result else { return Ok(()) };
+        let KVSOperation::Transaction(op) = &request.op else {
+            return Ok(());
+        };
+        let KVSResponse::Transaction(reply) = &response.result else {
+            return Ok(());
+        };
 
         match (op, reply) {
             (_, TransactionReply::Timestamp(timestamp)) => {
@@ -112,7 +129,11 @@ impl Invariant for TransactionInvariants {
                 })?;
             }
             (TransactionOp::Command(command), TransactionReply::Prewritten) => {
-                self.transactions.entry(command.start).or_default().locked.insert(command.key.clone());
+                self.transactions
+                    .entry(command.start)
+                    .or_default()
+                    .locked
+                    .insert(command.key.clone());
             }
             (TransactionOp::Command(command), TransactionReply::Committed(at)) => {
                 let transaction = self.transactions.entry(command.start).or_default();
@@ -136,13 +157,21 @@ impl Invariant for TransactionInvariants {
     /// Checks that locks end only by their own transactions, and that rollbacks are kept.
     fn on_step(&mut self, step: &ObservedStep<'_>) -> InvariantResult {
         let Some(server) = step.server() else { return Ok(()) };
-        let Some(records) = server.storage().machine::<Records>() else { return Ok(()) };
+        let Some(records) = server.storage().machine::<Records>() else {
+            return Ok(());
+        };
         let view = self.protocol.view(server);
         // This comparison is quick if nothing has changed, because then both share their entries.
-        if self.previous.get(step.node).is_some_and(|(old_view, old)| *old_view == view && old == records) {
+        if self
+            .previous
+            .get(step.node)
+            .is_some_and(|(old_view, old)| *old_view == view && old == records)
+        {
             return Ok(());
         }
-        let Some((old_view, before)) = self.previous.replace(step, (view, records.clone())) else { return Ok(()) };
+        let Some((old_view, before)) = self.previous.replace(step, (view, records.clone())) else {
+            return Ok(());
+        };
         // A view change may take a backup back to an older state.
         if old_view != view {
             return Ok(());
@@ -152,10 +181,15 @@ impl Invariant for TransactionInvariants {
             // A key without a record has moved to another shard.
             let Some(new) = records.get(key) else { continue };
             if let Some(lock) = old.lock.as_ref().filter(|lock| new.lock.as_ref() != Some(lock)) {
-                let is_released =
-                    self.transactions.get(&lock.start).is_some_and(|transaction| transaction.released.contains(key));
+                let is_released = self
+                    .transactions
+                    .get(&lock.start)
+                    .is_some_and(|transaction| transaction.released.contains(key));
                 check(is_released, "lock ownership", || {
-                    format!("transaction {} has lost its lock of {key}, without a commit or a rollback", lock.start)
+                    format!(
+                        "transaction {} has lost its lock of {key}, without a commit or a rollback",
+                        lock.start
+                    )
                 })?;
             }
             if let Some(start) = old.rollbacks.iter().find(|start| !new.rollbacks.contains(*start)) {
@@ -170,8 +204,10 @@ impl Invariant for TransactionInvariants {
 
     /// Checks that no write of a committed transaction is missing.
     fn when_quiet(&self, cluster: &dyn ClusterView, _facts: &RunFacts) -> InvariantResult {
-        for (start, transaction) in
-            self.transactions.iter().filter(|(_, transaction)| transaction.committed_at.is_some())
+        for (start, transaction) in self
+            .transactions
+            .iter()
+            .filter(|(_, transaction)| transaction.committed_at.is_some())
         {
             let is_kept = |key: &Key| {
                 let servers = cluster.node_ids().filter_map(|node| cluster.server(node));
@@ -202,16 +238,21 @@ impl TransactionState {
         self.committed_at = Some(at);
         self.committed.insert(key.clone());
 
-        let is_primary_committed = self.primary.as_ref().is_none_or(|primary| self.committed.contains(primary));
+        let is_primary_committed = self
+            .primary
+            .as_ref()
+            .is_none_or(|primary| self.committed.contains(primary));
         check(is_primary_committed, "primary commits first", || {
             format!("transaction {start} is committed at {key}, but not yet at its primary key")
         })
     }
 
     fn check_atomicity(&self, start: Timestamp) -> InvariantResult {
-        check(!self.is_rolled_back || self.committed_at.is_none(), "atomic commit", || {
-            format!("transaction {start} is committed at one key and rolled back at another")
-        })
+        check(
+            !self.is_rolled_back || self.committed_at.is_none(),
+            "atomic commit",
+            || format!("transaction {start} is committed at one key and rolled back at another"),
+        )
     }
 }
 
@@ -258,7 +299,10 @@ impl TransactionInvariants {
                 if let Some(key) = read.find(|key| !transaction.locked.contains(*key)) {
                     return violated(
                         "read locks",
-                        format!("transaction {} commits, and has not locked {key}, which it has read", command.start),
+                        format!(
+                            "transaction {} commits, and has not locked {key}, which it has read",
+                            command.start
+                        ),
                     );
                 }
             }

@@ -21,5 +21,12 @@ const INFO: StoreInfo = StoreInfo {
 /// Returns the store with its default options.
 pub fn store() -> Store {
     let raft = super::raft::store().config().with_values(TransactionOptions::default());
-    Store::new(INFO, raft.sharded(Shards { spares: 0, replicas: 1, ..Shards::default() }))
+    Store::new(
+        INFO,
+        raft.sharded(Shards {
+            spares: 0,
+            replicas: 1,
+            ..Shards::default()
+        }),
+    )
 }

@@ -141,7 +141,9 @@ enum Conclusion {
 impl ClientLibrary for Clerk {
     /// Starts the user's next operation. A put without a version gets the version that this client last read or wrote.
     fn start(&mut self, connection: &mut Connection, cx: &mut Context<'_, ClientNode>) {
-        let Some(call) = connection.waiting_calls_mut().pop_front() else { return };
+        let Some(call) = connection.waiting_calls_mut().pop_front() else {
+            return;
+        };
         self.attempt = 0;
         self.copies = 0;
         self.incarnation_before = self.incarnation;
@@ -165,7 +167,14 @@ impl ClientLibrary for Clerk {
             return;
         }
         self.copies += 1;
-        cx.send(server, ClerkMessage::Ask { request: request.clone(), attempt: self.attempt }.into());
+        cx.send(
+            server,
+            ClerkMessage::Ask {
+                request: request.clone(),
+                attempt: self.attempt,
+            }
+            .into(),
+        );
     }
 
     fn on_timeout(&mut self, connection: &mut Connection, cx: &mut Context<'_, ClientNode>) {
@@ -192,7 +201,14 @@ impl ClientLibrary for Clerk {
 
 impl Clerk {
     pub(super) fn new(options: ClerkOptions) -> Self {
-        Self { options, incarnation: 0, seen: SortedMap::new(), attempt: 0, copies: 0, incarnation_before: 0 }
+        Self {
+            options,
+            incarnation: 0,
+            seen: SortedMap::new(),
+            attempt: 0,
+            copies: 0,
+            incarnation_before: 0,
+        }
     }
 
     /// Handles a response from a server that has crashed `incarnation` times.
@@ -205,7 +221,9 @@ impl Clerk {
         cx: &mut Context<'_, ClientNode>,
     ) {
         self.incarnation = self.incarnation.max(incarnation);
-        let Some(pending) = connection.pending_for(response.id) else { return };
+        let Some(pending) = connection.pending_for(response.id) else {
+            return;
+        };
         let Some((sent, _)) = pending.sent() else { return };
 
         let subject = u64::from(response.id.sequence);
@@ -292,7 +310,10 @@ impl Clerk {
         } else if self.has_server_restarted() {
             (BEFORE_RESTART, Outcome::MaybeClosed)
         } else {
-            (NO_KEY_ON_ONLY_ATTEMPT, Outcome::Ok(KVSResponse::Refused(KVStoreError::KeyNotFound)))
+            (
+                NO_KEY_ON_ONLY_ATTEMPT,
+                Outcome::Ok(KVSResponse::Refused(KVStoreError::KeyNotFound)),
+            )
         };
         cx.mark(mark, subject);
         Conclusion::Finished(outcome)

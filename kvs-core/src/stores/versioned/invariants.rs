@@ -83,12 +83,13 @@ impl Invariant for VersionedInvariants {
                 self.answers.clear();
                 Ok(())
             }
-            WorldEvent::ToOutside { message: Message::Returned(returned), .. } => {
-                match facts.requests.get(&returned.id) {
-                    Some(request) => self.check_outcome(request, &returned.outcome),
-                    None => Ok(()),
-                }
-            }
+            WorldEvent::ToOutside {
+                message: Message::Returned(returned),
+                ..
+            } => match facts.requests.get(&returned.id) {
+                Some(request) => self.check_outcome(request, &returned.outcome),
+                None => Ok(()),
+            },
             _ => Ok(()),
         }
     }
@@ -138,23 +139,42 @@ impl VersionedInvariants {
         let Some(key) = request.op.key() else { return Ok(()) };
         match (&request.op, result) {
             (KVSOperation::PutIf(_, _, named), KVSResponse::PutAt(version)) => {
-                self.answers.push(RevealedVersion { key: key.clone(), version: *version, confirms_put: true });
+                self.answers.push(RevealedVersion {
+                    key: key.clone(),
+                    version: *version,
+                    confirms_put: true,
+                });
                 let resets = if self.is_durable() { 0 } else { self.crashes };
-                let replaced = ReplacedVersion { resets, key: key.clone(), version: *named };
+                let replaced = ReplacedVersion {
+                    resets,
+                    key: key.clone(),
+                    version: *named,
+                };
                 let puts = self.confirmed.entry(replaced).or_default();
                 *puts += 1;
                 if *puts > 1 {
                     return violated(
                         "one put per version",
-                        format!("{} is confirmed, but another put of v{named} was already confirmed", request.op),
+                        format!(
+                            "{} is confirmed, but another put of v{named} was already confirmed",
+                            request.op
+                        ),
                     );
                 }
             }
             (_, KVSResponse::GetAt(Versioned { version, .. })) => {
-                self.answers.push(RevealedVersion { key: key.clone(), version: *version, confirms_put: false });
+                self.answers.push(RevealedVersion {
+                    key: key.clone(),
+                    version: *version,
+                    confirms_put: false,
+                });
             }
             (_, KVSResponse::Refused(KVStoreError::VersionMismatch { actual, .. })) => {
-                self.answers.push(RevealedVersion { key: key.clone(), version: *actual, confirms_put: false });
+                self.answers.push(RevealedVersion {
+                    key: key.clone(),
+                    version: *actual,
+                    confirms_put: false,
+                });
             }
             _ => {}
         }
@@ -163,7 +183,9 @@ impl VersionedInvariants {
 
     /// Counts the outcome that a client reports, and checks that only one put per version is reported as successful.
     fn check_outcome(&mut self, request: &Request, outcome: &Outcome) -> InvariantResult {
-        let KVSOperation::PutIf(key, _, named) = &request.op else { return Ok(()) };
+        let KVSOperation::PutIf(key, _, named) = &request.op else {
+            return Ok(());
+        };
         match outcome {
             // Skip keys for which this server has never confirmed a put: they may belong to another shard.
             Outcome::Ok(_) if !self.confirmed.keys().any(|replaced| replaced.key == *key) => {}
@@ -195,14 +217,25 @@ impl VersionedInvariants {
             self.check_versions(store)?;
         }
 
-        for RevealedVersion { key, version, confirms_put } in core::mem::take(&mut self.answers) {
+        for RevealedVersion {
+            key,
+            version,
+            confirms_put,
+        } in core::mem::take(&mut self.answers)
+        {
             // Once a client may have seen a version, that write and all earlier ones must survive a crash.
-            let index = self.writes.iter().rposition(|(written, value)| *written == key && value.version == version);
+            let index = self
+                .writes
+                .iter()
+                .rposition(|(written, value)| *written == key && value.version == version);
             if let Some(index) = index {
                 self.required = self.required.max(index + 1);
             }
             if confirms_put && self.is_durable() && !self.is_on_disk(cluster, &key, version) {
-                return violated("confirmed puts on disk", format!("{key} v{version} is confirmed, but not on disk"));
+                return violated(
+                    "confirmed puts on disk",
+                    format!("{key} v{version} is confirmed, but not on disk"),
+                );
             }
         }
         Ok(())
@@ -212,7 +245,10 @@ impl VersionedInvariants {
     fn is_on_disk(&self, cluster: &dyn ClusterView, key: &Key, version: Version) -> bool {
         let mut disk = after_power_loss(cluster.disk(self.server));
         match KeyValueServer::open(&self.options, &mut disk, self.crashes + 1) {
-            Ok(store) => store.values().get(key).is_some_and(|versioned| versioned.version >= version),
+            Ok(store) => store
+                .values()
+                .get(key)
+                .is_some_and(|versioned| versioned.version >= version),
             // Failing to open is only acceptable if the simulator has damaged the disk.
             Err(_) => disk.has_rotted(),
         }
@@ -241,7 +277,10 @@ impl VersionedInvariants {
         }
 
         if let Some(gone) = self.stored.keys().find(|key| !store.contains_key(*key)) {
-            return violated("consecutive versions", format!("{gone} is gone, although no client can delete keys"));
+            return violated(
+                "consecutive versions",
+                format!("{gone} is gone, although no client can delete keys"),
+            );
         }
         self.stored = store.clone();
         Ok(())
@@ -250,7 +289,11 @@ impl VersionedInvariants {
     /// Checks that the state after a crash is the result of a prefix of the writes, which includes all that answers
     /// depend on.
     fn check_recovery(&mut self, store: &VersionMap) -> InvariantResult {
-        let kept = if self.is_durable() { self.surviving_writes(store) } else { Some(0) };
+        let kept = if self.is_durable() {
+            self.surviving_writes(store)
+        } else {
+            Some(0)
+        };
         let Some(kept) = kept else {
             let what = format!(
                 "after a crash, the server holds {}, not the result of its first {} to {} writes",

@@ -41,7 +41,8 @@ impl fmt::Display for ClerkMessage {
 
 impl Payload for ClerkMessage {
     fn carries(&self, write: &Write) -> bool {
-        self.request().is_some_and(|request| write.is_among(slice::from_ref(request)))
+        self.request()
+            .is_some_and(|request| write.is_among(slice::from_ref(request)))
     }
 
     fn request(&self) -> Option<&Arc<Request>> {
@@ -61,6 +62,8 @@ impl Payload for ClerkMessage {
 
 impl From<ClerkMessage> for Message {
     fn from(message: ClerkMessage) -> Self {
-        Self::from_library(message, |message| Label::lazy(message.into(), message).among(Self::common_kinds()))
+        Self::from_library(message, |message| {
+            Label::lazy(message.into(), message).among(Self::common_kinds())
+        })
     }
 }

@@ -74,7 +74,10 @@ impl Options for ConditionalPuts {
     }
 
     fn get(&self, option: &str) -> Option<OptionValue> {
-        self.server.get(option).or_else(|| self.server.engine.get(option)).or_else(|| self.clerk.get(option))
+        self.server
+            .get(option)
+            .or_else(|| self.server.engine.get(option))
+            .or_else(|| self.clerk.get(option))
     }
 
     fn set(&mut self, option: &str, value: OptionValue) {
@@ -95,15 +98,28 @@ impl StoreProtocol for ConditionalPuts {
     }
 
     fn client(&self, _config: &ClusterConfig, index: u32, plain: ClientNode) -> ClientNode {
-        let request_loss = self.own_request_loss.get(index as usize).copied().unwrap_or(self.clerk.request_loss);
-        plain.with_library(Clerk::new(ClerkOptions { request_loss, ..self.clerk.clone() }))
+        let request_loss = self
+            .own_request_loss
+            .get(index as usize)
+            .copied()
+            .unwrap_or(self.clerk.request_loss);
+        plain.with_library(Clerk::new(ClerkOptions {
+            request_loss,
+            ..self.clerk.clone()
+        }))
     }
 
     fn claims(&self, _config: &ClusterConfig) -> Vec<Claim> {
-        let ended_by: &[Fault] =
-            if self.server.is_persistent() { &[Fault::Wipe] } else { &[Fault::Crash, Fault::Wipe] };
+        let ended_by: &[Fault] = if self.server.is_persistent() {
+            &[Fault::Wipe]
+        } else {
+            &[Fault::Crash, Fault::Wipe]
+        };
         let lost_by = [ended_by, &[Fault::DamagedDisk]].concat();
-        vec![Claim::new(Guarantee::Linearizability, ended_by), Claim::new(Guarantee::Durability, &lost_by)]
+        vec![
+            Claim::new(Guarantee::Linearizability, ended_by),
+            Claim::new(Guarantee::Durability, &lost_by),
+        ]
     }
 
     fn invariants(&self, config: &ClusterConfig, list: &mut InvariantList) {
@@ -125,7 +141,10 @@ impl StoreProtocol for ConditionalPuts {
     }
 
     fn vocabulary(&self) -> Vocabulary {
-        Vocabulary { timers: &["Insert"], ..Vocabulary::default() }
+        Vocabulary {
+            timers: &["Insert"],
+            ..Vocabulary::default()
+        }
     }
 
     fn recovers_values(&self, _config: &ClusterConfig) -> bool {
@@ -133,6 +152,9 @@ impl StoreProtocol for ConditionalPuts {
     }
 
     fn packet_loss(&self) -> Option<PacketLoss> {
-        Some(PacketLoss { requests: self.clerk.request_loss, replies: self.server.reply_loss })
+        Some(PacketLoss {
+            requests: self.clerk.request_loss,
+            replies: self.server.reply_loss,
+        })
     }
 }

@@ -66,7 +66,12 @@ impl Process for VersionedServer {
         if !store.values().is_empty() {
             cx.mark(RECOVERED, store.values().len() as u64);
         }
-        Self { options: *options, store, heard: SortedMap::new(), checked: VecDeque::new() }
+        Self {
+            options: *options,
+            store,
+            heard: SortedMap::new(),
+            checked: VecDeque::new(),
+        }
     }
 
     /// Handles a plain request, which has no attempt number, as a first attempt.
@@ -105,7 +110,11 @@ impl VersionedServer {
     /// Handles a request from a clerk.
     fn serve(&mut self, from: NodeId, request: &Arc<Request>, attempt: u32, cx: &mut Context<'_, Self>) {
         let sender = request.id.client.sender();
-        let received = AttemptId { session: request.id.client.session, sequence: request.id.sequence, attempt };
+        let received = AttemptId {
+            session: request.id.client.session,
+            sequence: request.id.sequence,
+            attempt,
+        };
         let is_stale = self.heard.get(&sender).is_some_and(|newest| received <= *newest);
         if cx.rule(Rule::DropCopies, is_stale) {
             cx.mark(COPY_DROPPED, u64::from(request.id.sequence));
@@ -149,8 +158,13 @@ impl VersionedServer {
         }
 
         let incarnation = cx.incarnation();
-        let response = Arc::new(Response { id: request.id, result, seen: Seen::default() });
+        let response = Arc::new(Response {
+            id: request.id,
+            result,
+            seen: Seen::default(),
+        });
         // Waits only for what the engine has synced. An engine that forgets to sync can lose acknowledged writes.
-        cx.when_synced().send_common(to, ClerkMessage::Answer { response, incarnation });
+        cx.when_synced()
+            .send_common(to, ClerkMessage::Answer { response, incarnation });
     }
 }

@@ -34,14 +34,20 @@ impl KeyValueServer {
         incarnation: u32,
     ) -> Result<Self, StorageFault> {
         files.verify()?;
-        let incarnation =
-            if options.counts_generations { Incarnation::counted(incarnation) } else { Incarnation::UNCOUNTED };
+        let incarnation = if options.counts_generations {
+            Incarnation::counted(incarnation)
+        } else {
+            Incarnation::UNCOUNTED
+        };
         let engine = match custom {
             Some(custom) => AnyEngine::Custom(custom.open(files, incarnation)?),
             None => AnyEngine::open(options.engine, files, incarnation)?,
         };
         let shown = engine.scan(files, &KeyRange::all())?.into_iter().collect();
-        Ok(Self { engine: Some(engine), shown })
+        Ok(Self {
+            engine: Some(engine),
+            shown,
+        })
     }
 
     /// Returns all keys and their values, from the in-memory copy.
@@ -51,7 +57,9 @@ impl KeyValueServer {
 
     /// Reads a key from the engine.
     pub fn get(&self, files: &dyn Files, key: &Key) -> KVSResponse {
-        let Some(engine) = &self.engine else { return KVSResponse::Refused(KVStoreError::StorageError) };
+        let Some(engine) = &self.engine else {
+            return KVSResponse::Refused(KVStoreError::StorageError);
+        };
         match engine.get(files, key) {
             Ok(Some(versioned)) => KVSResponse::GetAt(versioned),
             Ok(None) => KVSResponse::nothing(),
@@ -82,10 +90,18 @@ impl KeyValueServer {
     }
 
     fn write(&mut self, files: &mut dyn Files, key: &Key, value: &Value, expected: ExpectedVersion) -> KVSResponse {
-        let Some(engine) = &mut self.engine else { return KVSResponse::Refused(KVStoreError::StorageError) };
+        let Some(engine) = &mut self.engine else {
+            return KVSResponse::Refused(KVStoreError::StorageError);
+        };
         match engine.put(files, key, value, expected) {
             Ok(version) => {
-                self.shown.insert(key.clone(), Versioned { value: value.clone(), version });
+                self.shown.insert(
+                    key.clone(),
+                    Versioned {
+                        value: value.clone(),
+                        version,
+                    },
+                );
                 KVSResponse::PutAt(version)
             }
             Err(error) => refusal(&error),

@@ -95,7 +95,10 @@ impl Axis {
         let origin = columns[first].position;
         let knots = columns[first..]
             .iter()
-            .map(|column| Knot { stamp: column.stamp, position: extent.start + (column.position - origin) * scale })
+            .map(|column| Knot {
+                stamp: column.stamp,
+                position: extent.start + (column.position - origin) * scale,
+            })
             .collect();
         Self::from_knots(knots, height)
     }
@@ -106,13 +109,21 @@ impl Axis {
         let knots = std::iter::once(&Time::ZERO)
             .chain(instants)
             .enumerate()
-            .map(|(index, time)| Knot { stamp: Stamp::start_of(*time), position: extent.start + pitch * index as f64 })
+            .map(|(index, time)| Knot {
+                stamp: Stamp::start_of(*time),
+                position: extent.start + pitch * index as f64,
+            })
             .collect();
         Self::from_knots(knots, height)
     }
 
     fn from_knots(knots: Vec<Knot>, height: f64) -> Self {
-        Self { knots, height, runs_down: false, nodes: Vec::new() }
+        Self {
+            knots,
+            height,
+            runs_down: false,
+            nodes: Vec::new(),
+        }
     }
 
     /// Scales the axis so that its last knot is at `new_end`. The first knot stays in place.
@@ -160,7 +171,11 @@ impl Axis {
         let after = self.knots[next];
         let fraction = (position - before.position) / (after.position - before.position);
         let gap_us = after.stamp.time.since(before.stamp.time).as_us();
-        #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "between 0 and `gap_us`")]
+        #[expect(
+            clippy::cast_possible_truncation,
+            clippy::cast_sign_loss,
+            reason = "between 0 and `gap_us`"
+        )]
         let elapsed_us = (fraction * gap_us as f64).round() as u64;
         Time::from_us(before.stamp.time.as_us() + elapsed_us)
     }
@@ -168,7 +183,10 @@ impl Axis {
     /// Returns the time of the knot that is nearest to a position.
     pub fn nearest_time(&self, position: f64) -> Time {
         let distance = |knot: &Knot| (knot.position - position).abs();
-        self.knots.iter().min_by(|a, b| distance(a).total_cmp(&distance(b))).map_or(Time::ZERO, |knot| knot.stamp.time)
+        self.knots
+            .iter()
+            .min_by(|a, b| distance(a).total_cmp(&distance(b)))
+            .map_or(Time::ZERO, |knot| knot.stamp.time)
     }
 }
 

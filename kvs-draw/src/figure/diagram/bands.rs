@@ -27,7 +27,9 @@ const NEUTRAL_HUE: &str = "muted";
 
 /// Whether a server has a term or a field in any of these states.
 pub(super) fn has_bands(states: &[RecordedState], node: NodeId) -> bool {
-    states.iter().any(|state| state.node == node && has_term_or_field(state))
+    states
+        .iter()
+        .any(|state| state.node == node && has_term_or_field(state))
 }
 
 pub(super) fn has_term_or_field(state: &RecordedState) -> bool {
@@ -54,14 +56,26 @@ impl Band {
             if short_label == "0" {
                 return None;
             }
-            let long_label = if is_leader { format!("leader, {term}") } else { term.to_string() };
-            return Some(Self { long_label, short_label, hue: hue_of_term(term), is_leader });
+            let long_label = if is_leader {
+                format!("leader, {term}")
+            } else {
+                term.to_string()
+            };
+            return Some(Self {
+                long_label,
+                short_label,
+                hue: hue_of_term(term),
+                is_leader,
+            });
         }
 
         let field = if run.options.card.is_empty() {
             state.fields.first()?
         } else {
-            run.options.card.iter().find_map(|name| state.fields.iter().find(|field| field.is_named(name)))?
+            run.options
+                .card
+                .iter()
+                .find_map(|name| state.fields.iter().find(|field| field.is_named(name)))?
         };
         let value = field.value.as_ref()?;
         let hue = match value {
@@ -70,7 +84,12 @@ impl Band {
             _ => NEUTRAL_HUE,
         };
         let short_label = field_words(value, run.player.names());
-        Some(Self { long_label: format!("{} {short_label}", field.name), short_label, hue, is_leader })
+        Some(Self {
+            long_label: format!("{} {short_label}", field.name),
+            short_label,
+            hue,
+            is_leader,
+        })
     }
 }
 
@@ -103,9 +122,14 @@ impl Diagram<'_> {
     }
 
     fn place_bands(&self, node: NodeId, states: &[RecordedState]) -> Vec<PlacedBand> {
-        let Some(across) = self.across(node) else { return Vec::new() };
+        let Some(across) = self.across(node) else {
+            return Vec::new();
+        };
         let mut periods: Vec<(Option<Band>, Extent)> = Vec::new();
-        for state in states.iter().filter(|state| state.node == node && state.step <= self.run.player.progress()) {
+        for state in states
+            .iter()
+            .filter(|state| state.node == node && state.step <= self.run.player.progress())
+        {
             let band = Band::from_state(self.run, state);
             let start = self.axis.position(state.stamp());
 
@@ -118,9 +142,24 @@ impl Diagram<'_> {
                 }
                 along.end = start;
             }
-            periods.push((band, Extent { start, end: self.now_along }));
+            periods.push((
+                band,
+                Extent {
+                    start,
+                    end: self.now_along,
+                },
+            ));
         }
-        periods.into_iter().filter_map(|(band, along)| Some(PlacedBand { band: band?, along, across })).collect()
+        periods
+            .into_iter()
+            .filter_map(|(band, along)| {
+                Some(PlacedBand {
+                    band: band?,
+                    along,
+                    across,
+                })
+            })
+            .collect()
     }
 
     /// Labels the bands that have room for it, newest first.
@@ -133,22 +172,38 @@ impl Diagram<'_> {
     fn label_band(&self, canvas: &mut Canvas, placed: &PlacedBand) {
         let PlacedBand { band, along, across } = placed;
         let outside_look = format!("bold {}", band.hue);
-        let inside_look = if band.is_leader { format!("{outside_look} inverse") } else { outside_look.clone() };
+        let inside_look = if band.is_leader {
+            format!("{outside_look} inverse")
+        } else {
+            outside_look.clone()
+        };
         let shows_term = band.hue != NEUTRAL_HUE;
 
         let mut choices = Vec::new();
         if self.axis.runs_down && self.run.options.is_file && shows_term && !band.is_leader {
             let spots = self.spots_beside_band(*across, along.start + LINE / 2.0);
-            choices.push(LabelChoice { look: &outside_look, text: &band.long_label, spots });
+            choices.push(LabelChoice {
+                look: &outside_look,
+                text: &band.long_label,
+                spots,
+            });
         }
         for text in [&band.long_label, &band.short_label] {
             let spots = self.spots_in_band(placed, text_width(&inside_look, text));
-            choices.push(LabelChoice { look: &inside_look, text, spots });
+            choices.push(LabelChoice {
+                look: &inside_look,
+                text,
+                spots,
+            });
         }
         // A term can be recognized by its color, but other fields need a label even if it doesn't fit inside.
         if self.axis.runs_down || !shows_term {
             let spots = self.spots_beside_band(*across, along.start);
-            choices.push(LabelChoice { look: &outside_look, text: &band.short_label, spots });
+            choices.push(LabelChoice {
+                look: &outside_look,
+                text: &band.short_label,
+                spots,
+            });
         }
 
         // Prefer a spot that no line crosses. A vertical band has none, because the node's own line counts there.
@@ -168,12 +223,21 @@ impl Diagram<'_> {
 
     fn spots_beside_band(&self, across: f64, along: f64) -> Vec<Spot> {
         if self.axis.runs_down {
-            [(LABEL_OFFSET, along), (LABEL_OFFSET + 2.0 * MARGIN, along), (LABEL_OFFSET, along + LINE)]
-                .map(|(offset, y)| [spot(across - offset, y, END), spot(across + offset, y, START)])
-                .concat()
+            [
+                (LABEL_OFFSET, along),
+                (LABEL_OFFSET + 2.0 * MARGIN, along),
+                (LABEL_OFFSET, along + LINE),
+            ]
+            .map(|(offset, y)| [spot(across - offset, y, END), spot(across + offset, y, START)])
+            .concat()
         } else {
             [MIDDLE, START, END]
-                .map(|anchor| [spot(along, across - LABEL_OFFSET, anchor), spot(along, across + LABEL_OFFSET, anchor)])
+                .map(|anchor| {
+                    [
+                        spot(along, across - LABEL_OFFSET, anchor),
+                        spot(along, across + LABEL_OFFSET, anchor),
+                    ]
+                })
                 .concat()
         }
     }
@@ -188,7 +252,10 @@ impl Diagram<'_> {
         (1..=LABEL_SPOTS)
             .map(|step| placed.along.start + MARGIN * f64::from(step))
             .take_while(|start| start + length <= placed.along.end)
-            .map(|start| Spot { at: self.point_at(start + length * anchor, placed.across), anchor })
+            .map(|start| Spot {
+                at: self.point_at(start + length * anchor, placed.across),
+                anchor,
+            })
             .collect()
     }
 }

@@ -40,7 +40,10 @@ const LEGEND_HEIGHT: f64 = 13.0;
 pub(super) fn height(run: RunView<'_>, servers: &[NodeId], width: f64) -> f64 {
     // Always leave room for a row of cells, so that the layout doesn't jump when the first log entry appears.
     let height_min = TITLE_HEIGHT + HEADING_HEIGHT + CELL_HEIGHT + MARGIN;
-    servers.iter().map(|server| CardLayout::new(run, *server, width).height).fold(height_min, f64::max)
+    servers
+        .iter()
+        .map(|server| CardLayout::new(run, *server, width).height)
+        .fold(height_min, f64::max)
 }
 
 /// Returns the height to reserve for [`draw_row`].
@@ -50,7 +53,11 @@ pub(super) fn row_height(run: RunView<'_>, servers: &[NodeId], width: f64) -> f6
     if run.for_cards().is_none() {
         return 0.0;
     }
-    let legend_height = if run.options.cursor.is_some() { LEGEND_HEIGHT } else { 0.0 };
+    let legend_height = if run.options.cursor.is_some() {
+        LEGEND_HEIGHT
+    } else {
+        0.0
+    };
     height(run, servers, row_pitch(run, servers, width) - MARGIN) + MARGIN + legend_height
 }
 
@@ -76,7 +83,11 @@ pub(super) fn draw_row(run: RunView<'_>, canvas: &mut Canvas, servers: &[NodeId]
 /// Returns the distance between the left edges of neighboring cards in a row.
 fn row_pitch(run: RunView<'_>, servers: &[NodeId], width: f64) -> f64 {
     let share = width / servers.len().max(1) as f64;
-    if run.options.cursor.is_some() { share } else { share.min(WIDTH) }
+    if run.options.cursor.is_some() {
+        share
+    } else {
+        share.min(WIDTH)
+    }
 }
 
 fn has_uncommitted_cell(run: RunView<'_>, server: NodeId) -> bool {
@@ -97,7 +108,11 @@ pub(super) fn draw_frame(run: RunView<'_>, canvas: &mut Canvas, node: NodeId, ar
         .options
         .circle
         .is_some_and(|circle| circle.node == node && circle.tone == CircleTone::Bad && circle.at <= run.world.now());
-    let look = if is_culprit { "outline thick bad" } else { "outline muted" };
+    let look = if is_culprit {
+        "outline thick bad"
+    } else {
+        "outline muted"
+    };
     canvas.rounded(look, area, CORNER_RADIUS);
 }
 
@@ -105,7 +120,12 @@ pub(super) fn draw_frame(run: RunView<'_>, canvas: &mut Canvas, node: NodeId, ar
 pub(super) fn draw_contents(run: RunView<'_>, canvas: &mut Canvas, node: NodeId, area: Area) {
     let name = run.name(node);
     let title_y = area.top + TITLE_HEIGHT / 2.0 + 1.0;
-    canvas.text("strong", point(area.left + PADDING, title_y), START, &fitted("strong", name, area.width() - PADDING));
+    canvas.text(
+        "strong",
+        point(area.left + PADDING, title_y),
+        START,
+        &fitted("strong", name, area.width() - PADDING),
+    );
 
     let (role, look) = role_and_look(run, node);
     if text_width("strong", name) + text_width(&look, role) < area.width() - PADDING - MARGIN {
@@ -174,7 +194,10 @@ impl CardLayout {
             bottom = bottom.max(offset.y + HEADING_HEIGHT + content_height);
             offset.x = field_right + FIELD_GAP;
         }
-        Self { fields, height: bottom + MARGIN }
+        Self {
+            fields,
+            height: bottom + MARGIN,
+        }
     }
 }
 
@@ -188,13 +211,23 @@ struct PlacedField {
 impl PlacedField {
     fn draw(&self, canvas: &mut Canvas, card: Area) {
         let Point { x, y } = point(card.left, card.top) + self.offset;
-        canvas.text("small muted", point(x, y + HEADING_HEIGHT / 2.0 - 1.0), START, &self.heading);
+        canvas.text(
+            "small muted",
+            point(x, y + HEADING_HEIGHT / 2.0 - 1.0),
+            START,
+            &self.heading,
+        );
 
         let top = y + HEADING_HEIGHT;
         let room = card.right - x - CLIP_MARGIN;
         match &self.field.content {
             FieldContent::Text { text, look } => {
-                canvas.text(look, point(x, top + TEXT_HEIGHT / 2.0 + 1.0), START, &fitted(look, text, room));
+                canvas.text(
+                    look,
+                    point(x, top + TEXT_HEIGHT / 2.0 + 1.0),
+                    START,
+                    &fitted(look, text, room),
+                );
                 if text_width(look, text) > room {
                     canvas.tooltip(text.clone());
                 }
@@ -203,7 +236,11 @@ impl PlacedField {
                 let mut left = x;
                 for cell in cells {
                     let width = cell.width().min(room - (left - x));
-                    draw_cell(canvas, cell, Area::from_corner(point(left, top), width, CELL_HEIGHT - 1.0));
+                    draw_cell(
+                        canvas,
+                        cell,
+                        Area::from_corner(point(left, top), width, CELL_HEIGHT - 1.0),
+                    );
                     left += width + CELL_GAP;
                 }
             }
@@ -230,6 +267,11 @@ fn draw_cell(canvas: &mut Canvas, cell: &CardCell, area: Area) {
     let Point { x, y } = area.middle();
     let ink = if cell.is_committed { "inverse" } else { "" };
     let offset = if cell.term.is_empty() { 0.0 } else { CELL_LINE_OFFSET };
-    canvas.text(&format!("bold {hue} {ink}"), point(x, y - offset), MIDDLE, &fitted("bold", &cell.text, area.width()));
+    canvas.text(
+        &format!("bold {hue} {ink}"),
+        point(x, y - offset),
+        MIDDLE,
+        &fitted("bold", &cell.text, area.width()),
+    );
     canvas.text(&format!("small {hue} {ink}"), point(x, y + offset), MIDDLE, &cell.term);
 }

@@ -117,14 +117,25 @@ impl Diagram<'_> {
 
     /// Writes the circle's label above or below it.
     pub(super) fn label_circle(&self, canvas: &mut Canvas, center: Point) {
-        let Some(Circle { node, label: Some(text), .. }) = self.run.options.circle else { return };
+        let Some(Circle {
+            node,
+            label: Some(text),
+            ..
+        }) = self.run.options.circle
+        else {
+            return;
+        };
         canvas.describe(&format!("{} {text}", self.run.name(*node)));
 
         // On a narrow screen, the label would cover arrows.
         if self.axis.runs_down && !self.run.options.is_file {
             return;
         }
-        let look = if canvas.is_narrow() { "bold inverse" } else { "strong inverse" };
+        let look = if canvas.is_narrow() {
+            "bold inverse"
+        } else {
+            "strong inverse"
+        };
         let mut spots = self.spots_around(center, CIRCLE_RADIUS + MARGIN, text_width(look, text) + MARGIN);
         spots.retain(|spot| spot.at.y != center.y);
         label_nearby(canvas, "solid bad", look, text, &spots);

@@ -47,7 +47,10 @@ pub struct CursorStop {
 
 impl CursorStop {
     pub(super) fn stamp(&self) -> Stamp {
-        Stamp { time: self.at, inputs: self.inputs }
+        Stamp {
+            time: self.at,
+            inputs: self.inputs,
+        }
     }
 }
 
@@ -83,7 +86,12 @@ fn draw_names(run: RunView<'_>, nodes: &[NodeId], width: f64) -> Drawing {
     }
 
     let (root, description) = canvas.finish_as("names", "The names of the lines", HEADER_HEIGHT);
-    Drawing { root, height: HEADER_HEIGHT, description, axis: None }
+    Drawing {
+        root,
+        height: HEADER_HEIGHT,
+        description,
+        axis: None,
+    }
 }
 
 fn draw_cards(run: RunView<'_>, nodes: &[NodeId], width: f64) -> Drawing {
@@ -91,14 +99,22 @@ fn draw_cards(run: RunView<'_>, nodes: &[NodeId], width: f64) -> Drawing {
     let height = cards::draw_row(run, &mut canvas, &servers_among(run, nodes), MARGIN / 2.0);
 
     let (root, description) = canvas.finish_as("cards", "The servers after this step", height);
-    Drawing { root, height, description, axis: None }
+    Drawing {
+        root,
+        height,
+        description,
+        axis: None,
+    }
 }
 
 impl Diagram<'_> {
     /// Draws the cursor as a line across the diagram up to `far_edge`, fades what follows it, and marks the stops.
     pub(super) fn draw_cursor(&self, canvas: &mut Canvas, cursor: &StepCursor<'_>, far_edge: f64) {
         let along = self.axis.position(cursor.chosen.stamp());
-        canvas.line("stroke", &[self.point_at(along, MARGIN), self.point_at(along, far_edge)]);
+        canvas.line(
+            "stroke",
+            &[self.point_at(along, MARGIN), self.point_at(along, far_edge)],
+        );
 
         canvas.in_foreground(|canvas| {
             let fade_start = along + CIRCLE_RADIUS;
@@ -114,10 +130,16 @@ impl Diagram<'_> {
     }
 
     fn mark_stop(&self, canvas: &mut Canvas, stop: &CursorStop) {
-        let Some(on_line) = stop.marked.and_then(|node| self.point_on_line(node, stop.stamp())) else { return };
+        let Some(on_line) = stop.marked.and_then(|node| self.point_on_line(node, stop.stamp())) else {
+            return;
+        };
 
         // The square goes beside the line, because the step may already have a sign on the line.
-        let offset = if self.axis.runs_down { point(SIGN_RADIUS, -SIGN_RADIUS) } else { point(0.0, SIGN_RADIUS + 1.0) };
+        let offset = if self.axis.runs_down {
+            point(SIGN_RADIUS, -SIGN_RADIUS)
+        } else {
+            point(0.0, SIGN_RADIUS + 1.0)
+        };
         let mut center = on_line + offset;
         // Stay below the names at the top of vertical lines.
         center.y = center.y.max(HEADER_HEIGHT + SQUARE_SIZE / 2.0);

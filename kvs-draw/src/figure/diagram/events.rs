@@ -39,17 +39,31 @@ impl<'a> Events<'a> {
 
         // Trace entries don't say how many inputs came before them, so count back from the current moment.
         let until_now = &trace[range.start..run.player.trace().len()];
-        let later_inputs = until_now.iter().filter(|entry| matches!(entry.event, TraceEvent::Input(_))).count();
+        let later_inputs = until_now
+            .iter()
+            .filter(|entry| matches!(entry.event, TraceEvent::Input(_)))
+            .count();
         let inputs = run.player.inputs_done().saturating_sub(later_inputs);
 
         let mut events = Self::default();
         let skips_entries = range.start + run.player.first_entry() > 0;
         if skips_entries && let Some(entry) = trace.get(range.start) {
-            events.since = Stamp { time: entry.time, inputs };
+            events.since = Stamp {
+                time: entry.time,
+                inputs,
+            };
         }
 
-        let now = Stamp { time: Time::ZERO, inputs };
-        let mut collector = EventCollector { run, events, now, trigger: StepTrigger::Other };
+        let now = Stamp {
+            time: Time::ZERO,
+            inputs,
+        };
+        let mut collector = EventCollector {
+            run,
+            events,
+            now,
+            trigger: StepTrigger::Other,
+        };
         for entry in &trace[range] {
             collector.read(entry);
         }
@@ -64,7 +78,12 @@ impl<'a> Events<'a> {
         // The messages are sorted by ID, except for those that were held back and released later.
         match self.flights.binary_search_by_key(&id, |flight| flight.id) {
             Ok(index) => self.flights.get_mut(index),
-            Err(_) => self.flights.iter_mut().rev().take(LINEAR_SEARCH_MAX).find(|flight| flight.id == id),
+            Err(_) => self
+                .flights
+                .iter_mut()
+                .rev()
+                .take(LINEAR_SEARCH_MAX)
+                .find(|flight| flight.id == id),
         }
     }
 }
@@ -162,7 +181,9 @@ impl<'a> EventCollector<'a> {
             TraceEvent::Input(input) => {
                 self.now.inputs += 1;
                 self.trigger = match input {
-                    Input::Message { fate: Fate::Duplicate, .. } => StepTrigger::Duplication,
+                    Input::Message {
+                        fate: Fate::Duplicate, ..
+                    } => StepTrigger::Duplication,
                     _ => StepTrigger::OtherInput,
                 };
             }
@@ -170,25 +191,49 @@ impl<'a> EventCollector<'a> {
                 self.trigger = StepTrigger::Other;
                 if self.run.options.moves.is_some() {
                     let is_heartbeat = timer.label().is_idle;
-                    self.events.timers.push(TimerEvent { at: self.now, node: *node, is_heartbeat });
+                    self.events.timers.push(TimerEvent {
+                        at: self.now,
+                        node: *node,
+                        is_heartbeat,
+                    });
                 }
             }
             TraceEvent::Delivered { id, message, .. } => {
-                self.trigger = if message.is_periodic() { StepTrigger::PeriodicMessage } else { StepTrigger::Other };
+                self.trigger = if message.is_periodic() {
+                    StepTrigger::PeriodicMessage
+                } else {
+                    StepTrigger::Other
+                };
                 if let Some(flight) = self.events.flight_mut(*id) {
                     flight.ended = Some(self.now);
                     flight.loss = None;
                 }
             }
-            TraceEvent::Sent { id, from, to, message, due, .. } => {
+            TraceEvent::Sent {
+                id,
+                from,
+                to,
+                message,
+                due,
+                ..
+            } => {
                 // A held message is sent again when an input releases it, but it should remain a single arrow.
                 let follows_input = matches!(self.trigger, StepTrigger::Duplication | StepTrigger::OtherInput);
                 let is_released = follows_input && self.events.flight_mut(*id).is_some();
                 if !is_released {
-                    self.events.flights.push(self.new_flight(*id, *from, *to, message, *due));
+                    self.events
+                        .flights
+                        .push(self.new_flight(*id, *from, *to, message, *due));
                 }
             }
-            TraceEvent::Lost { id, from, to, message, why, .. } => {
+            TraceEvent::Lost {
+                id,
+                from,
+                to,
+                message,
+                why,
+                ..
+            } => {
                 if let Some(flight) = self.events.flight_mut(*id) {
                     flight.ended = Some(self.now);
                     flight.loss = Some(*why);
@@ -202,8 +247,14 @@ impl<'a> EventCollector<'a> {
                     });
                 }
             }
-            TraceEvent::ToOutside { message: Message::Called(request), .. } => self.begin_bar(request.id),
-            TraceEvent::ToOutside { message: Message::Returned(returned), .. } => self.end_bar(returned.id),
+            TraceEvent::ToOutside {
+                message: Message::Called(request),
+                ..
+            } => self.begin_bar(request.id),
+            TraceEvent::ToOutside {
+                message: Message::Returned(returned),
+                ..
+            } => self.end_bar(returned.id),
             TraceEvent::Marked { node, mark, .. } => self.add_mark(*node, *mark),
             _ => {}
         }
@@ -216,7 +267,10 @@ impl<'a> EventCollector<'a> {
 
         // In a diagram of moves, the arrow of a duplicate begins where the original was sent.
         let original = if is_duplicate && self.run.options.moves.is_some() {
-            self.events.flights.iter().rfind(|other| other.from == from && other.to == to && other.message == message)
+            self.events
+                .flights
+                .iter()
+                .rfind(|other| other.from == from && other.to == to && other.message == message)
         } else {
             None
         };
@@ -240,7 +294,12 @@ impl<'a> EventCollector<'a> {
     fn begin_bar(&mut self, id: RequestId) {
         let mut newest_first = self.run.player.history().numbered().rev();
         if let Some((number, operation)) = newest_first.find(|(_, operation)| operation.id == id) {
-            self.events.bars.push(OperationBar { number, operation, called: self.now, ended: None });
+            self.events.bars.push(OperationBar {
+                number,
+                operation,
+                called: self.now,
+                ended: None,
+            });
         }
     }
 
@@ -257,8 +316,18 @@ impl<'a> EventCollector<'a> {
 
         // A diagram in real time only shows the first time that a node leaves a mark.
         let keeps_repeats = self.run.options.moves.is_some();
-        if keeps_repeats || !self.events.marks.iter().any(|earlier| earlier.node == node && earlier.mark == mark) {
-            self.events.marks.push(MarkEvent { at: self.now, node, mark });
+        if keeps_repeats
+            || !self
+                .events
+                .marks
+                .iter()
+                .any(|earlier| earlier.node == node && earlier.mark == mark)
+        {
+            self.events.marks.push(MarkEvent {
+                at: self.now,
+                node,
+                mark,
+            });
         }
     }
 
@@ -270,7 +339,9 @@ impl<'a> EventCollector<'a> {
         // because their requests have different IDs than their operations.
         if !run.config.clients_run_transactions() {
             let has_bar = |id| events.bars.iter().any(|bar| bar.operation.id == id);
-            events.flights.retain(|flight| flight.message.as_response().is_none_or(|response| has_bar(response.id)));
+            events
+                .flights
+                .retain(|flight| flight.message.as_response().is_none_or(|response| has_bar(response.id)));
         }
         events
     }

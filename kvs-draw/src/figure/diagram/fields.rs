@@ -26,13 +26,20 @@ pub(super) fn card_fields(run: RunView<'_>, node: NodeId) -> Vec<CardField> {
     if run.options.card.is_empty() {
         return default_fields(run, node, &reported);
     }
-    let chosen = run.options.card.iter().filter_map(|name| field_by_name(run, node, name, &reported));
+    let chosen = run
+        .options
+        .card
+        .iter()
+        .filter_map(|name| field_by_name(run, node, name, &reported));
 
     // A scene can't choose a field that the server reports only some of the time, so such fields are always shown.
     let states = run.player.server_states();
     let first_state = states.iter().find(|state| state.node == node);
     let permanent_count = first_state.map_or(reported.len(), |state| state.fields.len());
-    let temporary = reported.iter().skip(permanent_count).map(|field| CardField::reported(run, field));
+    let temporary = reported
+        .iter()
+        .skip(permanent_count)
+        .map(|field| CardField::reported(run, field));
 
     chosen.chain(temporary).collect()
 }
@@ -59,7 +66,10 @@ fn field_by_name(run: RunView<'_>, node: NodeId, name: &str, reported: &[Field])
         "log" => Some(CardField::log(run, server)),
         "values" => CardField::values(run, server),
         "disk" => Some(CardField::disk(run, node)),
-        _ => reported.iter().find(|field| field.is_named(name)).map(|field| CardField::reported(run, field)),
+        _ => reported
+            .iter()
+            .find(|field| field.is_named(name))
+            .map(|field| CardField::reported(run, field)),
     }
 }
 
@@ -70,15 +80,24 @@ pub(super) struct CardField {
 
 impl CardField {
     fn term(server: &Node) -> Self {
-        let content = server.status().term.map_or(FieldContent::muted("none"), FieldContent::term);
+        let content = server
+            .status()
+            .term
+            .map_or(FieldContent::muted("none"), FieldContent::term);
         Self { name: "term", content }
     }
 
     fn log(run: RunView<'_>, server: &Node) -> Self {
         let log: Vec<_> = server.status().log.into_iter().flatten().collect();
         let omitted = log.len().saturating_sub(StatusSnapshot::LOG_MAX);
-        let cells = log[omitted..].iter().map(|entry| CardCell::from_entry(run, entry)).collect();
-        Self { name: "log", content: FieldContent::cells(cells, omitted) }
+        let cells = log[omitted..]
+            .iter()
+            .map(|entry| CardCell::from_entry(run, entry))
+            .collect();
+        Self {
+            name: "log",
+            content: FieldContent::cells(cells, omitted),
+        }
     }
 
     /// Returns None if the server doesn't expose its values.
@@ -86,14 +105,23 @@ impl CardField {
         if server.as_server().is_some_and(Server::hides_values) {
             return None;
         }
-        let cells = StoredValue::per_sibling(server).iter().map(|stored| CardCell::from_value(run, stored)).collect();
-        Some(Self { name: "values", content: FieldContent::cells(cells, 0) })
+        let cells = StoredValue::per_sibling(server)
+            .iter()
+            .map(|stored| CardCell::from_value(run, stored))
+            .collect();
+        Some(Self {
+            name: "values",
+            content: FieldContent::cells(cells, 0),
+        })
     }
 
     fn disk(run: RunView<'_>, node: NodeId) -> Self {
         let disk = run.world.disk(node);
         let content = if disk.last_write() > disk.durable() {
-            FieldContent::Text { text: "behind".into(), look: "bold bad".into() }
+            FieldContent::Text {
+                text: "behind".into(),
+                look: "bold bad".into(),
+            }
         } else {
             FieldContent::muted("synced")
         };
@@ -105,18 +133,34 @@ impl CardField {
             None => FieldContent::muted("none"),
             Some(FieldValue::Term(term)) => FieldContent::term(*term),
             Some(FieldValue::Entry(entry)) => FieldContent::cells(vec![CardCell::from_entry(run, entry)], 0),
-            Some(value) => FieldContent::Text { text: field_words(value, run.player.names()), look: "strong".into() },
+            Some(value) => FieldContent::Text {
+                text: field_words(value, run.player.names()),
+                look: "strong".into(),
+            },
         };
-        Self { name: field.name, content }
+        Self {
+            name: field.name,
+            content,
+        }
     }
 
     /// Returns the field's name, or a text such as `log: last 2 of 5` if cells are omitted. If that text is wider than
     /// `width`, the name is left out.
     pub(super) fn heading(&self, width: f64) -> String {
-        let FieldContent::Cells { cells, omitted: omitted @ 1.. } = &self.content else { return self.name.into() };
+        let FieldContent::Cells {
+            cells,
+            omitted: omitted @ 1..,
+        } = &self.content
+        else {
+            return self.name.into();
+        };
         let counts = format!("last {} of {}", cells.len(), cells.len() + omitted);
         let with_name = format!("{}: {counts}", self.name);
-        if text_width("small", &with_name) <= width { with_name } else { counts }
+        if text_width("small", &with_name) <= width {
+            with_name
+        } else {
+            counts
+        }
     }
 }
 
@@ -134,15 +178,25 @@ pub(super) enum FieldContent {
 
 impl FieldContent {
     fn muted(text: &str) -> Self {
-        Self::Text { text: text.into(), look: "muted".into() }
+        Self::Text {
+            text: text.into(),
+            look: "muted".into(),
+        }
     }
 
     fn term(term: Term) -> Self {
-        Self::Text { text: term.number(), look: format!("large {}", hue_of_term(term)) }
+        Self::Text {
+            text: term.number(),
+            look: format!("large {}", hue_of_term(term)),
+        }
     }
 
     fn cells(cells: Vec<CardCell>, omitted: usize) -> Self {
-        if cells.is_empty() { Self::muted("empty") } else { Self::Cells { cells, omitted } }
+        if cells.is_empty() {
+            Self::muted("empty")
+        } else {
+            Self::Cells { cells, omitted }
+        }
     }
 
     pub(super) fn width(&self) -> f64 {

@@ -86,7 +86,11 @@ impl Diagram<'_> {
     }
 
     fn point_at(&self, along: f64, across: f64) -> Point {
-        if self.axis.runs_down { point(across, along) } else { point(along, across) }
+        if self.axis.runs_down {
+            point(across, along)
+        } else {
+            point(along, across)
+        }
     }
 
     fn point_on_line(&self, node: NodeId, stamp: Stamp) -> Option<Point> {
@@ -101,7 +105,10 @@ impl Diagram<'_> {
 
     /// Returns the area of a bar or band on the line at `across`, between two positions along the axis.
     fn strip(&self, across: f64, start: f64, end: f64) -> Area {
-        Area::between(self.point_at(start, across - HALF_STRIP), self.point_at(end, across + HALF_STRIP))
+        Area::between(
+            self.point_at(start, across - HALF_STRIP),
+            self.point_at(end, across + HALF_STRIP),
+        )
     }
 
     /// Whether a moment is after the start of the axis, and not in the future.
@@ -111,7 +118,10 @@ impl Diagram<'_> {
 
     /// Returns the color of the person who sends or receives a message, or None for a message between servers.
     fn hue_of_person(&self, flight: &TracedFlight<'_>) -> Option<&'static str> {
-        [flight.from, flight.to].into_iter().map(|node| self.run.hue_of(node)).find(|hue| !hue.is_empty())
+        [flight.from, flight.to]
+            .into_iter()
+            .map(|node| self.run.hue_of(node))
+            .find(|hue| !hue.is_empty())
     }
 
     /// Draws each node's line and name.
@@ -157,13 +167,20 @@ impl Diagram<'_> {
             spots.splice(SPOTS_PER_RING..SPOTS_PER_RING, sideways.concat());
         }
 
-        let bottom = if self.axis.runs_down { self.now_along - LINE / 2.0 } else { self.axis.height - LINE };
+        let bottom = if self.axis.runs_down {
+            self.now_along - LINE / 2.0
+        } else {
+            self.axis.height - LINE
+        };
         spots.retain(|spot| spot.at.y < bottom);
         spots
     }
 
     fn into_axis(self) -> Axis {
-        Axis { nodes: self.nodes, ..self.axis }
+        Axis {
+            nodes: self.nodes,
+            ..self.axis
+        }
     }
 }
 
@@ -179,10 +196,17 @@ fn label_nearby(canvas: &mut Canvas, plate: &str, look: &str, text: &str, spots:
 
 /// Returns the room that the nodes' names need to the left of horizontal lines.
 fn names_width(run: RunView<'_>, nodes: &[NodeId]) -> f64 {
-    let widest = nodes.iter().map(|node| text_width("strong", run.name(*node))).fold(NAME_WIDTH_MIN, f64::max);
+    let widest = nodes
+        .iter()
+        .map(|node| text_width("strong", run.name(*node)))
+        .fold(NAME_WIDTH_MIN, f64::max);
     widest + 3.0 * MARGIN
 }
 
 fn servers_among(run: RunView<'_>, nodes: &[NodeId]) -> Vec<NodeId> {
-    nodes.iter().copied().filter(|node| run.config.is_server(*node)).collect()
+    nodes
+        .iter()
+        .copied()
+        .filter(|node| run.config.is_server(*node))
+        .collect()
 }

@@ -22,7 +22,11 @@ impl Diagram<'_> {
     pub(super) fn describe_requests(&self, canvas: &mut Canvas, bars: &[OperationBar<'_>]) {
         for bar in bars.iter().filter(|bar| bar.called <= self.now) {
             let outcome = self.outcome(bar).text;
-            canvas.describe(&format!("{}: {} → {outcome}", self.run.name(bar.operation.client()), bar.operation.op()));
+            canvas.describe(&format!(
+                "{}: {} → {outcome}",
+                self.run.name(bar.operation.client()),
+                bar.operation.op()
+            ));
         }
     }
 
@@ -43,7 +47,11 @@ impl Diagram<'_> {
     /// Returns the color and the text for a request's outcome, as far as its client knows it by now.
     pub(super) fn outcome(&self, bar: &OperationBar<'_>) -> OutcomeLabel {
         let has_ended = bar.ended.is_some_and(|ended| ended <= self.now);
-        let outcome = if has_ended { self.run.outcome(bar.operation) } else { None };
+        let outcome = if has_ended {
+            self.run.outcome(bar.operation)
+        } else {
+            None
+        };
         let label = OutcomeLabel::new(bar.operation, outcome);
 
         // Some stores allow stale reads, so a diagram of moves shows a reply as wrong only if it circles a failure.
@@ -81,7 +89,11 @@ impl Diagram<'_> {
         }
 
         let OutcomeLabel { tone, text: outcome } = self.outcome(bar);
-        let fill = if tone.is_empty() { self.run.hue_of(bar.operation.client()) } else { tone };
+        let fill = if tone.is_empty() {
+            self.run.hue_of(bar.operation.client())
+        } else {
+            tone
+        };
         let look = if is_future {
             "muted ahead".into()
         } else if tone == "bad" || culprit::is_evidence(self.run, bar.number) {
@@ -119,7 +131,11 @@ impl Diagram<'_> {
         };
 
         let OutcomeLabel { tone, text: outcome } = self.outcome(bar);
-        canvas.label(&format!("bold {tone}"), &outcome, &spots_around(area.bottom, LINE / 2.0));
+        canvas.label(
+            &format!("bold {tone}"),
+            &outcome,
+            &spots_around(area.bottom, LINE / 2.0),
+        );
         let hue = self.run.hue_of(bar.operation.client());
         canvas.label(hue, &bar.operation.op().brief(), &spots_around(area.top, -LINE / 2.0));
     }
@@ -155,7 +171,10 @@ impl Diagram<'_> {
         }
         let look = if fits(&strong, &outcome) { &strong } else { tone };
         if !canvas.label(look, &outcome, &[inside]) {
-            let ends = [spot(area.right + LABEL_GAP, y, START), spot(area.left - LABEL_GAP, y, END)];
+            let ends = [
+                spot(area.right + LABEL_GAP, y, START),
+                spot(area.left - LABEL_GAP, y, END),
+            ];
             canvas.label(tone, &outcome, &ends);
         }
     }
@@ -163,15 +182,25 @@ impl Diagram<'_> {
     /// Writes what is wrong with the request `subject` next to its bar.
     fn draw_verdict(&self, canvas: &mut Canvas, subject: &OperationBar<'_>, bars: &[OperationBar<'_>]) {
         let Some(area) = self.bar_area(subject) else { return };
-        let Some(verdict) = culprit::verdict(self.run) else { return };
+        let Some(verdict) = culprit::verdict(self.run) else {
+            return;
+        };
         let y = area.middle().y;
         let outward_by = |offset: f64| spot(area.right - MARGIN, y + self.outward(y) * offset, END);
 
         // Try the side away from the servers, then the line before the bar, and then the side with the arrows.
         let mut spots = vec![outward_by(LABEL_OFFSET), outward_by(LABEL_OFFSET + LINE)];
         let left = area.left - 4.0 * LABEL_GAP - text_width("strong", &verdict);
-        let before_bar = Area { left, right: area.left, ..area };
-        if !bars.iter().filter_map(|bar| self.bar_area(bar)).any(|other| other.overlaps(before_bar)) {
+        let before_bar = Area {
+            left,
+            right: area.left,
+            ..area
+        };
+        if !bars
+            .iter()
+            .filter_map(|bar| self.bar_area(bar))
+            .any(|other| other.overlaps(before_bar))
+        {
             spots.push(spot(area.left - 2.0 * LABEL_GAP, y, END));
         }
         spots.extend([outward_by(-LABEL_OFFSET), outward_by(-LABEL_OFFSET - LINE)]);
@@ -183,7 +212,10 @@ impl Diagram<'_> {
     /// Draws a dashed line from a stale read to the request that it contradicts, if another person made that request.
     fn link_to_contradicted(&self, canvas: &mut Canvas, read: Area, bars: &[OperationBar<'_>]) {
         if let Some((number, _)) = culprit::missed_write(self.run).or_else(|| culprit::earlier_read(self.run))
-            && let Some(other) = bars.iter().find(|bar| bar.number == number).and_then(|bar| self.bar_area(bar))
+            && let Some(other) = bars
+                .iter()
+                .find(|bar| bar.number == number)
+                .and_then(|bar| self.bar_area(bar))
             && other.top != read.top
         {
             let line = if other.top < read.top {

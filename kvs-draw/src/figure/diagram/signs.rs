@@ -28,9 +28,18 @@ const TOKEN_PADDING: f64 = 10.0;
 /// How far a neighbor may overlap the edge of a sign.
 const OVERLAP_MAX: f64 = 2.0;
 
-const CROWN: IconPath = IconPath { start: point(-6.0, 4.0), commands: "l-1-8 4 3 3-5 3 5 4-3-1 8z" };
-const CLOCK_HANDS: IconPath = IconPath { start: point(0.0, -5.0), commands: "v5l4 2" };
-const LIGHTNING_BOLT: IconPath = IconPath { start: point(2.0, -7.0), commands: "l-6 8h3l-1 6 6-8h-3z" };
+const CROWN: IconPath = IconPath {
+    start: point(-6.0, 4.0),
+    commands: "l-1-8 4 3 3-5 3 5 4-3-1 8z",
+};
+const CLOCK_HANDS: IconPath = IconPath {
+    start: point(0.0, -5.0),
+    commands: "v5l4 2",
+};
+const LIGHTNING_BOLT: IconPath = IconPath {
+    start: point(2.0, -7.0),
+    commands: "l-6 8h3l-1 6 6-8h-3z",
+};
 
 pub(super) struct Sign {
     pub(super) at: Stamp,
@@ -87,17 +96,24 @@ impl TokenLabel {
     ///
     /// Without a write, the last entry is used. A diagram in real time ignores entries that hold no request.
     fn from_entries(run: RunView<'_>, entries: &[&LogEntry]) -> Option<Self> {
-        let writes: Vec<&LogEntry> =
-            entries.iter().copied().filter(|entry| entry_operations(entry).any(KVSOperation::is_write)).collect();
-        let last =
-            entries.iter().rfind(|entry| run.options.moves.is_some() || entry_operations(entry).next().is_some());
+        let writes: Vec<&LogEntry> = entries
+            .iter()
+            .copied()
+            .filter(|entry| entry_operations(entry).any(KVSOperation::is_write))
+            .collect();
+        let last = entries
+            .iter()
+            .rfind(|entry| run.options.moves.is_some() || entry_operations(entry).next().is_some());
         let entry = writes.last().or(last)?;
 
         let mut text = entry_words(run, entry);
         if writes.len() > 1 {
             text += &format!(" +{}", writes.len() - 1);
         }
-        Some(Self { text, hue: run.hue_of_entry(entry) })
+        Some(Self {
+            text,
+            hue: run.hue_of_entry(entry),
+        })
     }
 }
 
@@ -105,7 +121,9 @@ impl TokenLabel {
 pub(super) fn state_change_signs(run: RunView<'_>, node: NodeId, states: &[RecordedState]) -> Vec<Sign> {
     let own_states = || states.iter().filter(|state| state.node == node);
     // A server that is down reports no log, so check its earlier states, too.
-    let had_log = own_states().filter_map(|state| state.status.as_ref()).any(|status| !status.log.is_empty());
+    let had_log = own_states()
+        .filter_map(|state| state.status.as_ref())
+        .any(|status| !status.log.is_empty());
     let has_log = had_log || run.world.node(node).status().log.is_some();
 
     let while_up: Vec<&RecordedState> = own_states().filter(|state| state.is_up).collect();
@@ -121,7 +139,11 @@ pub(super) fn state_change_signs(run: RunView<'_>, node: NodeId, states: &[Recor
         {
             kinds.push(SignKind::Elected { hue: band.hue });
         }
-        signs.extend(kinds.into_iter().map(|kind| Sign { at: after.stamp(), node, kind }));
+        signs.extend(kinds.into_iter().map(|kind| Sign {
+            at: after.stamp(),
+            node,
+            kind,
+        }));
     }
     signs
 }
@@ -158,11 +180,17 @@ fn value_signs(run: RunView<'_>, before: &RecordedState, after: &RecordedState) 
     let mut kinds = Vec::new();
     if let Some(new) = after.values.iter().find(|stored| !stored.is_among(&before.values)) {
         let hue = run.hue_of_value(&new.key, &new.value);
-        kinds.push(SignKind::Stored(TokenLabel { text: value_words(run, new), hue }));
+        kinds.push(SignKind::Stored(TokenLabel {
+            text: value_words(run, new),
+            hue,
+        }));
     }
 
     // Overwriting a value is normal, so it is only pointed out in the step where the run goes wrong.
-    let is_culprit = run.options.circle.is_some_and(|circle| circle.blames(after.time, after.node));
+    let is_culprit = run
+        .options
+        .circle
+        .is_some_and(|circle| circle.blames(after.time, after.node));
     for gone in before.values.iter().filter(|stored| !stored.is_among(&after.values)) {
         let is_overwritten = after.values.iter().any(|stored| stored.key == gone.key);
         if is_culprit || !is_overwritten {
@@ -179,12 +207,18 @@ impl Diagram<'_> {
     pub(super) fn draw_signs(&self, canvas: &mut Canvas, signs: &[Sign], circle_center: Option<Point>) {
         let mut shown: Vec<&Sign> = signs.iter().filter(|sign| self.shows(sign.at)).collect();
         shown.sort_by_key(|sign| (Reverse(sign.at.time), &sign.kind));
-        let right_edge = if self.axis.runs_down { canvas.width } else { self.now_along + MARGIN };
+        let right_edge = if self.axis.runs_down {
+            canvas.width
+        } else {
+            self.now_along + MARGIN
+        };
 
         // The remarks are written last, so that they don't take the room of a sign.
         let mut remarks = Vec::new();
         for Sign { at, node, kind } in shown {
-            let Some(on_line) = self.point_on_line(*node, *at) else { continue };
+            let Some(on_line) = self.point_on_line(*node, *at) else {
+                continue;
+            };
             let half_width = kind.half_width();
             let x = on_line.x.min(right_edge - half_width).max(half_width);
             let area = Area::around(point(x, on_line.y), 2.0 * half_width, 2.0 * SIGN_RADIUS);
@@ -215,7 +249,13 @@ fn draw_sign(canvas: &mut Canvas, kind: &SignKind, area: Area) {
     match kind {
         SignKind::Committed(text) => draw_token(canvas, area, "outline good", "bold good", text),
         SignKind::Stored(TokenLabel { text, hue }) => {
-            draw_token(canvas, area, &format!("solid rimmed {hue}"), &format!("bold {hue} inverse"), text);
+            draw_token(
+                canvas,
+                area,
+                &format!("solid rimmed {hue}"),
+                &format!("bold {hue} inverse"),
+                text,
+            );
         }
         SignKind::Request(TokenLabel { text, hue }) => {
             draw_token(canvas, area, &format!("outline {hue}"), &format!("bold {hue}"), text);
@@ -240,7 +280,12 @@ fn draw_sign(canvas: &mut Canvas, kind: &SignKind, area: Area) {
 
 fn draw_token(canvas: &mut Canvas, area: Area, pill_look: &str, text_look: &str, text: &str) {
     canvas.rounded(pill_look, area, SIGN_RADIUS);
-    canvas.text(text_look, area.middle(), MIDDLE, &fitted(text_look, text, area.width() - MARGIN));
+    canvas.text(
+        text_look,
+        area.middle(),
+        MIDDLE,
+        &fitted(text_look, text, area.width() - MARGIN),
+    );
 }
 
 /// An SVG path that can be drawn at any position.

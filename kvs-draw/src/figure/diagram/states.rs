@@ -22,7 +22,10 @@ pub(super) fn visible_changes(states: &[RecordedState]) -> Vec<&RecordedState> {
 
 /// Returns a server's latest state at or before a moment.
 pub(super) fn state_at<'a>(states: &[&'a RecordedState], node: NodeId, at: Stamp) -> Option<&'a RecordedState> {
-    states.iter().copied().rfind(|state| state.node == node && state.stamp() <= at)
+    states
+        .iter()
+        .copied()
+        .rfind(|state| state.node == node && state.stamp() <= at)
 }
 
 impl RecordedState {

@@ -53,12 +53,20 @@ fn is_word(text: &str) -> bool {
 
 /// Returns the operations of the client requests in a log entry.
 pub(super) fn entry_operations(entry: &LogEntry) -> impl Iterator<Item = &KVSOperation> {
-    entry.command.iter().flat_map(LogCommand::requests).map(|request| &request.op)
+    entry
+        .command
+        .iter()
+        .flat_map(LogCommand::requests)
+        .map(|request| &request.op)
 }
 
 /// Returns a text such as `x=1`. The key is left out if the value is a node's name, or if both don't fit on a token.
 pub(super) fn value_words(run: RunView<'_>, StoredValue { key, value, .. }: &StoredValue) -> String {
     let with_key = format!("{key}={value}");
     let is_name = run.player.names().node(value).is_some();
-    if is_name || text_width("bold", &with_key) > TOKEN_TEXT_WIDTH_MAX { value.clone() } else { with_key }
+    if is_name || text_width("bold", &with_key) > TOKEN_TEXT_WIDTH_MAX {
+        value.clone()
+    } else {
+        with_key
+    }
 }

@@ -47,7 +47,12 @@ pub(super) enum CellStyle {
 
 impl RecordCell {
     pub(super) fn new(text: String, hue: &'static str) -> Self {
-        Self { text, detail: String::new(), hue, style: CellStyle::Plain }
+        Self {
+            text,
+            detail: String::new(),
+            hue,
+            style: CellStyle::Plain,
+        }
     }
 
     /// Returns the cell's second line: the detail, followed by a warning if the record is unsynced or unreachable.
@@ -57,18 +62,34 @@ impl RecordCell {
             CellStyle::Unreachable => "unreachable",
             _ => return self.detail.clone(),
         };
-        if self.detail.is_empty() { warning.into() } else { format!("{}, {warning}", self.detail) }
+        if self.detail.is_empty() {
+            warning.into()
+        } else {
+            format!("{}, {warning}", self.detail)
+        }
     }
 
     /// Describes the cell for screen readers.
     pub(super) fn description(&self) -> String {
         let note = self.note();
-        if note.is_empty() { self.text.clone() } else { format!("{} ({note})", self.text) }
+        if note.is_empty() {
+            self.text.clone()
+        } else {
+            format!("{} ({note})", self.text)
+        }
     }
 
     pub(super) fn width(&self, canvas: &Canvas) -> f64 {
-        let padding = if canvas.is_narrow() { NARROW_FIGURE_PADDING } else { PADDING };
-        let zigzag = if self.style == CellStyle::Torn { 2.0 * ZIGZAG_DEPTH } else { 0.0 };
+        let padding = if canvas.is_narrow() {
+            NARROW_FIGURE_PADDING
+        } else {
+            PADDING
+        };
+        let zigzag = if self.style == CellStyle::Torn {
+            2.0 * ZIGZAG_DEPTH
+        } else {
+            0.0
+        };
         let content_width = text_width(font(canvas), &self.text).max(text_width("small", &self.note()));
         content_width + padding + zigzag
     }
@@ -94,8 +115,18 @@ impl RecordCell {
         let note = self.note();
         let Point { x, y } = area.middle();
         let offset = if note.is_empty() { 0.0 } else { LINE_OFFSET };
-        canvas.text(&format!("{font} {ink}"), point(x, y - offset), MIDDLE, &fitted(font, &self.text, area.width()));
-        canvas.text(&format!("small {ink}"), point(x, y + offset), MIDDLE, &fitted("small", &note, area.width()));
+        canvas.text(
+            &format!("{font} {ink}"),
+            point(x, y - offset),
+            MIDDLE,
+            &fitted(font, &self.text, area.width()),
+        );
+        canvas.text(
+            &format!("small {ink}"),
+            point(x, y + offset),
+            MIDDLE,
+            &fitted("small", &note, area.width()),
+        );
     }
 }
 

@@ -59,7 +59,11 @@ impl Remark {
 
 impl RecordRow {
     fn new(name: &str, cells: Vec<RecordCell>) -> Self {
-        Self { name: name.into(), cells, ..Self::default() }
+        Self {
+            name: name.into(),
+            cells,
+            ..Self::default()
+        }
     }
 
     fn from_records(run: RunView<'_>, name: &str, records: &[Record]) -> Self {
@@ -82,25 +86,42 @@ pub(super) fn memory_rows(run: RunView<'_>, world: &World, node: NodeId) -> Vec<
         let mut rows = Vec::new();
         for (name, records) in &tables {
             let remark = lookup_remark(lookup.as_ref(), name, records, Remark::NotInMemory);
-            rows.push(RecordRow { remark, ..RecordRow::from_records(run, name, records) });
+            rows.push(RecordRow {
+                remark,
+                ..RecordRow::from_records(run, name, records)
+            });
         }
         return rows;
     }
 
-    let log = world.node(node).status().snapshot().map(|status| status.log).unwrap_or_default();
+    let log = world
+        .node(node)
+        .status()
+        .snapshot()
+        .map(|status| status.log)
+        .unwrap_or_default();
     if !log.is_empty() {
-        let entries = log.iter().filter_map(|entry| Some(format!("{}: {}", entry.index, entry.command.as_ref()?)));
-        return vec![RecordRow::new("log", entries.map(|text| RecordCell::new(text, "muted")).collect())];
+        let entries = log
+            .iter()
+            .filter_map(|entry| Some(format!("{}: {}", entry.index, entry.command.as_ref()?)));
+        return vec![RecordRow::new(
+            "log",
+            entries.map(|text| RecordCell::new(text, "muted")).collect(),
+        )];
     }
 
     let values = StoredValue::per_key(world.node(node));
-    let cells =
-        values.iter().map(|stored| RecordCell::new(stored.line(), run.hue_of_value(&stored.key, &stored.value)));
+    let cells = values
+        .iter()
+        .map(|stored| RecordCell::new(stored.line(), run.hue_of_value(&stored.key, &stored.value)));
     vec![RecordRow::new("data", cells.collect())]
 }
 
 fn memory_cells(run: RunView<'_>, world: &World, node: NodeId) -> Vec<RecordCell> {
-    memory_rows(run, world, node).into_iter().flat_map(|row| row.cells).collect()
+    memory_rows(run, world, node)
+        .into_iter()
+        .flat_map(|row| row.cells)
+        .collect()
 }
 
 /// Returns what a server had in its memory just before a crash, and could not recover from its disk.
@@ -127,12 +148,18 @@ pub(super) fn disk_rows(run: RunView<'_>, node: NodeId) -> Vec<RecordRow> {
 
     let Some(decode) = run.config.info().decode_file else {
         let recovered = memory_cells(run, &restarted(run.world, node), node);
-        return vec![RecordRow::new("files", size_cells(disk, &names)), RecordRow::new("durable", recovered)];
+        return vec![
+            RecordRow::new("files", size_cells(disk, &names)),
+            RecordRow::new("durable", recovered),
+        ];
     };
 
     let memory = described_memory(run.world, node).unwrap_or_default();
     let (first, rest) = names.split_at(names.len().min(FILES_MAX));
-    let mut rows: Vec<RecordRow> = first.iter().map(|name| file_row(run, disk, name, decode, &memory)).collect();
+    let mut rows: Vec<RecordRow> = first
+        .iter()
+        .map(|name| file_row(run, disk, name, decode, &memory))
+        .collect();
     if !rest.is_empty() {
         rows.push(RecordRow::new("others", size_cells(disk, rest)));
     }
@@ -150,9 +177,16 @@ fn size_cells(disk: &Disk, names: &[&str]) -> Vec<RecordCell> {
     let mut cells = Vec::new();
     for name in names {
         let content = disk.read(name);
-        let style = if content == disk.read_medium(name) { CellStyle::File } else { CellStyle::Unsynced };
+        let style = if content == disk.read_medium(name) {
+            CellStyle::File
+        } else {
+            CellStyle::Unsynced
+        };
         let text = format!("{name}: {}", size(content.map_or(0, <[u8]>::len)));
-        cells.push(RecordCell { style, ..RecordCell::new(text, "") });
+        cells.push(RecordCell {
+            style,
+            ..RecordCell::new(text, "")
+        });
     }
     cells
 }
@@ -160,8 +194,15 @@ fn size_cells(disk: &Disk, names: &[&str]) -> Vec<RecordCell> {
 fn file_row(run: RunView<'_>, disk: &Disk, name: &str, decode: DecodeFile, memory: &Memory) -> RecordRow {
     let records = decode(name, disk.read(name).unwrap_or_default());
     let durable = decode(name, disk.read_medium(name).unwrap_or_default());
-    let synced_count = records.iter().zip(&durable).take_while(|(record, copy)| record == copy).count();
-    let first_torn = records.iter().position(|record| *record == Record::Torn).unwrap_or(records.len());
+    let synced_count = records
+        .iter()
+        .zip(&durable)
+        .take_while(|(record, copy)| record == copy)
+        .count();
+    let first_torn = records
+        .iter()
+        .position(|record| *record == Record::Torn)
+        .unwrap_or(records.len());
 
     let mut row = RecordRow::from_records(run, name, &records);
     for (index, cell) in row.cells.iter_mut().enumerate() {
@@ -188,7 +229,9 @@ fn file_row(run: RunView<'_>, disk: &Disk, name: &str, decode: DecodeFile, memor
 /// Returns what a read did with the table or file of this name, or None if it didn't get there. If the read searched
 /// the records without finding its key, the result is `not_found`.
 fn lookup_remark(lookup: Option<&Lookup>, name: &str, records: &[Record], not_found: Remark) -> Option<Remark> {
-    let Lookup { key, searched, skipped, .. } = lookup?;
+    let Lookup {
+        key, searched, skipped, ..
+    } = lookup?;
     if !contains(searched, name) {
         return contains(skipped, name).then_some(Remark::Skipped);
     }
@@ -205,20 +248,34 @@ fn contains(names: &[String], name: &str) -> bool {
 fn record_cell(run: RunView<'_>, record: &Record) -> RecordCell {
     let id_text = |id: &RequestId| format!("{} #{}", run.name(id.client.node), id.sequence);
     match record {
-        Record::Value(key, value) => {
-            RecordCell::new(format!("{key}={value}"), run.hue_of_value(&key.to_string(), &value.to_string()))
-        }
+        Record::Value(key, value) => RecordCell::new(
+            format!("{key}={value}"),
+            run.hue_of_value(&key.to_string(), &value.to_string()),
+        ),
         Record::Tombstone(key) => RecordCell {
             detail: "deleted".into(),
             style: CellStyle::Tombstone,
             ..RecordCell::new(key.to_string(), "muted")
         },
         Record::Request(id, op) => {
-            let text = if let KVSOperation::Put(key, value) = op { format!("{key}={value}") } else { op.to_string() };
-            RecordCell { detail: id_text(id), ..RecordCell::new(text, run.hue_of(id.client.node)) }
+            let text = if let KVSOperation::Put(key, value) = op {
+                format!("{key}={value}")
+            } else {
+                op.to_string()
+            };
+            RecordCell {
+                detail: id_text(id),
+                ..RecordCell::new(text, run.hue_of(id.client.node))
+            }
         }
         Record::Id(id) => RecordCell::new(id_text(id), run.hue_of(id.client.node)),
-        Record::File(name) => RecordCell { style: CellStyle::File, ..RecordCell::new(name.clone(), "") },
-        Record::Torn => RecordCell { style: CellStyle::Torn, ..RecordCell::new("torn".into(), "bad") },
+        Record::File(name) => RecordCell {
+            style: CellStyle::File,
+            ..RecordCell::new(name.clone(), "")
+        },
+        Record::Torn => RecordCell {
+            style: CellStyle::Torn,
+            ..RecordCell::new("torn".into(), "bad")
+        },
     }
 }

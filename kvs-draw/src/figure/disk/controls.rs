@@ -30,14 +30,24 @@ const MOVE_DOT_RADIUS: f64 = 2.5;
 /// Draws the buttons and the slider. Returns the axis of the slider.
 pub(super) fn draw(run: RunView<'_>, canvas: &mut Canvas, node: NodeId, moves: &MoveOptions, area: Area) -> Axis {
     if let Some(controls) = &moves.controls {
-        let row = Area { top: area.top + GAP, bottom: area.bottom - SLIDER_HEIGHT, ..area };
+        let row = Area {
+            top: area.top + GAP,
+            bottom: area.bottom - SLIDER_HEIGHT,
+            ..area
+        };
         draw_buttons(run, canvas, node, controls, row);
     }
     draw_slider(run, canvas, moves, area)
 }
 
 fn draw_buttons(run: RunView<'_>, canvas: &mut Canvas, node: NodeId, controls: &Controls, row: Area) {
-    let offers = || controls.offers.iter().enumerate().filter(|(_, offer)| offer.node == Some(node));
+    let offers = || {
+        controls
+            .offers
+            .iter()
+            .enumerate()
+            .filter(|(_, offer)| offer.node == Some(node))
+    };
     let is_plug = |offer: &Offer| offer.action == MoveInput::Reboot(node);
     let step_count = offers().filter(|(_, offer)| !is_plug(offer)).count();
     let pitch = ((row.width() - PLUG_BUTTON_WIDTH) / step_count.max(1) as f64).min(STEP_PITCH_MAX);
@@ -46,10 +56,17 @@ fn draw_buttons(run: RunView<'_>, canvas: &mut Canvas, node: NodeId, controls: &
     for (index, offer) in offers() {
         // The plug always stays on the right, so that an extra tap after the last step doesn't pull it by accident.
         let button = if is_plug(offer) {
-            Area { left: row.right - PLUG_BUTTON_WIDTH, ..row }
+            Area {
+                left: row.right - PLUG_BUTTON_WIDTH,
+                ..row
+            }
         } else {
             steps_end += pitch;
-            Area { left: steps_end - pitch, right: steps_end - GAP, ..row }
+            Area {
+                left: steps_end - pitch,
+                right: steps_end - GAP,
+                ..row
+            }
         };
         if controls.hinted.as_ref() == Some(&offer.action) {
             canvas.hint_at(button, BUTTON_CORNER_RADIUS);
@@ -73,13 +90,21 @@ fn draw_slider(run: RunView<'_>, canvas: &mut Canvas, moves: &MoveOptions, area:
     let axis = Axis::evenly_spaced(&moves.instants, Extent { start, end }, area.bottom);
     canvas.line("stroke thick rule", &[point(start, y), point(end, y)]);
     for instant in &moves.instants {
-        canvas.dot("solid muted", point(axis.position_of_time(*instant), y), MOVE_DOT_RADIUS);
+        canvas.dot(
+            "solid muted",
+            point(axis.position_of_time(*instant), y),
+            MOVE_DOT_RADIUS,
+        );
     }
 
     let now = run.world.now();
     let handle = point(axis.position_of_time(now), y);
     let moves_made = moves.instants.partition_point(|instant| *instant <= now);
     canvas.dot("solid", handle, HANDLE_RADIUS);
-    canvas.slider(Area::around(handle, GRIP_WIDTH, SLIDER_HEIGHT), moves_made, moves.instants.len());
+    canvas.slider(
+        Area::around(handle, GRIP_WIDTH, SLIDER_HEIGHT),
+        moves_made,
+        moves.instants.len(),
+    );
     axis
 }

@@ -35,7 +35,11 @@ pub(super) fn draw(run: RunView<'_>, canvas: &mut Canvas) -> (f64, Option<Axis>)
     let crash = recent_crash(run);
     let node = match &crash {
         Some(crash) => crash.node,
-        None => run.config.server_ids().find(|node| is_used(run.world.disk(*node))).unwrap_or(NodeId(0)),
+        None => run
+            .config
+            .server_ids()
+            .find(|node| is_used(run.world.disk(*node)))
+            .unwrap_or(NodeId(0)),
     };
 
     let left = ((canvas.width - PANEL_WIDTH_MAX) / 2.0).max(MARGIN);
@@ -48,15 +52,23 @@ pub(super) fn draw(run: RunView<'_>, canvas: &mut Canvas) -> (f64, Option<Axis>)
     let files = contents::disk_rows(run, node);
     let mut disk_panel = painter.measure(canvas, memory_panel.bottom + PANEL_GAP, &files);
     if puzzle.is_some() {
-        disk_panel.bottom = disk_panel.bottom.max(PUZZLE_HEIGHT_MIN.min(run.options.height) - controls::HEIGHT);
+        disk_panel.bottom = disk_panel
+            .bottom
+            .max(PUZZLE_HEIGHT_MIN.min(run.options.height) - controls::HEIGHT);
     }
     canvas.rounded("tray", disk_panel, CORNER_RADIUS);
     canvas.rounded("stroke thick muted", disk_panel, CORNER_RADIUS);
     painter.draw_contents(canvas, disk_panel, &format!("{}'s disk", run.name(node)), &files);
     painter.draw_read_path(canvas, memory_panel.top);
 
-    let Some(moves) = puzzle else { return (disk_panel.bottom + MARGIN, None) };
-    let below = Area { top: disk_panel.bottom, bottom: disk_panel.bottom + controls::HEIGHT, ..disk_panel };
+    let Some(moves) = puzzle else {
+        return (disk_panel.bottom + MARGIN, None);
+    };
+    let below = Area {
+        top: disk_panel.bottom,
+        bottom: disk_panel.bottom + controls::HEIGHT,
+        ..disk_panel
+    };
     let axis = controls::draw(run, canvas, node, moves, below);
     (below.bottom, Some(axis))
 }
@@ -68,20 +80,42 @@ struct RecentCrash {
 }
 
 fn recent_crash(run: RunView<'_>) -> Option<RecentCrash> {
-    run.player.trace().iter().rev().take(CRASH_AGE_MAX).find_map(|entry| match entry.event {
-        TraceEvent::Crashed { node } => Some(RecentCrash { node, world_before: run.player.before_last_crash(node)? }),
-        _ => None,
-    })
+    run.player
+        .trace()
+        .iter()
+        .rev()
+        .take(CRASH_AGE_MAX)
+        .find_map(|entry| match entry.event {
+            TraceEvent::Crashed { node } => Some(RecentCrash {
+                node,
+                world_before: run.player.before_last_crash(node)?,
+            }),
+            _ => None,
+        })
 }
 
 /// Writes the last request and its outcome. Returns the color used: the client's, or red if the reply is wrong.
 fn draw_last_request(run: RunView<'_>, canvas: &mut Canvas, left: f64) -> &'static str {
-    let last = run.player.history().numbered().rev().find(|(_, operation)| operation.called <= run.world.now());
+    let last = run
+        .player
+        .history()
+        .numbered()
+        .rev()
+        .find(|(_, operation)| operation.called <= run.world.now());
     let Some((number, operation)) = last else { return "" };
 
-    let hue = if culprit::is_wrong(run, number) { "bad" } else { run.hue_of(operation.client()) };
+    let hue = if culprit::is_wrong(run, number) {
+        "bad"
+    } else {
+        run.hue_of(operation.client())
+    };
     let text = run.describe_operation(operation);
-    canvas.text(&format!("strong {hue}"), point(left, REQUEST_HEIGHT / 2.0 - 1.0), START, &text);
+    canvas.text(
+        &format!("strong {hue}"),
+        point(left, REQUEST_HEIGHT / 2.0 - 1.0),
+        START,
+        &text,
+    );
     canvas.describe(&text);
     hue
 }
@@ -104,11 +138,19 @@ fn draw_memory(
     let area = painter.measure(canvas, REQUEST_HEIGHT, &rows);
     canvas.rounded("outline muted", area, CORNER_RADIUS);
     // A storage engine may keep some of its values only on disk, so "memory" would be the wrong title.
-    let place = if run.config.supports(OperationKind::ConditionalPut) { "engine" } else { "memory" };
+    let place = if run.config.supports(OperationKind::ConditionalPut) {
+        "engine"
+    } else {
+        "memory"
+    };
     painter.draw_contents(canvas, area, &format!("{}'s {place}", run.name(node)), &rows);
 
     if crash.is_some() {
-        let notice = if run.world.is_up(node) { "restarted after a crash" } else { "no power" };
+        let notice = if run.world.is_up(node) {
+            "restarted after a crash"
+        } else {
+            "no power"
+        };
         panel::draw_crash_notice(canvas, area, notice);
     }
     area

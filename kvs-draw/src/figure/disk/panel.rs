@@ -30,8 +30,14 @@ const BIT_HEIGHT: f64 = 9.0;
 /// The height of a bit that the last read has tested.
 const TESTED_BIT_HEIGHT: f64 = 13.0;
 const VISIT_RADIUS: f64 = 4.0;
-const LIGHTNING_BOLT: [Point; 6] =
-    [point(2.0, -8.0), point(-4.0, 1.5), point(-0.5, 1.5), point(-2.0, 8.0), point(4.0, -2.0), point(0.5, -2.0)];
+const LIGHTNING_BOLT: [Point; 6] = [
+    point(2.0, -8.0),
+    point(-4.0, 1.5),
+    point(-0.5, 1.5),
+    point(-2.0, 8.0),
+    point(4.0, -2.0),
+    point(0.5, -2.0),
+];
 
 /// Draws panels from top to bottom, and collects the path of the last read on the way.
 pub(super) struct PanelPainter {
@@ -53,18 +59,33 @@ struct RowVisit {
 
 impl PanelPainter {
     pub(super) fn new(left: f64, right: f64, lookup: Option<Lookup>, hue: &'static str) -> Self {
-        Self { left, right, lookup, hue, visits: Vec::new() }
+        Self {
+            left,
+            right,
+            lookup,
+            hue,
+            visits: Vec::new(),
+        }
     }
 
     /// Returns the area of a panel that starts at `top` and holds these rows.
     pub(super) fn measure(&self, canvas: &Canvas, top: f64, rows: &[RecordRow]) -> Area {
         let line_count: usize = rows.iter().map(|row| self.wrap(canvas, row).len()).sum();
         let bottom = top + TITLE_HEIGHT + LINE_HEIGHT * line_count.max(1) as f64 + GAP;
-        Area { left: self.left, top, right: self.right, bottom }
+        Area {
+            left: self.left,
+            top,
+            right: self.right,
+            bottom,
+        }
     }
 
     fn room_for_cells(&self, row: &RecordRow) -> f64 {
-        let remark_width = if row.remark.is_some() || !row.filter.is_empty() { REMARK_WIDTH } else { 0.0 };
+        let remark_width = if row.remark.is_some() || !row.filter.is_empty() {
+            REMARK_WIDTH
+        } else {
+            0.0
+        };
         self.right - self.left - GUTTER_WIDTH - NAME_WIDTH - remark_width - PADDING
     }
 
@@ -111,14 +132,23 @@ impl PanelPainter {
     fn draw_row(&self, canvas: &mut Canvas, row: &RecordRow, mut y: f64) -> f64 {
         let name_left = self.left + GUTTER_WIDTH;
         let cells_left = name_left + NAME_WIDTH;
-        let look = if row.cells.iter().any(|cell| cell.style == CellStyle::Lost) { "bold bad" } else { "bold" };
+        let look = if row.cells.iter().any(|cell| cell.style == CellStyle::Lost) {
+            "bold bad"
+        } else {
+            "bold"
+        };
         canvas.text(look, point(name_left, y), START, &fitted(look, &row.name, NAME_WIDTH));
 
         let lines = self.wrap(canvas, row);
         let omitted = row.cells.len() - lines.iter().map(|line| line.len()).sum::<usize>();
         let mut descriptions = Vec::new();
         if omitted > 0 {
-            canvas.text("small muted", point(name_left, y + LINE_HEIGHT / 2.0), START, "(in part)");
+            canvas.text(
+                "small muted",
+                point(name_left, y + LINE_HEIGHT / 2.0),
+                START,
+                "(in part)",
+            );
             descriptions.push("among others".into());
         } else if row.cells.is_empty() {
             canvas.text("muted aside", point(cells_left, y), START, "empty");
@@ -143,7 +173,10 @@ impl PanelPainter {
             y += LINE_HEIGHT;
         }
 
-        let remark = row.remark.map(|remark| format!("; {}", remark.text())).unwrap_or_default();
+        let remark = row
+            .remark
+            .map(|remark| format!("; {}", remark.text()))
+            .unwrap_or_default();
         canvas.describe(&format!("{}: {}{remark}", row.name, descriptions.join(", ")));
         y
     }
@@ -155,15 +188,26 @@ impl PanelPainter {
         if let Some(remark) = row.remark {
             let is_searched = matches!(remark, Remark::Found(_) | Remark::NotInMemory | Remark::NotInFile);
             if is_searched {
-                let band = Area::around(point(canvas.width / 2.0, y), self.right - self.left - GAP, LINE_HEIGHT - 1.0);
+                let band = Area::around(
+                    point(canvas.width / 2.0, y),
+                    self.right - self.left - GAP,
+                    LINE_HEIGHT - 1.0,
+                );
                 canvas.rounded(&format!("band {}", self.hue), band, 0.0);
             }
-            let look = if is_searched { format!("bold {}", self.hue) } else { "aside".into() };
+            let look = if is_searched {
+                format!("bold {}", self.hue)
+            } else {
+                "aside".into()
+            };
             canvas.text(&look, point(self.right - PADDING, y + offset), END, remark.text());
 
             if remark != Remark::Unused {
                 let dot = point(self.left + GUTTER_WIDTH / 2.0, y);
-                self.visits.push(RowVisit { dot, is_skipped: remark == Remark::Skipped });
+                self.visits.push(RowVisit {
+                    dot,
+                    is_skipped: remark == Remark::Skipped,
+                });
             }
         }
 
@@ -207,7 +251,10 @@ impl PanelPainter {
     /// Draws the path of the last read, from just above `top` down to the last row that the read came to.
     pub(super) fn draw_read_path(&self, canvas: &mut Canvas, top: f64) {
         let Some(last) = self.visits.last() else { return };
-        canvas.line(&format!("stroke thick {}", self.hue), &[point(last.dot.x, top - GAP), last.dot]);
+        canvas.line(
+            &format!("stroke thick {}", self.hue),
+            &[point(last.dot.x, top - GAP), last.dot],
+        );
         for visit in &self.visits {
             let fill = if visit.is_skipped { "outline" } else { "solid" };
             canvas.dot(&format!("{fill} {}", self.hue), visit.dot, VISIT_RADIUS);

@@ -56,12 +56,24 @@ impl StepAxis {
     pub(super) fn new(run: RunView<'_>, canvas: &Canvas, steps: &[LaneStep<'_>], skip: usize, lead_in: f64) -> Self {
         let runs_down = canvas.is_narrow();
         let extent = if runs_down {
-            Extent { start: VERTICAL_START, end: run.options.height.max(VERTICAL_REACH) }
+            Extent {
+                start: VERTICAL_START,
+                end: run.options.height.max(VERTICAL_REACH),
+            }
         } else {
-            Extent { start: names_width(run) + NAME_GAP, end: canvas.width - MARGIN }
+            Extent {
+                start: names_width(run) + NAME_GAP,
+                end: canvas.width - MARGIN,
+            }
         };
         let first_shown = steps.len().saturating_sub(STEPS_MAX).max(skip);
-        let mut axis = Self { runs_down, extent, alternates_labels: false, first_shown, positions: Vec::new() };
+        let mut axis = Self {
+            runs_down,
+            extent,
+            alternates_labels: false,
+            first_shown,
+            positions: Vec::new(),
+        };
 
         let room = extent.length() - END_MARGIN;
         let mut length = axis.pack(steps, lead_in);
@@ -75,7 +87,11 @@ impl StepAxis {
         }
 
         // A horizontal axis stretches its steps to fill the width. A vertical axis is only as long as it needs to be.
-        let scale = if runs_down { 1.0 } else { (room / length.max(1.0)).min(STRETCH_MAX) };
+        let scale = if runs_down {
+            1.0
+        } else {
+            (room / length.max(1.0)).min(STRETCH_MAX)
+        };
         for position in &mut axis.positions {
             *position = extent.start + *position * scale;
         }
@@ -142,11 +158,18 @@ impl StepAxis {
 
     /// Returns the number of clients that have a step on the axis.
     pub(super) fn count_clients(&self, run: RunView<'_>, steps: &[LaneStep<'_>]) -> usize {
-        run.config.client_ids().filter(|client| self.shows_client(steps, *client)).count()
+        run.config
+            .client_ids()
+            .filter(|client| self.shows_client(steps, *client))
+            .count()
     }
 
     pub(super) fn point_at(&self, along: f64, across: f64) -> Point {
-        if self.runs_down { point(across, along) } else { point(along, across) }
+        if self.runs_down {
+            point(across, along)
+        } else {
+            point(along, across)
+        }
     }
 
     /// Draws a rectangle that runs parallel to the axis, centered on `across`.
@@ -159,6 +182,9 @@ impl StepAxis {
 
 /// Returns the room that the clients' names need to the left of horizontal lanes.
 fn names_width(run: RunView<'_>) -> f64 {
-    let widths = run.config.client_ids().map(|client| text_width("strong", run.name(client)));
+    let widths = run
+        .config
+        .client_ids()
+        .map(|client| text_width("strong", run.name(client)));
     widths.fold(NAME_WIDTH_MIN, f64::max) + 3.0 * MARGIN
 }

@@ -40,7 +40,9 @@ impl StepRelation {
 pub(super) fn find_dependencies(steps: &[LaneStep<'_>]) -> Vec<StepDependency> {
     let mut dependencies = Vec::new();
     for (read, step) in steps.iter().enumerate() {
-        let LaneStepKind::Read { key, version } = step.kind else { continue };
+        let LaneStepKind::Read { key, version } = step.kind else {
+            continue;
+        };
         if !is_involved(steps, step.transaction) {
             continue;
         }
@@ -54,20 +56,35 @@ pub(super) fn find_dependencies(steps: &[LaneStep<'_>]) -> Vec<StepDependency> {
             let write = seen.filter(is_by_other)?;
             commit_timestamp(steps, steps[write].transaction)
         });
-        let missed = version.and_then(|version| next_write(steps, key, version)).filter(is_relevant);
-        let own_write =
-            steps.iter().position(|own| own.transaction == step.transaction && own.kind == LaneStepKind::Write(key));
+        let missed = version
+            .and_then(|version| next_write(steps, key, version))
+            .filter(is_relevant);
+        let own_write = steps
+            .iter()
+            .position(|own| own.transaction == step.transaction && own.kind == LaneStepKind::Write(key));
 
         if let Some(missed) = missed {
-            dependencies.push(StepDependency { from: read, to: missed, relation: StepRelation::Misses });
+            dependencies.push(StepDependency {
+                from: read,
+                to: missed,
+                relation: StepRelation::Misses,
+            });
         }
         if let Some(seen) = seen.filter(is_relevant) {
-            dependencies.push(StepDependency { from: seen, to: read, relation: StepRelation::Sees });
+            dependencies.push(StepDependency {
+                from: seen,
+                to: read,
+                relation: StepRelation::Sees,
+            });
         }
         if let Some(missed) = missed
             && let Some(own_write) = own_write
         {
-            dependencies.push(StepDependency { from: missed, to: own_write, relation: StepRelation::OverwrittenBy });
+            dependencies.push(StepDependency {
+                from: missed,
+                to: own_write,
+                relation: StepRelation::OverwrittenBy,
+            });
         }
     }
     dependencies
@@ -77,16 +94,23 @@ pub(super) fn find_dependencies(steps: &[LaneStep<'_>]) -> Vec<StepDependency> {
 /// an equal value.
 fn seen_write(steps: &[LaneStep<'_>], read: usize, key: &Key, version: Option<Timestamp>) -> Option<usize> {
     if let Some(version) = version {
-        committed_writes(steps, key).find(|(timestamp, _)| *timestamp == version).map(|(_, index)| index)
+        committed_writes(steps, key)
+            .find(|(timestamp, _)| *timestamp == version)
+            .map(|(_, index)| index)
     } else {
         let value = &steps[read].label.value;
-        steps[..read].iter().rposition(|step| step.kind == LaneStepKind::Write(key) && step.label.value == *value)
+        steps[..read]
+            .iter()
+            .rposition(|step| step.kind == LaneStepKind::Write(key) && step.label.value == *value)
     }
 }
 
 /// Returns the index of the first write of a key that was committed after `version`.
 fn next_write(steps: &[LaneStep<'_>], key: &Key, version: Timestamp) -> Option<usize> {
-    committed_writes(steps, key).filter(|(timestamp, _)| *timestamp > version).min().map(|(_, index)| index)
+    committed_writes(steps, key)
+        .filter(|(timestamp, _)| *timestamp > version)
+        .min()
+        .map(|(_, index)| index)
 }
 
 /// Returns the commit timestamp and the index of each committed write of a key.
@@ -99,13 +123,18 @@ fn committed_writes(steps: &[LaneStep<'_>], key: &Key) -> impl Iterator<Item = (
 }
 
 fn commit_timestamp(steps: &[LaneStep<'_>], transaction: usize) -> Option<Timestamp> {
-    steps.iter().filter(|step| step.transaction == transaction).find_map(|step| match step.kind {
-        LaneStepKind::End { committed_at } => committed_at,
-        _ => None,
-    })
+    steps
+        .iter()
+        .filter(|step| step.transaction == transaction)
+        .find_map(|step| match step.kind {
+            LaneStepKind::End { committed_at } => committed_at,
+            _ => None,
+        })
 }
 
 /// Whether any step of a transaction is part of the proof of the anomaly.
 fn is_involved(steps: &[LaneStep<'_>], transaction: usize) -> bool {
-    steps.iter().any(|step| step.transaction == transaction && step.is_evidence)
+    steps
+        .iter()
+        .any(|step| step.transaction == transaction && step.is_evidence)
 }

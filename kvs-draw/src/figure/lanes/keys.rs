@@ -35,7 +35,12 @@ impl LanesFigure<'_> {
     pub(super) fn draw_keys(&self, canvas: &mut Canvas) {
         let layout = &self.layout;
         if !layout.axis.runs_down && !layout.keys.is_empty() {
-            canvas.text("muted", point(MARGIN, layout.keys_start - HEADING_OFFSET), START, "What the store holds");
+            canvas.text(
+                "muted",
+                point(MARGIN, layout.keys_start - HEADING_OFFSET),
+                START,
+                "What the store holds",
+            );
         }
 
         for (index, key) in layout.keys.iter().enumerate() {
@@ -61,7 +66,12 @@ impl LanesFigure<'_> {
         let axis = &self.layout.axis;
         // The key is only known to start out empty if the steps go back to the beginning of the run.
         let value = if steps::are_complete(self.run) { "nothing" } else { "" };
-        let mut committed = KeyPeriod { start: axis.extent.start, hue: "muted", value: value.into(), is_locked: false };
+        let mut committed = KeyPeriod {
+            start: axis.extent.start,
+            hue: "muted",
+            value: value.into(),
+            is_locked: false,
+        };
         let mut periods = vec![committed.clone()];
 
         for (index, step) in self.steps.iter().enumerate() {
@@ -70,19 +80,37 @@ impl LanesFigure<'_> {
             let start = position.unwrap_or(axis.extent.start);
             match step.kind {
                 LaneStepKind::Lock { key: locked, change } if locked == key => {
-                    let hue = if position.is_some() { self.run.hue_of(step.client) } else { "muted" };
+                    let hue = if position.is_some() {
+                        self.run.hue_of(step.client)
+                    } else {
+                        "muted"
+                    };
                     let value = match change {
                         Mutation::Put(value) => value.to_string(),
                         Mutation::Delete => "deleted".into(),
                         Mutation::None => committed.value.clone(),
                     };
-                    periods.push(KeyPeriod { start, hue, value, is_locked: true });
+                    periods.push(KeyPeriod {
+                        start,
+                        hue,
+                        value,
+                        is_locked: true,
+                    });
                 }
-                LaneStepKind::Unlock { key: unlocked, is_committed } if unlocked == key => {
+                LaneStepKind::Unlock {
+                    key: unlocked,
+                    is_committed,
+                } if unlocked == key => {
                     if is_committed && let Some(lock) = periods.last() {
-                        committed = KeyPeriod { is_locked: false, ..lock.clone() };
+                        committed = KeyPeriod {
+                            is_locked: false,
+                            ..lock.clone()
+                        };
                     }
-                    periods.push(KeyPeriod { start, ..committed.clone() });
+                    periods.push(KeyPeriod {
+                        start,
+                        ..committed.clone()
+                    });
                 }
                 _ => {}
             }
@@ -94,7 +122,10 @@ impl LanesFigure<'_> {
         let axis = &self.layout.axis;
         let thickness = self.layout.key_pitch - STRIP_GAP;
         let fill = if period.is_locked { "stroke dashed" } else { "area" };
-        let along = Extent { start: period.start + PERIOD_INSET, end: end - PERIOD_INSET };
+        let along = Extent {
+            start: period.start + PERIOD_INSET,
+            end: end - PERIOD_INSET,
+        };
         axis.draw_strip(canvas, &format!("{fill} {}", period.hue), along, across, thickness);
 
         let length = end - period.start;
@@ -104,7 +135,9 @@ impl LanesFigure<'_> {
         let room = if axis.runs_down { thickness } else { length };
         let fits = |text: &str| text_width("", text) < room;
         let label = if period.is_locked {
-            [format!("locked, to become {}", period.value), "locked".into()].into_iter().find(|text| fits(text))
+            [format!("locked, to become {}", period.value), "locked".into()]
+                .into_iter()
+                .find(|text| fits(text))
         } else {
             // The current value is always shown, even if it overflows its box.
             let is_current = end == axis.extent.end;

@@ -93,8 +93,11 @@ impl<'a> LaneLayout<'a> {
         let text_height = horizontal::HEADING_ROOM + verdict_height;
         let room = run.options.height - text_height - keys_height - horizontal::LABEL_ROOM;
 
-        let pitch_min =
-            if axis.alternates_labels { horizontal::TWO_SIDED_PITCH_MIN } else { horizontal::LANE_PITCH_MIN };
+        let pitch_min = if axis.alternates_labels {
+            horizontal::TWO_SIDED_PITCH_MIN
+        } else {
+            horizontal::LANE_PITCH_MIN
+        };
         let lane_pitch = (room / gaps.max(1.0)).clamp(pitch_min, horizontal::LANE_PITCH_MAX);
         Self {
             axis,
@@ -121,30 +124,48 @@ impl<'a> LaneLayout<'a> {
     /// Returns the height of the figure, without the verdict below it.
     pub(super) fn height(&self) -> f64 {
         let keys_end = self.keys_start + self.key_pitch * self.keys.len() as f64;
-        let bottom = if self.axis.runs_down { self.axis.extent.end } else { keys_end };
+        let bottom = if self.axis.runs_down {
+            self.axis.extent.end
+        } else {
+            keys_end
+        };
         bottom + MARGIN
     }
 }
 
 /// Returns the client and the operation of each call among the run's first inputs, even if it is still in the future.
 pub(super) fn recorded_calls(run: RunView<'_>) -> impl Iterator<Item = (NodeId, &KVSOperation)> {
-    run.player.recording().inputs().iter().take(SEARCH_LIMIT).filter_map(|(_, input)| match input {
-        Input::Call { client, call } => Some((*client, &call.op)),
-        _ => None,
-    })
+    run.player
+        .recording()
+        .inputs()
+        .iter()
+        .take(SEARCH_LIMIT)
+        .filter_map(|(_, input)| match input {
+            Input::Call { client, call } => Some((*client, &call.op)),
+            _ => None,
+        })
 }
 
 /// Returns how many of the first steps only store the initial values, and so aren't worth showing. That is the case if
 /// the first transaction has ended without reading anything, and another transaction follows.
 fn count_setup_steps(run: RunView<'_>, steps: &[LaneStep<'_>]) -> usize {
-    let count = steps.iter().take_while(|step| step.transaction == steps[0].transaction).count();
+    let count = steps
+        .iter()
+        .take_while(|step| step.transaction == steps[0].transaction)
+        .count();
     let (first, later) = steps.split_at(count);
 
     let has_ended = first.iter().any(LaneStep::is_end);
     let has_read = first.iter().any(|step| matches!(step.kind, LaneStepKind::Read { .. }));
     let another_follows = later.iter().any(|step| step.kind == LaneStepKind::Begin)
-        || recorded_calls(run).skip(1).any(|(_, op)| matches!(op, KVSOperation::Transaction(TransactionOp::Begin)));
-    if has_ended && !has_read && another_follows { count } else { 0 }
+        || recorded_calls(run)
+            .skip(1)
+            .any(|(_, op)| matches!(op, KVSOperation::Transaction(TransactionOp::Begin)));
+    if has_ended && !has_read && another_follows {
+        count
+    } else {
+        0
+    }
 }
 
 fn clients_with_lanes(run: RunView<'_>, steps: &[LaneStep<'_>], axis: &StepAxis, setup_steps: usize) -> Vec<NodeId> {
@@ -158,7 +179,11 @@ fn clients_with_lanes(run: RunView<'_>, steps: &[LaneStep<'_>], axis: &StepAxis,
 
     // As long as the whole run fits, any spare lanes go to clients that will act later.
     let shows_whole_run = axis.first_shown == setup_steps;
-    let mut spare_lanes = if shows_whole_run { lanes_max.saturating_sub(axis.count_clients(run, steps)) } else { 0 };
+    let mut spare_lanes = if shows_whole_run {
+        lanes_max.saturating_sub(axis.count_clients(run, steps))
+    } else {
+        0
+    };
 
     let mut clients = Vec::new();
     for client in run.config.client_ids() {

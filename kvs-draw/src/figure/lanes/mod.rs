@@ -69,7 +69,13 @@ pub(super) fn draw(run: RunView<'_>, canvas: &mut Canvas) -> f64 {
     let lead_in = if is_any_clock_behind { PAST_ROOM } else { 0.0 };
     let layout = LaneLayout::new(run, canvas, &steps, lead_in);
     let dependencies = find_dependencies(&steps);
-    let figure = LanesFigure { run, steps, dependencies, faults, layout };
+    let figure = LanesFigure {
+        run,
+        steps,
+        dependencies,
+        faults,
+        layout,
+    };
 
     figure.draw_lanes(canvas);
     figure.draw_steps(canvas);
@@ -116,7 +122,13 @@ impl LanesFigure<'_> {
             };
             let look = format!("strong {}", self.run.hue_of(client));
             canvas.text(&look, name_spot.at, name_spot.anchor, self.run.name(client));
-            canvas.line("stroke rule", &[axis.point_at(axis.extent.start, lane), axis.point_at(axis.extent.end, lane)]);
+            canvas.line(
+                "stroke rule",
+                &[
+                    axis.point_at(axis.extent.start, lane),
+                    axis.point_at(axis.extent.end, lane),
+                ],
+            );
         }
     }
 
@@ -124,19 +136,27 @@ impl LanesFigure<'_> {
         let axis = &self.layout.axis;
         for (index, step) in self.steps.iter().enumerate() {
             let Some(along) = axis.position(index) else { continue };
-            let Some(lane) = self.layout.lane(step.client) else { continue };
+            let Some(lane) = self.layout.lane(step.client) else {
+                continue;
+            };
             let hue = self.run.hue_of(step.client);
 
             let earlier = &self.steps[axis.first_shown..index];
             let starts_band = earlier.iter().all(|other| other.transaction != step.transaction);
             if starts_band {
-                let band = Extent { start: along - BAND_OVERHANG, end: self.band_end(index) };
+                let band = Extent {
+                    start: along - BAND_OVERHANG,
+                    end: self.band_end(index),
+                };
                 axis.draw_strip(canvas, &format!("band {hue}"), band, lane, BAND_THICKNESS);
             }
 
             let center = axis.point_at(along, lane);
             if step.kind == LaneStepKind::CutOff {
-                let rest_of_lane = Extent { start: along, ..axis.extent };
+                let rest_of_lane = Extent {
+                    start: along,
+                    ..axis.extent
+                };
                 axis.draw_strip(canvas, "band fault bad", rest_of_lane, lane, CUT_OFF_THICKNESS);
                 canvas.cross(center);
                 self.label_step(canvas, index, center);
@@ -190,7 +210,12 @@ impl LanesFigure<'_> {
         } else {
             tone
         };
-        canvas.text(&format!("strong {value_tone}"), first_line.at + point(0.0, LINE), first_line.anchor, value);
+        canvas.text(
+            &format!("strong {value_tone}"),
+            first_line.at + point(0.0, LINE),
+            first_line.anchor,
+            value,
+        );
         canvas.describe(format!("{}: {action} {value}", self.run.name(step.client)).trim_end());
     }
 
@@ -201,12 +226,19 @@ impl LanesFigure<'_> {
         let client = self.steps[index].client;
         let is_first_lane = self.layout.has_first_lane(client);
         if axis.runs_down {
-            return if is_first_lane { LabelSide::Left } else { LabelSide::Right };
+            return if is_first_lane {
+                LabelSide::Left
+            } else {
+                LabelSide::Right
+            };
         }
 
         let mut is_above = is_first_lane || self.layout.clients.last() != Some(&client);
         let earlier = &self.steps[axis.first_shown..index];
-        let earlier_labels = earlier.iter().filter(|step| step.client == client && step.has_label()).count();
+        let earlier_labels = earlier
+            .iter()
+            .filter(|step| step.client == client && step.has_label())
+            .count();
         if axis.alternates_labels && earlier_labels % 2 == 1 {
             is_above = !is_above;
         }
@@ -216,7 +248,9 @@ impl LanesFigure<'_> {
     /// Writes each client's latest fault, such as a wrong clock, next to its name.
     fn label_faults(&self, canvas: &mut Canvas) {
         for &client in &self.layout.clients {
-            let Some(fault) = latest_fault(&self.faults, client) else { continue };
+            let Some(fault) = latest_fault(&self.faults, client) else {
+                continue;
+            };
             let lane = self.layout.lane(client).unwrap_or_default();
             let below_name = if self.layout.axis.runs_down {
                 spot(lane, NAMES_Y + LINE, MIDDLE)
@@ -230,12 +264,18 @@ impl LanesFigure<'_> {
 
     fn draw_dependencies(&self, canvas: &mut Canvas) {
         // Register all arrows before placing any label, so that each label avoids all of them.
-        for ends in self.dependencies.iter().filter_map(|dependency| self.arrow_ends(dependency)) {
+        for ends in self
+            .dependencies
+            .iter()
+            .filter_map(|dependency| self.arrow_ends(dependency))
+        {
             canvas.avoid(&ends);
         }
 
         for dependency in &self.dependencies {
-            let Some([from, to]) = self.arrow_ends(dependency) else { continue };
+            let Some([from, to]) = self.arrow_ends(dependency) else {
+                continue;
+            };
             canvas.arrow("thick bad", from, to, ARROW_GAP);
 
             let client = self.steps[dependency.from].client;
@@ -247,9 +287,15 @@ impl LanesFigure<'_> {
             let spots = ARROW_LABEL_FRACTIONS.map(|fraction| {
                 let Point { x, y } = from.towards(to, fraction);
                 if self.layout.axis.runs_down {
-                    [spot(x, y + ARROW_LABEL_OFFSET, MIDDLE), spot(x, y - ARROW_LABEL_OFFSET, MIDDLE)]
+                    [
+                        spot(x, y + ARROW_LABEL_OFFSET, MIDDLE),
+                        spot(x, y - ARROW_LABEL_OFFSET, MIDDLE),
+                    ]
                 } else {
-                    [spot(x - ARROW_LABEL_OFFSET, y, END), spot(x + ARROW_LABEL_OFFSET, y, START)]
+                    [
+                        spot(x - ARROW_LABEL_OFFSET, y, END),
+                        spot(x + ARROW_LABEL_OFFSET, y, START),
+                    ]
                 }
             });
             canvas.label("bad", dependency.relation.label(), spots.as_flattened());
@@ -270,25 +316,42 @@ impl LanesFigure<'_> {
     /// Shows why a client whose clock is behind misses a write. One arrow leads from the read back along the lane to a
     /// moment before the write, and another from there to the key's strip.
     fn draw_past_snapshot(&self, canvas: &mut Canvas, client: NodeId, read: Point, missed_write: usize) {
-        let LaneLayout { axis, keys, keys_start, key_pitch, .. } = &self.layout;
-        let Some(write_along) = axis.position(missed_write) else { return };
+        let LaneLayout {
+            axis,
+            keys,
+            keys_start,
+            key_pitch,
+            ..
+        } = &self.layout;
+        let Some(write_along) = axis.position(missed_write) else {
+            return;
+        };
         let Some(lane) = self.layout.lane(client) else { return };
         let along = (write_along - SNAPSHOT_LEAD).max(axis.extent.start + SNAPSHOT_MARGIN);
         let snapshot = axis.point_at(along, lane);
 
         let write = self.steps[missed_write].kind;
-        let key_index = keys.iter().position(|key| write == LaneStepKind::Write(key)).unwrap_or(0);
+        let key_index = keys
+            .iter()
+            .position(|key| write == LaneStepKind::Write(key))
+            .unwrap_or(0);
         let strip_edge = keys_start + key_pitch * key_index as f64 + STRIP_GAP / 2.0;
 
         canvas.arrow("dashed thick bad", read, snapshot, SNAPSHOT_ARROW_GAP);
         canvas.arrow("dashed bad", snapshot, axis.point_at(along, strip_edge), 0.0);
         canvas.dot("outline thick bad", snapshot, DOT_RADIUS);
-        canvas.label("strong bad", "reads as of here", &[spot(snapshot.x, snapshot.y - SNAPSHOT_LABEL_OFFSET, MIDDLE)]);
+        canvas.label(
+            "strong bad",
+            "reads as of here",
+            &[spot(snapshot.x, snapshot.y - SNAPSHOT_LABEL_OFFSET, MIDDLE)],
+        );
     }
 }
 
 fn latest_fault<'a>(newest_first: &'a [FaultSpan<'a>], client: NodeId) -> Option<&'a FaultSpan<'a>> {
-    newest_first.iter().find(|fault| matches!(fault.target, FaultTarget::Node(node) if node == client))
+    newest_first
+        .iter()
+        .find(|fault| matches!(fault.target, FaultTarget::Node(node) if node == client))
 }
 
 fn is_clock_behind(faults: &[FaultSpan<'_>], client: NodeId) -> bool {
@@ -298,8 +361,13 @@ fn is_clock_behind(faults: &[FaultSpan<'_>], client: NodeId) -> bool {
 /// Returns the sentence below the figure. It names the anomaly rather than the isolation level that forbids it, because
 /// the store may never have claimed that level.
 fn verdict(run: RunView<'_>, anomaly: &Anomaly) -> String {
-    let contradiction = run.player.checked_run().map(|whole| Contradiction::find(&whole, anomaly));
-    let Some(Contradiction::NotIsolated { phenomenon, .. }) = contradiction else { return "Not isolated".into() };
+    let contradiction = run
+        .player
+        .checked_run()
+        .map(|whole| Contradiction::find(&whole, anomaly));
+    let Some(Contradiction::NotIsolated { phenomenon, .. }) = contradiction else {
+        return "Not isolated".into();
+    };
     let title = phenomenon.title();
     let name = title.split_once(" (").map_or(title, |(name, _code)| name);
     format!("Not isolated: {name}")

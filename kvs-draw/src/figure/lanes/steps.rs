@@ -96,11 +96,19 @@ pub(super) struct StepLabel {
 
 impl StepLabel {
     fn plain(action: String, value: String) -> Self {
-        Self { action, value, tone: "" }
+        Self {
+            action,
+            value,
+            tone: "",
+        }
     }
 
     fn muted(action: String, value: &str) -> Self {
-        Self { action, value: value.into(), tone: "muted" }
+        Self {
+            action,
+            value: value.into(),
+            tone: "muted",
+        }
     }
 }
 
@@ -125,16 +133,28 @@ struct HeldLock<'a> {
 impl<'a> StepCollector<'a> {
     fn read(&mut self, run: RunView<'a>, event: &'a TraceEvent) {
         match event {
-            TraceEvent::Sent { message: Message::Request(request), .. } => self.pending.push(request),
-            TraceEvent::Sent { message: Message::Response(response), .. } => self.on_response(run, response),
-            TraceEvent::ToOutside { node, message: Message::Called(request) } => {
+            TraceEvent::Sent {
+                message: Message::Request(request),
+                ..
+            } => self.pending.push(request),
+            TraceEvent::Sent {
+                message: Message::Response(response),
+                ..
+            } => self.on_response(run, response),
+            TraceEvent::ToOutside {
+                node,
+                message: Message::Called(request),
+            } => {
                 // An operation normally becomes a step when it returns. Its call is only shown while it is pending.
                 let last = run.player.last_operation_of(*node);
                 if last.is_some_and(|last| last.id == request.id && run.outcome(last).is_none()) {
                     self.add_wait(*node, request.op.to_string(), "waits…");
                 }
             }
-            TraceEvent::ToOutside { message: Message::Returned(returned), .. } => {
+            TraceEvent::ToOutside {
+                message: Message::Returned(returned),
+                ..
+            } => {
                 let mut recent = run.player.history().numbered().rev().take(SEARCH_LIMIT);
                 if let Some((number, operation)) = recent.find(|(_, operation)| operation.id == returned.id) {
                     self.on_return(run, number, operation, &returned.outcome);
@@ -145,7 +165,11 @@ impl<'a> StepCollector<'a> {
                     if let [node] = group[..]
                         && !run.config.is_server(node)
                     {
-                        let label = StepLabel { action: String::new(), value: "cut off".into(), tone: "bad" };
+                        let label = StepLabel {
+                            action: String::new(),
+                            value: "cut off".into(),
+                            tone: "bad",
+                        };
                         self.add(node, LaneStepKind::CutOff, label);
                     }
                 }
@@ -179,7 +203,11 @@ impl<'a> StepCollector<'a> {
         let client = operation.client();
         let op = operation.op();
         let OutcomeLabel { tone, text: result } = OutcomeLabel::new(operation, Some(outcome));
-        let response = if let Outcome::Ok(response) = outcome { Some(response) } else { None };
+        let response = if let Outcome::Ok(response) = outcome {
+            Some(response)
+        } else {
+            None
+        };
         let committed_at = match response {
             Some(KVSResponse::PutAt(version)) => Some(version.number),
             // If the store reports no timestamp, use the order of its confirmations instead.
@@ -192,7 +220,11 @@ impl<'a> StepCollector<'a> {
             (KVSOperation::Transaction(TransactionOp::Begin), _) => {
                 if operation.begins_transaction() {
                     self.in_transaction.push(client);
-                    self.add(client, LaneStepKind::Begin, StepLabel::plain("begin".into(), String::new()));
+                    self.add(
+                        client,
+                        LaneStepKind::Begin,
+                        StepLabel::plain("begin".into(), String::new()),
+                    );
                 }
             }
             (KVSOperation::Get(key), Some(values)) => {
@@ -200,29 +232,62 @@ impl<'a> StepCollector<'a> {
                     Some(KVSResponse::GetAt(found)) => Some(found.version.number),
                     _ => values.is_empty().then_some(0),
                 };
-                let value = if values.is_empty() { result } else { DisplayValues(values).to_string() };
-                self.add(client, LaneStepKind::Read { key, version }, StepLabel::plain(format!("read {key}"), value));
+                let value = if values.is_empty() {
+                    result
+                } else {
+                    DisplayValues(values).to_string()
+                };
+                self.add(
+                    client,
+                    LaneStepKind::Read { key, version },
+                    StepLabel::plain(format!("read {key}"), value),
+                );
                 if is_standalone {
                     self.add(client, LaneStepKind::End { committed_at: None }, StepLabel::default());
                 }
             }
             (KVSOperation::Put(key, _) | KVSOperation::Delete(key), _) if operation.is_answered() => {
-                let value = op.puts().first().map_or("deleted".into(), |(_, value)| value.to_string());
-                self.add(client, LaneStepKind::Write(key), StepLabel::plain(format!("write {key}"), value));
+                let value = op
+                    .puts()
+                    .first()
+                    .map_or("deleted".into(), |(_, value)| value.to_string());
+                self.add(
+                    client,
+                    LaneStepKind::Write(key),
+                    StepLabel::plain(format!("write {key}"), value),
+                );
                 if is_standalone {
-                    self.add(client, end, StepLabel { action: "commit".into(), value: result, tone });
+                    self.add(
+                        client,
+                        end,
+                        StepLabel {
+                            action: "commit".into(),
+                            value: result,
+                            tone,
+                        },
+                    );
                 }
             }
             // Anything else, such as a commit or a failed read, ends the transaction.
             _ => {
                 self.in_transaction.retain(|other| *other != client);
-                self.add(client, end, StepLabel { action: op.to_string(), value: result, tone });
+                self.add(
+                    client,
+                    end,
+                    StepLabel {
+                        action: op.to_string(),
+                        value: result,
+                        tone,
+                    },
+                );
             }
         }
     }
 
     fn on_response(&mut self, run: RunView<'_>, response: &Response) {
-        let Some(&request) = self.pending.iter().rfind(|request| request.id == response.id) else { return };
+        let Some(&request) = self.pending.iter().rfind(|request| request.id == response.id) else {
+            return;
+        };
         self.pending.retain(|request| request.id != response.id);
 
         if let KVSOperation::Transaction(TransactionOp::Command(command)) = &request.op
@@ -241,12 +306,19 @@ impl<'a> StepCollector<'a> {
         reply: &TransactionReply,
     ) {
         let ShardCommand { key, start, action } = command;
-        let lock_index = self.locks.iter().position(|lock| lock.key == key && lock.start == *start);
+        let lock_index = self
+            .locks
+            .iter()
+            .position(|lock| lock.key == key && lock.start == *start);
         let is_committed = matches!(reply, TransactionReply::Committed(_));
 
         match (action, reply) {
             (ShardAction::Prewrite { change, .. }, TransactionReply::Prewritten) => {
-                self.locks.push(HeldLock { key, start: *start, owner: client });
+                self.locks.push(HeldLock {
+                    key,
+                    start: *start,
+                    owner: client,
+                });
                 self.add(client, LaneStepKind::Lock { key, change }, StepLabel::default());
             }
             (_, TransactionReply::Locked(_)) => self.add_wait(client, format!("{key} is"), "locked"),
@@ -298,10 +370,18 @@ impl<'a> StepCollector<'a> {
                 self.transaction_count
             }
         };
-        self.steps.push(LaneStep { client, transaction, kind, label, is_evidence: false });
+        self.steps.push(LaneStep {
+            client,
+            transaction,
+            kind,
+            label,
+            is_evidence: false,
+        });
     }
 
     fn has_ended(&self, transaction: usize) -> bool {
-        self.steps.iter().any(|step| step.transaction == transaction && step.is_end())
+        self.steps
+            .iter()
+            .any(|step| step.transaction == transaction && step.is_end())
     }
 }

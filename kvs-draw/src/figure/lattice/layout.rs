@@ -23,7 +23,9 @@ const ZOOMED_ROW_HEIGHT: f64 = 70.0;
 const ZOOMED_SIDE_ROOM: f64 = 60.0;
 
 /// How far the middle of a line may bend to either side, in order of preference.
-const BENDS: [f64; 13] = [0.0, 14.0, -14.0, 32.0, -32.0, 60.0, -60.0, 85.0, -85.0, 115.0, -115.0, 150.0, -150.0];
+const BENDS: [f64; 13] = [
+    0.0, 14.0, -14.0, 32.0, -32.0, 60.0, -60.0, 85.0, -85.0, 115.0, -115.0, 150.0, -150.0,
+];
 const SEGMENTS_PER_LINE: u32 = 48;
 /// The width of the corridor that a line needs between states.
 const CORRIDOR_WIDTH: f64 = 4.0;
@@ -46,7 +48,11 @@ impl LatticeLayout {
         let available_height = height / zoom;
 
         let has_two_lines = figure.states.iter().any(|state| !state.contents.is_empty());
-        let state_height = if has_two_lines { TWO_LINES_HEIGHT } else { ONE_LINE_HEIGHT };
+        let state_height = if has_two_lines {
+            TWO_LINES_HEIGHT
+        } else {
+            ONE_LINE_HEIGHT
+        };
         let single_row_height = state_height + TAG_HEIGHT + 2.0 * MARGIN;
         let further_rows = rows.len().saturating_sub(1) as f64;
         let room_per_row = (available_height - single_row_height) / further_rows.max(1.0);
@@ -62,26 +68,39 @@ impl LatticeLayout {
             let y = bottom_row_y - level as f64 * row_height;
             // A row with long labels gets wider columns, as far as they fit.
             let columns = row.len() as f64;
-            let column_width = usual_column_width.max(widest(figure, row) + MARGIN).min(width / columns);
+            let column_width = usual_column_width
+                .max(widest(figure, row) + MARGIN)
+                .min(width / columns);
             for (column, &state) in row.iter().enumerate() {
                 let x = width / 2.0 + (column as f64 + 0.5 - columns / 2.0) * column_width;
                 let state_width = preferred_width(&figure.states[state]).min(column_width - MARGIN);
                 areas[state] = Area::around(point(x, y), state_width, state_height);
             }
         }
-        Self { areas, width, height, zoom }
+        Self {
+            areas,
+            width,
+            height,
+            zoom,
+        }
     }
 }
 
 fn zoom_factor(figure: &LatticeFigure, rows: &[Vec<usize>], width: f64, height: f64) -> f64 {
-    let widest_row = rows.iter().map(|row| row.len() as f64 * widest(figure, row)).fold(WIDTH_MIN, f64::max);
+    let widest_row = rows
+        .iter()
+        .map(|row| row.len() as f64 * widest(figure, row))
+        .fold(WIDTH_MIN, f64::max);
     let horizontal = width / (widest_row + ZOOMED_SIDE_ROOM);
     let vertical = height / (rows.len() as f64 * ZOOMED_ROW_HEIGHT);
     vertical.min(horizontal).clamp(1.0, ZOOM_MAX)
 }
 
 fn widest(figure: &LatticeFigure, states: &[usize]) -> f64 {
-    states.iter().map(|&state| preferred_width(&figure.states[state])).fold(0.0, f64::max)
+    states
+        .iter()
+        .map(|&state| preferred_width(&figure.states[state]))
+        .fold(0.0, f64::max)
 }
 
 fn preferred_width(state: &LatticeNode) -> f64 {
@@ -130,7 +149,10 @@ fn barycenter(row: &[usize], is_selected: &[bool]) -> usize {
 /// This is the transitive closure of the figure's order and origins, without the pairs that would close a cycle.
 fn vertical_order(figure: &LatticeFigure) -> Vec<Vec<bool>> {
     let mut is_above = vec![vec![false; figure.states.len()]; figure.states.len()];
-    let one_way_origins = figure.origins.iter().filter(|(low, high)| !figure.origins.contains(&(*high, *low)));
+    let one_way_origins = figure
+        .origins
+        .iter()
+        .filter(|(low, high)| !figure.origins.contains(&(*high, *low)));
     for &(low, high) in figure.order.iter().chain(one_way_origins) {
         let is_decided = low == high || is_above[low][high] || is_above[high][low];
         if is_decided {
@@ -170,7 +192,10 @@ fn bent_line(areas: &[Area], from: usize, to: usize, bend: f64) -> Vec<Point> {
     let start = areas[from].middle();
     let end = areas[to].middle();
     // The side must not depend on the line's direction, or two opposite lines with different bends could coincide.
-    let sideways = areas[from.min(to)].middle().direction_to(areas[from.max(to)].middle()).turned();
+    let sideways = areas[from.min(to)]
+        .middle()
+        .direction_to(areas[from.max(to)].middle())
+        .turned();
     (0..=SEGMENTS_PER_LINE)
         .map(|index| f64::from(index) / f64::from(SEGMENTS_PER_LINE))
         .map(|fraction| start.towards(end, fraction) + sideways * (4.0 * bend * fraction * (1.0 - fraction)))

@@ -109,8 +109,14 @@ impl LatticeFigure {
 
         // Zoom in by making the `svg` element larger than its view box.
         let height = layout.height * layout.zoom;
-        root.attributes.retain(|(name, _)| !matches!(&**name, "width" | "height"));
-        Drawing { root: root.at("width", width).at("height", height), height, description, axis: None }
+        root.attributes
+            .retain(|(name, _)| !matches!(&**name, "width" | "height"));
+        Drawing {
+            root: root.at("width", width).at("height", height),
+            height,
+            description,
+            axis: None,
+        }
     }
 
     /// Connects each state to those directly above it.
@@ -162,7 +168,10 @@ impl LatticeFigure {
 
     /// Routes a line so that it doesn't cover the lines whose ends are listed in `routed`, and adds it to that list.
     fn next_route(&self, areas: &[Area], routed: &mut Vec<(usize, usize)>, from: usize, to: usize) -> Vec<Point> {
-        let earlier_lines = routed.iter().filter(|&&ends| ends == (from, to) || ends == (to, from)).count();
+        let earlier_lines = routed
+            .iter()
+            .filter(|&&ends| ends == (from, to) || ends == (to, from))
+            .count();
         routed.push((from, to));
 
         // An arrow from above must end on top of the replicas' tags, which would otherwise hide its head.
@@ -178,17 +187,37 @@ impl LatticeFigure {
     }
 
     fn draw_state(&self, canvas: &mut Canvas, state: usize, area: Area) {
-        let LatticeNode { label, contents, answer } = &self.states[state];
-        canvas.rounded(if answer.is_some() { "outline good" } else { "outline muted" }, area, STATE_CORNER_RADIUS);
+        let LatticeNode {
+            label,
+            contents,
+            answer,
+        } = &self.states[state];
+        canvas.rounded(
+            if answer.is_some() {
+                "outline good"
+            } else {
+                "outline muted"
+            },
+            area,
+            STATE_CORNER_RADIUS,
+        );
         canvas.tooltip(format!("{label} {contents}"));
         if answer.is_some() {
             canvas.rounded("area good", area, STATE_CORNER_RADIUS);
         }
-        if self.replicas.iter().any(|replica| replica.is_wrong && replica.current_state() == state) {
+        if self
+            .replicas
+            .iter()
+            .any(|replica| replica.is_wrong && replica.current_state() == state)
+        {
             canvas.rounded("stroke thick bad", area, STATE_CORNER_RADIUS);
         }
 
-        let offset = if contents.is_empty() { Point::ORIGIN } else { point(0.0, LINE_OFFSET) };
+        let offset = if contents.is_empty() {
+            Point::ORIGIN
+        } else {
+            point(0.0, LINE_OFFSET)
+        };
         let look = if self.is_occupied(state) { "bare bold" } else { "bare" };
         canvas.text_in(look, area.middle() - offset, area.width(), label);
         canvas.text_in("bare small muted", area.middle() + offset, area.width(), contents);
@@ -201,13 +230,23 @@ impl LatticeFigure {
             // The tags of all replicas in the same state stand side by side, centered above it.
             let state = replica.current_state();
             let total_width = tags_width(&self.replicas, state);
-            let first_left = (areas[state].middle().x - total_width / 2.0).min(canvas.width - total_width).max(0.0);
+            let first_left = (areas[state].middle().x - total_width / 2.0)
+                .min(canvas.width - total_width)
+                .max(0.0);
             let left = first_left + tags_width(&self.replicas[..index], state);
             let top = areas[state].top - TAG_HEIGHT + TAG_OVERLAP;
             let tag = Area::from_corner(point(left, top), replica.tag_width() - TAG_GAP, TAG_HEIGHT);
 
-            let old_state = if replica.has_moved { replica.previous_state() } else { state };
-            let look = if replica.is_wrong { "solid rimmed bad" } else { "solid rimmed" };
+            let old_state = if replica.has_moved {
+                replica.previous_state()
+            } else {
+                state
+            };
+            let look = if replica.is_wrong {
+                "solid rimmed bad"
+            } else {
+                "solid rimmed"
+            };
             canvas.slide_in(areas[old_state].middle() - areas[state].middle(), |canvas| {
                 canvas.rounded(look, tag, TAG_HEIGHT / 2.0);
                 canvas.text("bold inverse", tag.middle(), MIDDLE, &replica.name);
@@ -219,9 +258,13 @@ impl LatticeFigure {
     /// Writes the answers that the replicas give now. For a replica that fails a check, adds its previous answer.
     fn draw_answers(&self, canvas: &mut Canvas, areas: &[Area]) {
         for (state, area) in areas.iter().enumerate() {
-            let Some(answer) = &self.states[state].answer else { continue };
-            let precedes_failure =
-                self.replicas.iter().any(|replica| replica.is_wrong && replica.previous_state() == state);
+            let Some(answer) = &self.states[state].answer else {
+                continue;
+            };
+            let precedes_failure = self
+                .replicas
+                .iter()
+                .any(|replica| replica.is_wrong && replica.previous_state() == state);
             if self.is_occupied(state) || precedes_failure {
                 let spots = [
                     spot(area.left - ANSWER_GAP_BESIDE, area.middle().y, END),
@@ -236,5 +279,9 @@ impl LatticeFigure {
 
 /// Returns the combined width of the tags of those replicas that are in `state`.
 fn tags_width(replicas: &[ReplicaTrail], state: usize) -> f64 {
-    replicas.iter().filter(|replica| replica.current_state() == state).map(ReplicaTrail::tag_width).sum()
+    replicas
+        .iter()
+        .filter(|replica| replica.current_state() == state)
+        .map(ReplicaTrail::tag_width)
+        .sum()
 }

@@ -28,7 +28,11 @@ pub(super) fn draw(run: RunView<'_>, canvas: &mut Canvas, leader: NodeId, sample
     let requests_per_second = rate(samples, &|sample| sample.requests.handled[leader.index()]);
     let request_us = run.config.load.request_time.as_us() as f64;
     let for_clients = percent_of_second(requests_per_second * request_us).min(busy);
-    let peers = run.config.groups().find(|group| group.contains(&leader.0)).map_or(0, |group| group.len() - 1);
+    let peers = run
+        .config
+        .groups()
+        .find(|group| group.contains(&leader.0))
+        .map_or(0, |group| group.len() - 1);
 
     let shares = [
         TimeShare {
@@ -45,7 +49,13 @@ pub(super) fn draw(run: RunView<'_>, canvas: &mut Canvas, leader: NodeId, sample
             shape: "tint",
             hue: "hue3",
         },
-        TimeShare { percent: 100 - busy, name: "nothing", short_name: "idle", shape: "stroke dashed", hue: "muted" },
+        TimeShare {
+            percent: 100 - busy,
+            name: "nothing",
+            short_name: "idle",
+            shape: "stroke dashed",
+            hue: "muted",
+        },
     ];
     let mut left = MARGIN;
     for share in shares.iter().filter(|share| share.percent > 0) {
@@ -68,15 +78,33 @@ struct TimeShare<'a> {
 
 impl TimeShare<'_> {
     fn draw(&self, canvas: &mut Canvas, left: f64, top: f64, width: f64) {
-        let Self { percent, name, short_name, shape, hue } = self;
+        let Self {
+            percent,
+            name,
+            short_name,
+            shape,
+            hue,
+        } = self;
         let top_left = point(left + SEGMENT_GAP / 2.0, top + BAR_OFFSET);
-        canvas.rect(&format!("{shape} {hue}"), top_left, point(width - SEGMENT_GAP, BAR_HEIGHT));
+        canvas.rect(
+            &format!("{shape} {hue}"),
+            top_left,
+            point(width - SEGMENT_GAP, BAR_HEIGHT),
+        );
 
         let long = format!("{name}: {percent}%");
         let short = format!("{short_name}: {percent}%");
         canvas.describe(&long);
-        if let Some(label) = [long, short].iter().find(|label| text_width("", label) < width - MARGIN) {
-            canvas.text_in(&format!("strong {hue}"), point(left + width / 2.0, top + LABEL_OFFSET), width, label);
+        if let Some(label) = [long, short]
+            .iter()
+            .find(|label| text_width("", label) < width - MARGIN)
+        {
+            canvas.text_in(
+                &format!("strong {hue}"),
+                point(left + width / 2.0, top + LABEL_OFFSET),
+                width,
+                label,
+            );
         }
     }
 }

@@ -102,28 +102,49 @@ impl<'a> LoadFigure<'a> {
     fn new(run: RunView<'a>, canvas: &Canvas) -> Option<Self> {
         let samples = visible_samples(run.player.load_samples());
         let [first, _, .., last] = samples else { return None };
-        let servers: Vec<NodeId> =
-            run.config.server_ids().take(last.servers.len()).filter(|node| !run.hides(*node)).take(ROWS_MAX).collect();
+        let servers: Vec<NodeId> = run
+            .config
+            .server_ids()
+            .take(last.servers.len())
+            .filter(|node| !run.hides(*node))
+            .take(ROWS_MAX)
+            .collect();
 
         // Breaking down the leader's time is pointless if messages between servers cost none.
         let leader = if run.config.load.message_time.as_us() > 0 {
-            servers.iter().copied().find(|node| last.servers[node.index()].is_leader)
+            servers
+                .iter()
+                .copied()
+                .find(|node| last.servers[node.index()].is_leader)
         } else {
             None
         };
 
-        let name_widths = servers.iter().map(|node| text_width("strong", run.name(*node)) + 2.0 * MARGIN);
+        let name_widths = servers
+            .iter()
+            .map(|node| text_width("strong", run.name(*node)) + 2.0 * MARGIN);
         let left = name_widths.fold(NAMES_WIDTH_MIN, f64::max);
         let right_margin = if canvas.is_narrow() { MARGIN } else { LEGEND_WIDTH };
 
-        let height = if leader.is_some() { run.options.height - leader::HEIGHT } else { run.options.height };
+        let height = if leader.is_some() {
+            run.options.height - leader::HEIGHT
+        } else {
+            run.options.height
+        };
         let room_per_row = height * ROWS_HEIGHT_SHARE / servers.len().max(1) as f64;
         let row_height = room_per_row.clamp(ROW_HEIGHT_MIN, ROW_HEIGHT_MAX);
         let rows_height = row_height * servers.len() as f64;
-        let axis_height = if canvas.is_narrow() { NARROW_AXIS_HEIGHT } else { AXIS_HEIGHT };
+        let axis_height = if canvas.is_narrow() {
+            NARROW_AXIS_HEIGHT
+        } else {
+            AXIS_HEIGHT
+        };
         let chart_bottom = (height - rows_height - axis_height - MARGIN).max(HEADINGS_HEIGHT + CHART_HEIGHT_MIN);
 
-        let queues = samples.iter().flat_map(|sample| &sample.servers).map(|server| server.queue);
+        let queues = samples
+            .iter()
+            .flat_map(|sample| &sample.servers)
+            .map(|server| server.queue);
         Some(Self {
             run,
             samples,
@@ -162,7 +183,9 @@ impl<'a> LoadFigure<'a> {
 
 /// Drops the samples that are too old, and the idle time before the first request as far as a full second remains.
 fn visible_samples(samples: &[LoadSample]) -> &[LoadSample] {
-    let last_idle = samples.partition_point(|sample| sample.requests.called == 0).saturating_sub(1);
+    let last_idle = samples
+        .partition_point(|sample| sample.requests.called == 0)
+        .saturating_sub(1);
     let earliest_start = samples.len().saturating_sub(SAMPLES_MAX);
     let latest_start = samples.len().saturating_sub(SAMPLES_SPANNING_SECOND);
     &samples[last_idle.clamp(earliest_start, latest_start)..]

@@ -51,14 +51,22 @@ pub(super) fn split_into_phases<'a>(run: RunView<'_>, samples: &'a [LoadSample])
     let mut phases = Vec::new();
     let mut add_phase = |samples: &'a [LoadSample], traffic| {
         if let [first, .., last] = samples {
-            phases.push(LoadPhase { samples, first, last, traffic });
+            phases.push(LoadPhase {
+                samples,
+                first,
+                last,
+                traffic,
+            });
         }
     };
 
     let mut start = 0;
     let mut traffic = None;
     for (at, input) in run.player.past_inputs() {
-        if matches!(input, Input::OpenTraffic(_) | Input::Slow { .. } | Input::Crash(_) | Input::Restart(_)) {
+        if matches!(
+            input,
+            Input::OpenTraffic(_) | Input::Slow { .. } | Input::Crash(_) | Input::Restart(_)
+        ) {
             // End the phase at the sample that is nearest to the input.
             let earliest_us = at.time.as_us().saturating_sub(SAMPLE_INTERVAL_US / 2);
             let nearest = samples.partition_point(|sample| sample.time.as_us() < earliest_us);
@@ -67,7 +75,10 @@ pub(super) fn split_into_phases<'a>(run: RunView<'_>, samples: &'a [LoadSample])
             start = end;
         }
         if let Input::OpenTraffic(open) = input {
-            traffic = open.as_ref().map(|open| PhaseTraffic { rate: open.rate, popular_percent: open.popular_percent });
+            traffic = open.as_ref().map(|open| PhaseTraffic {
+                rate: open.rate,
+                popular_percent: open.popular_percent,
+            });
         }
     }
     add_phase(&samples[start..], traffic);
@@ -84,7 +95,10 @@ impl LoadPhase<'_> {
         let left = figure.x_of(self.first.time);
         let right = figure.x_of(self.last.time);
         canvas.line("stroke rule", &[point(left, MARGIN), point(left, figure.chart_bottom)]);
-        canvas.line("stroke rule", &[point(left, figure.rows_top), point(left, figure.rows_bottom())]);
+        canvas.line(
+            "stroke rule",
+            &[point(left, figure.rows_top), point(left, figure.rows_bottom())],
+        );
 
         let below_chart = spot(right, figure.chart_bottom + TIME_LABEL_OFFSET, MIDDLE);
         canvas.label("muted", &format_duration(self.last.time.as_us()), &[below_chart]);
@@ -100,7 +114,11 @@ impl LoadPhase<'_> {
         let PhaseTraffic { rate, popular_percent } = traffic;
         let first_line = [spot(x, TRAFFIC_LINE_Y, MIDDLE)];
         if popular_percent > 0 {
-            canvas.label("strong hue0", &format!("{rate}/s, {popular_percent}% for one key"), &first_line);
+            canvas.label(
+                "strong hue0",
+                &format!("{rate}/s, {popular_percent}% for one key"),
+                &first_line,
+            );
         } else if width > LONG_RATE_WIDTH {
             canvas.label("strong hue0", &format!("{rate} requests a second"), &first_line);
         } else {
@@ -117,7 +135,11 @@ impl LoadPhase<'_> {
         }
 
         let percent = self.answered_percent();
-        let look = if percent >= HEALTHY_PERCENT { "good" } else { "strong bad" };
+        let look = if percent >= HEALTHY_PERCENT {
+            "good"
+        } else {
+            "strong bad"
+        };
         let word = if has_details { "answered" } else { "ok" };
         canvas.label(look, &format!("{percent}% {word}"), &[spot(x, SUCCESS_LINE_Y, MIDDLE)]);
     }
@@ -130,8 +152,16 @@ impl LoadPhase<'_> {
         if called < BURST_REQUESTS_MIN || answered > called {
             return;
         }
-        let look = if 100 * answered >= HEALTHY_PERCENT * called { "strong good" } else { "strong bad" };
-        canvas.label(look, &format!("{answered} of {called} answered"), &[spot(x, LATENCY_LINE_Y, MIDDLE)]);
+        let look = if 100 * answered >= HEALTHY_PERCENT * called {
+            "strong good"
+        } else {
+            "strong bad"
+        };
+        canvas.label(
+            look,
+            &format!("{answered} of {called} answered"),
+            &[spot(x, LATENCY_LINE_Y, MIDDLE)],
+        );
     }
 
     /// Returns the mean latency of the phase's requests that have succeeded so far, or None if there are none.

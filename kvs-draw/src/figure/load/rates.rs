@@ -53,13 +53,22 @@ struct LegendEntry {
 impl<'a> RateChart<'a> {
     pub(super) fn new(figure: &'a LoadFigure<'a>) -> Self {
         let called = smoothed_rates(figure.samples, &|sample| sample.requests.called);
-        let sent = smoothed_rates(figure.samples, &|sample| sample.requests.called + sample.requests.retried);
+        let sent = smoothed_rates(figure.samples, &|sample| {
+            sample.requests.called + sample.requests.retried
+        });
         let answered = smoothed_rates(figure.samples, &|sample| sample.requests.answered);
 
         let capacity = capacity(figure.run.config);
         let top_rate_min = capacity.unwrap_or(0).max(AXIS_RATE_MIN) as f64;
         let highest = sent.iter().chain(&answered).copied().fold(top_rate_min, f64::max);
-        Self { figure, called, sent, answered, capacity, top_rate: round_up_for_axis(highest) }
+        Self {
+            figure,
+            called,
+            sent,
+            answered,
+            capacity,
+            top_rate: round_up_for_axis(highest),
+        }
     }
 
     pub(super) fn draw(&self, canvas: &mut Canvas) {
@@ -111,7 +120,13 @@ impl<'a> RateChart<'a> {
 
     /// Returns the entries of the legend, from the bottom up.
     fn legend_entries(&self) -> Vec<LegendEntry> {
-        let LoadFigure { left, right, first, last, .. } = *self.figure;
+        let LoadFigure {
+            left,
+            right,
+            first,
+            last,
+            ..
+        } = *self.figure;
         let below_chart = self.figure.chart_bottom + NARROW_LEGEND_OFFSET;
         let latest = self.figure.samples.len() - 1;
         let called = self.called[latest];
@@ -158,7 +173,11 @@ impl<'a> RateChart<'a> {
         let y = self.y_of(capacity as f64);
         canvas.line("stroke dashed", &[point(left, y), point(right, y)]);
 
-        let subject = if self.figure.run.config.entry_points().count() == 1 { "the server" } else { "all servers" };
+        let subject = if self.figure.run.config.entry_points().count() == 1 {
+            "the server"
+        } else {
+            "all servers"
+        };
         let above = y - CAPACITY_LABEL_RISE;
         let spots = [
             spot(left + MARGIN, above, START),

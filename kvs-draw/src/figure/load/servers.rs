@@ -47,13 +47,24 @@ pub(super) struct QueueRow<'a> {
 impl<'a> QueueRow<'a> {
     pub(super) fn new(figure: &'a LoadFigure<'a>, index: usize) -> Self {
         let bottom = figure.rows_top + figure.row_height * (index as f64 + 1.0);
-        Self { figure, node: figure.servers[index], baseline: bottom - BASELINE_RISE, height: figure.row_height }
+        Self {
+            figure,
+            node: figure.servers[index],
+            baseline: bottom - BASELINE_RISE,
+            height: figure.row_height,
+        }
     }
 
     pub(super) fn draw(&self, canvas: &mut Canvas, faults: &[FaultSpan<'_>]) {
         let name = self.figure.run.name(self.node);
         canvas.text("strong", point(MARGIN, self.middle()), START, name);
-        canvas.line("stroke rule", &[point(self.figure.left, self.baseline), point(self.figure.right, self.baseline)]);
+        canvas.line(
+            "stroke rule",
+            &[
+                point(self.figure.left, self.baseline),
+                point(self.figure.right, self.baseline),
+            ],
+        );
 
         for fault in faults {
             if matches!(fault.target, FaultTarget::Node(node) if node == self.node) {
@@ -71,17 +82,27 @@ impl<'a> QueueRow<'a> {
         }
 
         let busy = busy_percent(self.figure.recent_samples(), self.node);
-        canvas.describe(&format!("{name} is busy {busy}% of the time, and {waiting} messages wait"));
+        canvas.describe(&format!(
+            "{name} is busy {busy}% of the time, and {waiting} messages wait"
+        ));
     }
 
     fn draw_fault(&self, canvas: &mut Canvas, fault: &FaultSpan<'_>) {
         let left = self.figure.x_of(fault.from.time);
         let width = self.figure.x_of(fault.until.time) - left;
-        canvas.rect("band bad", point(left, self.top() + FAULT_BAND_DROP), point(width, self.height - FAULT_BAND_DROP));
+        canvas.rect(
+            "band bad",
+            point(left, self.top() + FAULT_BAND_DROP),
+            point(width, self.height - FAULT_BAND_DROP),
+        );
 
         let fits = text_width("strong", &fault.description) < width;
         let text = if fits { &fault.description } else { fault.first_word() };
-        canvas.label("strong bad", text, &[spot(left + MARGIN, self.top() + FAULT_LABEL_DROP, START)]);
+        canvas.label(
+            "strong bad",
+            text,
+            &[spot(left + MARGIN, self.top() + FAULT_LABEL_DROP, START)],
+        );
     }
 
     fn draw_queue(&self, canvas: &mut Canvas) {
@@ -95,8 +116,16 @@ impl<'a> QueueRow<'a> {
     }
 
     fn label_queue(&self, canvas: &mut Canvas, waiting: usize) {
-        let LoadFigure { samples, last, longest_queue, .. } = *self.figure;
-        let peak_sample = samples.iter().max_by_key(|sample| self.load(sample).queue).unwrap_or(last);
+        let LoadFigure {
+            samples,
+            last,
+            longest_queue,
+            ..
+        } = *self.figure;
+        let peak_sample = samples
+            .iter()
+            .max_by_key(|sample| self.load(sample).queue)
+            .unwrap_or(last);
         let peak = self.load(peak_sample).queue;
         if peak <= SHORT_QUEUE_MAX {
             return;
@@ -104,7 +133,11 @@ impl<'a> QueueRow<'a> {
 
         let right = self.figure.x_of(last.time);
         let y = self.baseline - LOW_LABEL_RISE;
-        let at_end = if canvas.is_narrow() { spot(right, y, END) } else { spot(right + LEGEND_GAP, y, START) };
+        let at_end = if canvas.is_narrow() {
+            spot(right, y, END)
+        } else {
+            spot(right + LEGEND_GAP, y, START)
+        };
         canvas.label(&format!("{QUEUE_HUE} strong"), &format!("queue: {waiting}"), &[at_end]);
 
         // The rows have no vertical axis, so label the highest peak to give a scale. That isn't needed if the current
@@ -119,11 +152,18 @@ impl<'a> QueueRow<'a> {
 
     fn draw_leadership(&self, canvas: &mut Canvas) {
         let is_leader = |sample: &LoadSample| self.load(sample).is_leader;
-        for period in self.figure.samples.chunk_by(|one, next| is_leader(one) == is_leader(next)) {
+        for period in self
+            .figure
+            .samples
+            .chunk_by(|one, next| is_leader(one) == is_leader(next))
+        {
             if is_leader(&period[0]) {
                 let left = self.figure.x_of(period[0].time);
                 let right = self.figure.x_of(period[period.len() - 1].time);
-                canvas.line("stroke thick", &[point(left, self.baseline), point(right, self.baseline)]);
+                canvas.line(
+                    "stroke thick",
+                    &[point(left, self.baseline), point(right, self.baseline)],
+                );
                 canvas.label("", "★ leader", &[spot(left, self.baseline - LEADER_LABEL_RISE, START)]);
             }
         }
@@ -139,7 +179,12 @@ impl<'a> QueueRow<'a> {
         if phase.has_popular_key() && self.owns_popular_key() {
             facts.push("has the popular key".into());
         }
-        let peak = phase.samples.iter().map(|sample| self.load(sample).queue).max().unwrap_or(0);
+        let peak = phase
+            .samples
+            .iter()
+            .map(|sample| self.load(sample).queue)
+            .max()
+            .unwrap_or(0);
         if peak > self.load(phase.last).queue.max(SHORT_QUEUE_MAX) {
             facts.push(format!("queue up to {peak}"));
         }

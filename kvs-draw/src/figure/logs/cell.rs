@@ -33,7 +33,10 @@ pub(super) fn draw(run: RunView<'_>, canvas: &mut Canvas, log: &ServerLog<'_>, i
         entry_lines(run, entry, replaced, size)
     } else if log.is_compacted(index) {
         canvas.rect("tint muted", top_left, size);
-        vec![CellLine { look: "muted".into(), text: "in snapshot".into() }]
+        vec![CellLine {
+            look: "muted".into(),
+            text: "in snapshot".into(),
+        }]
     } else {
         canvas.rect("stroke dashed rule", top_left, size);
         Vec::new()
@@ -45,17 +48,30 @@ pub(super) fn draw(run: RunView<'_>, canvas: &mut Canvas, log: &ServerLog<'_>, i
     let line_count = if badge.is_some() { lines.len() + 1 } else { lines.len() };
     let first_y = center.y - (line_count as f64 - 1.0) * LINE / 2.0;
     for (number, line) in lines.iter().enumerate() {
-        canvas.text_in(&line.look, point(center.x, first_y + number as f64 * LINE), size.x, &line.text);
+        canvas.text_in(
+            &line.look,
+            point(center.x, first_y + number as f64 * LINE),
+            size.x,
+            &line.text,
+        );
     }
 
     if let Some(old) = badge {
         let y = first_y + lines.len() as f64 * LINE + BADGE_GAP;
         let width = size.x - 2.0 * BADGE_INSET;
-        canvas.rect("outline bad", point(top_left.x + BADGE_INSET, y - BADGE_HEIGHT / 2.0), point(width, BADGE_HEIGHT));
+        canvas.rect(
+            "outline bad",
+            point(top_left.x + BADGE_INSET, y - BADGE_HEIGHT / 2.0),
+            point(width, BADGE_HEIGHT),
+        );
 
         let room = width - BOX_PADDING;
         let text = badge_text(run, old, current, room);
-        let look = if text_width("", &text) > room { "small bad" } else { "bad" };
+        let look = if text_width("", &text) > room {
+            "small bad"
+        } else {
+            "bad"
+        };
         canvas.text_in(look, point(center.x, y), width, &text);
     }
 }
@@ -77,10 +93,19 @@ struct CellLine {
 
 /// Returns the lines for an entry's command and term, or only for the more telling of the two.
 fn entry_lines(run: RunView<'_>, entry: &LogEntry, replaced: Option<&LogEntry>, size: Point) -> Vec<CellLine> {
-    let tone = if is_committed(entry) { "inverse" } else { entry_hue(run, entry) };
-    let headline = |text: String| CellLine { look: format!("strong {tone}"), text };
+    let tone = if is_committed(entry) {
+        "inverse"
+    } else {
+        entry_hue(run, entry)
+    };
+    let headline = |text: String| CellLine {
+        look: format!("strong {tone}"),
+        text,
+    };
     let command = abbreviate(&command_text(entry), size.x - BOX_PADDING).to_owned();
-    let Some(term) = entry.term else { return vec![headline(command)] };
+    let Some(term) = entry.term else {
+        return vec![headline(command)];
+    };
 
     if is_hidden_no_op(run, entry) {
         return vec![headline(term.to_string())];
@@ -89,19 +114,33 @@ fn entry_lines(run: RunView<'_>, entry: &LogEntry, replaced: Option<&LogEntry>, 
         && size.y <= THREE_LINES_HEIGHT
     {
         // The badge leaves room for only one line, so show what distinguishes this entry from the old one.
-        let text = if old.command == entry.command { term.to_string() } else { command };
+        let text = if old.command == entry.command {
+            term.to_string()
+        } else {
+            command
+        };
         return vec![headline(text)];
     }
 
     let prefix = if matches!(term, Term::Ballot(_)) { "ballot " } else { "" };
-    vec![headline(command), CellLine { look: tone.into(), text: format!("{prefix}{term}") }]
+    vec![
+        headline(command),
+        CellLine {
+            look: tone.into(),
+            text: format!("{prefix}{term}"),
+        },
+    ]
 }
 
 /// Describes a replaced entry, in a shorter form if the full text is wider than `room`.
 fn badge_text(run: RunView<'_>, old: &LogEntry, current: Option<&LogEntry>, room: f64) -> String {
     let command = command_text(old);
     if let Some(term) = old.term {
-        let full = if is_hidden_no_op(run, old) { format!("was {term}") } else { format!("deleted {command}, {term}") };
+        let full = if is_hidden_no_op(run, old) {
+            format!("was {term}")
+        } else {
+            format!("deleted {command}, {term}")
+        };
         if text_width("", &full) <= room {
             return full;
         }

@@ -36,7 +36,13 @@ pub(super) struct ColumnFooter<'a> {
 
 impl<'a> ColumnFooter<'a> {
     pub(super) fn new(figure: &'a LogsFigure<'a>, grid: LogGrid, column: usize, index: u64) -> Self {
-        Self { figure, grid, index, center_x: grid.center_x(column), next_line_y: grid.bottom() + FOOTER_OFFSET }
+        Self {
+            figure,
+            grid,
+            index,
+            center_x: grid.center_x(column),
+            next_line_y: grid.bottom() + FOOTER_OFFSET,
+        }
     }
 
     /// Draws the footer, and returns its bottom edge.
@@ -58,7 +64,9 @@ impl<'a> ColumnFooter<'a> {
         let logs = self.figure.logs;
         let CopyTally { copies, voters, status } = CopyTally::new(logs, entry);
 
-        let is_next_committed = logs.iter().any(|log| log.entry(self.index + 1).is_some_and(is_committed));
+        let is_next_committed = logs
+            .iter()
+            .any(|log| log.entry(self.index + 1).is_some_and(is_committed));
         if status == EntryVerdict::Committed && !is_next_committed {
             self.outline_copies(canvas, entry);
         }
@@ -85,10 +93,18 @@ impl<'a> ColumnFooter<'a> {
         let left = self.center_x - width / 2.0;
         let inset = point(OUTLINE_INSET, OUTLINE_INSET);
         let mut top = HEADER_HEIGHT;
-        for block in self.figure.rows.chunk_by(|one, next| one.has_copy_of(entry) == next.has_copy_of(entry)) {
+        for block in self
+            .figure
+            .rows
+            .chunk_by(|one, next| one.has_copy_of(entry) == next.has_copy_of(entry))
+        {
             let height = self.grid.row_height * block.len() as f64;
             if block[0].has_copy_of(entry) {
-                canvas.rect("stroke thick good", point(left, top) + inset, point(width, height) - inset * 2.0);
+                canvas.rect(
+                    "stroke thick good",
+                    point(left, top) + inset,
+                    point(width, height) - inset * 2.0,
+                );
             }
             top += height;
         }
@@ -96,18 +112,29 @@ impl<'a> ColumnFooter<'a> {
 
     fn draw_client_outcome(&mut self, canvas: &mut Canvas, entry: &LogEntry) {
         let run = self.figure.run;
-        let Some(write) = recent_write_in(run, entry) else { return };
+        let Some(write) = recent_write_in(run, entry) else {
+            return;
+        };
         if run.hides(write.client()) {
             return;
         }
         let outcome = run.outcome_label(write);
         let with_name = format!("{}: {}", run.name(write.client()), outcome.text);
-        let text = if text_width("", &with_name) <= self.grid.column_width { with_name } else { outcome.text };
+        let text = if text_width("", &with_name) <= self.grid.column_width {
+            with_name
+        } else {
+            outcome.text
+        };
         self.write_line(canvas, outcome.tone, &text);
     }
 
     fn write_line(&mut self, canvas: &mut Canvas, look: &str, text: &str) {
-        canvas.text_in(look, point(self.center_x, self.next_line_y), self.grid.column_width + TEXT_OVERHANG, text);
+        canvas.text_in(
+            look,
+            point(self.center_x, self.next_line_y),
+            self.grid.column_width + TEXT_OVERHANG,
+            text,
+        );
         self.next_line_y += LINE;
     }
 }
@@ -135,16 +162,29 @@ enum EntryVerdict {
 impl CopyTally {
     fn new(logs: &[ServerLog<'_>], entry: &LogEntry) -> Self {
         let voters = logs.iter().filter(|log| log.is_voter()).count();
-        let copies = logs.iter().filter(|log| log.is_voter() && log.has_copy_of(entry)).count();
+        let copies = logs
+            .iter()
+            .filter(|log| log.is_voter() && log.has_copy_of(entry))
+            .count();
 
-        let rivals = || logs.iter().filter_map(|log| log.entry(entry.index)).filter(|other| !other.is_copy_of(entry));
+        let rivals = || {
+            logs.iter()
+                .filter_map(|log| log.entry(entry.index))
+                .filter(|other| !other.is_copy_of(entry))
+        };
         let has_rival = rivals().next().is_some();
         let is_outnumbered = has_rival && 2 * copies <= voters;
-        let was_replaced =
-            logs.iter().filter_map(|log| log.replaced_entry(entry.index)).any(|old| old.is_copy_of(entry));
+        let was_replaced = logs
+            .iter()
+            .filter_map(|log| log.replaced_entry(entry.index))
+            .any(|old| old.is_copy_of(entry));
 
         let status = if !is_committed(entry) {
-            if has_rival { EntryVerdict::Contested } else { EntryVerdict::Pending }
+            if has_rival {
+                EntryVerdict::Contested
+            } else {
+                EntryVerdict::Pending
+            }
         } else if is_outnumbered && was_replaced {
             EntryVerdict::Overwritten
         } else if is_outnumbered || rivals().any(is_committed) {
@@ -160,15 +200,20 @@ impl CopyTally {
 /// bottom edge of the notes.
 pub(super) fn note_competing_writes(figure: &LogsFigure<'_>, canvas: &mut Canvas, index: u64, mut top: f64) -> f64 {
     let run = figure.run;
-    let mut mentioned: Vec<_> =
-        main_entry(figure.logs, index).map(|entry| entry.requests().collect()).unwrap_or_default();
+    let mut mentioned: Vec<_> = main_entry(figure.logs, index)
+        .map(|entry| entry.requests().collect())
+        .unwrap_or_default();
     for (entry, fate) in entries_with_fates(figure.logs, index) {
         if let Some(write) = recent_write_in(run, entry)
             && !mentioned.contains(&write.id)
         {
             mentioned.push(write.id);
             let client = run.name(write.client());
-            let note = format!("{client}'s {} {fate} ({})", write.op().brief(), run.outcome_label(write).text);
+            let note = format!(
+                "{client}'s {} {fate} ({})",
+                write.op().brief(),
+                run.outcome_label(write).text
+            );
             let look = format!("bold {}", run.hue_of(write.client()));
             top = canvas.note(&look, top, &note) - MARGIN;
         }

@@ -33,12 +33,24 @@ pub(super) fn draw(figure: &LogsFigure<'_>, canvas: &mut Canvas, grid: LogGrid, 
     let current_fault = run.current_fault(log.node, &figure.nodes);
     let fault = current_fault.or_else(|| recently_ended_fault(run, log.node));
 
-    let name_look = if current_fault.is_some() { "strong bad" } else { "strong" };
-    let star = if log.status.leads && run.world.is_up(log.node) { " ★" } else { "" };
+    let name_look = if current_fault.is_some() {
+        "strong bad"
+    } else {
+        "strong"
+    };
+    let star = if log.status.leads && run.world.is_up(log.node) {
+        " ★"
+    } else {
+        ""
+    };
     let title = format!("{name}{star}");
     let full_role = role_and_term(&log.status);
     let fits = text_width("", &full_role) < grid.left - 2.0 * MARGIN;
-    let role = if fits { &full_role } else { &short_role(&log.status, grid.left - ROLE_PADDING) };
+    let role = if fits {
+        &full_role
+    } else {
+        &short_role(&log.status, grid.left - ROLE_PADDING)
+    };
 
     let mut lines = vec![(name_look, title.as_str())];
     if let Some(fault) = fault {
@@ -87,7 +99,11 @@ fn recently_ended_fault(run: RunView<'_>, node: NodeId) -> Option<&'static str> 
 fn role_and_term(status: &StatusSnapshot) -> String {
     let role = status.role.name();
     let term = term_or_activity(status).unwrap_or_default();
-    if term.is_empty() { role.into() } else { format!("{role}, {term}") }
+    if term.is_empty() {
+        role.into()
+    } else {
+        format!("{role}, {term}")
+    }
 }
 
 fn short_role(status: &StatusSnapshot, room: f64) -> String {
@@ -103,7 +119,11 @@ fn describe_entries(status: &StatusSnapshot) -> String {
     let mut description = String::new();
     for entry in &status.log {
         if let Some(command) = &entry.command {
-            let state = if is_committed(entry) { "committed" } else { "not committed" };
+            let state = if is_committed(entry) {
+                "committed"
+            } else {
+                "not committed"
+            };
             description.push_str(&format!("; {}: {command}, {state}", entry.index));
         }
     }

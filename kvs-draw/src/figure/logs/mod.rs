@@ -58,7 +58,11 @@ pub(super) fn draw(run: RunView<'_>, canvas: &mut Canvas) -> f64 {
         return canvas.placeholder("The servers of this store keep no common log.");
     }
 
-    let usual_width = if canvas.is_narrow() { NARROW_COLUMN_WIDTH } else { COLUMN_WIDTH };
+    let usual_width = if canvas.is_narrow() {
+        NARROW_COLUMN_WIDTH
+    } else {
+        COLUMN_WIDTH
+    };
     let mut columns = floor_to_usize((canvas.width - figure.left) / usual_width).min(COLUMNS_MAX) as u64;
 
     // Try to show the whole logs in an exported file. Do the same if no-ops are hidden: then the subject is the terms.
@@ -118,8 +122,19 @@ impl<'a> LogsFigure<'a> {
     fn new(run: RunView<'a>, canvas: &Canvas, logs: &'a [ServerLog<'a>]) -> Self {
         let rows: Vec<&ServerLog<'_>> = logs.iter().filter(|log| !run.hides(log.node)).collect();
         let nodes = rows.iter().map(|log| log.node).collect();
-        let left = if canvas.is_narrow() { NARROW_HEADING_WIDTH } else { HEADING_WIDTH };
-        Self { run, logs, rows, nodes, left, columns_width: canvas.width - left - MARGIN }
+        let left = if canvas.is_narrow() {
+            NARROW_HEADING_WIDTH
+        } else {
+            HEADING_WIDTH
+        };
+        Self {
+            run,
+            logs,
+            rows,
+            nodes,
+            left,
+            columns_width: canvas.width - left - MARGIN,
+        }
     }
 
     /// Draws the table with this many columns, and returns the height of the figure.
@@ -132,7 +147,12 @@ impl<'a> LogsFigure<'a> {
 
         let mut bottom = grid.bottom() + 2.0 * LINE;
         for (column, &index) in indices.iter().enumerate() {
-            canvas.text_in("muted", point(grid.center_x(column), INDEX_Y), grid.column_width, &index.to_string());
+            canvas.text_in(
+                "muted",
+                point(grid.center_x(column), INDEX_Y),
+                grid.column_width,
+                &index.to_string(),
+            );
             let footer_bottom = ColumnFooter::new(self, grid, column, index).draw(canvas);
             bottom = bottom.max(footer_bottom);
         }
@@ -155,7 +175,11 @@ impl<'a> LogsFigure<'a> {
             if let Some(last) = log.status.log.last()
                 && last.index < indices[0]
             {
-                canvas.label("muted aside", &format!("◂ ends at {}", last.index), &[spot(grid.center_x(0), y, MIDDLE)]);
+                canvas.label(
+                    "muted aside",
+                    &format!("◂ ends at {}", last.index),
+                    &[spot(grid.center_x(0), y, MIDDLE)],
+                );
             }
         }
     }
@@ -164,7 +188,11 @@ impl<'a> LogsFigure<'a> {
         let range = self.index_range();
         let shown = indices.iter().filter(|index| range.contains(index)).count();
         let omitted = range.count() - shown;
-        let text = if omitted > 0 { format!("◂ {omitted} more") } else { "index".into() };
+        let text = if omitted > 0 {
+            format!("◂ {omitted} more")
+        } else {
+            "index".into()
+        };
         canvas.text("muted", point(self.left - CORNER_GAP, INDEX_Y), END, &text);
     }
 
@@ -172,8 +200,11 @@ impl<'a> LogsFigure<'a> {
         if canvas.is_narrow() && !self.run.options.is_file {
             return;
         }
-        let lines =
-            if canvas.is_narrow() { ["filled: known", "committed"] } else { ["filled: known to", "be committed"] };
+        let lines = if canvas.is_narrow() {
+            ["filled: known", "committed"]
+        } else {
+            ["filled: known to", "be committed"]
+        };
         for (line, text) in lines.into_iter().enumerate() {
             canvas.text("muted aside", point(MARGIN, y + line as f64 * LINE), START, text);
         }
@@ -209,13 +240,22 @@ impl<'a> LogsFigure<'a> {
 
     /// Whether the rows have, or recently had, different entries at an index.
     fn is_disputed(&self, index: u64) -> bool {
-        let mut entries = self.rows.iter().flat_map(|log| [log.entry(index), log.replaced_entry(index)]).flatten();
+        let mut entries = self
+            .rows
+            .iter()
+            .flat_map(|log| [log.entry(index), log.replaced_entry(index)])
+            .flatten();
         let Some(first) = entries.next() else { return false };
         entries.any(|other| !other.is_copy_of(first))
     }
 
     fn grid(&self, column_width: f64, row_height: f64) -> LogGrid {
-        LogGrid { left: self.left, column_width, row_height, rows: self.rows.len() }
+        LogGrid {
+            left: self.left,
+            column_width,
+            row_height,
+            rows: self.rows.len(),
+        }
     }
 
     fn column_width(&self, columns: u64) -> f64 {
@@ -227,9 +267,19 @@ impl<'a> LogsFigure<'a> {
 
         // The footer needs three lines, or four on a phone, where its text wraps. It gets up to five if the rows are
         // still comfortably high then.
-        let footer_min = if canvas.is_narrow() { FOOTER_HEIGHT + LINE } else { FOOTER_HEIGHT };
+        let footer_min = if canvas.is_narrow() {
+            FOOTER_HEIGHT + LINE
+        } else {
+            FOOTER_HEIGHT
+        };
         let preferred = height_above(FOOTER_HEIGHT + 2.0 * LINE).max(ROW_HEIGHT_COMFORTABLE);
-        let height_min = if self.run.options.is_file { FILE_ROW_HEIGHT_MIN } else { ROW_HEIGHT_MIN };
-        height_above(footer_min).min(preferred).clamp(height_min, ROW_HEIGHT_MAX)
+        let height_min = if self.run.options.is_file {
+            FILE_ROW_HEIGHT_MIN
+        } else {
+            ROW_HEIGHT_MIN
+        };
+        height_above(footer_min)
+            .min(preferred)
+            .clamp(height_min, ROW_HEIGHT_MAX)
     }
 }

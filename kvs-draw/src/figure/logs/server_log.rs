@@ -34,8 +34,11 @@ pub(super) struct ServerLog<'a> {
 impl<'a> ServerLog<'a> {
     /// Returns None if the server doesn't report a status.
     fn new(world: &World, node: NodeId, states: &'a [RecordedState]) -> Option<Self> {
-        let past: Vec<&StatusSnapshot> =
-            states.iter().filter(|state| state.node == node).filter_map(|state| state.status.as_ref()).collect();
+        let past: Vec<&StatusSnapshot> = states
+            .iter()
+            .filter(|state| state.node == node)
+            .filter_map(|state| state.status.as_ref())
+            .collect();
         let status = if world.is_up(node) {
             read_status(world, node)?
         } else {
@@ -45,7 +48,10 @@ impl<'a> ServerLog<'a> {
     }
 
     pub(super) fn entry(&self, index: u64) -> Option<&LogEntry> {
-        self.status.log.iter().find(|entry| entry.index == index && entry.state != EntryState::Hole)
+        self.status
+            .log
+            .iter()
+            .find(|entry| entry.index == index && entry.state != EntryState::Hole)
     }
 
     pub(super) fn has_copy_of(&self, entry: &LogEntry) -> bool {
@@ -88,21 +94,39 @@ pub(super) fn is_committed(entry: &LogEntry) -> bool {
 /// Returns the status of a running server, with more of its log than a [`StatusSnapshot`] normally has.
 fn read_status(world: &World, node: NodeId) -> Option<StatusSnapshot> {
     let server = world.node(node);
-    let mut log: Vec<LogEntry> = server.status().log.into_iter().flatten().rev().take(ENTRIES_MAX).collect();
+    let mut log: Vec<LogEntry> = server
+        .status()
+        .log
+        .into_iter()
+        .flatten()
+        .rev()
+        .take(ENTRIES_MAX)
+        .collect();
     log.reverse();
-    Some(StatusSnapshot { log, ..server.status().snapshot()? })
+    Some(StatusSnapshot {
+        log,
+        ..server.status().snapshot()?
+    })
 }
 
 /// Returns the status of a crashed server as it was before the crash, but only with the entries that are on its disk.
 fn status_while_down(world: &World, node: NodeId, before_crash: Option<&StatusSnapshot>) -> Option<StatusSnapshot> {
     let recovered = read_status(&restarted(world, node), node)?;
-    let Some(mut status) = before_crash.cloned() else { return Some(recovered) };
+    let Some(mut status) = before_crash.cloned() else {
+        return Some(recovered);
+    };
 
     let first_index = status.log.first().map_or(0, |first| first.index);
-    status.log.retain(|entry| recovered.log.iter().any(|on_disk| on_disk.is_copy_of(entry)));
+    status
+        .log
+        .retain(|entry| recovered.log.iter().any(|on_disk| on_disk.is_copy_of(entry)));
 
     // The status from before the crash has only the end of the log, so take the older entries from the disk.
-    let older = recovered.log.iter().take_while(|entry| entry.index < first_index).cloned();
+    let older = recovered
+        .log
+        .iter()
+        .take_while(|entry| entry.index < first_index)
+        .cloned();
     status.log.splice(..0, older);
     status.next_to_apply = recovered.next_to_apply;
     Some(status)

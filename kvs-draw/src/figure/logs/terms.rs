@@ -24,14 +24,24 @@ pub(super) fn draw(figure: &LogsFigure<'_>, canvas: &mut Canvas, column_width: f
     let header_y = HEADER_HEIGHT / 2.0;
     canvas.text("muted", point(grid.left - 2.0 * MARGIN, header_y), END, "index");
     for (column, index) in indices.clone().enumerate() {
-        canvas.text("muted", point(grid.center_x(column), header_y), MIDDLE, &index.to_string());
+        canvas.text(
+            "muted",
+            point(grid.center_x(column), header_y),
+            MIDDLE,
+            &index.to_string(),
+        );
     }
 
     for (row, log) in figure.rows.iter().enumerate() {
         heading::draw(figure, canvas, grid, row);
         for (column, index) in indices.clone().enumerate() {
             let center = point(grid.center_x(column), grid.center_y(row));
-            draw_entry(canvas, log, index, Area::around(center, column_width - COLUMN_GAP, BOX_HEIGHT));
+            draw_entry(
+                canvas,
+                log,
+                index,
+                Area::around(center, column_width - COLUMN_GAP, BOX_HEIGHT),
+            );
         }
     }
 
@@ -44,7 +54,11 @@ fn draw_entry(canvas: &mut Canvas, log: &ServerLog<'_>, index: u64, area: Area) 
     {
         let hue = hue_of_term(term);
         let shape = if is_committed(entry) { "solid" } else { "outline" };
-        let font = if is_committed(entry) { "strong inverse" } else { "strong" };
+        let font = if is_committed(entry) {
+            "strong inverse"
+        } else {
+            "strong"
+        };
         canvas.rounded(&format!("{shape} {hue}"), area, CORNER_RADIUS);
         canvas.text(&format!("{font} {hue}"), area.middle(), MIDDLE, &term.number());
     } else if log.is_compacted(index) {

@@ -56,7 +56,12 @@ pub(super) struct RingCircle<'a> {
 impl<'a> RingCircle<'a> {
     /// Fits the ring into a square whose sides have the length `size`.
     pub(super) fn new(figure: &'a RingFigure<'a>, center: Point, size: f64) -> Self {
-        Self { figure, keyspace: &figure.keyspace, center, radius: size / 2.0 - PADDING }
+        Self {
+            figure,
+            keyspace: &figure.keyspace,
+            center,
+            radius: size / 2.0 - PADDING,
+        }
     }
 
     pub(super) fn draw(&self, canvas: &mut Canvas) {
@@ -95,12 +100,20 @@ impl<'a> RingCircle<'a> {
 
     fn draw_keys(&self, canvas: &mut Canvas, shard: usize, hue: &str) {
         let is_crowded = self.keyspace.keys.len() > LARGE_DOTS_MAX;
-        let diameter = if is_crowded { SMALL_DOT_DIAMETER } else { LARGE_DOT_DIAMETER };
+        let diameter = if is_crowded {
+            SMALL_DOT_DIAMETER
+        } else {
+            LARGE_DOT_DIAMETER
+        };
         let insets = if is_crowded { SMALL_DOT_INSETS } else { LARGE_DOT_INSETS };
 
         for has_moved in [false, true] {
             // If any keys have moved, the others are faded, so that the moved ones stand out.
-            let fade = if !has_moved && self.keyspace.moved > 0 { "ahead" } else { "" };
+            let fade = if !has_moved && self.keyspace.moved > 0 {
+                "ahead"
+            } else {
+                ""
+            };
             let mut centers = self
                 .keyspace
                 .keys
@@ -131,24 +144,42 @@ impl<'a> RingCircle<'a> {
 
             let at = self.on_ring(arc.to);
             let is_labeled = canvas.label(hue, &short_name, &[Spot { at, anchor: MIDDLE }]);
-            let radius = if is_labeled { TOKEN_RADIUS } else { UNLABELED_TOKEN_RADIUS };
+            let radius = if is_labeled {
+                TOKEN_RADIUS
+            } else {
+                UNLABELED_TOKEN_RADIUS
+            };
             canvas.dot(&format!("outline thick {hue}"), at, radius);
         }
     }
 
     /// Draws the first spare shard inside the ring, if the reader may add it by dragging it onto the ring.
     fn draw_spare(&self, canvas: &mut Canvas) {
-        let Some((right, down)) = self.figure.run.options.spare_drag else { return };
-        let Some((name, servers)) = spare_servers(self.figure.run.player).into_iter().next() else { return };
+        let Some((right, down)) = self.figure.run.options.spare_drag else {
+            return;
+        };
+        let Some((name, servers)) = spare_servers(self.figure.run.player).into_iter().next() else {
+            return;
+        };
 
         let is_center_free = self.keyspace.moved == 0;
-        let home = self.center + if is_center_free { SPARE_OFFSET } else { DISPLACED_SPARE_OFFSET };
+        let home = self.center
+            + if is_center_free {
+                SPARE_OFFSET
+            } else {
+                DISPLACED_SPARE_OFFSET
+            };
         let drag = point(right, down);
         let hue = self.figure.shard_hue(&servers);
         canvas.dot(&format!("outline thick grip {hue}"), home + drag, SPARE_RADIUS);
         // The playground's pointer handler looks for this attribute.
         canvas.set_attribute("data-spare", servers[0].0.into());
-        canvas.text(&format!("strong {hue}"), home + drag, MIDDLE, self.figure.shard_label(&name, &servers));
+        canvas.text(
+            &format!("strong {hue}"),
+            home + drag,
+            MIDDLE,
+            self.figure.shard_label(&name, &servers),
+        );
 
         if drag == Point::ORIGIN && is_center_free {
             canvas.text("muted", home + HINT_OFFSET, MIDDLE, "drag it to the ring");
@@ -162,6 +193,9 @@ impl<'a> RingCircle<'a> {
     fn inside_ring(&self, position: f64, inset: f64) -> Point {
         let radius = self.radius - inset;
         let angle = position * TAU;
-        point(self.center.x + radius * angle.sin(), self.center.y - radius * angle.cos())
+        point(
+            self.center.x + radius * angle.sin(),
+            self.center.y - radius * angle.cos(),
+        )
     }
 }

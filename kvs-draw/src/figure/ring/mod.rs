@@ -64,7 +64,12 @@ impl<'a> RingFigure<'a> {
         let keyspace = Keyspace::new(run.player)?;
         let (view, older_views) = run.player.sim().views().split_last()?;
         let previous_view = if keyspace.is_compared { older_views.last() } else { None };
-        Some(Self { run, keyspace, view, previous_view })
+        Some(Self {
+            run,
+            keyspace,
+            view,
+            previous_view,
+        })
     }
 
     fn has_ring(&self) -> bool {
@@ -83,11 +88,18 @@ impl<'a> RingFigure<'a> {
         } else if canvas.is_narrow() {
             NARROW_RING_SIZE
         } else {
-            self.run.options.height.clamp(RING_SIZE_MIN, canvas.width * RING_WIDTH_SHARE)
+            self.run
+                .options
+                .height
+                .clamp(RING_SIZE_MIN, canvas.width * RING_WIDTH_SHARE)
         };
 
         if self.has_ring() {
-            let center_x = if canvas.is_narrow() { canvas.width / 2.0 } else { ring_size / 2.0 };
+            let center_x = if canvas.is_narrow() {
+                canvas.width / 2.0
+            } else {
+                ring_size / 2.0
+            };
             RingCircle::new(self, point(center_x, ring_size / 2.0), ring_size).draw(canvas);
         }
 
@@ -111,7 +123,10 @@ impl<'a> RingFigure<'a> {
         if self.has_ring() {
             "A key belongs to the next server clockwise".into()
         } else {
-            format!("A key belongs to server number hash(key) mod {}", self.view.shards.len())
+            format!(
+                "A key belongs to server number hash(key) mod {}",
+                self.view.shards.len()
+            )
         }
     }
 
@@ -120,16 +135,30 @@ impl<'a> RingFigure<'a> {
     fn draw_comparison(&self, canvas: &mut Canvas, previous_view: &Arc<ShardView>, top_left: Point) -> f64 {
         let keys = &self.keyspace.keys;
         let moved = self.keyspace.moved as usize;
-        let actual = if self.has_ring() { "On the ring" } else { "With hash mod n" };
+        let actual = if self.has_ring() {
+            "On the ring"
+        } else {
+            "With hash mod n"
+        };
         let label = format!("{actual}, {moved} of {} keys move", keys.len());
         let bottom = self.draw_bar(canvas, "strong", top_left, moved, &label);
 
-        let other_placement = if self.has_ring() { Placement::Modulo } else { Placement::Ring(RingOptions::default()) };
+        let other_placement = if self.has_ring() {
+            Placement::Modulo
+        } else {
+            Placement::Ring(RingOptions::default())
+        };
         let old_map = ShardMap::new(other_placement, previous_view.clone());
         let new_map = old_map.with_view(self.view.clone());
-        let would_move =
-            keys.iter().filter(|dot| old_map.shard_of(&dot.key).name != new_map.shard_of(&dot.key).name).count();
-        let alternative = if self.has_ring() { "With hash mod n" } else { "On a ring" };
+        let would_move = keys
+            .iter()
+            .filter(|dot| old_map.shard_of(&dot.key).name != new_map.shard_of(&dot.key).name)
+            .count();
+        let alternative = if self.has_ring() {
+            "With hash mod n"
+        } else {
+            "On a ring"
+        };
         let label = format!("{alternative}, {would_move} would");
         self.draw_bar(canvas, "muted", point(top_left.x, bottom), would_move, &label)
     }

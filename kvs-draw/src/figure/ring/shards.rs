@@ -52,14 +52,30 @@ impl<'a> ShardRows<'a> {
         let grid_height = row_height - ROW_GAP;
 
         // All rows use the same grid, which must hold the largest shard.
-        let most_keys = figure.keyspace.shards.iter().map(|share| share.keys as usize).max().unwrap_or(0).max(1);
+        let most_keys = figure
+            .keyspace
+            .shards
+            .iter()
+            .map(|share| share.keys as usize)
+            .max()
+            .unwrap_or(0)
+            .max(1);
         let area_per_dot = grid_width * grid_height / most_keys as f64 * GRID_COVERAGE;
         let ideal_spacing = area_per_dot.sqrt().clamp(DOT_SPACING_MIN, DOT_SPACING_MAX);
-        let dots_per_column = floor_to_usize(grid_height / ideal_spacing).min(most_keys / GRID_COLUMNS_MIN).max(1);
+        let dots_per_column = floor_to_usize(grid_height / ideal_spacing)
+            .min(most_keys / GRID_COLUMNS_MIN)
+            .max(1);
         let columns = most_keys.div_ceil(dots_per_column);
         let dot_spacing = ideal_spacing.min(grid_width / columns as f64);
 
-        Self { figure, left, grid_left, row_height, dots_per_column, dot_spacing }
+        Self {
+            figure,
+            left,
+            grid_left,
+            row_height,
+            dots_per_column,
+            dot_spacing,
+        }
     }
 
     /// Draws the rows from `top` down, and returns their bottom edge.
@@ -77,7 +93,10 @@ impl<'a> ShardRows<'a> {
         canvas.text(&format!("strong {hue}"), point(self.left, y), START, name);
 
         let is_down = !shard.nodes.iter().any(|node| self.figure.run.world.is_up(*node));
-        let is_new = self.figure.previous_view.is_some_and(|view| view.shards.iter().all(|old| old.name != shard.name));
+        let is_new = self
+            .figure
+            .previous_view
+            .is_some_and(|view| view.shards.iter().all(|old| old.name != shard.name));
         let before_grid = point(self.grid_left - TEXT_GAP, y);
         if is_down {
             canvas.text("bad", before_grid, END, "down");
@@ -95,20 +114,32 @@ impl<'a> ShardRows<'a> {
         let share = &self.figure.keyspace.shards[index];
         let grid_right = self.grid_left + self.dot_spacing * dots.div_ceil(self.dots_per_column) as f64;
         self.draw_counts(canvas, share, point(grid_right + TEXT_GAP, y));
-        canvas.describe(&format!("{name} owns {} keys, of which {} have moved there", share.keys, share.gained));
+        canvas.describe(&format!(
+            "{name} owns {} keys, of which {} have moved there",
+            share.keys, share.gained
+        ));
     }
 
     /// Draws the keys that stayed with a shard, and then those from each previous owner. Returns the number of dots.
     fn draw_keys(&self, canvas: &mut Canvas, shard: usize, hue: &str, y: f64) -> usize {
         let keys = self.figure.keyspace.keys.iter().filter(|key| key.shard == shard);
         let stayed = keys.clone().filter(|key| !key.has_moved).count();
-        let fade = if self.figure.previous_view.is_some() { "ahead" } else { "" };
+        let fade = if self.figure.previous_view.is_some() {
+            "ahead"
+        } else {
+            ""
+        };
         self.fill_grid(canvas, &format!("{hue} {fade}"), 0..stayed, y);
 
-        let Some(previous_view) = self.figure.previous_view else { return stayed };
+        let Some(previous_view) = self.figure.previous_view else {
+            return stayed;
+        };
         let mut drawn = stayed;
         for (old_index, old_shard) in previous_view.shards.iter().enumerate() {
-            let moved = keys.clone().filter(|key| key.has_moved && key.owner_before == Some(old_index)).count();
+            let moved = keys
+                .clone()
+                .filter(|key| key.has_moved && key.owner_before == Some(old_index))
+                .count();
             let look = format!("moved {}", self.figure.shard_hue(&old_shard.nodes));
             self.fill_grid(canvas, &look, drawn..drawn + moved, y);
             drawn += moved;
@@ -122,7 +153,10 @@ impl<'a> ShardRows<'a> {
         let mut centers = cells.map(|cell| {
             let column = (cell / self.dots_per_column) as f64;
             let line = (cell % self.dots_per_column) as f64;
-            point(self.grid_left + self.dot_spacing * (column + 0.5), y + self.dot_spacing * (line - middle_line))
+            point(
+                self.grid_left + self.dot_spacing * (column + 0.5),
+                y + self.dot_spacing * (line - middle_line),
+            )
         });
         let diameter = floor_to_usize(self.dot_spacing * DOT_SCALE).max(1);
         draw_dots(canvas, look, diameter as u64, &mut centers);

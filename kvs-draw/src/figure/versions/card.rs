@@ -66,10 +66,18 @@ impl VersionsFigure<'_> {
     pub(super) fn draw_card(&self, canvas: &mut Canvas, index: usize, at: Point) {
         let card = &self.cards[index];
         let values = card.values();
-        let hue = if let [value] = values[..] { self.hue_of_value(index, value) } else { "" };
+        let hue = if let [value] = values[..] {
+            self.hue_of_value(index, value)
+        } else {
+            ""
+        };
         let is_current = !self.cards[index + 1..].iter().any(|later| later.node == card.node);
         let border = if is_current { "thick" } else { "" };
-        canvas.rect(&format!("outline {hue} {border}"), point(at.x, at.y - self.card_size.y / 2.0), self.card_size);
+        canvas.rect(
+            &format!("outline {hue} {border}"),
+            point(at.x, at.y - self.card_size.y / 2.0),
+            self.card_size,
+        );
 
         let metadata_width = self.metadata.width(self.replicas.len());
         let room = self.card_size.x - metadata_width;
@@ -103,7 +111,10 @@ impl VersionsFigure<'_> {
 
         // A write that left several values may have contributed only one of them. So prefer the latest write that left
         // just this value, and otherwise take the write with which the value first appeared.
-        let sole = self.cards[..=index].iter().filter(is_write_with_value).rfind(|card| card.values().len() == 1);
+        let sole = self.cards[..=index]
+            .iter()
+            .filter(is_write_with_value)
+            .rfind(|card| card.values().len() == 1);
         let write = sole.or_else(|| self.cards.iter().find(is_write_with_value));
         match write.and_then(|card| card.writer(self.run)) {
             Some(client) => self.run.hue_of(client),
@@ -113,17 +124,25 @@ impl VersionsFigure<'_> {
 
     /// Says how the replica got a version, or what it did with it.
     fn origin_label(&self, card: &VersionCard<'_>) -> OutcomeLabel {
-        let plain = |text: &str| OutcomeLabel { tone: "", text: text.into() };
+        let plain = |text: &str| OutcomeLabel {
+            tone: "",
+            text: text.into(),
+        };
         if card.stored.held_back.is_some() {
             return plain("holds it back");
         }
         if card.conflict(&self.cards).is_some() {
-            return plain(if card.values().len() == 2 { "keeps both" } else { "merged" });
+            return plain(if card.values().len() == 2 {
+                "keeps both"
+            } else {
+                "merged"
+            });
         }
         match card.from {
-            Some(server) if self.run.config.is_server(server) => {
-                OutcomeLabel { tone: "muted", text: format!("from {}", self.run.name(server)) }
-            }
+            Some(server) if self.run.config.is_server(server) => OutcomeLabel {
+                tone: "muted",
+                text: format!("from {}", self.run.name(server)),
+            },
             Some(client) => self.write_label(client, card.since.time),
             None => plain(""),
         }
@@ -132,11 +151,22 @@ impl VersionsFigure<'_> {
     /// Labels the write that a client had in progress at `time`. The label turns green once the write is confirmed.
     fn write_label(&self, client: NodeId, time: Time) -> OutcomeLabel {
         let name = self.run.name(client);
-        let write =
-            self.run.player.history().latest(time).take(SEARCH_LIMIT).find(|operation| operation.client() == client);
+        let write = self
+            .run
+            .player
+            .history()
+            .latest(time)
+            .take(SEARCH_LIMIT)
+            .find(|operation| operation.client() == client);
         match write.map(|write| self.run.outcome_label(write)) {
-            Some(OutcomeLabel { tone: "good", text }) => OutcomeLabel { tone: "good", text: format!("{name}: {text}") },
-            _ => OutcomeLabel { tone: "muted", text: format!("{name} writes") },
+            Some(OutcomeLabel { tone: "good", text }) => OutcomeLabel {
+                tone: "good",
+                text: format!("{name}: {text}"),
+            },
+            _ => OutcomeLabel {
+                tone: "muted",
+                text: format!("{name} writes"),
+            },
         }
     }
 
@@ -162,11 +192,19 @@ impl VersionsFigure<'_> {
             return;
         }
         for block in 1..=blocks {
-            let write =
-                self.cards.iter().find(|card| card.node == node && writes_at(&card.stored.clock, node) >= block);
-            let hue = write.and_then(|card| card.from).map_or("muted", |writer| self.run.hue_of(writer));
+            let write = self
+                .cards
+                .iter()
+                .find(|card| card.node == node && writes_at(&card.stored.clock, node) >= block);
+            let hue = write
+                .and_then(|card| card.from)
+                .map_or("muted", |writer| self.run.hue_of(writer));
             let top = base.y - BLOCK_GAP - (BLOCK_HEIGHT + BLOCK_GAP) * block as f64;
-            canvas.rect(&format!("solid {hue}"), point(left, top), point(BLOCK_WIDTH, BLOCK_HEIGHT));
+            canvas.rect(
+                &format!("solid {hue}"),
+                point(left, top),
+                point(BLOCK_WIDTH, BLOCK_HEIGHT),
+            );
         }
     }
 }
@@ -174,11 +212,20 @@ impl VersionsFigure<'_> {
 fn draw_timestamp(canvas: &mut Canvas, timestamp: Time, left_middle: Point, width: f64) {
     let middle = point(left_middle.x + width / 2.0 - TIMESTAMP_INSET, left_middle.y);
     canvas.text_in("muted", middle + UPPER_LINE, width - 2.0 * TIMESTAMP_INSET, "stamp");
-    canvas.text_in("", middle + LOWER_LINE, width - BOX_PADDING, &format_duration(timestamp.as_us()));
+    canvas.text_in(
+        "",
+        middle + LOWER_LINE,
+        width - BOX_PADDING,
+        &format_duration(timestamp.as_us()),
+    );
 }
 
 /// Abbreviates a server's name to one character: the last one for names like `S1` or `Sx`, and otherwise the first.
 fn identifying_letter(name: &str) -> Option<char> {
     let last = name.chars().last()?;
-    if name.chars().count() == 2 || last.is_ascii_digit() { Some(last) } else { name.chars().next() }
+    if name.chars().count() == 2 || last.is_ascii_digit() {
+        Some(last)
+    } else {
+        name.chars().next()
+    }
 }

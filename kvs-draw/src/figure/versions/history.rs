@@ -46,7 +46,9 @@ impl VersionCard<'_> {
     pub(super) fn conflict<'a>(&self, cards: &[VersionCard<'a>]) -> Option<VersionConflict<'a>> {
         let own = cards[self.previous?].stored;
         let received = cards[self.source?].stored;
-        own.clock.is_concurrent(&received.clock).then_some(VersionConflict { own, received })
+        own.clock
+            .is_concurrent(&received.clock)
+            .then_some(VersionConflict { own, received })
     }
 }
 
@@ -60,7 +62,9 @@ pub(super) struct VersionConflict<'a> {
 pub(super) fn collect_cards<'a>(run: RunView<'_>, states: &'a [RecordedState], key: &str) -> Vec<VersionCard<'a>> {
     let mut cards: Vec<VersionCard<'_>> = Vec::new();
     for state in states {
-        let Some(stored) = state.values.iter().find(|stored| stored.key == key) else { continue };
+        let Some(stored) = state.values.iter().find(|stored| stored.key == key) else {
+            continue;
+        };
         let previous = cards.iter().rposition(|card| card.node == state.node);
         if let Some(previous) = previous
             && cards[previous].stored.is_same_version(stored)
@@ -90,7 +94,9 @@ pub(super) fn collect_cards<'a>(run: RunView<'_>, states: &'a [RecordedState], k
 /// Returns the index of the card that `sender` sent, given the version that the receiver ended up with.
 fn find_source(cards: &[VersionCard<'_>], sender: NodeId, stored: &StoredValue) -> Option<usize> {
     // The sender may have a newer version by the time its message arrives, so its last card is only the fallback.
-    let same_version = cards.iter().rposition(|card| card.node == sender && card.stored.is_same_version(stored));
+    let same_version = cards
+        .iter()
+        .rposition(|card| card.node == sender && card.stored.is_same_version(stored));
     same_version.or_else(|| cards.iter().rposition(|card| card.node == sender))
 }
 
@@ -105,7 +111,12 @@ fn find_predecessor(run: RunView<'_>, cards: &[VersionCard<'_>], stored: &Stored
 
 /// Picks the key to show: the most recently requested key that has had a value, or else any key with a value.
 pub(in crate::figure) fn latest_key(run: RunView<'_>, states: &[RecordedState]) -> Option<String> {
-    let has_value = |key: &String| states.iter().flat_map(|state| &state.values).any(|stored| stored.key == *key);
+    let has_value = |key: &String| {
+        states
+            .iter()
+            .flat_map(|state| &state.values)
+            .any(|stored| stored.key == *key)
+    };
     let requested = run
         .player
         .history()
@@ -114,10 +125,20 @@ pub(in crate::figure) fn latest_key(run: RunView<'_>, states: &[RecordedState]) 
         .filter_map(|operation| operation.op().key())
         .map(ToString::to_string)
         .find(has_value);
-    requested.or_else(|| states.iter().rev().find_map(|state| state.values.first()).map(|stored| stored.key.clone()))
+    requested.or_else(|| {
+        states
+            .iter()
+            .rev()
+            .find_map(|state| state.values.first())
+            .map(|stored| stored.key.clone())
+    })
 }
 
 /// Returns how many of the writes in a clock were made at this replica.
 pub(in crate::figure) fn writes_at(clock: &VectorClock, node: NodeId) -> u64 {
-    clock.iter().filter(|(replica, _)| replica.node == node).map(|(_, count)| count).sum()
+    clock
+        .iter()
+        .filter(|(replica, _)| replica.node == node)
+        .map(|(_, count)| count)
+        .sum()
 }

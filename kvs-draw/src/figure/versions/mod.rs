@@ -122,7 +122,18 @@ impl<'a> VersionsFigure<'a> {
         let card_width = (column_width - column_gap).min(CARD_WIDTH_MAX);
         let card_height = (row_height - ROW_GAP).min(CARD_HEIGHT_MAX);
         let card_size = point(card_width, card_height);
-        Self { run, key, cards, replicas, metadata, left, first_column, column_width, row_height, card_size }
+        Self {
+            run,
+            key,
+            cards,
+            replicas,
+            metadata,
+            left,
+            first_column,
+            column_width,
+            row_height,
+            card_size,
+        }
     }
 
     fn row_y(&self, row: usize) -> f64 {
@@ -133,8 +144,9 @@ impl<'a> VersionsFigure<'a> {
     fn card_position(&self, index: usize) -> Option<Point> {
         let card = &self.cards[index];
         // A card that would scroll out of view stays in the first column until a newer card takes its place there.
-        let is_displaced =
-            self.cards[index + 1..].iter().any(|later| later.node == card.node && later.column <= self.first_column);
+        let is_displaced = self.cards[index + 1..]
+            .iter()
+            .any(|later| later.node == card.node && later.column <= self.first_column);
         if card.column < self.first_column && is_displaced {
             return None;
         }
@@ -150,7 +162,12 @@ impl<'a> VersionsFigure<'a> {
             VersionMetadata::Timestamps => "and their timestamps",
             VersionMetadata::None => "on each server",
         };
-        canvas.text("muted", point(MARGIN, TITLE_Y), START, &format!("The values of “{}” {ending}", self.key));
+        canvas.text(
+            "muted",
+            point(MARGIN, TITLE_Y),
+            START,
+            &format!("The values of “{}” {ending}", self.key),
+        );
     }
 
     fn draw_rows(&self, canvas: &mut Canvas) {
@@ -165,7 +182,12 @@ impl<'a> VersionsFigure<'a> {
 
             let latest = self.cards.iter().rfind(|card| card.node == node);
             if latest.is_none() {
-                canvas.text("muted aside", point(self.left + EMPTY_ROW_INDENT, y), START, "nothing yet");
+                canvas.text(
+                    "muted aside",
+                    point(self.left + EMPTY_ROW_INDENT, y),
+                    START,
+                    "nothing yet",
+                );
             }
             let value = latest.map_or("nothing", |card| &card.stored.value);
             canvas.describe(&format!("{name} has {} = {value}", self.key));
@@ -187,7 +209,9 @@ impl<'a> VersionsFigure<'a> {
 
     /// If the fault is a partition, draws a band between the rows that it separated, along the writes made meanwhile.
     fn draw_partition(&self, canvas: &mut Canvas, fault: &FaultSpan<'_>) {
-        let FaultTarget::Links(links) = fault.target else { return };
+        let FaultTarget::Links(links) = fault.target else {
+            return;
+        };
         let columns = self
             .cards
             .iter()
@@ -217,8 +241,11 @@ impl<'a> VersionsFigure<'a> {
 
     /// Formats a value with its vector clock, as in `“red” [1,0,2]`.
     fn describe_version(&self, stored: &StoredValue) -> String {
-        let counts: Vec<String> =
-            self.replicas.iter().map(|node| writes_at(&stored.clock, *node).to_string()).collect();
+        let counts: Vec<String> = self
+            .replicas
+            .iter()
+            .map(|node| writes_at(&stored.clock, *node).to_string())
+            .collect();
         format!("“{}” [{}]", stored.value, counts.join(","))
     }
 }

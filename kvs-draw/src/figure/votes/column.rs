@@ -73,11 +73,16 @@ impl<'a> RoundColumn<'a> {
 
         // If the leader is down, only its last round says so.
         let leader = self.run.name(self.round.leader);
-        let is_last_of_leader =
-            self.figure.rounds[self.index + 1..].iter().all(|later| later.leader != self.round.leader);
+        let is_last_of_leader = self.figure.rounds[self.index + 1..]
+            .iter()
+            .all(|later| later.leader != self.round.leader);
         if is_last_of_leader && !self.run.world.is_up(self.round.leader) {
             let crashed = format!("{leader} crashed");
-            let text = if is_too_wide(&crashed) { format!("{leader} down") } else { crashed };
+            let text = if is_too_wide(&crashed) {
+                format!("{leader} down")
+            } else {
+                crashed
+            };
             self.write(canvas, "strong bad", y, &text);
         } else {
             self.write(canvas, &format!("strong {}", self.hue()), y, &format!("{leader} asks"));
@@ -130,7 +135,9 @@ impl<'a> RoundColumn<'a> {
     fn agreement_cell(&self, voter: NodeId, reported: &str) -> VoteCell {
         let hue = self.hue();
         if self.round.stores_value() {
-            VoteCell::new("solid", hue).headline(self.round.value.as_str()).detail("accepted")
+            VoteCell::new("solid", hue)
+                .headline(self.round.value.as_str())
+                .detail("accepted")
         } else if reported.is_empty() && self.round.forgetful_voters.contains(&voter) {
             VoteCell::new("tint", "bad").headline("forgot").detail("its vote")
         } else if reported.is_empty() {
@@ -138,7 +145,9 @@ impl<'a> RoundColumn<'a> {
         } else if matches!(self.round.id, RoundId::Read(_)) {
             VoteCell::new("tint", hue).headline(reported)
         } else {
-            VoteCell::new("tint thick", hue).headline(format!("has {reported}")).detail("promises")
+            VoteCell::new("tint thick", hue)
+                .headline(format!("has {reported}"))
+                .detail("promises")
         }
     }
 
@@ -155,7 +164,11 @@ impl<'a> RoundColumn<'a> {
         let left = self.center_x - self.width / 2.0;
         let inset = point(OUTLINE_INSET, OUTLINE_INSET);
         let mut top = self.figure.table_top(self.table) + HEADER_HEIGHT;
-        for block in self.figure.voters.chunk_by(|one, next| self.round.has_yes(*one) == self.round.has_yes(*next)) {
+        for block in self
+            .figure
+            .voters
+            .chunk_by(|one, next| self.round.has_yes(*one) == self.round.has_yes(*next))
+        {
             let height = self.figure.row_height * block.len() as f64;
             if self.round.has_yes(block[0]) {
                 canvas.rect(look, point(left, top) + inset, point(self.width, height) - inset * 2.0);
@@ -174,13 +187,21 @@ impl<'a> RoundColumn<'a> {
         self.write(canvas, look, y + LINE, &result);
 
         let leader = self.run.name(self.round.leader);
-        canvas.describe(&format!("{leader}, {}, {} {tally} agree: {result}", self.title(), self.round.question));
+        canvas.describe(&format!(
+            "{leader}, {}, {} {tally} agree: {result}",
+            self.title(),
+            self.round.question
+        ));
     }
 
     /// Returns the look and the text of the round's result.
     fn result(&self) -> (&'static str, String) {
         let voters = &self.figure.voters;
-        let quorum_name = if self.quorum_size() == majority(voters) { "majority" } else { "quorum" };
+        let quorum_name = if self.quorum_size() == majority(voters) {
+            "majority"
+        } else {
+            "quorum"
+        };
         if self.round.count_no(voters) >= majority(voters) {
             return ("strong muted", "rejected".into());
         }
@@ -195,9 +216,17 @@ impl<'a> RoundColumn<'a> {
             RoundId::Prepare(_) | RoundId::Read(_) | RoundId::Exchange(..) => ("", quorum_name.into()),
             RoundId::Write(_) => ("strong good", quorum_name.into()),
             RoundId::Accept(..) => {
-                let look = if self.contradicts_chosen_value() { "strong bad" } else { "strong good" };
+                let look = if self.contradicts_chosen_value() {
+                    "strong bad"
+                } else {
+                    "strong good"
+                };
                 let is_too_wide = text_width("", &self.round.value) > self.width - CHOSEN_WIDTH;
-                let text = if is_too_wide { "chosen".into() } else { format!("{} chosen", self.round.value) };
+                let text = if is_too_wide {
+                    "chosen".into()
+                } else {
+                    format!("{} chosen", self.round.value)
+                };
                 (look, text)
             }
         }
@@ -206,7 +235,11 @@ impl<'a> RoundColumn<'a> {
     fn quorum_size(&self) -> usize {
         let voters = u32::try_from(self.figure.voters.len()).unwrap_or(u32::MAX);
         let (read_quorum, write_quorum) = self.run.config.protocol.quorums(voters);
-        if self.round.stores_value() { write_quorum as usize } else { read_quorum as usize }
+        if self.round.stores_value() {
+            write_quorum as usize
+        } else {
+            read_quorum as usize
+        }
     }
 
     fn has_quorum(&self) -> bool {
@@ -249,15 +282,26 @@ struct VoteCell {
 
 impl VoteCell {
     fn new(shape: &'static str, tone: &'static str) -> Self {
-        Self { shape, tone, headline: String::new(), detail: String::new() }
+        Self {
+            shape,
+            tone,
+            headline: String::new(),
+            detail: String::new(),
+        }
     }
 
     fn headline(self, text: impl Into<String>) -> Self {
-        Self { headline: text.into(), ..self }
+        Self {
+            headline: text.into(),
+            ..self
+        }
     }
 
     fn detail(self, text: impl Into<String>) -> Self {
-        Self { detail: text.into(), ..self }
+        Self {
+            detail: text.into(),
+            ..self
+        }
     }
 
     fn draw(&self, canvas: &mut Canvas, center: Point, size: Point) {
@@ -265,7 +309,11 @@ impl VoteCell {
 
         let text_tone = if self.shape == "solid" { "inverse" } else { self.tone };
         let has_two_lines = !self.headline.is_empty() && !self.detail.is_empty() && size.y >= TWO_LINES_HEIGHT;
-        let offset = if has_two_lines { point(0.0, LINE / 2.0) } else { Point::ORIGIN };
+        let offset = if has_two_lines {
+            point(0.0, LINE / 2.0)
+        } else {
+            Point::ORIGIN
+        };
         canvas.text_in(&format!("strong {text_tone}"), center - offset, size.x, &self.headline);
         if has_two_lines || self.headline.is_empty() {
             canvas.text_in(text_tone, center + offset, size.x + DETAIL_OVERHANG, &self.detail);

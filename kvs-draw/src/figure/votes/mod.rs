@@ -56,7 +56,11 @@ pub(super) fn draw(run: RunView<'_>, canvas: &mut Canvas) -> f64 {
     if let Some(operation) = run.player.history().latest(run.world.now()).next()
         && !culprit::needs_note(run, Figure::Votes)
     {
-        canvas.note(run.outcome_label(operation).tone, bottom + NOTE_OFFSET, &run.describe_operation(operation))
+        canvas.note(
+            run.outcome_label(operation).tone,
+            bottom + NOTE_OFFSET,
+            &run.describe_operation(operation),
+        )
     } else {
         bottom + RESULTS_HEIGHT
     }
@@ -82,14 +86,26 @@ impl<'a> VotesFigure<'a> {
         let is_voter = |node: &NodeId| !has_acceptors || run.config.role(*node) == Role::Acceptor;
         let left = names_width(run, canvas, run.config.server_ids().filter(is_voter));
 
-        let width_min = if canvas.is_narrow() { NARROW_COLUMN_WIDTH_MIN } else { COLUMN_WIDTH_MIN };
+        let width_min = if canvas.is_narrow() {
+            NARROW_COLUMN_WIDTH_MIN
+        } else {
+            COLUMN_WIDTH_MIN
+        };
         let columns_max = floor_to_usize((canvas.width - left) / width_min).max(1);
-        let rounds_max = if run.options.is_file { columns_max.max(ROUNDS_IN_FILE) } else { columns_max };
+        let rounds_max = if run.options.is_file {
+            columns_max.max(ROUNDS_IN_FILE)
+        } else {
+            columns_max
+        };
         let mut rounds = latest_rounds(run.player.trace(), ROUNDS_READ_PER_SHOWN * rounds_max);
 
         // If the store has several replica groups, show the one that voted last.
         let NodeId(last_leader) = rounds.last()?.leader;
-        let group = run.config.groups().find(|group| group.contains(&last_leader)).unwrap_or_default();
+        let group = run
+            .config
+            .groups()
+            .find(|group| group.contains(&last_leader))
+            .unwrap_or_default();
         rounds.retain(|round| group.contains(&round.leader.0));
         let voters: Vec<NodeId> = group.map(NodeId).filter(is_voter).collect();
 
@@ -107,18 +123,35 @@ impl<'a> VotesFigure<'a> {
         let column_width = ((canvas.width - left - MARGIN) / columns_per_table as f64).min(COLUMN_WIDTH_MAX);
         let room = run.options.height - HEADER_HEIGHT - FOOTER_HEIGHT;
         let row_height = (room / voters.len().max(1) as f64).clamp(ROW_HEIGHT_MIN, ROW_HEIGHT_MAX);
-        Some(Self { run, voters, rounds, tables, columns_per_table, left, column_width, row_height })
+        Some(Self {
+            run,
+            voters,
+            rounds,
+            tables,
+            columns_per_table,
+            left,
+            column_width,
+            row_height,
+        })
     }
 
     fn draw_names(&self, canvas: &mut Canvas) {
         for table in 0..self.tables {
             for (row, &voter) in self.voters.iter().enumerate() {
-                let look = if self.run.world.is_up(voter) { "strong" } else { "strong bad struck" };
+                let look = if self.run.world.is_up(voter) {
+                    "strong"
+                } else {
+                    "strong bad struck"
+                };
                 canvas.text(look, point(MARGIN, self.row_y(table, row)), START, self.run.name(voter));
             }
         }
         if !canvas.is_narrow() {
-            let heading = if self.run.config.has_role(Role::Acceptor) { "acceptors" } else { "replicas" };
+            let heading = if self.run.config.has_role(Role::Acceptor) {
+                "acceptors"
+            } else {
+                "replicas"
+            };
             canvas.text("muted", point(MARGIN, NAMES_HEADING_Y), START, heading);
         }
     }
@@ -138,8 +171,14 @@ impl<'a> VotesFigure<'a> {
 }
 
 fn names_width(run: RunView<'_>, canvas: &Canvas, voters: impl Iterator<Item = NodeId>) -> f64 {
-    let width_min = if canvas.is_narrow() { NARROW_NAMES_WIDTH_MIN } else { NAMES_WIDTH_MIN };
-    voters.map(|node| text_width("strong", run.name(node)) + 2.0 * MARGIN).fold(width_min, f64::max)
+    let width_min = if canvas.is_narrow() {
+        NARROW_NAMES_WIDTH_MIN
+    } else {
+        NAMES_WIDTH_MIN
+    };
+    voters
+        .map(|node| text_width("strong", run.name(node)) + 2.0 * MARGIN)
+        .fold(width_min, f64::max)
 }
 
 fn majority(voters: &[NodeId]) -> usize {

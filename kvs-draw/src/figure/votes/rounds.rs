@@ -15,7 +15,10 @@ const ENTRIES_MAX: usize = 8_000;
 
 /// Returns at most `limit` of the latest rounds, in the order in which voters began to answer them.
 pub(super) fn latest_rounds(trace: &[TraceEntry], limit: usize) -> Vec<VoteRound> {
-    let mut collector = RoundCollector { rounds: Vec::new(), limit };
+    let mut collector = RoundCollector {
+        rounds: Vec::new(),
+        limit,
+    };
     let recent = &trace[trace.len().saturating_sub(ENTRIES_MAX)..];
     for (position, entry) in recent.iter().enumerate() {
         collector.read(position, &entry.event);
@@ -113,7 +116,10 @@ impl VoteRound {
     }
 
     pub(super) fn vote(&self, voter: NodeId) -> Option<&Vote> {
-        self.votes.iter().rfind(|(node, _)| *node == voter).map(|(_, vote)| vote)
+        self.votes
+            .iter()
+            .rfind(|(node, _)| *node == voter)
+            .map(|(_, vote)| vote)
     }
 
     pub(super) fn has_yes(&self, voter: NodeId) -> bool {
@@ -125,7 +131,10 @@ impl VoteRound {
     }
 
     pub(super) fn count_no(&self, voters: &[NodeId]) -> usize {
-        voters.iter().filter(|voter| matches!(self.vote(**voter), Some(Vote::No(_)))).count()
+        voters
+            .iter()
+            .filter(|voter| matches!(self.vote(**voter), Some(Vote::No(_))))
+            .count()
     }
 
     /// Whether the two rounds propose different values for the same slot.
@@ -160,11 +169,18 @@ struct RoundCollector {
 
 impl RoundCollector {
     fn read(&mut self, position: usize, event: &TraceEvent) {
-        let (TraceEvent::Sent { from, to, ref message, .. } | TraceEvent::Lost { from, to, ref message, .. }) = *event
+        let (TraceEvent::Sent {
+            from, to, ref message, ..
+        }
+        | TraceEvent::Lost {
+            from, to, ref message, ..
+        }) = *event
         else {
             return;
         };
-        let Some((id, step)) = message.label().round() else { return };
+        let Some((id, step)) = message.label().round() else {
+            return;
+        };
 
         match step {
             RoundStep::Ask { .. } | RoundStep::Store(_) => {
@@ -173,7 +189,9 @@ impl RoundCollector {
                     None => self.open(VoteRound::new(from, id, step, position)),
                 };
                 let vote = match event {
-                    TraceEvent::Lost { why: LossReason::Cut, .. } => Vote::Lost("cut off"),
+                    TraceEvent::Lost {
+                        why: LossReason::Cut, ..
+                    } => Vote::Lost("cut off"),
                     TraceEvent::Lost { .. } => Vote::Lost("lost"),
                     _ => Vote::Pending,
                 };
@@ -196,7 +214,9 @@ impl RoundCollector {
     }
 
     fn find(&self, leader: NodeId, id: RoundId) -> Option<usize> {
-        self.rounds.iter().position(|round| round.leader == leader && round.id == id)
+        self.rounds
+            .iter()
+            .position(|round| round.leader == leader && round.id == id)
     }
 
     /// Adds a round, dropping the oldest one if necessary. Returns the index of the new round.

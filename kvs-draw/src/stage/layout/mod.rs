@@ -94,7 +94,10 @@ impl StageLayout {
         }
 
         if options.shows_latency {
-            let bar = Area { bottom: layout.cluster.top + LATENCY_BAR_HEIGHT, ..layout.cluster };
+            let bar = Area {
+                bottom: layout.cluster.top + LATENCY_BAR_HEIGHT,
+                ..layout.cluster
+            };
             layout.cluster.top = bar.bottom;
             layout.latency_bar = Some(bar);
         }
@@ -130,7 +133,10 @@ impl StageLayout {
 
     /// Returns the part of the stage below the latency bar, or the whole stage if there is no bar.
     pub(super) fn below_bar(&self) -> Area {
-        Area { top: self.latency_bar.map_or(self.whole.top, |bar| bar.bottom - MARGIN / 2.0), ..self.whole }
+        Area {
+            top: self.latency_bar.map_or(self.whole.top, |bar| bar.bottom - MARGIN / 2.0),
+            ..self.whole
+        }
     }
 
     /// Whether servers are drawn as plain dots, because they are too small to show their names.

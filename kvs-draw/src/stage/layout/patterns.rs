@@ -50,7 +50,11 @@ pub(super) fn arrange(config: &ClusterConfig, servers: &[NodeId], room: Area) ->
 
     // Stack a pair of servers if its room is narrow. Shards do so sooner: unless their boxes are flat, the boxes stand
     // side by side, and a horizontal pair would touch the pair in the next box.
-    let stacked_width_max = if config.sharding.is_some() { FLAT_BOX_RATIO * room.height() } else { room.height() };
+    let stacked_width_max = if config.sharding.is_some() {
+        FLAT_BOX_RATIO * room.height()
+    } else {
+        room.height()
+    };
     if let [upper, lower] = *servers
         && room.width() < stacked_width_max
     {
@@ -58,12 +62,27 @@ pub(super) fn arrange(config: &ClusterConfig, servers: &[NodeId], room: Area) ->
     }
 
     // Limit how far the ring is stretched, so that the servers still look like one group.
-    let width_max =
-        if servers.len() == 2 { PAIR_WIDTH_MAX } else { (room.height() * RING_WIDTH_RATIO_MAX).max(SMALL_RING_WIDTH) };
+    let width_max = if servers.len() == 2 {
+        PAIR_WIDTH_MAX
+    } else {
+        (room.height() * RING_WIDTH_RATIO_MAX).max(SMALL_RING_WIDTH)
+    };
     let height_max = room.width() * RING_HEIGHT_RATIO_MAX;
-    let room = Area::around(room.middle(), room.width().min(width_max), room.height().min(height_max));
-    let places = if servers.len() > RING_SERVERS_MAX { disc(servers.len()) } else { ring(servers.len()) };
-    servers.iter().zip(places).map(|(server, place)| (*server, room.at(place))).collect()
+    let room = Area::around(
+        room.middle(),
+        room.width().min(width_max),
+        room.height().min(height_max),
+    );
+    let places = if servers.len() > RING_SERVERS_MAX {
+        disc(servers.len())
+    } else {
+        ring(servers.len())
+    };
+    servers
+        .iter()
+        .zip(places)
+        .map(|(server, place)| (*server, room.at(place)))
+        .collect()
 }
 
 /// Places a shard's servers in a row, ordered by the site that they run at. The first site is at the left end and the
@@ -72,7 +91,10 @@ pub(super) fn arrange_by_site(config: &ClusterConfig, servers: &[NodeId], room: 
     let sort_key = |server: NodeId| {
         // The nth server of each role runs at the nth site.
         let role = config.role(server);
-        let site = servers.iter().filter(|other| **other < server && config.role(**other) == role).count();
+        let site = servers
+            .iter()
+            .filter(|other| **other < server && config.role(**other) == role)
+            .count();
         let rank = if site == 0 { 0 } else { servers.len() - site };
         (rank, server)
     };
@@ -80,9 +102,16 @@ pub(super) fn arrange_by_site(config: &ClusterConfig, servers: &[NodeId], room: 
     let last_column = servers.len() - 1;
     let mut positions = Vec::with_capacity(servers.len());
     for &server in servers {
-        let column = servers.iter().filter(|other| sort_key(**other) < sort_key(server)).count();
+        let column = servers
+            .iter()
+            .filter(|other| sort_key(**other) < sort_key(server))
+            .count();
         let x = (2.0 * column as f64 - last_column as f64) / last_column.max(1) as f64;
-        let height = if servers.len() > ARC_SERVERS_MAX { (column % 2) as f64 } else { x.powi(4) };
+        let height = if servers.len() > ARC_SERVERS_MAX {
+            (column % 2) as f64
+        } else {
+            x.powi(4)
+        };
         positions.push((server, room.at(point(x, 1.0 - 2.0 * height))));
     }
     positions
@@ -91,8 +120,9 @@ pub(super) fn arrange_by_site(config: &ClusterConfig, servers: &[NodeId], room: 
 /// Returns points on a ring, clockwise. The first two are at the top left and top right, near the first two clients.
 fn ring(count: usize) -> Vec<Point> {
     let first_angle = -FRAC_PI_2 - PI / count as f64;
-    let corners: Vec<Point> =
-        (0..count).map(|index| Point::at_angle(first_angle + TAU * index as f64 / count as f64)).collect();
+    let corners: Vec<Point> = (0..count)
+        .map(|index| Point::at_angle(first_angle + TAU * index as f64 / count as f64))
+        .collect();
 
     // A polygon is smaller than the circle through its corners, so stretch it until it reaches from -1 to 1.
     let mut low = point(f64::MAX, f64::MAX);
@@ -101,12 +131,19 @@ fn ring(count: usize) -> Vec<Point> {
         low = point(low.x.min(corner.x), low.y.min(corner.y));
         high = point(high.x.max(corner.x), high.y.max(corner.y));
     }
-    corners.iter().map(|corner| point(rescale(corner.x, low.x, high.x), rescale(corner.y, low.y, high.y))).collect()
+    corners
+        .iter()
+        .map(|corner| point(rescale(corner.x, low.x, high.x), rescale(corner.y, low.y, high.y)))
+        .collect()
 }
 
 /// Maps `low..=high` to `-1..=1`, or to 0 if the range is a single point.
 fn rescale(value: f64, low: f64, high: f64) -> f64 {
-    if high - low < EPSILON { 0.0 } else { 2.0 * (value - low) / (high - low) - 1.0 }
+    if high - low < EPSILON {
+        0.0
+    } else {
+        2.0 * (value - low) / (high - low) - 1.0
+    }
 }
 
 /// Returns points in a sunflower pattern, which has the same density everywhere. The first point is at the left edge.
@@ -149,7 +186,11 @@ fn arrange_tiers(tiers: &[Vec<NodeId>], room: Area) -> ServerPositions {
     let columns = tiers.iter().map(Vec::len).max().unwrap_or(0);
     let column_gaps = (columns.max(2) - 1) as f64;
     let row_gaps = (tiers.len().max(2) - 1) as f64;
-    let room = Area::around(room.middle(), room.width().min(column_gaps * TIER_SPACING_MAX), room.height());
+    let room = Area::around(
+        room.middle(),
+        room.width().min(column_gaps * TIER_SPACING_MAX),
+        room.height(),
+    );
 
     let mut positions = Vec::new();
     for (row, tier) in tiers.iter().enumerate() {

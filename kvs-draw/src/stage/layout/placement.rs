@@ -46,8 +46,12 @@ const LAYER_FILL: f64 = 0.7;
 const NARROW_COLUMN_WIDTH: f64 = 100.0;
 
 /// The role and the title of each layer, in the order in which a request passes through them.
-const LAYERS: [(Role, &str); 4] =
-    [(Role::Proxy, "Proxy"), (Role::Proposer, "Proposers"), (Role::Acceptor, "Acceptors"), (Role::Replica, "Replicas")];
+const LAYERS: [(Role, &str); 4] = [
+    (Role::Proxy, "Proxy"),
+    (Role::Proposer, "Proposers"),
+    (Role::Acceptor, "Acceptors"),
+    (Role::Replica, "Replicas"),
+];
 
 /// The radius of a server, and the room to keep free above and below it.
 #[derive(Clone, Copy, Default)]
@@ -69,11 +73,18 @@ impl StageLayout {
         let mut row_height_min = area.height();
         for (column, (role, title)) in LAYERS.into_iter().enumerate() {
             let x = area.left + column_width * (column as f64 + 0.5);
-            let members: Vec<NodeId> = servers.iter().copied().filter(|server| config.role(*server) == role).collect();
+            let members: Vec<NodeId> = servers
+                .iter()
+                .copied()
+                .filter(|server| config.role(*server) == role)
+                .collect();
             let row_height = (area.height() - TITLE_ROOM) / members.len().max(1) as f64;
             for (row, server) in members.into_iter().enumerate() {
                 // The server sits a little below the middle of its row, to leave room for a crown.
-                positions.push((server, point(x, area.top + row_height * (row as f64 + 0.5) + CROWN_ROOM / 3.0)));
+                positions.push((
+                    server,
+                    point(x, area.top + row_height * (row as f64 + 0.5) + CROWN_ROOM / 3.0),
+                ));
             }
             row_height_min = row_height_min.min(row_height);
             layers.push((title, Area::around(point(x, area.middle().y), box_width, area.height())));
@@ -81,7 +92,9 @@ impl StageLayout {
 
         // Servers in neighboring columns need a gap of at least one radius.
         let fits = |radius: &f64| 2.0 * radius + CROWN_ROOM <= row_height_min && 3.0 * radius <= column_width;
-        let Some(radius) = RADII.into_iter().find(fits) else { return false };
+        let Some(radius) = RADII.into_iter().find(fits) else {
+            return false;
+        };
         self.layers = layers;
         self.set_servers(radius, positions);
         true
@@ -110,7 +123,11 @@ impl StageLayout {
         };
         for radius in RADII.into_iter().chain(DOT_RADII) {
             let is_dot = DOT_RADII.contains(&radius);
-            let above = if config.is_ordered() && !is_dot { CROWN_ROOM } else { MARGIN };
+            let above = if config.is_ordered() && !is_dot {
+                CROWN_ROOM
+            } else {
+                MARGIN
+            };
             let below = if is_dot { 0.0 } else { NOTE_ROOM };
             let spare_height = row_height - MARGIN - above - 2.0 * radius - below;
             let depth = row_depth(groups[0].len(), radius, spare_height);
@@ -119,10 +136,18 @@ impl StageLayout {
             let mut positions = Vec::from_iter(placed_proxy);
             for (index, group) in groups.iter().enumerate() {
                 let middle = row_box(index).middle() + point(0.0, (above - below) / 2.0);
-                positions.extend(patterns::arrange_by_site(config, group, Area::around(middle, width, depth)));
+                positions.extend(patterns::arrange_by_site(
+                    config,
+                    group,
+                    Area::around(middle, width, depth),
+                ));
             }
             if depth <= spare_height && are_all_apart(&positions, radius) {
-                self.shards = groups.iter().enumerate().map(|(index, group)| (group[0], row_box(index))).collect();
+                self.shards = groups
+                    .iter()
+                    .enumerate()
+                    .map(|(index, group)| (group[0], row_box(index)))
+                    .collect();
                 self.has_rows = true;
                 self.set_servers(radius, positions);
                 return true;
@@ -143,8 +168,11 @@ impl StageLayout {
         if servers.len() <= NAMED_SERVERS_MAX {
             let large_radii: &[f64] = if servers.len() <= 2 { &LARGE_RADII } else { &[] };
             for &radius in large_radii.iter().chain(&RADII) {
-                if let Some(positions) = arrange(ServerSize { radius, above: CROWN_ROOM, below: NOTE_ROOM })
-                    && are_all_apart(&positions, radius)
+                if let Some(positions) = arrange(ServerSize {
+                    radius,
+                    above: CROWN_ROOM,
+                    below: NOTE_ROOM,
+                }) && are_all_apart(&positions, radius)
                 {
                     self.set_servers(radius, positions);
                     return;
@@ -154,9 +182,13 @@ impl StageLayout {
 
         // Fall back to dots. If even those don't fit, let them stick out of their cells.
         let radius = self.dot_radius(servers.len());
-        let positions = arrange(ServerSize { radius, above: MARGIN / 2.0, below: MARGIN })
-            .or_else(|| arrange(ServerSize::default()))
-            .unwrap_or_default();
+        let positions = arrange(ServerSize {
+            radius,
+            above: MARGIN / 2.0,
+            below: MARGIN,
+        })
+        .or_else(|| arrange(ServerSize::default()))
+        .unwrap_or_default();
         self.set_servers(radius, positions);
     }
 
@@ -179,7 +211,10 @@ impl StageLayout {
 /// no shard, such as a proxy, form a last group. No group is empty.
 fn group_by_shard(config: &ClusterConfig, servers: &[NodeId]) -> Vec<Vec<NodeId>> {
     let size = config.shard_size().filter(|size| *size > 1).unwrap_or(u32::MAX);
-    servers.chunk_by(|one, next| one.0 / size == next.0 / size).map(<[NodeId]>::to_vec).collect()
+    servers
+        .chunk_by(|one, next| one.0 / size == next.0 / size)
+        .map(<[NodeId]>::to_vec)
+        .collect()
 }
 
 /// Returns how far the inner servers of a row sit below the outer ones, whose link has to pass above them.
@@ -205,7 +240,9 @@ fn grid(area: Area, cells: usize) -> Vec<Area> {
     let cell_width = |columns: usize| area.width() / columns as f64;
     let cell_height = |columns: usize| area.height() / cells.div_ceil(columns) as f64;
     let shorter_side = |columns: &usize| cell_width(*columns).min(cell_height(*columns));
-    let columns = (1..=cells).max_by(|one, other| shorter_side(one).total_cmp(&shorter_side(other))).unwrap_or(1);
+    let columns = (1..=cells)
+        .max_by(|one, other| shorter_side(one).total_cmp(&shorter_side(other)))
+        .unwrap_or(1);
 
     let width = cell_width(columns);
     let height = cell_height(columns);
@@ -246,10 +283,11 @@ fn arrange_in_cells(
 }
 
 fn are_all_apart(positions: &[(NodeId, Point)], radius: f64) -> bool {
-    positions
-        .iter()
-        .enumerate()
-        .all(|(index, (_, one))| positions[index + 1..].iter().all(|(_, other)| are_apart(*one, *other, radius)))
+    positions.iter().enumerate().all(|(index, (_, one))| {
+        positions[index + 1..]
+            .iter()
+            .all(|(_, other)| are_apart(*one, *other, radius))
+    })
 }
 
 /// Whether two servers leave room for a message between them, and for the lower server's crown.

@@ -79,7 +79,11 @@ impl StageLayout {
         let offset = centered_offset.min(row_height - side_seat_height(people)).max(0.0);
 
         for (index, &SeatRequest { client, button_count }) in people.iter().enumerate() {
-            let x = if index % sides == 0 { self.cluster.left + width / 2.0 } else { self.cluster.right - width / 2.0 };
+            let x = if index % sides == 0 {
+                self.cluster.left + width / 2.0
+            } else {
+                self.cluster.right - width / 2.0
+            };
             let top = self.cluster.top + row_height * (index / sides) as f64 + offset;
             let first_button_y = top + BUBBLE_HEIGHT + beside::PERSON_HEIGHT + BUTTON_GAP + BUTTON_HEIGHT / 2.0;
             let buttons = (0..button_count)
@@ -87,7 +91,13 @@ impl StageLayout {
                 .map(|middle| Area::around(middle, button_width, BUTTON_HEIGHT))
                 .collect();
             let at = point(x, top + BUBBLE_HEIGHT + beside::CENTER_Y);
-            self.seats.push(Seat { client, at, width, is_below_servers: false, buttons });
+            self.seats.push(Seat {
+                client,
+                at,
+                width,
+                is_below_servers: false,
+                buttons,
+            });
         }
 
         self.cluster.left += width;
@@ -113,7 +123,13 @@ impl StageLayout {
             let x = self.cluster.left + width * (index as f64 + 0.5);
             let at = point(x, buttons_top - below::PERSON_HEIGHT / 2.0);
             let buttons = button_grid(point(x, buttons_top), button_count, width);
-            self.seats.push(Seat { client, at, width, is_below_servers: true, buttons });
+            self.seats.push(Seat {
+                client,
+                at,
+                width,
+                is_below_servers: true,
+                buttons,
+            });
         }
 
         self.cluster.bottom = buttons_top - below::PERSON_HEIGHT - BUBBLE_HEIGHT + below::BUBBLE_OVERLAP;
@@ -134,12 +150,20 @@ fn button_grid(top: Point, count: usize, seat_width: f64) -> Vec<Area> {
         .map(|index| {
             let x = ((index % columns) as f64 - (columns - 1) as f64 / 2.0) * column_width;
             let y = (index / columns + 1) as f64 * BUTTON_ROW_HEIGHT - BUTTON_HEIGHT / 2.0;
-            Area::around(top + point(x, y), column_width - 2.0 * below::BUTTON_MARGIN, BUTTON_HEIGHT)
+            Area::around(
+                top + point(x, y),
+                column_width - 2.0 * below::BUTTON_MARGIN,
+                BUTTON_HEIGHT,
+            )
         })
         .collect()
 }
 
 /// Returns how many buttons go side by side: all of them if they fit, and otherwise one.
 fn button_columns(count: usize, seat_width: f64) -> usize {
-    if count as f64 * below::BUTTON_WIDTH_MIN <= seat_width { count.max(1) } else { 1 }
+    if count as f64 * below::BUTTON_WIDTH_MIN <= seat_width {
+        count.max(1)
+    } else {
+        1
+    }
 }

@@ -14,11 +14,19 @@ use crate::view::View;
 
 impl Differ<'_> {
     pub(super) fn diff_saved(&mut self) -> Option<Difference> {
-        if self.effects.own.saves_same_value(&self.effects.reference, &mut self.printer.fuel) {
+        if self
+            .effects
+            .own
+            .saves_same_value(&self.effects.reference, &mut self.printer.fuel)
+        {
             return None;
         }
         let saved = self.effects.map(|effects| effects.saved);
-        let Sides { own: Some(own), reference: Some(reference) } = saved else {
+        let Sides {
+            own: Some(own),
+            reference: Some(reference),
+        } = saved
+        else {
             return Some(Difference::from_fn(&mut |side| match saved[side] {
                 Some(_) => "saves to its disk".into(),
                 None => "saves nothing".into(),
@@ -29,17 +37,27 @@ impl Differ<'_> {
         let fields = self.format_field(&part);
         let own = fields.own.unwrap_or_else(|| part.name());
         let reference = fields.reference.unwrap_or_else(|| "a different value".into());
-        Some(Difference { own: format!("saves {own}"), reference: format!("saves {reference}") })
+        Some(Difference {
+            own: format!("saves {own}"),
+            reference: format!("saves {reference}"),
+        })
     }
 
     pub(super) fn diff_writes(&mut self) -> Option<Difference> {
-        let index = self.effects.own.first_differing_write(&self.effects.reference, &mut self.printer.fuel)?;
-        let phrases: Sides<Vec<_>> =
-            self.effects.map(|effects| effects.writes.iter().copied().map(write_phrase).collect());
+        let index = self
+            .effects
+            .own
+            .first_differing_write(&self.effects.reference, &mut self.printer.fuel)?;
+        let phrases: Sides<Vec<_>> = self
+            .effects
+            .map(|effects| effects.writes.iter().copied().map(write_phrase).collect());
         if let Some(extra) = phrases.own.get(index)
             && !phrases.reference.contains(extra)
         {
-            return Some(Difference { own: extra.clone(), reference: "doesn't".into() });
+            return Some(Difference {
+                own: extra.clone(),
+                reference: "doesn't".into(),
+            });
         }
 
         // A write may be missing or out of order, so mention the last write that both sides share for context.
@@ -57,8 +75,12 @@ impl Differ<'_> {
 }
 
 fn write_phrase(call: &RecordedCall) -> String {
-    let text_argument =
-        |index: usize| call.arguments.get(index).and_then(|value| value.text().ok()).unwrap_or_default();
+    let text_argument = |index: usize| {
+        call.arguments
+            .get(index)
+            .and_then(|value| value.text().ok())
+            .unwrap_or_default()
+    };
     // Argument 0 is the disk itself.
     let file = text_argument(1);
     match call.kind {

@@ -22,8 +22,10 @@ impl<'a> Differ<'a> {
     pub(super) fn diff_messages(&mut self) -> Option<Difference> {
         let Sides { own, reference } = self.effects;
         let fuel = &mut self.printer.fuel;
-        let unmatched =
-            Sides { own: own.unmatched_messages(reference, fuel), reference: reference.unmatched_messages(own, fuel) };
+        let unmatched = Sides {
+            own: own.unmatched_messages(reference, fuel),
+            reference: reference.unmatched_messages(own, fuel),
+        };
         let chosen = unmatched.map(|messages| most_significant(messages));
         if let Some(own) = chosen.own
             && let Some(&reference) = unmatched.reference.iter().find(|&&other| self.is_similar(own, other))
@@ -64,13 +66,22 @@ impl<'a> Differ<'a> {
 
     /// Says how often each side sends a message similar to `example`, provided that both send at least one.
     fn diff_counts(&mut self, example: SentMessage<'a>) -> Option<Difference> {
-        let counts =
-            self.effects.map(|effects| effects.sent.iter().filter(|&&sent| self.is_similar(example, sent)).count());
+        let counts = self.effects.map(|effects| {
+            effects
+                .sent
+                .iter()
+                .filter(|&&sent| self.is_similar(example, sent))
+                .count()
+        });
         if counts.own == 0 || counts.reference == 0 {
             return None;
         }
 
-        let content = if example.kind == HostCall::SendReply { "" } else { example.body().name() };
+        let content = if example.kind == HostCall::SendReply {
+            ""
+        } else {
+            example.body().name()
+        };
         let sends = self.send_phrase(example, content, &[example]);
         Some(Difference {
             own: format!("{sends} {}", times(counts.own)),
@@ -165,9 +176,18 @@ impl<'a> Differ<'a> {
             Some(field) => format!("{sends} with {field}"),
             None => sends,
         };
-        let verb = if sent.own.is_to_server() { "sends that message" } else { "replies" };
-        let field = fields.reference.unwrap_or_else(|| format!("a different value for {}", part.name()));
-        Difference { own, reference: format!("{verb} with {field}") }
+        let verb = if sent.own.is_to_server() {
+            "sends that message"
+        } else {
+            "replies"
+        };
+        let field = fields
+            .reference
+            .unwrap_or_else(|| format!("a different value for {}", part.name()));
+        Difference {
+            own,
+            reference: format!("{verb} with {field}"),
+        }
     }
 
     /// Returns a phrase such as "sends `Vote` to Tokyo and Lima". It lists the receivers of all messages in `among`
@@ -192,13 +212,18 @@ impl<'a> Differ<'a> {
             }
             let mut omitted = unmatched.to_vec();
             omitted.retain(|&theirs| !sent.iter().any(|&own| self.is_similar(own, theirs)));
-            self.send_phrase(missing, missing.body().name(), &omitted).replacen("sends", "doesn't send", 1)
+            self.send_phrase(missing, missing.body().name(), &omitted)
+                .replacen("sends", "doesn't send", 1)
         } else if sent.iter().all(|message| message.is_to_server()) {
             "doesn't reply".into()
         } else if missing.kind == HostCall::SendRedirect {
             format!("doesn't redirect {}", self.quote(missing.to))
         } else {
-            format!("doesn't reply `{}` to {}", self.format_reply(missing), self.quote(missing.to))
+            format!(
+                "doesn't reply `{}` to {}",
+                self.format_reply(missing),
+                self.quote(missing.to)
+            )
         }
     }
 
@@ -207,7 +232,11 @@ impl<'a> Differ<'a> {
         if sent.kind == HostCall::SendReply
             && let Ok(response) = sent.body().to_compiled::<KVSResponse>(&mut self.printer.fuel)
         {
-            return if response.refusal().is_some() { "refused".into() } else { response.to_string() };
+            return if response.refusal().is_some() {
+                "refused".into()
+            } else {
+                response.to_string()
+            };
         }
         sent.brief(&mut self.printer, WIDTH)
     }
@@ -215,7 +244,11 @@ impl<'a> Differ<'a> {
 
 /// Picks the message to describe. Replies and redirects take priority, because clients can observe them.
 fn most_significant<'a>(messages: &[SentMessage<'a>]) -> Option<SentMessage<'a>> {
-    messages.iter().find(|message| !message.is_to_server()).or(messages.first()).copied()
+    messages
+        .iter()
+        .find(|message| !message.is_to_server())
+        .or(messages.first())
+        .copied()
 }
 
 /// Returns the variant name of a message between servers, or an empty string for a reply or a redirect.

@@ -38,7 +38,10 @@ pub struct Difference {
 
 impl Difference {
     fn from_fn(phrase: &mut dyn FnMut(CodeSide) -> String) -> Self {
-        Self { own: phrase(CodeSide::Own), reference: phrase(CodeSide::Reference) }
+        Self {
+            own: phrase(CodeSide::Own),
+            reference: phrase(CodeSide::Reference),
+        }
     }
 }
 
@@ -46,9 +49,11 @@ impl Difference {
 pub(super) fn describe(own: &Execution, reference: &Execution, mut printer: Printer<'_>) -> Difference {
     let state_before = View::new(&own.before, &own.code.state.own);
     let mut difference = match (own.effects(&mut printer.fuel), reference.effects(&mut printer.fuel)) {
-        (Some(own), Some(reference)) => {
-            Differ { effects: &Sides { own, reference }, printer }.first_difference(state_before)
+        (Some(own), Some(reference)) => Differ {
+            effects: &Sides { own, reference },
+            printer,
         }
+        .first_difference(state_before),
         _ => describe_trap(own, reference),
     };
     // The phrases abbreviate values, which can hide the part that differs.
@@ -64,8 +69,15 @@ fn describe_trap(own: &Execution, reference: &Execution) -> Difference {
         Ok(_) => "continues".into(),
         Err(trap) => format!("stops in line {}", trap.error.line),
     };
-    let reference = if reference.after.is_ok() { "continues" } else { "can't take this step" };
-    Difference { own, reference: reference.into() }
+    let reference = if reference.after.is_ok() {
+        "continues"
+    } else {
+        "can't take this step"
+    };
+    Difference {
+        own,
+        reference: reference.into(),
+    }
 }
 
 /// Compares the effects of two steps. Each `diff_…` method returns `None` if it finds no difference to describe.
@@ -90,7 +102,9 @@ impl<'a> Differ<'a> {
     fn diff_timers(&mut self) -> Option<Difference> {
         let Sides { own, reference } = self.effects;
         let fuel = &mut self.printer.fuel;
-        let timer = own.unmatched_timer(reference, fuel).or_else(|| reference.unmatched_timer(own, fuel))?;
+        let timer = own
+            .unmatched_timer(reference, fuel)
+            .or_else(|| reference.unmatched_timer(own, fuel))?;
         let calls = self.effects.map(|effects| effects.call_for(timer, fuel));
 
         let name = format!("the timer {}", self.quote(timer));
@@ -98,7 +112,11 @@ impl<'a> Differ<'a> {
             let name = side.name_or_pronoun(&name);
             let other_sets_it = calls[side.other()].is_some_and(|call| call.after.is_some());
             let Some(call) = calls[side] else {
-                return if other_sets_it { format!("doesn't set {name}") } else { format!("doesn't cancel {name}") };
+                return if other_sets_it {
+                    format!("doesn't set {name}")
+                } else {
+                    format!("doesn't cancel {name}")
+                };
             };
             match call.after {
                 Some(after) if other_sets_it => format!("sets {name} to {}", format_duration(after)),
@@ -142,7 +160,10 @@ struct Sides<T> {
 
 impl<T> Sides<T> {
     fn map<'a, U>(&'a self, mut f: impl FnMut(&'a T) -> U) -> Sides<U> {
-        Sides { own: f(&self.own), reference: f(&self.reference) }
+        Sides {
+            own: f(&self.own),
+            reference: f(&self.reference),
+        }
     }
 }
 

@@ -27,7 +27,9 @@ impl<'a> Differ<'a> {
             return Some(difference);
         }
 
-        let is_unchanged = part.values.map(|value| value.is_like(part.before, &mut self.printer.fuel));
+        let is_unchanged = part
+            .values
+            .map(|value| value.is_like(part.before, &mut self.printer.fuel));
         Some(Difference::from_fn(&mut |side| {
             let name = side.name_or_pronoun(&name);
             let value = part.values[side];
@@ -54,7 +56,8 @@ impl<'a> Differ<'a> {
         let after: Sides<Vec<_>> = Sides { own, reference }.map(|items| items.parts().collect());
         let removed = after.map(|after| self.subtract(&before, after));
         let added = after.map(|after| self.subtract(after, &before));
-        self.diff_removed(kind, &removed, name).or_else(|| self.diff_added(kind, &added, name))
+        self.diff_removed(kind, &removed, name)
+            .or_else(|| self.diff_added(kind, &added, name))
     }
 
     fn diff_removed(&mut self, kind: Collection, removed: &Sides<Vec<View<'a>>>, name: &str) -> Option<Difference> {
@@ -67,12 +70,14 @@ impl<'a> Differ<'a> {
             let items = self.format_items(kind, &lost);
             let them = if lost.len() == 1 { "it" } else { "them" };
             return Some(match side {
-                CodeSide::Own => {
-                    Difference { own: format!("removes {items} from {name}"), reference: format!("keeps {them}") }
-                }
-                CodeSide::Reference => {
-                    Difference { own: format!("keeps {items} in {name}"), reference: format!("removes {them}") }
-                }
+                CodeSide::Own => Difference {
+                    own: format!("removes {items} from {name}"),
+                    reference: format!("keeps {them}"),
+                },
+                CodeSide::Reference => Difference {
+                    own: format!("keeps {items} in {name}"),
+                    reference: format!("removes {them}"),
+                },
             });
         }
         None
@@ -96,21 +101,28 @@ impl<'a> Differ<'a> {
         if own == reference || own.is_empty() || reference.is_empty() {
             return None;
         }
-        Some(Difference { own: format!("adds {own} to {name}"), reference: format!("adds {reference}") })
+        Some(Difference {
+            own: format!("adds {own} to {name}"),
+            reference: format!("adds {reference}"),
+        })
     }
 
     /// Returns the multiset difference of `items` and `others`.
     fn subtract(&mut self, items: &[View<'a>], others: &[View<'a>]) -> Vec<View<'a>> {
         let fuel = &mut self.printer.fuel;
-        unmatched(items.len(), others.len(), &mut |item, other| items[item].is_like(others[other], fuel))
-            .into_iter()
-            .map(|index| items[index])
-            .collect()
+        unmatched(items.len(), others.len(), &mut |item, other| {
+            items[item].is_like(others[other], fuel)
+        })
+        .into_iter()
+        .map(|index| items[index])
+        .collect()
     }
 
     /// Names the first item and counts the others, as in "Lima and 2 more". Returns an empty string if there are none.
     fn format_items(&mut self, kind: Collection, items: &[View<'_>]) -> String {
-        let Some((&first, rest)) = items.split_first() else { return String::new() };
+        let Some((&first, rest)) = items.split_first() else {
+            return String::new();
+        };
         match self.format_request(first).or_else(|| self.format_item(kind, first)) {
             Some(text) if rest.is_empty() => text,
             Some(text) => format!("{text} and {} more", rest.len()),

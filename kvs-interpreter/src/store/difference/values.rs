@@ -26,7 +26,11 @@ pub(super) struct DifferingPart<'a> {
 impl DifferingPart<'_> {
     /// Returns the words by which a sentence refers to this part.
     pub(super) fn name(&self) -> String {
-        if self.path.is_empty() { "its state".into() } else { format!("`{}`", self.path) }
+        if self.path.is_empty() {
+            "its state".into()
+        } else {
+            format!("`{}`", self.path)
+        }
     }
 
     fn is_in_collection(&self) -> bool {
@@ -46,7 +50,11 @@ pub(super) enum Descent {
 impl<'a> Differ<'a> {
     /// Returns the innermost named part in which two values differ. `before` is the value before the step.
     pub(super) fn locate(&mut self, values: Sides<View<'a>>, before: View<'a>, descent: Descent) -> DifferingPart<'a> {
-        let mut current = DifferingPart { path: String::new(), values, before };
+        let mut current = DifferingPart {
+            path: String::new(),
+            values,
+            before,
+        };
         let mut innermost_named = current.clone();
         while let Some(inner) = self.descend(&current, descent) {
             // The content of a `Some` or a tuple has no name of its own, so only a field inside it can be the answer.
@@ -62,7 +70,10 @@ impl<'a> Differ<'a> {
     fn descend(&mut self, part: &DifferingPart<'a>, descent: Descent) -> Option<DifferingPart<'a>> {
         let index = self.choose_child(part, descent)?;
         let Sides { own, reference } = part.values.map(|value| value.items_or_self());
-        let values = Sides { own: own.counterpart(reference, index), reference: reference.part(index) };
+        let values = Sides {
+            own: own.counterpart(reference, index),
+            reference: reference.part(index),
+        };
         let before = part.before.items_or_self().counterpart(reference, index);
 
         let outer = &part.path;
@@ -99,7 +110,10 @@ impl<'a> Differ<'a> {
         }
         if part.before.items_or_self().is_opaque() {
             // In a newly created value, prefer a collection, because the other fields are often computed from it.
-            return differing.into_iter().find(|&index| reference.part(index).collection().is_some()).or(first);
+            return differing
+                .into_iter()
+                .find(|&index| reference.part(index).collection().is_some())
+                .or(first);
         }
         first
     }
@@ -112,7 +126,11 @@ impl<'a> Differ<'a> {
             return None;
         }
 
-        let old_entry = map.before.items_or_self().parts().find(|entry| entry.part(0).is_like(key, fuel));
+        let old_entry = map
+            .before
+            .items_or_self()
+            .parts()
+            .find(|entry| entry.part(0).is_like(key, fuel));
         Some(DifferingPart {
             path: format!("{}[{}]", map.path, self.printer.brief(key, WIDTH)),
             values: entries.map(|entry| entry.part(1)),

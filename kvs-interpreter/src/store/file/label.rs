@@ -55,7 +55,12 @@ impl FilePayload {
             Some(describe) => Some(Arc::new(CustomLabel::new(describe, code, value, fuel)?)),
             None => None,
         };
-        Ok(Self { code: code.clone(), value: value.clone(), kind, custom_label })
+        Ok(Self {
+            code: code.clone(),
+            value: value.clone(),
+            kind,
+            custom_label,
+        })
     }
 
     fn view(&self) -> View<'_> {
@@ -95,11 +100,13 @@ impl Payload for FilePayload {
             return None;
         }
 
-        Some(match (&find_strings(view, "Key")[..], &find_strings(view, "Value")[..]) {
-            ([key], [value]) => format!("{name}: {key}={value}"),
-            ([], [value]) => format!("{name}: {value}"),
-            _ => name.into(),
-        })
+        Some(
+            match (&find_strings(view, "Key")[..], &find_strings(view, "Value")[..]) {
+                ([key], [value]) => format!("{name}: {key}={value}"),
+                ([], [value]) => format!("{name}: {value}"),
+                _ => name.into(),
+            },
+        )
     }
 }
 
@@ -190,7 +197,20 @@ struct LibraryMessageKind {
 impl LibraryMessageKind {
     fn intern(self) -> TrapResult<&'static MessageKind> {
         static KINDS: boxcar::Vec<MessageKind> = boxcar::Vec::new();
-        let Self { name, color, meaning, routine } = self;
-        intern_in(&KINDS, MessageKind { name: intern(&name)?, color, meaning: intern(&meaning)?, routine })
+        let Self {
+            name,
+            color,
+            meaning,
+            routine,
+        } = self;
+        intern_in(
+            &KINDS,
+            MessageKind {
+                name: intern(&name)?,
+                color,
+                meaning: intern(&meaning)?,
+                routine,
+            },
+        )
     }
 }

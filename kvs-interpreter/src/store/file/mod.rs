@@ -73,7 +73,10 @@ impl FileHooks {
         checker.entry("entry_derives")?;
 
         let mut optional = |name, method: &str| {
-            let called = file.functions.iter().find(|function| function.describes && function.name == method);
+            let called = file
+                .functions
+                .iter()
+                .find(|function| function.describes && function.name == method);
             called.map(|called| EntryPoint::new(name, called, checker)).transpose()
         };
         Ok(Self {
@@ -112,7 +115,11 @@ struct EntryPoint {
 impl EntryPoint {
     fn new(name: &str, called: &Function, checker: &mut TypeChecker<'_>) -> Result<Self> {
         let function = checker.entry_at(&format!("entry_{name}"), called.at)?;
-        Ok(Self { function, result: checker.result_of(function)?, at: called.at })
+        Ok(Self {
+            function,
+            result: checker.result_of(function)?,
+            at: called.at,
+        })
     }
 
     /// Calls the function, and charges its work to `fuel`.
@@ -132,7 +139,9 @@ impl EntryPoint {
         fuel: &mut Fuel,
     ) -> TrapResult<T> {
         let value = self.call(program, arguments, fuel)?;
-        self.result.to_compiled(&value, fuel).map_err(|trap| trap.or_at(self.at))
+        self.result
+            .to_compiled(&value, fuel)
+            .map_err(|trap| trap.or_at(self.at))
     }
 }
 

@@ -65,26 +65,45 @@ pub(in crate::store) fn compose(
     info: StoreInfo,
 ) -> error::Result<ClusterConfig> {
     let code = &program.code;
-    let ServersSummary { claims, flags, routing, replicas, mut options } =
-        hooks.composition.call_as(&code.program, Vec::new(), &mut Fuel::full()).map_err(|trap| *trap.error)?;
+    let ServersSummary {
+        claims,
+        flags,
+        routing,
+        replicas,
+        mut options,
+    } = hooks
+        .composition
+        .call_as(&code.program, Vec::new(), &mut Fuel::full())
+        .map_err(|trap| *trap.error)?;
 
     let settings = hooks.settings_of(&code.options)?;
     let protocol = FileProtocol {
         program: program.clone(),
         hooks: hooks.clone(),
-        claims: claims.iter().map(|(guarantee, ended_by)| Claim::new(*guarantee, ended_by)).collect(),
+        claims: claims
+            .iter()
+            .map(|(guarantee, ended_by)| Claim::new(*guarantee, ended_by))
+            .collect(),
         flags,
-        options: settings.iter().map(|setting| (setting.leak_spec(&code.text), setting.default)).collect(),
+        options: settings
+            .iter()
+            .map(|setting| (setting.leak_spec(&code.text), setting.default))
+            .collect(),
     };
     let routing = match routing.as_str() {
         "leader" => RoutingOptions::Leader,
         "round-robin" => RoutingOptions::RoundRobin,
         _ => RoutingOptions::Sticky,
     };
-    let store = Store::new(info, ClusterConfig::without_retries(AnyProtocol::new(protocol)).routed(routing));
+    let store = Store::new(
+        info,
+        ClusterConfig::without_retries(AnyProtocol::new(protocol)).routed(routing),
+    );
 
     ClusterConfig::add_replicas_option(&mut options, replicas);
-    let mut config = store.with_options(&options).map_err(|error| hooks.composition.at.error(error.to_string()))?;
+    let mut config = store
+        .with_options(&options)
+        .map_err(|error| hooks.composition.at.error(error.to_string()))?;
     config.custom.fixed_options = options.into_iter().map(|(name, _)| name).collect();
     Ok(config)
 }
@@ -104,7 +123,9 @@ impl FileProtocol {
     fn declared_survival(&self) -> TrapResult<Option<Survives>> {
         let code = &self.program.code;
         let options = self.hooks.options_value(&code.options, self);
-        self.hooks.survives.call_as(&code.program, vec![options], &mut Fuel::full())
+        self.hooks
+            .survives
+            .call_as(&code.program, vec![options], &mut Fuel::full())
     }
 }
 
@@ -131,11 +152,13 @@ impl StoreProtocol for FileProtocol {
         if !self.flags.has_conditions {
             return None;
         }
-        Some(match run_check::<String>(|hooks| &hooks.eventually, servers.iter().copied(), cluster) {
-            Ok(None) => Ok(()),
-            Ok(Some(why)) => Err(shortened(&why, TEXT_MAX)),
-            Err(error) => Err(error.to_string()),
-        })
+        Some(
+            match run_check::<String>(|hooks| &hooks.eventually, servers.iter().copied(), cluster) {
+                Ok(None) => Ok(()),
+                Ok(Some(why)) => Err(shortened(&why, TEXT_MAX)),
+                Err(error) => Err(error.to_string()),
+            },
+        )
     }
 
     fn invariants(&self, config: &ClusterConfig, list: &mut InvariantList) {
@@ -171,7 +194,8 @@ impl StoreProtocol for FileProtocol {
     }
 
     fn validate(&self, config: &ClusterConfig) -> Result<(), OptionError> {
-        self.declared_survival().map_err(|trap| OptionError::Contradiction(trap.error.to_string()))?;
+        self.declared_survival()
+            .map_err(|trap| OptionError::Contradiction(trap.error.to_string()))?;
         config.check_process_count()
     }
 }
@@ -182,7 +206,10 @@ impl Options for FileProtocol {
     }
 
     fn get(&self, option: &str) -> Option<OptionValue> {
-        self.options.iter().find(|(spec, _)| spec.name == option).map(|(_, value)| *value)
+        self.options
+            .iter()
+            .find(|(spec, _)| spec.name == option)
+            .map(|(_, value)| *value)
     }
 
     fn set(&mut self, option: &str, value: OptionValue) {
@@ -194,13 +221,19 @@ impl Options for FileProtocol {
 
 impl PartialEq for FileProtocol {
     fn eq(&self, other: &Self) -> bool {
-        self.program == other.program && self.options.iter().all(|(spec, value)| other.get(spec.name) == Some(*value))
+        self.program == other.program
+            && self
+                .options
+                .iter()
+                .all(|(spec, value)| other.get(spec.name) == Some(*value))
     }
 }
 
 impl fmt::Debug for FileProtocol {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_map().entries(self.options.iter().map(|(spec, value)| (spec.name, value))).finish()
+        f.debug_map()
+            .entries(self.options.iter().map(|(spec, value)| (spec.name, value)))
+            .finish()
     }
 }
 
@@ -224,10 +257,15 @@ fn run_check<T: DeserializeOwned>(
     servers: impl Iterator<Item = NodeId>,
     cluster: &dyn ClusterView,
 ) -> Result<Option<T>, FileCheckError> {
-    let running: Vec<_> =
-        servers.filter_map(|node| cluster.node(node).get::<InterpretedServer>()?.file_state()).collect();
+    let running: Vec<_> = servers
+        .filter_map(|node| cluster.node(node).get::<InterpretedServer>()?.file_state())
+        .collect();
     let Some(first) = running.first() else { return Ok(None) };
-    let states = running.iter().map(|server| server.state.clone()).collect::<Vec<_>>().into();
+    let states = running
+        .iter()
+        .map(|server| server.state.clone())
+        .collect::<Vec<_>>()
+        .into();
 
     // Use the servers' own code: if an edited program is installed, its state type may differ from the original's.
     entry(&first.hooks)

@@ -25,13 +25,18 @@ impl FileHooks {
     }
 
     fn option_for_field(&self, field: &str) -> Option<&SettingDecl> {
-        self.settings.iter().find(|setting| setting.field.as_deref() == Some(field))
+        self.settings
+            .iter()
+            .find(|setting| setting.field.as_deref() == Some(field))
     }
 
     /// Returns the rules and options that the type `options` contains, in the order of its fields.
     pub(super) fn settings_of(&self, options: &Layout) -> Result<Vec<&SettingDecl>> {
         let Layout::Struct(options) = options else {
-            return Err(self.composition.at.error("`Options` must be `()`, a `RuleSet`, or a struct of `options!`"));
+            return Err(self
+                .composition
+                .at
+                .error("`Options` must be `()`, a `RuleSet`, or a struct of `options!`"));
         };
         if options.name == "RuleSet" {
             return Ok(self.rule_settings().collect());
@@ -51,18 +56,25 @@ impl FileHooks {
     /// Returns the option that switches each rule. A rule that isn't part of the `Options` type has none.
     pub(in crate::store) fn rule_specs(&self, protocol: &dyn Options) -> Vec<Option<&'static OptionSpec>> {
         let specs = protocol.specs();
-        self.rule_settings().map(|rule| specs.iter().copied().find(|spec| spec.name == rule.name)).collect()
+        self.rule_settings()
+            .map(|rule| specs.iter().copied().find(|spec| spec.name == rule.name))
+            .collect()
     }
 
     /// Builds the value that `cx.options()` returns, from the current option values in `protocol`.
     pub(in crate::store) fn options_value(&self, layout: &Layout, protocol: &dyn Options) -> Value {
-        let Layout::Struct(options) = layout else { return Value::UNSET };
+        let Layout::Struct(options) = layout else {
+            return Value::UNSET;
+        };
         if options.name == "RuleSet" {
             return self.rule_set_value(protocol);
         }
 
         let fields = options.fields.iter().map(|field| {
-            match self.option_for_field(&field.name).and_then(|option| protocol.get(&option.name)) {
+            match self
+                .option_for_field(&field.name)
+                .and_then(|option| protocol.get(&option.name))
+            {
                 Some(OptionValue::Switch(is_on)) => is_on.into(),
                 Some(OptionValue::Count(count)) => Value::Number(count.into()),
                 Some(OptionValue::Span(span)) => newtype(span.as_us()),

@@ -66,7 +66,9 @@ impl FileState {
             let status = View::new(&status, &entry.result);
             head = status.part(0).to_compiled(fuel)?;
             if let Some(entries) = status.part(1).parts().next() {
-                let cache = previous.and_then(|previous| previous.log.as_deref()).unwrap_or_default();
+                let cache = previous
+                    .and_then(|previous| previous.log.as_deref())
+                    .unwrap_or_default();
                 log = Some(convert_log(entries, cache, fuel)?);
             }
         }
@@ -91,7 +93,16 @@ impl FileState {
             Some((name, span)) => Some((intern(&name)?, span)),
             None => None,
         };
-        Ok(Self { code: code.clone(), hooks: hooks.clone(), state: state.clone(), head, timer, log, values, actions })
+        Ok(Self {
+            code: code.clone(),
+            hooks: hooks.clone(),
+            state: state.clone(),
+            head,
+            timer,
+            log,
+            values,
+            actions,
+        })
     }
 
     fn view(&self) -> View<'_> {
@@ -107,7 +118,12 @@ impl FileState {
         declared
             .unwrap_or_else(|| self.default_fields())
             .into_iter()
-            .map(|(name, value)| Ok(Field { name: intern(&name)?, value: value.map(Into::into) }))
+            .map(|(name, value)| {
+                Ok(Field {
+                    name: intern(&name)?,
+                    value: value.map(Into::into),
+                })
+            })
             .collect()
     }
 
@@ -137,20 +153,36 @@ impl FileState {
 
     /// Returns a `key = value` line for each entry of the state's first map whose keys have the type `Key`.
     fn lines(&self) -> Vec<String> {
-        let pairs = flattened_fields(self.view()).into_iter().find_map(|(_, part)| match part.collection()? {
-            (Collection::Map, pairs) if has_client_keys(pairs.layout) => Some(pairs),
-            _ => None,
-        });
+        let pairs = flattened_fields(self.view())
+            .into_iter()
+            .find_map(|(_, part)| match part.collection()? {
+                (Collection::Map, pairs) if has_client_keys(pairs.layout) => Some(pairs),
+                _ => None,
+            });
         let Some(pairs) = pairs else { return Vec::new() };
 
         let write = |part| Printer::without_names().terse(part, FIELD_WIDTH);
-        pairs.parts().take(LINES_MAX).map(|pair| format!("{} = {}", write(pair.part(0)), write(pair.part(1)))).collect()
+        pairs
+            .parts()
+            .take(LINES_MAX)
+            .map(|pair| format!("{} = {}", write(pair.part(0)), write(pair.part(1))))
+            .collect()
     }
 }
 
 impl InspectState for FileState {
     fn status(&self) -> ServerStatus<'_> {
-        let StatusHead { role, leads, term, snapshot, applied, may_diverge, votes, waiting, .. } = self.head;
+        let StatusHead {
+            role,
+            leads,
+            term,
+            snapshot,
+            applied,
+            may_diverge,
+            votes,
+            waiting,
+            ..
+        } = self.head;
         let mut status = ServerStatus {
             role,
             leads,
@@ -210,7 +242,11 @@ fn flattened_fields(state: View<'_>) -> Vec<(&str, View<'_>)> {
             fields.push((name, part));
         }
     }
-    if fields.is_empty() && state.len() > 0 { vec![("state", state)] } else { fields }
+    if fields.is_empty() && state.len() > 0 {
+        vec![("state", state)]
+    } else {
+        fields
+    }
 }
 
 /// A log entry in its interpreted and its compiled form.

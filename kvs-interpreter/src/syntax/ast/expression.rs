@@ -100,7 +100,12 @@ pub(crate) struct Arm {
 
 pub(crate) enum Statement {
     /// `let pattern: ty = value else { otherwise };`
-    Let { pattern: Pattern, ty: Type, value: Option<Expr>, otherwise: Option<Expr> },
+    Let {
+        pattern: Pattern,
+        ty: Type,
+        value: Option<Expr>,
+        otherwise: Option<Expr>,
+    },
     /// An expression statement. Without a semicolon, its type must be `()`.
     Expr { expr: Expr, has_semicolon: bool },
 }
@@ -170,6 +175,14 @@ impl Pattern {
     /// Returns the pattern `name` or `mut name`.
     pub(crate) fn variable(at: SourcePosition, name: &str, mutability: Mutability) -> Self {
         let is_mutable = mutability == Mutability::Mutable;
-        Self::new(at, PatternKind::Binding { name: name.into(), is_mutable, by_reference: None, inner: None })
+        Self::new(
+            at,
+            PatternKind::Binding {
+                name: name.into(),
+                is_mutable,
+                by_reference: None,
+                inner: None,
+            },
+        )
     }
 }

@@ -73,26 +73,34 @@ impl File {
     pub(crate) fn expect_fixed(&self, original: &[FixedItem]) -> Result<()> {
         let is_unchanged = |item: &FixedItem| original.iter().any(|old| old.tokens == item.tokens);
         match self.fixed.iter().find(|item| !is_unchanged(item)) {
-            Some(item) => Err(item.at.not_covered("a change to what routes, describes or checks a server")),
+            Some(item) => Err(item
+                .at
+                .not_covered("a change to what routes, describes or checks a server")),
             None => Ok(()),
         }
     }
 
     /// Whether the file implements the trait `name`, which must be `Process` or `Crdt`.
     pub(crate) fn implements(&self, name: &str) -> bool {
-        self.impls.iter().any(|block| matches!(block.kind, ImplKind::Entry(trait_name) if trait_name == name))
+        self.impls
+            .iter()
+            .any(|block| matches!(block.kind, ImplKind::Entry(trait_name) if trait_name == name))
     }
 
     /// Returns the top-level function `server`, which assembles the store.
     pub(crate) fn server(&self) -> Option<&Function> {
         let is_at_top_level = |function: &Function| function.owner.is_none() && function.module == ROOT;
-        self.functions.iter().find(|function| function.name == "server" && is_at_top_level(function))
+        self.functions
+            .iter()
+            .find(|function| function.name == "server" && is_at_top_level(function))
     }
 
     /// Returns the index of the innermost function whose body contains `at`.
     pub(crate) fn function_at(&self, at: SourcePosition) -> Option<usize> {
         // The parser adds a function when it reaches its end, so nested functions come first.
-        self.functions.iter().position(|function| function.body.as_ref().is_some_and(|body| body.span.contains(at)))
+        self.functions
+            .iter()
+            .position(|function| function.body.as_ref().is_some_and(|body| body.span.contains(at)))
     }
 }
 

@@ -51,12 +51,21 @@ pub(crate) struct Alias {
 impl Alias {
     /// Whether this is an associated type of an `impl Process` or an `impl Crdt`.
     pub(crate) fn is_in_entry(&self) -> bool {
-        self.owner.as_ref().is_some_and(|block| matches!(block.kind, ImplKind::Entry(_)))
+        self.owner
+            .as_ref()
+            .is_some_and(|block| matches!(block.kind, ImplKind::Entry(_)))
     }
 
     /// Creates a top-level alias for the library's use, with a name such as `Process::Message`.
     pub(crate) fn exported(name: &str, ty: Type) -> Self {
-        Self { at: ty.at, module: ROOT, name: name.into(), owner: None, generics: Generics::default(), ty }
+        Self {
+            at: ty.at,
+            module: ROOT,
+            name: name.into(),
+            owner: None,
+            generics: Generics::default(),
+            ty,
+        }
     }
 }
 
@@ -99,7 +108,14 @@ pub(crate) struct Variant {
 impl Variant {
     /// Returns the only variant of a struct or a tuple.
     pub(crate) fn for_struct(at: SourcePosition, name: &str, fields: Vec<Field>) -> Self {
-        Self { at, name: name.into(), tag: 0, encoded_tag: 0, is_default: true, fields }
+        Self {
+            at,
+            name: name.into(),
+            tag: 0,
+            encoded_tag: 0,
+            is_default: true,
+            fields,
+        }
     }
 }
 

@@ -33,6 +33,10 @@ pub(crate) struct SyntaxNode<T> {
 
 impl<T> SyntaxNode<T> {
     pub(crate) fn new(at: SourcePosition, kind: T) -> Self {
-        Self { at, span: SourceSpan { start: at, end: at }, kind: kind.into() }
+        Self {
+            at,
+            span: SourceSpan { start: at, end: at },
+            kind: kind.into(),
+        }
     }
 }

@@ -37,7 +37,11 @@ impl Type {
 
     /// Returns the name of the last segment, if this type is a path.
     pub(crate) fn name(&self) -> Option<&str> {
-        if let TypeKind::Path(path) = &*self.kind { Some(&path.last.name) } else { None }
+        if let TypeKind::Path(path) = &*self.kind {
+            Some(&path.last.name)
+        } else {
+            None
+        }
     }
 }
 
@@ -80,18 +84,33 @@ impl PathSegment {
     pub(crate) const QUALIFIED: &str = "<";
 
     pub(crate) fn new(at: SourcePosition, name: &str) -> Self {
-        Self { at, name: name.into(), arguments: Vec::new(), bindings: Vec::new(), is_in_type: false }
+        Self {
+            at,
+            name: name.into(),
+            arguments: Vec::new(),
+            bindings: Vec::new(),
+            is_in_type: false,
+        }
     }
 
     /// Returns the trait of a `<Type as Trait>`.
     pub(crate) fn qualifying_trait(&self) -> Option<&Type> {
-        if self.name == Self::QUALIFIED { self.arguments.get(1) } else { None }
+        if self.name == Self::QUALIFIED {
+            self.arguments.get(1)
+        } else {
+            None
+        }
     }
 }
 
 impl Path {
     pub(crate) fn new(root: PathRoot, name: &str) -> Self {
-        Self { root, modules: Vec::new(), owner: None, last: PathSegment::new(SourcePosition::HIDDEN, name) }
+        Self {
+            root,
+            modules: Vec::new(),
+            owner: None,
+            last: PathSegment::new(SourcePosition::HIDDEN, name),
+        }
     }
 
     /// Returns the name if it could be that of a variable or a type parameter.

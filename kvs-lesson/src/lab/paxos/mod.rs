@@ -22,9 +22,18 @@ pub static PAXOS: Lab = Lab {
     title: "Paxos",
     skeleton: include_str!("../../../skeletons/paxos.rs"),
     parts: &[
-        LabPart { title: "One proposer", tests: ONE_PROPOSER },
-        LabPart { title: "Rivals", tests: RIVALS },
-        LabPart { title: "Crashes", tests: CRASHES },
+        LabPart {
+            title: "One proposer",
+            tests: ONE_PROPOSER,
+        },
+        LabPart {
+            title: "Rivals",
+            tests: RIVALS,
+        },
+        LabPart {
+            title: "Crashes",
+            tests: CRASHES,
+        },
     ],
     routing: RoutingOptions::Sticky,
 };
@@ -155,11 +164,17 @@ fn majorities(setup: &TestSetup) -> ScriptResult {
         run.request(S1, put("x", "1"))?;
         ask_with_duplicate(&mut run, "Prepare")?;
         let has_proposed = run.is_in_phase_2(S1);
-        run.ensure(!has_proposed, format!("S1 sends `Accept` without the promises of 3 of {count} servers"))?;
+        run.ensure(
+            !has_proposed,
+            format!("S1 sends `Accept` without the promises of 3 of {count} servers"),
+        )?;
 
         run.prepare(S1, &[S1, S2, S3])?;
         ask_with_duplicate(&mut run, "Accept")?;
-        run.ensure(run.executed(S1) == 0, format!("S1 learns a value that only 2 of {count} servers have accepted"))?;
+        run.ensure(
+            run.executed(S1) == 0,
+            format!("S1 learns a value that only 2 of {count} servers have accepted"),
+        )?;
         run.choose(S1, &[S3])?;
     }
     Ok(())
@@ -245,7 +260,10 @@ fn old_replies(setup: &TestSetup) -> ScriptResult {
     run.ask(S1, &[S1], "Prepare")?;
     run.deliver(link(S2, S1))?;
     let has_proposed = run.is_in_phase_2(S1);
-    run.ensure(!has_proposed, "S1 sends `Accept`, although S2's promise was for an earlier ballot")?;
+    run.ensure(
+        !has_proposed,
+        "S1 sends `Accept`, although S2's promise was for an earlier ballot",
+    )?;
 
     run.prepare(S1, &[S1, S2])?;
     run.deliver(link(S1, S2))?;
@@ -253,7 +271,10 @@ fn old_replies(setup: &TestSetup) -> ScriptResult {
     run.prepare(S1, &[S1, S3])?;
     run.ask(S1, &[S1], "Accept")?;
     run.deliver(link(S2, S1))?;
-    run.ensure(run.executed(S1) == 0, "S1 learns a value, although S2 accepted it only in an earlier ballot")
+    run.ensure(
+        run.executed(S1) == 0,
+        "S1 learns a value, although S2 accepted it only in an earlier ballot",
+    )
 }
 
 /// S3 has missed a write, so answering from its own data would violate linearizability.
@@ -273,7 +294,10 @@ fn duel(setup: &TestSetup) -> ScriptResult {
     }
     run.wait(PROGRESS_TIMEOUT)?;
     let decided = run.executed(S1).max(run.executed(S2)).max(run.executed(S3));
-    run.ensure(decided >= 3, format!("no progress: after {PROGRESS_TIMEOUT}, {decided} of 3 requests have a slot"))?;
+    run.ensure(
+        decided >= 3,
+        format!("no progress: after {PROGRESS_TIMEOUT}, {decided} of 3 requests have a slot"),
+    )?;
     run.finish()
 }
 
@@ -303,5 +327,8 @@ fn ballot_survives(setup: &TestSetup) -> ScriptResult {
         run.deliver(link(acceptor, S1))?;
     }
     let has_proposed = run.is_in_phase_2(S1);
-    run.ensure(!has_proposed, "S1 sends `Accept` with promises that it asked for before its crash")
+    run.ensure(
+        !has_proposed,
+        "S1 sends `Accept` with promises that it asked for before its crash",
+    )
 }

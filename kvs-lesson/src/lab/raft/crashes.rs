@@ -79,7 +79,10 @@ fn term_survives(setup: &TestSetup) -> ScriptResult {
 
     // S3 only has to remember the term if it has used it in a reply.
     run.reboot(&[S3])?;
-    run.ensure(!has_replied || run.term(S3)? >= term, format!("S3 replied in {term}, but forgets that term in a crash"))
+    run.ensure(
+        !has_replied || run.term(S3)? >= term,
+        format!("S3 replied in {term}, but forgets that term in a crash"),
+    )
 }
 
 /// Only S1 and S2 have a committed entry, so neither of them may lose it.
@@ -89,7 +92,10 @@ fn entries_survive(setup: &TestSetup) -> ScriptResult {
         run.commit(S1, &[S2], put("x", "1"))?;
         let confirmed = run.last_index(server)?;
         run.reboot(&[server])?;
-        run.ensure(run.last_index(server)? >= confirmed, format!("{server} loses a committed entry in a crash"))?;
+        run.ensure(
+            run.last_index(server)? >= confirmed,
+            format!("{server} loses a committed entry in a crash"),
+        )?;
     }
     Ok(())
 }
@@ -101,5 +107,8 @@ fn repair_survives(setup: &TestSetup) -> ScriptResult {
     run.replicate(S3, &[S1])?;
     let repaired = run.last_index(S1)?;
     run.reboot(&[S1])?;
-    run.ensure(run.last_index(S1)? == repaired, "S1 confirmed S3's entries, but has a different log after a crash")
+    run.ensure(
+        run.last_index(S1)? == repaired,
+        "S1 confirmed S3's entries, but has a different log after a crash",
+    )
 }

@@ -68,7 +68,10 @@ fn first_leader(setup: &TestSetup) -> ScriptResult {
     let term = run.term(leader)?;
     run.wait(SETTLE_TIME)?;
     let still_leads = run.leads(leader) && run.term(leader)? == term;
-    run.ensure(still_leads, format!("{leader} no longer leads {term}, although nothing has failed"))
+    run.ensure(
+        still_leads,
+        format!("{leader} no longer leads {term}, although nothing has failed"),
+    )
 }
 
 /// S1 gets two votes, and then a third. Four servers catch a candidate that settles for exactly half, and S2's
@@ -80,10 +83,16 @@ fn majority_elects(setup: &TestSetup) -> ScriptResult {
         run.deliver(link(S1, S2))?;
         run.deliver_and_keep(link(S2, S1))?;
         run.deliver(link(S2, S1))?;
-        run.ensure(!run.leads(S1), format!("S1 leads {count} servers, although only S2 has voted for it"))?;
+        run.ensure(
+            !run.leads(S1),
+            format!("S1 leads {count} servers, although only S2 has voted for it"),
+        )?;
 
         run.round_trip(S1, &[S3])?;
-        run.ensure(run.leads(S1), "no progress: S1 should lead, with its own vote and those of S2 and S3")?;
+        run.ensure(
+            run.leads(S1),
+            "no progress: S1 should lead, with its own vote and those of S2 and S3",
+        )?;
     }
     Ok(())
 }
@@ -108,7 +117,10 @@ fn old_vote(setup: &TestSetup) -> ScriptResult {
     run.deliver_and_keep(link(S2, S1))?;
     run.campaign(S1, &[S3])?;
     run.deliver(link(S2, S1))?;
-    run.ensure(!run.leads(S1), "S1 leads 5 servers, although only S3 has voted for it in this term")
+    run.ensure(
+        !run.leads(S1),
+        "S1 leads 5 servers, although only S3 has voted for it in this term",
+    )
 }
 
 /// All servers time out together and vote for themselves, so the first election has no winner.
@@ -122,8 +134,12 @@ fn split_vote(setup: &TestSetup) -> ScriptResult {
 }
 
 fn timer_runs_on(setup: &TestSetup) -> ScriptResult {
-    expect_no_timer_restart("a vote request that it must refuse", || with_late_vote_request(setup, 1))?;
-    expect_no_timer_restart("a vote request from an earlier term", || with_late_vote_request(setup, 2))?;
+    expect_no_timer_restart("a vote request that it must refuse", || {
+        with_late_vote_request(setup, 1)
+    })?;
+    expect_no_timer_restart("a vote request from an earlier term", || {
+        with_late_vote_request(setup, 2)
+    })?;
     expect_no_timer_restart("a heartbeat from an earlier term", || {
         let mut run = TestRun::manual(setup)?;
         run.elect(S3, &[S2])?;

@@ -41,7 +41,10 @@ fn put_and_get(setup: &TestSetup) -> ScriptResult {
     let mut run = TestRun::with_leader(setup, &[S2, S3])?;
     run.commit(S1, &[S2, S3], put("x", "1"))?;
     for server in [S1, S2, S3] {
-        run.ensure(run.executed(server) > 0, format!("{server}'s status shows no committed entry after a put"))?;
+        run.ensure(
+            run.executed(server) > 0,
+            format!("{server}'s status shows no committed entry after a put"),
+        )?;
     }
     run.finish()
 }
@@ -58,7 +61,10 @@ fn majority_commits(setup: &TestSetup) -> ScriptResult {
         run.replicate(S1, &[S2])?;
 
         let is_pending = run.executed(S1) < run.last_index(S1)? && run.count(replies()) == 0;
-        run.ensure(is_pending, format!("S1 commits or answers a put that only 2 of {count} servers have"))?;
+        run.ensure(
+            is_pending,
+            format!("S1 commits or answers a put that only 2 of {count} servers have"),
+        )?;
     }
     Ok(())
 }

@@ -22,12 +22,30 @@ pub static RAFT: Lab = Lab {
     title: "Raft",
     skeleton: include_str!("../../../skeletons/raft.rs"),
     parts: &[
-        LabPart { title: "Elections", tests: elections::TESTS },
-        LabPart { title: "The log", tests: log::TESTS },
-        LabPart { title: "New leaders", tests: new_leaders::TESTS },
-        LabPart { title: "Crashes", tests: crashes::TESTS },
-        LabPart { title: "Retries", tests: retries::TESTS },
-        LabPart { title: "Snapshots", tests: snapshots::TESTS },
+        LabPart {
+            title: "Elections",
+            tests: elections::TESTS,
+        },
+        LabPart {
+            title: "The log",
+            tests: log::TESTS,
+        },
+        LabPart {
+            title: "New leaders",
+            tests: new_leaders::TESTS,
+        },
+        LabPart {
+            title: "Crashes",
+            tests: crashes::TESTS,
+        },
+        LabPart {
+            title: "Retries",
+            tests: retries::TESTS,
+        },
+        LabPart {
+            title: "Snapshots",
+            tests: snapshots::TESTS,
+        },
     ],
     routing: RoutingOptions::Leader,
 };

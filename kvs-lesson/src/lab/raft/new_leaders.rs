@@ -227,7 +227,10 @@ fn late_append(setup: &TestSetup) -> ScriptResult {
     let stored = run.last_index(S2)?;
     for _ in 0..run.count(link(S1, S2)) {
         run.deliver_oldest(link(S1, S2))?;
-        run.ensure(run.last_index(S2)? >= stored, "a late message makes S2 drop entries that it has confirmed")?;
+        run.ensure(
+            run.last_index(S2)? >= stored,
+            "a late message makes S2 drop entries that it has confirmed",
+        )?;
     }
     run.finish()
 }
@@ -250,7 +253,10 @@ fn old_copies(setup: &TestSetup) -> ScriptResult {
     run.request(S1, put("x", "6"))?;
     run.replicate(S1, &[S4])?;
     run.deliver(link(S2, S1))?;
-    run.ensure(run.executed(S1) < run.last_index(S1)?, "S1 commits an entry that only 2 of 5 servers have")
+    run.ensure(
+        run.executed(S1) < run.last_index(S1)?,
+        "S1 commits an entry that only 2 of 5 servers have",
+    )
 }
 
 /// Figure 8 of the Raft paper, with three servers: an entry from an earlier term can be overwritten even after it has

@@ -108,7 +108,10 @@ fn snapshot_survives(setup: &TestSetup) -> ScriptResult {
     run.commit(S1, &[S2], put("z", "1"))?;
     run.reboot(&[S1, S2])?;
     for server in [S1, S2] {
-        run.ensure(run.executed(server) > 0, format!("{server} restarts without a snapshot"))?;
+        run.ensure(
+            run.executed(server) > 0,
+            format!("{server} restarts without a snapshot"),
+        )?;
     }
     run.finish()
 }
@@ -132,7 +135,10 @@ fn empty_log_votes(setup: &TestSetup) -> ScriptResult {
 /// is committed and moved into a snapshot in the same step.
 fn expect_defeat(run: &mut TestRun) -> ScriptResult {
     run.campaign(S3, &[S2])?;
-    run.ensure(!run.leads(S3), "S3 leads, although it lacks entries that are in S2's snapshot")
+    run.ensure(
+        !run.leads(S3),
+        "S3 leads, although it lacks entries that are in S2's snapshot",
+    )
 }
 
 fn far_behind(setup: &TestSetup) -> ScriptResult {
@@ -141,7 +147,10 @@ fn far_behind(setup: &TestSetup) -> ScriptResult {
         run.replicate(S1, &[S3])?;
         if restarts {
             run.reboot(&[S3])?;
-            run.ensure(run.last_index(S3)? == run.last_index(S1)?, "S3 confirmed S1's log, but loses it in a crash")?;
+            run.ensure(
+                run.last_index(S3)? == run.last_index(S1)?,
+                "S3 confirmed S1's log, but loses it in a crash",
+            )?;
         }
 
         // Clients only read from the leader, so S3 has to lead for the test to see its data.
@@ -164,7 +173,10 @@ fn late_snapshot(setup: &TestSetup) -> ScriptResult {
             let stored = run.last_index(S3)?;
             run.duplicate_oldest(link(S1, S3))?;
             run.deliver_oldest(link(S1, S3))?;
-            run.ensure(run.last_index(S3)? >= stored, "a late message makes S3 drop entries that it has confirmed")?;
+            run.ensure(
+                run.last_index(S3)? >= stored,
+                "a late message makes S3 drop entries that it has confirmed",
+            )?;
         }
         run.deliver(link(S3, S1))?;
     }
@@ -186,7 +198,10 @@ fn entries_after_snapshot(setup: &TestSetup) -> ScriptResult {
     run.deliver(link(S2, S1))?;
     run.heartbeat(S1)?;
     run.deliver(link(S1, S3))?;
-    run.ensure(run.last_index(S3)? >= stored, "a snapshot makes S3 drop later entries, which it has confirmed")
+    run.ensure(
+        run.last_index(S3)? >= stored,
+        "a snapshot makes S3 drop later entries, which it has confirmed",
+    )
 }
 
 fn retry_after_snapshot(setup: &TestSetup) -> ScriptResult {

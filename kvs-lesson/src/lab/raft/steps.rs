@@ -55,7 +55,9 @@ impl TestRun {
     }
 
     pub(super) fn term(&self, server: TestServer) -> Result<Term, LabFailure> {
-        self.status(server).term.ok_or_else(|| self.fail(format!("{server}'s status has no term")))
+        self.status(server)
+            .term
+            .ok_or_else(|| self.fail(format!("{server}'s status has no term")))
     }
 
     pub(super) fn log(&self, server: TestServer) -> Result<Vec<LogEntry>, LabFailure> {
@@ -67,7 +69,10 @@ impl TestRun {
 
     /// Returns the index of a server's last entry, which may be in its snapshot.
     pub(super) fn last_index(&self, server: TestServer) -> Result<u64, LabFailure> {
-        Ok(self.log(server)?.last().map_or(self.executed(server), |entry| entry.index))
+        Ok(self
+            .log(server)?
+            .last()
+            .map_or(self.executed(server), |entry| entry.index))
     }
 
     pub(super) fn time_out(&mut self, server: TestServer) -> ScriptResult {
@@ -131,7 +136,10 @@ impl TestRun {
         self.time_out(candidate)?;
         self.deliver(link(candidate, leader))?;
         self.clear_links(candidate, &[leader])?;
-        self.ensure(!self.leads(leader), format!("{leader} still leads, although it has heard of a later term"))
+        self.ensure(
+            !self.leads(leader),
+            format!("{leader} still leads, although it has heard of a later term"),
+        )
     }
 
     /// Exchanges messages until `followers` have all of the leader's entries, and have executed as many as the leader.
@@ -157,7 +165,9 @@ impl TestRun {
 
         for &follower in followers {
             let log = self.log(follower)?;
-            let has_entries = unexecuted.iter().all(|entry| log.iter().any(|copy| copy.is_copy_of(entry)));
+            let has_entries = unexecuted
+                .iter()
+                .all(|entry| log.iter().any(|copy| copy.is_copy_of(entry)));
             if !has_entries || self.executed(follower) < executed {
                 return Ok(false);
             }
@@ -197,7 +207,9 @@ impl TestRun {
                 return Ok(leader);
             }
         }
-        Err(self.fail(format!("no progress: a majority is connected, but elects no leader in {PROGRESS_TIMEOUT}")))
+        Err(self.fail(format!(
+            "no progress: a majority is connected, but elects no leader in {PROGRESS_TIMEOUT}"
+        )))
     }
 }
 
@@ -222,7 +234,10 @@ pub(super) fn expect_no_timer_restart(
 
     let term = run.term(S2)?;
     run.run_for(margin)?;
-    run.ensure(run.term(S2)? > term, format!("S2 should have timed out, but {description} restarted its timer"))
+    run.ensure(
+        run.term(S2)? > term,
+        format!("S2 should have timed out, but {description} restarted its timer"),
+    )
 }
 
 /// Measures how long S2 takes to start an election if it receives no messages, rounded up to a whole [`TICK`].
@@ -230,7 +245,10 @@ fn time_until_election(mut run: TestRun) -> Result<Span, LabFailure> {
     let term = run.term(S2)?;
     let mut elapsed = Span::ZERO;
     while run.term(S2)? == term {
-        run.ensure(elapsed < PROGRESS_TIMEOUT, "no progress: S2 hears from no leader, but doesn't start an election")?;
+        run.ensure(
+            elapsed < PROGRESS_TIMEOUT,
+            "no progress: S2 hears from no leader, but doesn't start an election",
+        )?;
         run.run_for(TICK)?;
         elapsed += TICK;
     }

@@ -15,8 +15,11 @@ use super::table::StateId;
 const INLINE_CHARS_MAX: usize = 12;
 
 /// The algebraic laws that `merge` must obey.
-pub(super) const MERGE_LAWS: [LatticeCheck; 3] =
-    [LatticeCheck::Commutative, LatticeCheck::Idempotent, LatticeCheck::Associative];
+pub(super) const MERGE_LAWS: [LatticeCheck; 3] = [
+    LatticeCheck::Commutative,
+    LatticeCheck::Idempotent,
+    LatticeCheck::Associative,
+];
 
 /// The way in which a cluster fails a check.
 pub(super) enum LatticeViolation {
@@ -74,7 +77,12 @@ impl LatticeModel {
         one: usize,
         other: usize,
     ) -> Result<Option<LatticeViolation>, Error> {
-        let LatticeCluster { states, heard, retraction, .. } = cluster;
+        let LatticeCluster {
+            states,
+            heard,
+            retraction,
+            ..
+        } = cluster;
         let a = states[one];
         let b = states[other];
         let other_is_ahead = || heard[other].includes(heard[one]) && heard[other] != heard[one];
@@ -88,16 +96,18 @@ impl LatticeModel {
                 Some(LatticeViolation::Divergence(one, other))
             }
             LatticeCheck::Monotonic => retraction.map(LatticeViolation::Retraction),
-            LatticeCheck::Method { name, .. } if one == other => {
-                self.complaint(name, cluster, one)?.map(|message| LatticeViolation::Complaint { replica: one, message })
-            }
+            LatticeCheck::Method { name, .. } if one == other => self
+                .complaint(name, cluster, one)?
+                .map(|message| LatticeViolation::Complaint { replica: one, message }),
             _ => None,
         })
     }
 
     /// Tests a law on some states. For a law with fewer than three operands, repeat the last one.
     fn check_law(&mut self, law: Law, operands: [StateId; 3]) -> Result<Option<LatticeViolation>, Error> {
-        let broken = law.check(operands.each_ref(), &mut |a, b| self.table.apply(LatticeOp::Merge(*a, *b)))?;
+        let broken = law.check(operands.each_ref(), &mut |a, b| {
+            self.table.apply(LatticeOp::Merge(*a, *b))
+        })?;
         Ok(broken.map(LatticeViolation::Law))
     }
 
@@ -119,7 +129,11 @@ impl LatticeModel {
     /// Describes a violation in a sentence or two of Markdown.
     pub(super) fn explain(&mut self, violation: &LatticeViolation, cluster: &LatticeCluster) -> Result<String, Error> {
         Ok(match *violation {
-            LatticeViolation::Law(BrokenLaw { law, ref operands, ref results }) => {
+            LatticeViolation::Law(BrokenLaw {
+                law,
+                ref operands,
+                ref results,
+            }) => {
                 let (verdict, equation) = law_wording(law);
                 format!("**{verdict}:** {}.", self.fill_equation(equation, operands, results))
             }
@@ -154,7 +168,9 @@ impl LatticeModel {
     /// Substitutes states for the placeholders in an equation from [`law_wording`].
     fn fill_equation(&self, equation: &str, operands: &[StateId], results: &[StateId]) -> String {
         let contents = |state: &StateId| self.table.contents(*state, &self.names);
-        let is_inline = operands.iter().all(|state| contents(state).chars().count() <= INLINE_CHARS_MAX);
+        let is_inline = operands
+            .iter()
+            .all(|state| contents(state).chars().count() <= INLINE_CHARS_MAX);
 
         let mut equation = equation.to_owned();
         let mut legend = Vec::new();
@@ -179,12 +195,22 @@ impl LatticeModel {
 /// placeholders for the operands, and `{x}` and `{y}` for the results.
 fn law_wording(law: Law) -> (&'static str, &'static str) {
     match law {
-        Law::Commutativity => ("The merge isn't commutative", "merge({a}, {b}) = {x}, but merge({b}, {a}) = {y}"),
+        Law::Commutativity => (
+            "The merge isn't commutative",
+            "merge({a}, {b}) = {x}, but merge({b}, {a}) = {y}",
+        ),
         Law::Idempotence => ("The merge isn't idempotent", "merge({a}, {a}) = {x}"),
-        Law::Associativity => {
-            ("The merge isn't associative", "merge(merge({a}, {b}), {c}) = {x}, but merge({a}, merge({b}, {c})) = {y}")
-        }
-        Law::Inflation => ("An update doesn't move the value up", "after {a} comes {b}, but merge({a}, {b}) = {x}"),
-        Law::ChangeReport => ("The merge misreports whether it has changed the value", "merge({a}, {b}) = {x}"),
+        Law::Associativity => (
+            "The merge isn't associative",
+            "merge(merge({a}, {b}), {c}) = {x}, but merge({a}, merge({b}, {c})) = {y}",
+        ),
+        Law::Inflation => (
+            "An update doesn't move the value up",
+            "after {a} comes {b}, but merge({a}, {b}) = {x}",
+        ),
+        Law::ChangeReport => (
+            "The merge misreports whether it has changed the value",
+            "merge({a}, {b}) = {x}",
+        ),
     }
 }

@@ -75,7 +75,12 @@ pub(super) struct Retraction {
 
 impl LatticeCluster {
     pub(super) fn new() -> Self {
-        Self { states: [StateId::BOTTOM; _], heard: Default::default(), retraction: None, history: Rc::default() }
+        Self {
+            states: [StateId::BOTTOM; _],
+            heard: Default::default(),
+            retraction: None,
+            history: Rc::default(),
+        }
     }
 
     /// Whether any update has reached this replica.
@@ -86,7 +91,10 @@ impl LatticeCluster {
     /// Adds an update to the replica's version vector and to the history.
     pub(super) fn record_update(&mut self, replica: usize, update: usize) {
         self.heard[replica].0[replica] += 1;
-        let event = UpdateEvent { version: self.heard[replica], update };
+        let event = UpdateEvent {
+            version: self.heard[replica],
+            update,
+        };
         let history = Rc::make_mut(&mut self.history);
         let index = history.partition_point(|earlier| *earlier < event);
         history.insert(index, event);
@@ -109,5 +117,12 @@ impl LatticeCluster {
 /// Returns the operation with which `replica` applies an update to `state`.
 pub(super) fn update_at(replica: usize, state: StateId, update: usize) -> LatticeOp<StateId> {
     let node = NodeId(u32::try_from(replica).unwrap_or(u32::MAX));
-    LatticeOp::Update { state, update, replica: ReplicaId { node, ..ReplicaId::default() } }
+    LatticeOp::Update {
+        state,
+        update,
+        replica: ReplicaId {
+            node,
+            ..ReplicaId::default()
+        },
+    }
 }

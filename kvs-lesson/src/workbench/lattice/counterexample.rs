@@ -48,19 +48,26 @@ impl LatticeModel {
     ) -> Result<Option<LatticeFailure>, Error> {
         let cluster = self.play(moves)?;
         let Some(check) = check else { return Ok(None) };
-        let Some(violation) = self.violation(check, &cluster)? else { return Ok(None) };
+        let Some(violation) = self.violation(check, &cluster)? else {
+            return Ok(None);
+        };
 
         let headline = self.explain(&violation, &cluster)?;
         let moves = match violation {
             LatticeViolation::Law(_) => self.extend_to_divergence(moves),
             _ => moves.to_vec(),
         };
-        Ok(Some(LatticeFailure { headline, moves, panic: None }))
+        Ok(Some(LatticeFailure {
+            headline,
+            moves,
+            panic: None,
+        }))
     }
 
     /// Appends merges until two replicas diverge or the code panics. Returns the run unchanged if neither can happen.
     fn extend_to_divergence(&mut self, moves: &[LatticeMove]) -> Vec<LatticeMove> {
-        self.shortest_failure(moves, 0, &LatticeCheck::Convergent).unwrap_or_else(|| moves.to_vec())
+        self.shortest_failure(moves, 0, &LatticeCheck::Convergent)
+            .unwrap_or_else(|| moves.to_vec())
     }
 
     fn shrink(&mut self, check: Option<&LatticeCheck>, mut moves: Vec<LatticeMove>) -> Vec<LatticeMove> {
@@ -68,7 +75,10 @@ impl LatticeModel {
         let is_law = check.is_some_and(|check| MERGE_LAWS.contains(check));
         let preferred = if is_law { Vec::new() } else { self.offered_moves.clone() };
 
-        while let Some(simpler) = simpler_runs(&moves, &preferred).into_iter().find(|run| self.run_fails(check, run)) {
+        while let Some(simpler) = simpler_runs(&moves, &preferred)
+            .into_iter()
+            .find(|run| self.run_fails(check, run))
+        {
             moves = simpler;
         }
         moves
@@ -91,7 +101,10 @@ fn simpler_runs(moves: &[LatticeMove], preferred: &[LatticeMove]) -> Vec<Vec<Lat
             // Avoid updates that the run already has, because the reader couldn't tell the two apart.
             for simpler in (0..update).filter(|&simpler| !contains_update(moves, simpler)) {
                 let mut replaced = moves.to_vec();
-                replaced[index] = LatticeMove::Update { replica, update: simpler };
+                replaced[index] = LatticeMove::Update {
+                    replica,
+                    update: simpler,
+                };
                 runs.push(replaced);
             }
         }
@@ -100,5 +113,7 @@ fn simpler_runs(moves: &[LatticeMove], preferred: &[LatticeMove]) -> Vec<Vec<Lat
 }
 
 fn contains_update(moves: &[LatticeMove], wanted: usize) -> bool {
-    moves.iter().any(|next| matches!(*next, LatticeMove::Update { update, .. } if update == wanted))
+    moves
+        .iter()
+        .any(|next| matches!(*next, LatticeMove::Update { update, .. } if update == wanted))
 }

@@ -92,7 +92,11 @@ impl LatticeModel {
             for second in 0..third {
                 for first in 0..second {
                     let updates = zip(self.replicas(), [first, second, third]);
-                    runs.push(updates.map(|(replica, update)| LatticeMove::Update { replica, update }).collect());
+                    runs.push(
+                        updates
+                            .map(|(replica, update)| LatticeMove::Update { replica, update })
+                            .collect(),
+                    );
                 }
             }
         }
@@ -142,16 +146,23 @@ impl ShortRunFindings {
             Some(failure) => &checks[..failure.index],
             None => checks,
         };
-        let failed = relevant_checks.iter().position(|check| match model.violation(check, cluster) {
-            Ok(violation) => violation.is_some(),
-            Err(_) => !forgives_panic,
-        });
+        let failed = relevant_checks
+            .iter()
+            .position(|check| match model.violation(check, cluster) {
+                Ok(violation) => violation.is_some(),
+                Err(_) => !forgives_panic,
+            });
         if let Some(index) = failed {
-            self.failure = Some(FailedCheck { index, moves: moves.into() });
+            self.failure = Some(FailedCheck {
+                index,
+                moves: moves.into(),
+            });
         }
 
         if checks.contains(&LatticeCheck::Commutative) && !self.breaks_other_law {
-            self.breaks_other_law = MERGE_LAWS.iter().any(|law| !checks.contains(law) && model.fails(law, cluster));
+            self.breaks_other_law = MERGE_LAWS
+                .iter()
+                .any(|law| !checks.contains(law) && model.fails(law, cluster));
         }
 
         match self.failure {

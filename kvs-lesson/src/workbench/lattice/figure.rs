@@ -47,7 +47,10 @@ impl LatticeModel {
                 trail.merged = sender.map(|sender| find_or_add(&mut states, before.states[sender]));
                 trail.has_moved = from != to;
                 if trail.has_moved {
-                    trail.path.push(TrailStep { state: to, is_update: sender.is_none() });
+                    trail.path.push(TrailStep {
+                        state: to,
+                        is_update: sender.is_none(),
+                    });
                 }
             }
             figure.replicas.push(trail);
@@ -63,7 +66,11 @@ impl LatticeModel {
     fn node(&mut self, state: StateId) -> Result<LatticeNode, Error> {
         let shows_contents = self.scene.shows_contents && state != StateId::BOTTOM;
         Ok(LatticeNode {
-            contents: if shows_contents { self.table.contents(state, &self.names) } else { String::new() },
+            contents: if shows_contents {
+                self.table.contents(state, &self.names)
+            } else {
+                String::new()
+            },
             label: self.table.label(state)?,
             answer: self.answer(state)?.as_deref().map(String::from),
         })

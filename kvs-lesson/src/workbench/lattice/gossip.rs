@@ -23,7 +23,10 @@ impl LatticeModel {
     /// Returns a gossip store that holds this lattice, with one server and one client for each replica of the scene.
     pub(crate) fn gossip_config(&self) -> Result<ClusterConfig, kvs_interpreter::Error> {
         let lattice_type = LatticeType::new(self.table.code.clone(), self.scene.checks.clone());
-        let mut config = lattice_type.store(StoreInfo::named("lattice"))?.with_plain_names().config();
+        let mut config = lattice_type
+            .store(StoreInfo::named("lattice"))?
+            .with_plain_names()
+            .config();
         config.servers = u32::try_from(self.replicas().len()).unwrap_or(u32::MAX);
         config.clients = config.servers;
         Ok(config)
@@ -48,7 +51,10 @@ impl LatticeModel {
         match self.failed_check(&counterexample) {
             Some(index) => verdict.passed = index,
             None if breaks_law(&counterexample) => {
-                return TestVerdict::Judged(LatticeVerdict { breaks_other_law: true, ..verdict });
+                return TestVerdict::Judged(LatticeVerdict {
+                    breaks_other_law: true,
+                    ..verdict
+                });
             }
             None => verdict.passed = 0,
         }
@@ -95,7 +101,12 @@ impl LatticeModel {
     /// Applies the scene's [`Nontrivial`](LatticeCheck::Nontrivial) check, if it has one: some states must give an
     /// answer, and some must not. Otherwise, a reader could avoid retractions by never answering.
     fn check_nontrivial(&self, verdict: LatticeVerdict, config: &ClusterConfig) -> LatticeVerdict {
-        let Some(passed) = self.scene.checks.iter().position(|check| *check == LatticeCheck::Nontrivial) else {
+        let Some(passed) = self
+            .scene
+            .checks
+            .iter()
+            .position(|check| *check == LatticeCheck::Nontrivial)
+        else {
             return verdict;
         };
 
@@ -111,8 +122,16 @@ impl LatticeModel {
         } else {
             return verdict;
         };
-        let failure = LatticeFailure { headline: headline.into(), moves: Vec::new(), panic: None };
-        LatticeVerdict { passed, counterexample: Some(failure), ..verdict }
+        let failure = LatticeFailure {
+            headline: headline.into(),
+            moves: Vec::new(),
+            panic: None,
+        };
+        LatticeVerdict {
+            passed,
+            counterexample: Some(failure),
+            ..verdict
+        }
     }
 }
 

@@ -62,7 +62,9 @@ impl LatticeModel {
 
         let scene = code.load_scene(library)?;
         let exercise = Exercise::new(&scene)?;
-        let SourceKind::Lattice(listing) = exercise.source.kind else { return Err(TaskError::NoLattice) };
+        let SourceKind::Lattice(listing) = exercise.source.kind else {
+            return Err(TaskError::NoLattice);
+        };
         let lattice_scene = scene.header.lattice.clone().ok_or(TaskError::NoLattice)?;
 
         let methods = lattice_scene
@@ -106,9 +108,20 @@ impl LatticeModel {
         let names = Names::new(config);
         let sites = zip(config.server_ids(), config.client_ids())
             .take(replica_count)
-            .map(|(server, client)| SiteNames { server: names.name(server).into(), client: names.name(client).into() })
+            .map(|(server, client)| SiteNames {
+                server: names.name(server).into(),
+                client: names.name(client).into(),
+            })
             .collect();
-        Ok(Self { table, scene, names, sites, offered_moves, answers: BTreeMap::new(), complaints: BTreeMap::new() })
+        Ok(Self {
+            table,
+            scene,
+            names,
+            sites,
+            offered_moves,
+            answers: BTreeMap::new(),
+            complaints: BTreeMap::new(),
+        })
     }
 
     pub(super) fn replicas(&self) -> Range<usize> {
@@ -117,12 +130,17 @@ impl LatticeModel {
 
     /// Returns the cluster at the end of a run.
     pub(super) fn play(&mut self, moves: &[LatticeMove]) -> Result<LatticeCluster, Error> {
-        moves.iter().try_fold(LatticeCluster::new(), |cluster, next| self.step(&cluster, *next))
+        moves
+            .iter()
+            .try_fold(LatticeCluster::new(), |cluster, next| self.step(&cluster, *next))
     }
 
     /// Returns the cluster after a move.
     pub(super) fn step(&mut self, before: &LatticeCluster, next: LatticeMove) -> Result<LatticeCluster, Error> {
-        let mut after = LatticeCluster { retraction: None, ..before.clone() };
+        let mut after = LatticeCluster {
+            retraction: None,
+            ..before.clone()
+        };
         for replica in self.replicas() {
             if let Some(from) = next.sender(replica) {
                 after.heard[replica] = before.heard[replica].join(before.heard[from]);
@@ -138,7 +156,10 @@ impl LatticeModel {
             let old_answer = self.answer(before.states[replica])?;
             let new_answer = self.answer(after.states[replica])?;
             if old_answer.is_some() && old_answer != new_answer {
-                after.retraction = Some(Retraction { replica, before: before.states[replica] });
+                after.retraction = Some(Retraction {
+                    replica,
+                    before: before.states[replica],
+                });
             }
         }
 
@@ -170,7 +191,10 @@ impl LatticeModel {
         cluster: &LatticeCluster,
         replica: usize,
     ) -> Result<Option<String>, Error> {
-        let events = cluster.history.iter().filter(|event| cluster.heard[replica].includes(event.version));
+        let events = cluster
+            .history
+            .iter()
+            .filter(|event| cluster.heard[replica].includes(event.version));
         let call = CheckCall {
             state: cluster.states[replica],
             all_updates: events.clone().map(|event| event.update).collect(),
@@ -181,7 +205,9 @@ impl LatticeModel {
             return Ok(cached.clone());
         }
 
-        let complaint = self.table.complaint(method, call.state, &call.all_updates, &call.latest_updates)?;
+        let complaint = self
+            .table
+            .complaint(method, call.state, &call.all_updates, &call.latest_updates)?;
         self.complaints.insert(call, complaint.clone());
         Ok(complaint)
     }
@@ -206,7 +232,11 @@ fn update_moves(scene: &LatticeScene, lattice: &Lattice) -> Result<Vec<LatticeMo
 fn merge_moves(replica_count: usize) -> Vec<LatticeMove> {
     let mut moves = Vec::new();
     for from in 0..replica_count {
-        moves.extend((0..replica_count).filter(|to| *to != from).map(|to| LatticeMove::Gossip { from, to }));
+        moves.extend(
+            (0..replica_count)
+                .filter(|to| *to != from)
+                .map(|to| LatticeMove::Gossip { from, to }),
+        );
     }
     // With at most three replicas, pairing each with the next one in a ring covers all pairs.
     let pair_count = replica_count * (replica_count - 1) / 2;

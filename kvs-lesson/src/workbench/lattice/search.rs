@@ -57,12 +57,21 @@ impl LatticeModel {
         check: &LatticeCheck,
     ) -> Option<Vec<LatticeMove>> {
         let mut found = self.run_fails(Some(check), start).then(|| start.to_vec());
-        self.breadth_first(start, &self.offered_moves.clone(), extra_updates, &mut |model, cluster, moves| {
-            if found.is_none() && cluster.is_none_or(|cluster| model.fails(check, cluster)) {
-                found = Some(moves.into());
-            }
-            if found.is_some() { Traversal::Stop } else { Traversal::Expand }
-        });
+        self.breadth_first(
+            start,
+            &self.offered_moves.clone(),
+            extra_updates,
+            &mut |model, cluster, moves| {
+                if found.is_none() && cluster.is_none_or(|cluster| model.fails(check, cluster)) {
+                    found = Some(moves.into());
+                }
+                if found.is_some() {
+                    Traversal::Stop
+                } else {
+                    Traversal::Expand
+                }
+            },
+        );
         found
     }
 
@@ -94,7 +103,9 @@ impl LatticeModel {
             let may_update = cluster.history.len() < updates_max;
             for &next in allowed.iter().filter(|next| may_update || !next.is_update()) {
                 let after = self.step(&cluster, next).ok();
-                let is_known = after.as_ref().is_some_and(|after| *after == cluster || seen.contains(after));
+                let is_known = after
+                    .as_ref()
+                    .is_some_and(|after| *after == cluster || seen.contains(after));
                 if is_known {
                     continue;
                 }

@@ -36,7 +36,12 @@ pub(super) struct StateTable {
 impl StateTable {
     pub(super) fn new(code: Lattice) -> Result<Self, Error> {
         let bottom = code.bottom()?;
-        let mut table = Self { code: code.into(), states: Vec::new(), ids: BTreeMap::new(), results: BTreeMap::new() };
+        let mut table = Self {
+            code: code.into(),
+            states: Vec::new(),
+            ids: BTreeMap::new(),
+            results: BTreeMap::new(),
+        };
         table.intern(bottom);
         Ok(table)
     }
@@ -88,7 +93,8 @@ impl StateTable {
         names: &Names,
     ) -> Vec<LineValues> {
         let operation = operation.map(|operation| self.resolve(operation));
-        self.code.line_values(operation, read.map(|state| self.value(state)), names)
+        self.code
+            .line_values(operation, read.map(|state| self.value(state)), names)
     }
 
     /// Returns the code, or an error once it has hit a limit of the interpreter or exceeded [`WORK_MAX`].
@@ -109,9 +115,11 @@ impl StateTable {
     /// Replaces the IDs in an operation with the states that they identify.
     fn resolve(&self, operation: LatticeOp<StateId>) -> LatticeOp<&LatticeValue> {
         match operation {
-            LatticeOp::Update { state, update, replica } => {
-                LatticeOp::Update { state: self.value(state), update, replica }
-            }
+            LatticeOp::Update { state, update, replica } => LatticeOp::Update {
+                state: self.value(state),
+                update,
+                replica,
+            },
             LatticeOp::Merge(mine, theirs) => LatticeOp::Merge(self.value(mine), self.value(theirs)),
         }
     }

@@ -69,7 +69,11 @@ impl LatticeModel {
 
         let goal_violation = self.goal_violation(now)?;
         let is_won = goal_violation.is_some();
-        let violation = if is_won { goal_violation } else { self.visible_violation(now)? };
+        let violation = if is_won {
+            goal_violation
+        } else {
+            self.visible_violation(now)?
+        };
 
         let figure = self.figure(&clusters, &moves[..completed], violation.as_ref())?;
         let mut svg = String::new();
@@ -87,8 +91,19 @@ impl LatticeModel {
         }
 
         let violation = violation.map(|violation| self.explain(&violation, now)).transpose()?;
-        let replicas = self.replicas().map(|replica| self.replica_view(replica, now, moves)).collect();
-        Ok(LatticeView { svg, caption, violation, is_won, replicas, values, panic })
+        let replicas = self
+            .replicas()
+            .map(|replica| self.replica_view(replica, now, moves))
+            .collect();
+        Ok(LatticeView {
+            svg,
+            caption,
+            violation,
+            is_won,
+            replicas,
+            values,
+            panic,
+        })
     }
 
     /// Returns the initial cluster and the cluster after each move, and the panic that has cut the run short, if any.
@@ -105,7 +120,9 @@ impl LatticeModel {
 
     /// Returns a violation of the check that the puzzle asks the reader to break.
     fn goal_violation(&mut self, cluster: &LatticeCluster) -> Result<Option<LatticeViolation>, Error> {
-        let Some(goal) = self.scene.goal.clone() else { return Ok(None) };
+        let Some(goal) = self.scene.goal.clone() else {
+            return Ok(None);
+        };
         self.violation(&goal.check, cluster)
     }
 
@@ -133,7 +150,9 @@ impl LatticeModel {
         | LatticeMove::Gossip { to: replica, .. }
         | LatticeMove::Exchange(replica, _)) = last;
         let new_state = after.map(|after| after.states[replica]);
-        let lines = self.table.line_values(before.operation(last, replica), new_state, &self.names);
+        let lines = self
+            .table
+            .line_values(before.operation(last, replica), new_state, &self.names);
         (self.sites[replica].server.clone(), lines)
     }
 
@@ -146,14 +165,23 @@ impl LatticeModel {
         let name = |replica: usize| &self.sites[replica].server;
         match next {
             LatticeMove::Update { replica, update } => {
-                format!("{} tells {}: “{}”", self.sites[replica].client, name(replica), self.update_name(update))
+                format!(
+                    "{} tells {}: “{}”",
+                    self.sites[replica].client,
+                    name(replica),
+                    self.update_name(update)
+                )
             }
             LatticeMove::Gossip { from, to } if !before.has_value(to) => {
                 format!("{} has no value yet, and takes {}'s", name(to), name(from))
             }
             LatticeMove::Gossip { from, to } => format!("{} merges {}'s value into its own", name(to), name(from)),
             LatticeMove::Exchange(one, other) => {
-                format!("The messages of {} and {} cross, and each merges the other's value", name(one), name(other))
+                format!(
+                    "The messages of {} and {} cross, and each merges the other's value",
+                    name(one),
+                    name(other)
+                )
             }
         }
     }
@@ -171,7 +199,10 @@ impl LatticeModel {
         ReplicaView {
             name: self.sites[replica].server.clone(),
             update_counts: cluster.heard[replica].0[self.replicas()].into(),
-            buttons: offered.into_iter().filter_map(|next| self.button(replica, next, cluster)).collect(),
+            buttons: offered
+                .into_iter()
+                .filter_map(|next| self.button(replica, next, cluster))
+                .collect(),
         }
     }
 
@@ -182,11 +213,16 @@ impl LatticeModel {
             LatticeMove::Gossip { from, to } if from == owner => {
                 (format!("→ {}", self.sites[to].server), cluster.has_value(from))
             }
-            LatticeMove::Exchange(one, other) if one == owner => {
-                (format!("⇄ {}", self.sites[other].server), cluster.has_value(one) && cluster.has_value(other))
-            }
+            LatticeMove::Exchange(one, other) if one == owner => (
+                format!("⇄ {}", self.sites[other].server),
+                cluster.has_value(one) && cluster.has_value(other),
+            ),
             _ => return None,
         };
-        Some(ReplicaButton { label, description: self.describe(next, cluster), action: is_enabled.then_some(next) })
+        Some(ReplicaButton {
+            label,
+            description: self.describe(next, cluster),
+            action: is_enabled.then_some(next),
+        })
     }
 }

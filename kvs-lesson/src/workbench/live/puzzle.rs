@@ -35,8 +35,11 @@ pub(super) struct LivePuzzle {
 impl LivePuzzle {
     /// Starts a run, and replays those of `moves` that are possible with the current code.
     pub(super) fn new(tester: &Tester, moves: &[Move]) -> Self {
-        let config =
-            if tester.scene.is_some() { tester.config.clone() } else { tester.default_search().settings.config };
+        let config = if tester.scene.is_some() {
+            tester.config.clone()
+        } else {
+            tester.default_search().settings.config
+        };
         let play = Play::new(&tester.with_reader_code(&config), SEED, ManualNetwork::default());
         Self::from_play(play.after(moves), tester)
     }
@@ -46,14 +49,21 @@ impl LivePuzzle {
         let counterexample = first_violation(play.runner().recording(), play.runner().now(), true);
         let header = match &tester.scene {
             Some(scene) => scene.header.clone(),
-            None => SceneHeader { buttons: request_buttons(&play).unwrap_or_default(), ..SceneHeader::default() },
+            None => SceneHeader {
+                buttons: request_buttons(&play).unwrap_or_default(),
+                ..SceneHeader::default()
+            },
         };
         let mut puzzle = Puzzle::from_attack(&play, goal_for(counterexample.as_ref()), &header);
         puzzle.header.allowed_moves = allowed_moves(&play);
 
         let attempt = Attempt::solved(puzzle.into());
         let failure = counterexample.map(|counterexample| FailingRun::from_moves(play, counterexample));
-        Self { board: attempt.board(), attempt, failure }
+        Self {
+            board: attempt.board(),
+            attempt,
+            failure,
+        }
     }
 
     pub(super) fn moves(&self) -> Vec<Move> {
@@ -69,7 +79,11 @@ impl LivePuzzle {
             }
         }
         let picture = self.board.draw(width.into(), height.into()).root;
-        LiveFrame { picture, status: self.status(tester), verdict: None }
+        LiveFrame {
+            picture,
+            status: self.status(tester),
+            verdict: None,
+        }
     }
 
     /// Translates a click on a diagram of this size. Returns `None` if the click doesn't affect the run.
@@ -117,11 +131,18 @@ impl LivePuzzle {
                 .map(|offer| (offer.label.clone(), offer.action.clone()))
                 .collect();
             let outcome = play.runner().history().last_of(client).map(describe_outcome);
-            status.clients.push(ClientControls { name: names.name(client).into(), buttons, outcome });
+            status.clients.push(ClientControls {
+                name: names.name(client).into(),
+                buttons,
+                outcome,
+            });
         }
 
         let shown = play.moves().len();
-        if let Some(step) = shown.checked_sub(1).and_then(|last| self.attempt.story().steps.get(last)) {
+        if let Some(step) = shown
+            .checked_sub(1)
+            .and_then(|last| self.attempt.story().steps.get(last))
+        {
             status.caption = format!("**Move {shown}:** {}", step.text);
             status.values = last_values(play, &names, tester);
         }
@@ -142,7 +163,10 @@ fn goal_for(counterexample: Option<&Counterexample>) -> Statement {
         return Statement::ExpectViolation(String::new());
     };
     match violation.property.guarantee() {
-        Some(guarantee) => Statement::ExpectVerdict { guarantee, holds: false },
+        Some(guarantee) => Statement::ExpectVerdict {
+            guarantee,
+            holds: false,
+        },
         None => Statement::ExpectViolation(violation.name().into()),
     }
 }
@@ -155,14 +179,23 @@ fn allowed_moves(play: &Play) -> Vec<AllowedMove> {
         let pending = world.timers(server).into_iter().map(|(timer, _)| timer);
         for timer in pending.chain(world.node(server).actions()) {
             let label = timer.name().to_lowercase();
-            let fire = AllowedMove { timer: Some(TimerButton { name: timer.name().into(), label }), nodes: Vec::new() };
+            let fire = AllowedMove {
+                timer: Some(TimerButton {
+                    name: timer.name().into(),
+                    label,
+                }),
+                nodes: Vec::new(),
+            };
             if allowed.len() < TIMER_BUTTONS_MAX && !allowed.contains(&fire) {
                 allowed.push(fire);
             }
         }
     }
 
-    let reboot = AllowedMove { timer: None, nodes: Vec::new() };
+    let reboot = AllowedMove {
+        timer: None,
+        nodes: Vec::new(),
+    };
     allowed.push(reboot);
     allowed
 }
@@ -172,7 +205,13 @@ fn request_buttons(play: &Play) -> Option<Vec<SceneButton>> {
     let config = play.runner().config();
     let key = Key::new("x").ok()?;
     // Number the writes, so that the result of a read shows which write it has seen.
-    let writes = play.runner().history().operations().iter().filter(|operation| operation.op().is_write()).count();
+    let writes = play
+        .runner()
+        .history()
+        .operations()
+        .iter()
+        .filter(|operation| operation.op().is_write())
+        .count();
     let value = Value::new(&(writes + 1).to_string()).ok()?;
 
     let mut requests = match lattice_updates(config) {
@@ -184,8 +223,15 @@ fn request_buttons(play: &Play) -> Option<Vec<SceneButton>> {
     let mut buttons = Vec::new();
     for client in config.client_ids() {
         for (label, op) in requests.clone() {
-            let request = Statement::Call { client, call: Call { op, to: None }.into(), expect: None };
-            buttons.push(SceneButton { label, statements: [request].into() });
+            let request = Statement::Call {
+                client,
+                call: Call { op, to: None }.into(),
+                expect: None,
+            };
+            buttons.push(SceneButton {
+                label,
+                statements: [request].into(),
+            });
         }
     }
     Some(buttons)

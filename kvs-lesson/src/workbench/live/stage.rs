@@ -47,11 +47,21 @@ impl LiveStage {
         player.set_follows_requests(tester.scene.is_none());
 
         let monitor = InvariantMonitor::new(recording, &tester.config);
-        let mut stage = Self { player, monitor, last_active: Time::ZERO, refusal: String::new(), failure: None };
+        let mut stage = Self {
+            player,
+            monitor,
+            last_active: Time::ZERO,
+            refusal: String::new(),
+            failure: None,
+        };
 
         // A store without timers would show nothing, so send it a first request. A scene leaves that to the reader.
         let needs_request = stage.player.next_instant().is_none() && tester.scene.is_none();
-        let first_click = if needs_request { Click::Stage(StagePart::Button(0)) } else { Click::TogglePlay };
+        let first_click = if needs_request {
+            Click::Stage(StagePart::Button(0))
+        } else {
+            Click::TogglePlay
+        };
         stage.click(&first_click, tester);
         stage
     }
@@ -78,7 +88,11 @@ impl LiveStage {
         };
         let (width, height) = request.size;
         let stage = Stage::new(&self.player, &options, width.into(), height.into());
-        LiveFrame { status: self.status(), picture: stage.draw(&Interaction::default()), verdict: None }
+        LiveFrame {
+            status: self.status(),
+            picture: stage.draw(&Interaction::default()),
+            verdict: None,
+        }
     }
 
     fn status(&self) -> LiveStatus {
@@ -88,7 +102,12 @@ impl LiveStage {
             Some(followed) if self.refusal.is_empty() && self.failure.is_none() => followed.caption(),
             _ => self.refusal.clone(),
         };
-        LiveStatus { is_playing, is_moving, caption, ..LiveStatus::default() }
+        LiveStatus {
+            is_playing,
+            is_moving,
+            caption,
+            ..LiveStatus::default()
+        }
     }
 
     /// Returns the scene's options for the stage, or default buttons for a standalone file.
@@ -96,15 +115,24 @@ impl LiveStage {
         if let Some(scene) = &tester.scene {
             return scene.stage_options(&self.player, &mut iter::empty());
         }
-        let Some(updates) = lattice_updates(&tester.config) else { return StageOptions::for_free_play(&self.player) };
+        let Some(updates) = lattice_updates(&tester.config) else {
+            return StageOptions::for_free_play(&self.player);
+        };
 
         let mut buttons = Vec::new();
         for client in tester.config.client_ids().take(UPDATING_CLIENTS) {
             for (label, op) in updates.clone() {
-                buttons.push(RequestButton { client, call: Call { op, to: None }.into(), label: Some(label) });
+                buttons.push(RequestButton {
+                    client,
+                    call: Call { op, to: None }.into(),
+                    label: Some(label),
+                });
             }
         }
-        StageOptions { buttons, ..StageOptions::default() }
+        StageOptions {
+            buttons,
+            ..StageOptions::default()
+        }
     }
 
     /// Advances the run by the wall-clock time since the last frame. Without one, skips to the next quiet moment.
@@ -133,7 +161,10 @@ impl LiveStage {
             Click::Restart => *self = Self::new(tester),
             Click::TogglePlay => self.apply(Command::TogglePlay),
             Click::Stage(StagePart::Message(id)) => {
-                self.resume_and_apply(Command::Input(Input::Message { id: *id, fate: Fate::Drop }));
+                self.resume_and_apply(Command::Input(Input::Message {
+                    id: *id,
+                    fate: Fate::Drop,
+                }));
             }
             Click::Stage(part) => {
                 if let Some(input) = part.input(&self.player, &self.stage_options(tester)) {

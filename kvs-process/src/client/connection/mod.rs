@@ -105,7 +105,10 @@ impl Connection {
             [sent] if self.router.has_fixed_targets() => Some(sent.began_at),
             _ => None,
         };
-        Some(Call { op: pending.call.op.clone(), to: pending.call.to.or(fixed_server) })
+        Some(Call {
+            op: pending.call.op.clone(),
+            to: pending.call.to.or(fixed_server),
+        })
     }
 
     /// Begins one of the user's operations: gives it the next request ID, and enters it into the run's history. The
@@ -120,10 +123,20 @@ impl Connection {
     /// Creates a request with the next ID. Unlike [`announce`](Self::announce), this doesn't enter it into the history.
     pub fn new_request(&mut self, op: KVSOperation, cx: &Context<'_, ClientNode>) -> Arc<Request> {
         self.last_sequence += 1;
-        let client = ClientId { node: cx.me(), session: self.session };
-        let context = op.key().and_then(|key| self.contexts.get(key)).cloned().unwrap_or_default();
+        let client = ClientId {
+            node: cx.me(),
+            session: self.session,
+        };
+        let context = op
+            .key()
+            .and_then(|key| self.contexts.get(key))
+            .cloned()
+            .unwrap_or_default();
         Arc::new(Request {
-            id: RequestId { client, sequence: self.last_sequence },
+            id: RequestId {
+                client,
+                sequence: self.last_sequence,
+            },
             op,
             called: cx.wall_clock(),
             context,
@@ -173,7 +186,10 @@ impl Connection {
         cx: &mut Context<'_, ClientNode>,
     ) {
         let Some(pending) = &mut self.pending else { return };
-        let request = Arc::new(Request { op, ..(*pending.request).clone() });
+        let request = Arc::new(Request {
+            op,
+            ..(*pending.request).clone()
+        });
         library.transmit(server, &request, cx);
         pending.asked = vec![SentRequest::new(server, request)];
         cx.set_timer(ClientTimer::Retry, self.options.retry_after);
@@ -220,7 +236,10 @@ impl Connection {
         self.last_sequence = 0;
         // New operations shouldn't wait for versions that only the old session has seen. `contexts` is kept, because
         // the client has still read those values.
-        self.seen = Seen { time: self.seen.time, ..Seen::default() };
+        self.seen = Seen {
+            time: self.seen.time,
+            ..Seen::default()
+        };
     }
 
     /// Generates a read or a write for random traffic. `key` is the number of a key, such as 2 for `k2`.

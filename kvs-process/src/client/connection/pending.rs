@@ -65,6 +65,10 @@ pub(super) struct SentRequest {
 
 impl SentRequest {
     pub(super) fn new(server: NodeId, request: Arc<Request>) -> Self {
-        Self { server, began_at: server, request }
+        Self {
+            server,
+            began_at: server,
+            request,
+        }
     }
 }

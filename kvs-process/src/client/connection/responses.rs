@@ -19,7 +19,9 @@ impl Connection {
     /// Updates the session and the router from a response to the pending request. Returns false, and changes nothing,
     /// if the response belongs to a request that is no longer pending.
     pub fn accept(&mut self, from: NodeId, response: &Response) -> bool {
-        let Some(pending) = self.pending_for(response.id) else { return false };
+        let Some(pending) = self.pending_for(response.id) else {
+            return false;
+        };
         let request = pending.request.clone();
         if !pending.is_server_chosen_by_user() {
             match response.result {
@@ -48,15 +50,20 @@ impl Connection {
         };
 
         let mut pending = self.pending.take()?;
-        pending.answered.extend(items.iter().map(|item| (item.key.clone(), item.clone())));
-        pending.asked.retain(|sent| sent.server != from || !covers_all_keys(items, &sent.request.op));
+        pending
+            .answered
+            .extend(items.iter().map(|item| (item.key.clone(), item.clone())));
+        pending
+            .asked
+            .retain(|sent| sent.server != from || !covers_all_keys(items, &sent.request.op));
         if pending.has_results_for(keys) {
             // This discards stale results, so the read may become incomplete again.
             self.read_dependencies(&mut pending, cx);
         }
 
-        let result =
-            pending.has_results_for(keys).then(|| KVSResponse::Items(pending.answered.values().cloned().collect()));
+        let result = pending
+            .has_results_for(keys)
+            .then(|| KVSResponse::Items(pending.answered.values().cloned().collect()));
         self.pending = Some(pending);
         result
     }
@@ -68,8 +75,17 @@ impl Connection {
             return;
         }
         let Some(seen) = &self.seen.versions else { return };
-        let is_stale = |entry: &&KeyEntry| seen.0.get(&entry.key).is_some_and(|version| entry.version < Some(*version));
-        let stale: Vec<Key> = pending.answered.values().filter(is_stale).map(|entry| entry.key.clone()).collect();
+        let is_stale = |entry: &&KeyEntry| {
+            seen.0
+                .get(&entry.key)
+                .is_some_and(|version| entry.version < Some(*version))
+        };
+        let stale: Vec<Key> = pending
+            .answered
+            .values()
+            .filter(is_stale)
+            .map(|entry| entry.key.clone())
+            .collect();
         if stale.is_empty() {
             return;
         }
@@ -81,7 +97,14 @@ impl Connection {
 
         let op = KVSOperation::MGet(stale.into());
         let seen = self.seen.clone();
-        pending.asked = self.route(&Request { op, seen, ..(*pending.request).clone() }.into());
+        pending.asked = self.route(
+            &Request {
+                op,
+                seen,
+                ..(*pending.request).clone()
+            }
+            .into(),
+        );
         for SentRequest { server, request, .. } in &pending.asked {
             cx.send(*server, Message::Request(request.clone()));
         }

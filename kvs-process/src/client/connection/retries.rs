@@ -65,7 +65,9 @@ impl Connection {
             let next = match &sent.request.op {
                 // There is only one timestamp server.
                 KVSOperation::Transaction(TransactionOp::Timestamp) => sent.began_at,
-                op => self.router.retry_target(sent.began_at, is_server_chosen_by_user, op.is_write()),
+                op => self
+                    .router
+                    .retry_target(sent.began_at, is_server_chosen_by_user, op.is_write()),
             };
             if next != sent.began_at && !is_server_chosen_by_user {
                 self.router.prefer(next);
@@ -99,8 +101,12 @@ impl Connection {
         to: Option<NodeId>,
         cx: &mut Context<'_, ClientNode>,
     ) {
-        let Some(pending) = self.pending.as_mut().filter(|pending| pending.request.id == id) else { return };
-        let Some(sent) = pending.asked.iter_mut().find(|sent| sent.server == from) else { return };
+        let Some(pending) = self.pending.as_mut().filter(|pending| pending.request.id == id) else {
+            return;
+        };
+        let Some(sent) = pending.asked.iter_mut().find(|sent| sent.server == from) else {
+            return;
+        };
         let Some(to) = to else { return };
         if to == from || pending.redirects >= REDIRECTS_MAX {
             return;
@@ -134,13 +140,21 @@ impl Connection {
         // Ignore the refusal if the request is newer than the server's shard map: the server may still become the owner
         // and execute a late copy.
         let is_refused = |sent: &SentRequest| sent.server == from && sent.request.epoch <= epoch;
-        let Some(index) = pending.asked.iter().position(is_refused) else { return };
+        let Some(index) = pending.asked.iter().position(is_refused) else {
+            return;
+        };
         let refused = pending.asked[index].clone();
 
         let newest_epoch = self.router.map().view().epoch;
-        let request = Arc::new(Request { epoch: newest_epoch, ..(*refused.request).clone() });
+        let request = Arc::new(Request {
+            epoch: newest_epoch,
+            ..(*refused.request).clone()
+        });
         let rerouted = self.route(&request);
-        if rerouted.iter().any(|sent| sent.server == from && sent.request == refused.request) {
+        if rerouted
+            .iter()
+            .any(|sent| sent.server == from && sent.request == refused.request)
+        {
             // This server already has exactly this request. The retry timer will send it again.
             return;
         }

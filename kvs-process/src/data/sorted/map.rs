@@ -172,7 +172,11 @@ impl<K: Ord + Clone, V: Clone> SortedMap<K, V> {
 
     /// Returns the entry of a key, which may be vacant.
     pub fn entry(&mut self, key: K) -> MapEntry<'_, K, V> {
-        MapEntry { index: self.search(&key), key, map: self }
+        MapEntry {
+            index: self.search(&key),
+            key,
+            map: self,
+        }
     }
 
     /// Removes the entries from this key on, and returns them.

@@ -53,7 +53,13 @@ impl<S, R, const WORDS: usize> Default for Journal<S, R, WORDS> {
 impl<S, R, const WORDS: usize> Journal<S, R, WORDS> {
     /// Creates a journal that can share a disk with others. The names of its files are `prefix` and a number.
     pub fn with_prefix(prefix: &'static str) -> Self {
-        Self { generation: 0, records: 0, promise: [0; WORDS], prefix, types: PhantomData }
+        Self {
+            generation: 0,
+            records: 0,
+            promise: [0; WORDS],
+            prefix,
+            types: PhantomData,
+        }
     }
 }
 
@@ -81,7 +87,10 @@ impl<S: Serialize + DeserializeOwned, R: Serialize + DeserializeOwned, const WOR
     /// Fails if data that had reached the disk is damaged or missing. A checkpoint makes the journal usable again.
     pub fn recover(&mut self, disk: &Disk) -> Result<Recovered<S, R>, Box<DamagedJournal<S, R, WORDS>>> {
         let generations = generations(self.prefix, disk);
-        *self = Self { generation: generations.last().copied().unwrap_or(0), ..Self::with_prefix(self.prefix) };
+        *self = Self {
+            generation: generations.last().copied().unwrap_or(0),
+            ..Self::with_prefix(self.prefix)
+        };
 
         // If a crash has torn the snapshot of a generation, fall back to the generation before it.
         for generation in generations.into_iter().rev() {
@@ -126,7 +135,8 @@ impl<S: Serialize + DeserializeOwned, R: Serialize + DeserializeOwned, const WOR
 
     /// Returns the size of the current generation: a snapshot and the records after it.
     fn bytes(&self, disk: &Disk) -> usize {
-        disk.read(&file_name(self.prefix, self.generation)).map_or(0, <[u8]>::len)
+        disk.read(&file_name(self.prefix, self.generation))
+            .map_or(0, <[u8]>::len)
     }
 
     /// Returns the size of the newest snapshot, in bytes.
@@ -147,7 +157,10 @@ impl<S: Serialize + DeserializeOwned, R: Serialize + DeserializeOwned, const WOR
         // The snapshot must be durable before the files that it replaces are removed.
         disk.sync(&file);
         disk.sync_directory();
-        for old in generations(self.prefix, disk).into_iter().filter(|old| old + 1 < self.generation) {
+        for old in generations(self.prefix, disk)
+            .into_iter()
+            .filter(|old| old + 1 < self.generation)
+        {
             disk.remove(&file_name(self.prefix, old));
         }
     }
@@ -160,7 +173,9 @@ fn file_name(prefix: &str, generation: u64) -> String {
 /// Returns the numbers of all generations, oldest first, including those whose files the disk has lost.
 fn generations(prefix: &str, disk: &Disk) -> Vec<u64> {
     let files = disk.files().chain(disk.losses().map(|(file, _)| file));
-    let mut generations: Vec<u64> = files.filter_map(|file| file.strip_prefix(prefix)?.parse::<u64>().ok()).collect();
+    let mut generations: Vec<u64> = files
+        .filter_map(|file| file.strip_prefix(prefix)?.parse::<u64>().ok())
+        .collect();
     generations.sort_unstable();
     generations.dedup();
     generations
@@ -183,29 +198,46 @@ fn read_generation<S: DeserializeOwned, R: DeserializeOwned, const WORDS: usize>
     let recovered = decode_records(&log.records);
 
     // If the readable records stop short of what was synced, data is lost even if the file only looks torn.
-    let lost_end = disk.synced_end(&file).filter(|synced| (log.length as u64) < synced.length);
+    let lost_end = disk
+        .synced_end(&file)
+        .filter(|synced| (log.length as u64) < synced.length);
     let (fault, promise) = match (log.end, lost_end) {
         // The file has its full length and ends with a readable promise, which is at least as new as the synced one.
-        (LogEnd::Damaged { position, promise: Some(promise) }, Some(synced)) if found_length >= Some(synced.length) => {
-            (unreadable_record(file, position), Some(promise))
-        }
+        (
+            LogEnd::Damaged {
+                position,
+                promise: Some(promise),
+            },
+            Some(synced),
+        ) if found_length >= Some(synced.length) => (unreadable_record(file, position), Some(promise)),
         (_, Some(synced)) => (synced.fault(&file, found_length), last_promise(&synced.tail)),
         (LogEnd::Damaged { position, promise }, None) if !disk.ignores_damage() => {
             (unreadable_record(file, position), promise)
         }
         _ => return Ok(recovered),
     };
-    Err(Box::new(DamagedJournal { fault, before: recovered, promise }))
+    Err(Box::new(DamagedJournal {
+        fault,
+        before: recovered,
+        promise,
+    }))
 }
 
 /// Decodes the first body as a snapshot and the others as records. Stops at the first body that can't be decoded.
 fn decode_records<S: DeserializeOwned, R: DeserializeOwned>(bodies: &[&[u8]]) -> Recovered<S, R> {
     let (snapshot, records) = bodies.split_first()?;
     let snapshot = postcard::from_bytes(snapshot).ok()?;
-    let records = records.iter().map_while(|record| postcard::from_bytes(record).ok()).collect();
+    let records = records
+        .iter()
+        .map_while(|record| postcard::from_bytes(record).ok())
+        .collect();
     Some((snapshot, records))
 }
 
 fn unreadable_record(file: String, position: usize) -> StorageFault {
-    StorageFault::Damaged { file, position: position as u64, what: UNREADABLE.into() }
+    StorageFault::Damaged {
+        file,
+        position: position as u64,
+        what: UNREADABLE.into(),
+    }
 }

@@ -49,7 +49,10 @@ fn disk_with_records(synced: u32) -> Disk {
 #[track_caller]
 fn assert_prefix(found: u32, synced: u32, case: core::fmt::Arguments<'_>) {
     let prefixes: Vec<u32> = (0..=WRITES).map(|n| n * (n + 1) / 2).collect();
-    assert!(found >= prefixes[synced as usize], "{case}: a record is missing, and {synced} were synced");
+    assert!(
+        found >= prefixes[synced as usize],
+        "{case}: a record is missing, and {synced} were synced"
+    );
     assert!(prefixes.contains(&found), "{case}: {found} is not the sum of a prefix");
 }
 
@@ -91,7 +94,10 @@ fn notices_each_flipped_bit_that_loses_a_record() {
     let total = (1..=WRITES).sum::<u32>();
     let mut noticed = 0;
     let bytes = |file: &str| disk.read(file).map_or(0, <[u8]>::len) as u64;
-    for (file, index) in disk.files().flat_map(|file| (0..bytes(file)).map(move |index| (file, index))) {
+    for (file, index) in disk
+        .files()
+        .flat_map(|file| (0..bytes(file)).map(move |index| (file, index)))
+    {
         let mut disk = disk.clone();
         assert!(disk.rot(file, index));
         match Log::default().recover(&disk) {
@@ -142,7 +148,11 @@ fn notices_flipped_bits_that_look_like_a_torn_end() {
             disk.reach_medium(disk.last_write());
             let damaged = Log::default().recover(&disk).expect_err("the snapshot is lost");
             let promise = if later_records > 0 { 8 } else { 7 };
-            assert_eq!(damaged.promise, Some([promise]), "{records} and {later_records} records, byte {byte}");
+            assert_eq!(
+                damaged.promise,
+                Some([promise]),
+                "{records} and {later_records} records, byte {byte}"
+            );
         }
     }
 }
@@ -181,7 +191,12 @@ fn notices_each_lost_end_and_missing_file() {
 /// A bit flips after a crash that tore or reordered writes. No synced record is lost without a fault.
 #[test]
 fn notices_damage_after_a_crash() {
-    let fates = [CrashFate::Dropped, CrashFate::Kept, CrashFate::Torn, CrashFate::Reordered];
+    let fates = [
+        CrashFate::Dropped,
+        CrashFate::Kept,
+        CrashFate::Torn,
+        CrashFate::Reordered,
+    ];
     let mut noticed = 0;
     let mut harmless = 0;
     for seed in 0..20_000 {

@@ -31,7 +31,10 @@ impl HybridTimestamp {
         match self.count.checked_add(1) {
             Some(count) => Self { count, ..self },
             // The counter is exhausted, so only a later time can make the timestamp greater.
-            None => Self { time: self.time + Span::from_us(1), count: 0 },
+            None => Self {
+                time: self.time + Span::from_us(1),
+                count: 0,
+            },
         }
     }
 }
@@ -62,9 +65,15 @@ mod tests {
             assert!(next > last && next.time <= Time::from_us(now), "{last} {next}");
             last = next;
         }
-        assert!(last.time >= Time::from_us(1_998), "it has kept up with the faster clock: {last}");
+        assert!(
+            last.time >= Time::from_us(1_998),
+            "it has kept up with the faster clock: {last}"
+        );
 
-        let full = HybridTimestamp { time: Time::from_us(7), count: u32::MAX };
+        let full = HybridTimestamp {
+            time: Time::from_us(7),
+            count: u32::MAX,
+        };
         assert!(full.next(Time::ZERO) > full);
     }
 }

@@ -41,7 +41,11 @@ impl fmt::Debug for ReplicaId {
 
 impl Default for ReplicaId {
     fn default() -> Self {
-        Self { node: NodeId(0), incarnation: 0, epoch: 0 }
+        Self {
+            node: NodeId(0),
+            incarnation: 0,
+            epoch: 0,
+        }
     }
 }
 
@@ -164,7 +168,11 @@ mod tests {
 
     #[test]
     fn distinguishes_happened_before_from_concurrent() {
-        let r1 = ReplicaId { node: NodeId(0), incarnation: 0, epoch: 0 };
+        let r1 = ReplicaId {
+            node: NodeId(0),
+            incarnation: 0,
+            epoch: 0,
+        };
         let r2 = ReplicaId { node: NodeId(1), ..r1 };
 
         let mut a = VectorClock::default();

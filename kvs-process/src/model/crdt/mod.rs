@@ -133,7 +133,10 @@ impl Replica<'_> {
     pub fn version(&self) -> CausalVersion {
         let seen = self.seen.versions.iter().flat_map(|versions| versions.0.values());
         let greatest = seen.map(|version| version.lamport).fold(self.clocks.lamport, u64::max);
-        CausalVersion { lamport: greatest.saturating_add(1), replica: self.id }
+        CausalVersion {
+            lamport: greatest.saturating_add(1),
+            replica: self.id,
+        }
     }
 
     /// Returns the versions, of all keys, that the client has seen.

@@ -32,14 +32,20 @@ impl StoredCrdt {
     /// Returns the response to a read.
     pub fn read(&self) -> KVSResponse {
         match self.typed().and_then(AnyCrdt::strings) {
-            Some(values) => KVSResponse::GetResult { values, context: self.context() },
+            Some(values) => KVSResponse::GetResult {
+                values,
+                context: self.context(),
+            },
             None => self.read_whole(),
         }
     }
 
     /// Returns a response with the whole encoded value, even if the type implements [`Crdt::strings`].
     pub fn read_whole(&self) -> KVSResponse {
-        KVSResponse::Custom(Encoded { bytes: self.to_bytes().into(), text: self.text().into() })
+        KVSResponse::Custom(Encoded {
+            bytes: self.to_bytes().into(),
+            text: self.text().into(),
+        })
     }
 
     /// Returns the [`Crdt::strings`]. If the type has none, returns its reading or `Debug` text, truncated to fit a
@@ -144,7 +150,10 @@ impl StoredCrdt {
 
         // The real cause may be the merge and not the update. If the merge breaks a law, report that law instead.
         let broken = check_laws(&states).err().unwrap_or(undone);
-        Err(Flaw { name: broken.law.name(), description: broken.to_string() })
+        Err(Flaw {
+            name: broken.law.name(),
+            description: broken.to_string(),
+        })
     }
 
     /// Checks that a new value survives its encoding.
@@ -162,13 +171,18 @@ impl StoredCrdt {
             }
             Some(_) => return Ok(()),
         };
-        Err(Flaw { name: "encoding", description: what })
+        Err(Flaw {
+            name: "encoding",
+            description: what,
+        })
     }
 }
 
 impl Merge for StoredCrdt {
     fn merge(&mut self, other: &Self) -> bool {
-        let Some((merged, has_changed)) = self.typed().and_then(|mine| mine.merged(other)) else { return false };
+        let Some((merged, has_changed)) = self.typed().and_then(|mine| mine.merged(other)) else {
+            return false;
+        };
         *self = merged;
         has_changed
     }
@@ -237,7 +251,10 @@ impl<V: Crdt> AnyCrdt for V {
 
     fn flaw(&self) -> Option<Flaw> {
         let reason = self.invariant().err()?;
-        Some(Flaw { name: Flaw::INVARIANT, description: format!("the invariant is broken: {reason}") })
+        Some(Flaw {
+            name: Flaw::INVARIANT,
+            description: format!("the invariant is broken: {reason}"),
+        })
     }
 
     fn failing(&self, flaw: Flaw) -> StoredCrdt {
@@ -247,7 +264,9 @@ impl<V: Crdt> AnyCrdt for V {
     fn check_updates(&self, writes: &[&CustomOp]) -> Result<(), String> {
         let mut updates = Vec::new();
         for write in writes {
-            let CrdtWrite::<V, V::Update>::Update(update) = decode(&write.data.bytes) else { return Ok(()) };
+            let CrdtWrite::<V, V::Update>::Update(update) = decode(&write.data.bytes) else {
+                return Ok(());
+            };
             updates.push(update);
         }
         Crdt::check_updates(self, &updates)
@@ -304,8 +323,15 @@ impl<V: Crdt> CrdtWrite<V, V::Update> {
             Self::Update(update) => format!("{update:?}"),
             Self::Merge(value) => format!("merge {value:?}"),
         };
-        let data = Encoded { text: text.into(), ..encode(self) };
-        KVSOperation::Custom(Arc::new(CustomOp { key, is_write: true, data }))
+        let data = Encoded {
+            text: text.into(),
+            ..encode(self)
+        };
+        KVSOperation::Custom(Arc::new(CustomOp {
+            key,
+            is_write: true,
+            data,
+        }))
     }
 }
 

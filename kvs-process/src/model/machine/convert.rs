@@ -20,7 +20,11 @@ pub fn to_op<M: StateMachine>(command: M::Command) -> Result<KVSOperation, TooLo
     cast(command).or_else(|command| {
         let key = Key::new(&M::key(&command))?;
         let is_write = !M::is_read(&command);
-        Ok(KVSOperation::Custom(Arc::new(CustomOp { key, is_write, data: encode(&command) })))
+        Ok(KVSOperation::Custom(Arc::new(CustomOp {
+            key,
+            is_write,
+            data: encode(&command),
+        })))
     })
 }
 
@@ -37,7 +41,14 @@ pub fn from_op<M: StateMachine>(op: &KVSOperation) -> Option<M::Command> {
 pub(crate) fn from_request<M: StateMachine>(request: &Request) -> Option<Request<M::Command>> {
     let Request { id, called, epoch, .. } = *request;
     let op = from_op::<M>(&request.op)?;
-    Some(Request { id, op, called, context: request.context.clone(), seen: request.seen.clone(), epoch })
+    Some(Request {
+        id,
+        op,
+        called,
+        context: request.context.clone(),
+        seen: request.seen.clone(),
+        epoch,
+    })
 }
 
 /// Converts a machine's response to the response that a server sends.
@@ -58,7 +69,9 @@ pub fn from_response<M: StateMachine>(response: &KVSResponse) -> Option<M::Respo
 fn cast<T: Any, U: Any>(value: U) -> Result<T, U> {
     // Wrapping the value in an `Option` lets us move it out through `&mut dyn Any`, without allocating a `Box`.
     let mut value = Some(value);
-    let same = (&mut value as &mut dyn Any).downcast_mut::<Option<T>>().and_then(Option::take);
+    let same = (&mut value as &mut dyn Any)
+        .downcast_mut::<Option<T>>()
+        .and_then(Option::take);
     match (same, value) {
         (Some(same), _) => Ok(same),
         (None, Some(other)) => Err(other),

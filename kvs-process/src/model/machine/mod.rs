@@ -48,7 +48,9 @@ pub trait StateMachine: Data + Default {
     /// Whether a command never changes the state. Such commands may take a faster path, such as
     /// `KVSServer::local_reads`, and make the check of linearizability faster.
     fn is_read(command: &Self::Command) -> bool {
-        (command as &dyn Any).downcast_ref::<KVSOperation>().is_some_and(|op| !op.is_write())
+        (command as &dyn Any)
+            .downcast_ref::<KVSOperation>()
+            .is_some_and(|op| !op.is_write())
     }
 
     /// Returns the key of a command, of at most 64 characters. By default, all commands have the same key.
@@ -57,7 +59,9 @@ pub trait StateMachine: Data + Default {
     /// and `Sharded` can put them on different shards. If you write a `Process` for this machine, it must also keep a
     /// separate state per key.
     fn key(command: &Self::Command) -> String {
-        let key = (command as &dyn Any).downcast_ref::<KVSOperation>().and_then(KVSOperation::key);
+        let key = (command as &dyn Any)
+            .downcast_ref::<KVSOperation>()
+            .and_then(KVSOperation::key);
         key.map_or("", Key::as_str).into()
     }
 

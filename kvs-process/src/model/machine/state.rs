@@ -52,12 +52,16 @@ impl<M: StateMachine> AnyMachine for M {
     }
 
     fn execute(&mut self, op: &KVSOperation) -> KVSResponse {
-        let Some(command) = (op as &dyn Any).downcast_ref() else { return KVSResponse::UNSUPPORTED };
+        let Some(command) = (op as &dyn Any).downcast_ref() else {
+            return KVSResponse::UNSUPPORTED;
+        };
         to_response::<M>(self.apply_command(command))
     }
 
     fn execute_locally(&mut self, op: &KVSOperation) -> KVSResponse {
-        let Some(command) = (op as &dyn Any).downcast_ref() else { return KVSResponse::UNSUPPORTED };
+        let Some(command) = (op as &dyn Any).downcast_ref() else {
+            return KVSResponse::UNSUPPORTED;
+        };
         to_response::<M>(self.read_locally(command))
     }
 
@@ -66,7 +70,9 @@ impl<M: StateMachine> AnyMachine for M {
     }
 
     fn must_log(&self, read: &KVSOperation, called: Time) -> bool {
-        (read as &dyn Any).downcast_ref().is_some_and(|read| self.needs_slot(read, called))
+        (read as &dyn Any)
+            .downcast_ref()
+            .is_some_and(|read| self.needs_slot(read, called))
     }
 
     fn keys(&self) -> Vec<Key> {

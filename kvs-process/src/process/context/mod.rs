@@ -54,7 +54,10 @@ pub struct DetachedNode {
 impl DetachedNode {
     /// Creates the state of a node for which these safety rules are off.
     pub fn new(rules_off: Vec<&'static OptionSpec>) -> Self {
-        Self { rules_off, saved: SavedState::default() }
+        Self {
+            rules_off,
+            saved: SavedState::default(),
+        }
     }
 
     /// Returns the context for one step. The functions erase the types of the node's messages and timers.
@@ -119,7 +122,10 @@ impl<P: Protocol<M>, M> Context<'_, P, M> {
     /// Starts a timer that fires once. `after` is a [`Span`] or a `Duration` on the monotonic clock. If an equal timer
     /// is already running, it is restarted.
     pub fn set_timer(&mut self, timer: P::Timer, after: impl Into<Span>) {
-        self.request(Effect::SetTimer { timer: (self.erase_timer)(timer), after: after.into() });
+        self.request(Effect::SetTimer {
+            timer: (self.erase_timer)(timer),
+            after: after.into(),
+        });
     }
 
     /// Stops a timer, if it is running.
@@ -175,7 +181,10 @@ impl<P: Protocol<M>, M> Context<'_, P, M> {
     }
 
     fn with_send_when(&mut self, send_when: SendWhen) -> Context<'_, P, M> {
-        Context { send_when, ..self.with_types(self.erase_message, self.erase_timer) }
+        Context {
+            send_when,
+            ..self.with_types(self.erase_message, self.erase_timer)
+        }
     }
 
     /// Reborrows this context for a protocol with other types of messages and timers.
@@ -184,9 +193,26 @@ impl<P: Protocol<M>, M> Context<'_, P, M> {
         erase_message: EraseMessage<Q::Message>,
         erase_timer: fn(Q::Timer) -> Timer,
     ) -> Context<'_, Q, N> {
-        let Self { servers, options, rules_off, send_when, codec, .. } = *self;
+        let Self {
+            servers,
+            options,
+            rules_off,
+            send_when,
+            codec,
+            ..
+        } = *self;
         let host = self.host.reborrow();
-        Context { host, servers, options, rules_off, saved: self.saved, send_when, codec, erase_message, erase_timer }
+        Context {
+            host,
+            servers,
+            options,
+            rules_off,
+            saved: self.saved,
+            send_when,
+            codec,
+            erase_message,
+            erase_timer,
+        }
     }
 
     /// Checks a safety rule declared with [`rules!`](crate::options!). Returns true if the rule `applies` to the
@@ -250,9 +276,15 @@ impl<'a, P: Process<M>, M: StateMachine> Context<'a, P, M> {
     }
 
     /// Returns the store's options.
-    #[expect(clippy::expect_used, clippy::missing_panics_doc, reason = "`new` takes them with this type")]
+    #[expect(
+        clippy::expect_used,
+        clippy::missing_panics_doc,
+        reason = "`new` takes them with this type"
+    )]
     pub fn options(&self) -> &'a P::Options {
-        self.options.downcast_ref().expect("a process has options of its own type")
+        self.options
+            .downcast_ref()
+            .expect("a process has options of its own type")
     }
 
     /// Sends a message to all other [servers](Self::servers).
@@ -275,7 +307,10 @@ impl<'a, P: Process<M>, M: StateMachine> Context<'a, P, M> {
     /// Tells a client that its request has had no effect, and never will. If you aren't sure, don't reply.
     #[track_caller]
     pub fn refuse(&mut self, id: RequestId) {
-        self.send_common(id.client.node, Message::response(id, KVSResponse::Refused(KVStoreError::Declined)));
+        self.send_common(
+            id.client.node,
+            Message::response(id, KVSResponse::Refused(KVStoreError::Declined)),
+        );
     }
 
     /// Tells a client to send its request to another server, such as the leader. If `to` is None, the client chooses a
@@ -303,10 +338,17 @@ impl<'a, P: Process<M>, M: StateMachine> Context<'a, P, M> {
         }
 
         for effect in &self.host.effects[first_effect..] {
-            if let Effect::Send { to, message: Message::Peer(message), .. } = effect
+            if let Effect::Send {
+                to,
+                message: Message::Peer(message),
+                ..
+            } = effect
                 && self.servers.binary_search(to).is_err()
             {
-                fail(format!("it sends {} to {to:?}, which is not a server", message.label().text()));
+                fail(format!(
+                    "it sends {} to {to:?}, which is not a server",
+                    message.label().text()
+                ));
             }
         }
     }

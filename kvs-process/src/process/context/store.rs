@@ -62,7 +62,12 @@ impl<P: Protocol<M>, M> StoreContext<P, M> for Context<'_, P, M> {
     }
 
     fn send_common_for(&mut self, line: SourceLine, to: NodeId, message: Message) {
-        self.request(Effect::Send { to, message, leaves: self.send_when, line });
+        self.request(Effect::Send {
+            to,
+            message,
+            leaves: self.send_when,
+            line,
+        });
     }
 
     fn changed(&mut self, has_changed: bool) -> bool {
@@ -73,7 +78,11 @@ impl<P: Protocol<M>, M> StoreContext<P, M> for Context<'_, P, M> {
     }
 
     fn mark(&mut self, mark: Mark, subject: u64) {
-        self.request(Effect::Mark { mark, subject, line: SourceLine::caller() });
+        self.request(Effect::Mark {
+            mark,
+            subject,
+            line: SourceLine::caller(),
+        });
     }
 
     fn refuse_to_start(&mut self, fault: StorageFault) {
@@ -90,7 +99,12 @@ impl<P: Protocol<M>, M> StoreContext<P, M> for Context<'_, P, M> {
         P::Message: Clone + 'static,
     {
         for (index, effect) in self.host.effects.iter().enumerate() {
-            if let Effect::Send { to, message: Message::Peer(message), leaves, .. } = effect
+            if let Effect::Send {
+                to,
+                message: Message::Peer(message),
+                leaves,
+                ..
+            } = effect
                 && *to == self.host.me
                 && let Some(message) = message.get()
                 && is_wanted(message, *leaves)
@@ -125,11 +139,18 @@ impl<P: Protocol<M>, M> StoreContext<P, M> for Context<'_, P, M> {
 #[track_caller]
 fn check_and_mark_rule(rule: &OptionSpec, rules_off: &[&OptionSpec], effects: &mut Vec<Effect>) -> bool {
     // Compare the marks too, because two components of a store can have rules with the same name.
-    let is_off = rule.mark.is_some() && rules_off.iter().any(|off| off.name == rule.name && off.mark == rule.mark);
+    let is_off = rule.mark.is_some()
+        && rules_off
+            .iter()
+            .any(|off| off.name == rule.name && off.mark == rule.mark);
 
     let logged_mark = if is_off { rule.mark } else { rule.reason };
     if let Some(mark) = logged_mark {
-        let effect = Effect::Mark { mark, subject: 0, line: SourceLine::caller() };
+        let effect = Effect::Mark {
+            mark,
+            subject: 0,
+            line: SourceLine::caller(),
+        };
         if !effects.contains(&effect) {
             effects.push(effect);
         }

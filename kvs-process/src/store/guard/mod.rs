@@ -133,7 +133,10 @@ fn install_panic_hook() {
 fn on_panic(message: &str, location: &Location<'_>) {
     let caught = match message.strip_prefix(BROKEN_CONTRACT) {
         Some(reason) => CaughtPanic::BrokenContract(reason.into()),
-        None => CaughtPanic::Ordinary { location: location.to_string(), message: message.into() },
+        None => CaughtPanic::Ordinary {
+            location: location.to_string(),
+            message: message.into(),
+        },
     };
     PANICS.with_borrow_mut(|panics| panics.push(caught));
 
@@ -145,7 +148,11 @@ fn on_panic(message: &str, location: &Location<'_>) {
 /// Prints the recorded panics when the process is about to abort, because [`catch`] won't get to return them.
 fn report_before_abort(cause: &str) {
     let panics: Vec<String> = PANICS.take().iter().map(ToString::to_string).collect();
-    warn(&format!("{cause}{}, so Rust aborts:\n  {}", describe_seed(SEED.get()), panics.join("\n  ")));
+    warn(&format!(
+        "{cause}{}, so Rust aborts:\n  {}",
+        describe_seed(SEED.get()),
+        panics.join("\n  ")
+    ));
 }
 
 /// Prints a line directly to standard error. The test harness captures the output of `eprintln!`, which would be lost
@@ -153,7 +160,9 @@ fn report_before_abort(cause: &str) {
 pub fn warn(line: &str) {
     // A thread that hangs in `eprintln!` holds the lock of standard error. A second handle needs no lock.
     #[cfg(unix)]
-    let stderr = std::os::fd::AsFd::as_fd(&io::stderr()).try_clone_to_owned().map(std::fs::File::from);
+    let stderr = std::os::fd::AsFd::as_fd(&io::stderr())
+        .try_clone_to_owned()
+        .map(std::fs::File::from);
     #[cfg(not(unix))]
     let stderr = io::Result::Ok(io::stderr());
     // If standard error is closed, there is nowhere left to report the failure.
@@ -162,7 +171,9 @@ pub fn warn(line: &str) {
 
 /// Gives a store a guard, so that a panic in a step fails the run.
 pub fn protect(config: &mut ClusterConfig) {
-    let guard = CatchUnwind { names: Arc::new(Names::new(config)) };
+    let guard = CatchUnwind {
+        names: Arc::new(Names::new(config)),
+    };
     config.custom.guard = Some(CustomPart(Arc::new(guard)));
 }
 
@@ -174,12 +185,18 @@ struct CatchUnwind {
 impl Guard for CatchUnwind {
     fn catch(&self, step: Option<(NodeId, Event)>, code: &mut dyn FnMut()) -> Result<(), CaughtPanic> {
         ACTIVITY.with(|activity| {
-            let Some(step) = step else { return activity.during(CallKind::Check, || catch_last(code)) };
+            let Some(step) = step else {
+                return activity.during(CallKind::Check, || catch_last(code));
+            };
 
             let mut location = activity.location();
             location.seed = SEED.get();
             // A clone at each step would make all threads of a search contend for one reference count.
-            if !location.names.as_ref().is_some_and(|names| Arc::ptr_eq(names, &self.names)) {
+            if !location
+                .names
+                .as_ref()
+                .is_some_and(|names| Arc::ptr_eq(names, &self.names))
+            {
                 location.names = Some(self.names.clone());
             }
             let previous = location.step.replace(step);

@@ -41,7 +41,9 @@ const REPORT_TIMEOUT: Duration = Duration::from_secs(2);
 pub(super) fn register() -> Arc<ThreadActivity> {
     static WATCHDOG: LazyLock<Sender<Arc<ThreadActivity>>> = LazyLock::new(|| {
         let (sender, receiver) = mpsc::channel();
-        let _detached = thread::Builder::new().name("watchdog".into()).spawn(move || run_watchdog(&receiver));
+        let _detached = thread::Builder::new()
+            .name("watchdog".into())
+            .spawn(move || run_watchdog(&receiver));
         sender
     });
 
@@ -66,7 +68,11 @@ fn run_watchdog(new_threads: &Receiver<Arc<ThreadActivity>>) {
     loop {
         let start = Instant::now();
         thread::sleep(INTERVAL);
-        let elapsed = if start.elapsed() < OVERSLEPT { INTERVAL } else { Duration::ZERO };
+        let elapsed = if start.elapsed() < OVERSLEPT {
+            INTERVAL
+        } else {
+            Duration::ZERO
+        };
 
         // If the watchdog holds the only reference to an activity, its thread has exited.
         threads.retain(|thread| Arc::strong_count(&thread.activity) > 1);
@@ -84,9 +90,17 @@ fn run_watchdog(new_threads: &Receiver<Arc<ThreadActivity>>) {
 
 /// Reads the time limit for one call from the environment. Returns `None` if the limit is disabled.
 fn limit() -> Option<Duration> {
-    let Ok(text) = env::var(LIMIT_VARIABLE) else { return Some(DEFAULT_LIMIT) };
-    let Some(limit) = text.parse().ok().and_then(|seconds| Duration::try_from_secs_f64(seconds).ok()) else {
-        warn(&format!("{LIMIT_VARIABLE} must be a number, not `{text}`. The limit stays at {DEFAULT_LIMIT:?}."));
+    let Ok(text) = env::var(LIMIT_VARIABLE) else {
+        return Some(DEFAULT_LIMIT);
+    };
+    let Some(limit) = text
+        .parse()
+        .ok()
+        .and_then(|seconds| Duration::try_from_secs_f64(seconds).ok())
+    else {
+        warn(&format!(
+            "{LIMIT_VARIABLE} must be a number, not `{text}`. The limit stays at {DEFAULT_LIMIT:?}."
+        ));
         return Some(DEFAULT_LIMIT);
     };
     (!limit.is_zero()).then_some(limit)
@@ -103,7 +117,12 @@ struct WatchedThread {
 
 impl WatchedThread {
     fn new(activity: Arc<ThreadActivity>) -> Self {
-        Self { progress: activity.progress(), activity, stuck_for: Duration::ZERO, bytes_before: None }
+        Self {
+            progress: activity.progress(),
+            activity,
+            stuck_for: Duration::ZERO,
+            bytes_before: None,
+        }
     }
 
     fn has_progressed(&self) -> bool {
@@ -150,7 +169,9 @@ impl WatchedThread {
 /// Returns the resident memory of the process, or `None` on systems other than Linux.
 fn resident_bytes() -> Option<u64> {
     let status = fs::read_to_string("/proc/self/status").ok()?;
-    let kibibytes = status.lines().find_map(|line| line.strip_prefix("VmRSS:")?.strip_suffix("kB"))?;
+    let kibibytes = status
+        .lines()
+        .find_map(|line| line.strip_prefix("VmRSS:")?.strip_suffix("kB"))?;
     let kibibytes: u64 = kibibytes.trim().parse().ok()?;
     Some(kibibytes * KIB)
 }
@@ -169,7 +190,9 @@ fn report(activity: &Arc<ThreadActivity>, problem: String) {
         if let Some(event) = location.describe_event() {
             warn(&event);
         }
-        warn(&format!("Look for an endless loop or a deadlock. {LIMIT_VARIABLE}=0 lifts the limit."));
+        warn(&format!(
+            "Look for an endless loop or a deadlock. {LIMIT_VARIABLE}=0 lifts the limit."
+        ));
         drop(done_sender);
     });
     let _done_or_stuck = done_receiver.recv_timeout(REPORT_TIMEOUT);

@@ -101,7 +101,9 @@ enum ServerDecision {
 
 impl Invariant for ConsensusInvariants {
     fn on_event(&mut self, event: &WorldEvent<'_>, _facts: &RunFacts) -> InvariantResult {
-        let WorldEvent::Crashed { node } = *event else { return Ok(()) };
+        let WorldEvent::Crashed { node } = *event else {
+            return Ok(());
+        };
         for lost in self.unsynced.extract_if(.., |unsynced| unsynced.node == node) {
             match lost.decision {
                 ServerDecision::Leader(term) => {
@@ -122,7 +124,10 @@ impl Invariant for ConsensusInvariants {
         }
 
         let leads_in = if status.leads { status.term } else { None };
-        let now = ServerProgress { leads_in, next_to_apply: status.next_to_apply };
+        let now = ServerProgress {
+            leads_in,
+            next_to_apply: status.next_to_apply,
+        };
         let before = self.progress.replace(step, now).unwrap_or_default();
         check(now.next_to_apply >= before.next_to_apply, "commits stay", || {
             format!("it takes back its commit of entry {}", before.next_to_apply - 1)
@@ -143,7 +148,8 @@ impl Invariant for ConsensusInvariants {
     }
 
     fn after_step(&mut self, cluster: &dyn ClusterView, _facts: &RunFacts) -> InvariantResult {
-        self.unsynced.retain(|unsynced| !cluster.disk(unsynced.node).admits(unsynced.write));
+        self.unsynced
+            .retain(|unsynced| !cluster.disk(unsynced.node).admits(unsynced.write));
         Ok(())
     }
 
@@ -161,7 +167,9 @@ impl ConsensusInvariants {
             self.note_unsynced(step, ServerDecision::Leader(term));
             return Ok(());
         };
-        check(first == step.node, "election safety", || format!("it leads {term}, and so does {first}"))
+        check(first == step.node, "election safety", || {
+            format!("it leads {term}, and so does {first}")
+        })
     }
 
     /// Checks the committed entries of a server from index `first_new` on, and the entry just before that index.
@@ -219,14 +227,22 @@ impl ConsensusInvariants {
     fn check_commit(&mut self, step: &ObservedStep<'_>, entry: LogEntry, term: Option<Term>) -> InvariantResult {
         let decision = ServerDecision::Commit(entry.index);
         let Some(first) = self.committed.get_mut(&entry.index) else {
-            self.committed.insert(entry.index, CommittedEntry { entry, by: step.node, since: term });
+            self.committed.insert(
+                entry.index,
+                CommittedEntry {
+                    entry,
+                    by: step.node,
+                    since: term,
+                },
+            );
             self.note_unsynced(step, decision);
             return Ok(());
         };
 
         first.since = first.since.min(term);
         // Once a second server knows about the commit, a crash of the first server can no longer undo it.
-        self.unsynced.retain(|unsynced| unsynced.decision != decision || unsynced.node == step.node);
+        self.unsynced
+            .retain(|unsynced| unsynced.decision != decision || unsynced.node == step.node);
 
         check(entry.is_copy_of(&first.entry), "state machine safety", || {
             format!(
@@ -255,15 +271,22 @@ impl ConsensusInvariants {
     /// leader has already applied.
     fn check_leader(&self, node: NodeId, cluster: &dyn ClusterView) -> InvariantResult {
         let status = cluster.node(node).status();
-        let Some(term @ (Term::Election(_) | Term::Ranked(..) | Term::View(_))) = status.term else { return Ok(()) };
+        let Some(term @ (Term::Election(_) | Term::Ranked(..) | Term::View(_))) = status.term else {
+            return Ok(());
+        };
         let Some(log) = status.log else { return Ok(()) };
 
-        let unapplied: Vec<LogEntry> = log.rev().take_while(|entry| entry.index >= status.next_to_apply).collect();
+        let unapplied: Vec<LogEntry> = log
+            .rev()
+            .take_while(|entry| entry.index >= status.next_to_apply)
+            .collect();
         for (index, CommittedEntry { entry, by, since }) in self.committed.range(status.next_to_apply..) {
             let is_from_earlier_term = since.is_some_and(|since| since < term);
             if is_from_earlier_term && !unapplied.iter().any(|own| own.is_copy_of(entry)) {
-                let what =
-                    format!("it leads {term} without entry {index} ({}), which {by} has committed", describe(entry));
+                let what = format!(
+                    "it leads {term} without entry {index} ({}), which {by} has committed",
+                    describe(entry)
+                );
                 return violated_at("leader completeness", node, what);
             }
         }
@@ -272,13 +295,20 @@ impl ConsensusInvariants {
 
     fn note_unsynced(&mut self, step: &ObservedStep<'_>, decision: ServerDecision) {
         let write = step.cluster.disk(step.node).last_write();
-        self.unsynced.push(UnsyncedDecision { node: step.node, write, decision });
+        self.unsynced.push(UnsyncedDecision {
+            node: step.node,
+            write,
+            decision,
+        });
     }
 }
 
 /// Returns the command of an entry, with its term: `put x=1, of term 2`.
 fn describe(entry: &LogEntry) -> String {
-    let command = entry.command.as_ref().map_or_else(|| "a hole".into(), ToString::to_string);
+    let command = entry
+        .command
+        .as_ref()
+        .map_or_else(|| "a hole".into(), ToString::to_string);
     match entry.term {
         Some(term) => format!("{command}, of {term}"),
         None => command,

@@ -103,13 +103,21 @@ impl InvariantViolation {
     /// Names the node that violates the invariant.
     #[must_use]
     pub fn at(self, node: NodeId) -> Self {
-        Self { node: Some(node), ..self }
+        Self {
+            node: Some(node),
+            ..self
+        }
     }
 }
 
 /// Reports a violation of the invariant with this name.
 pub fn violated(name: &'static str, what: String) -> InvariantResult {
-    Err(InvariantViolation { name, node: None, description: what, is_user_written: false })
+    Err(InvariantViolation {
+        name,
+        node: None,
+        description: what,
+        is_user_written: false,
+    })
 }
 
 /// Reports a violation at a certain node.
@@ -202,7 +210,10 @@ impl InvariantList {
 
     /// Adds an invariant that only sees the events of the given servers and of all clients.
     pub fn add_for(&mut self, servers: Range<u32>, invariant: impl Invariant + 'static) {
-        self.0.push(ScopedInvariant { servers, invariant: Box::new(invariant) });
+        self.0.push(ScopedInvariant {
+            servers,
+            invariant: Box::new(invariant),
+        });
     }
 
     /// Returns all invariants.

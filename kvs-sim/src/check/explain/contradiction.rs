@@ -90,7 +90,11 @@ impl Contradiction {
             AnomalyKind::LostWrite => Self::Lost,
             AnomalyKind::Divergence => find_in_replicas(run, subject).unwrap_or_else(|| {
                 // The check of convergence also fails if the replicas agree, but have lost a write.
-                if replicas::is_write_lost(run, subject) { Self::Lost } else { Self::Unspecified }
+                if replicas::is_write_lost(run, subject) {
+                    Self::Lost
+                } else {
+                    Self::Unspecified
+                }
             }),
             AnomalyKind::WrongAnswer => find_in_read(operations, anomaly).unwrap_or(Self::Unspecified),
         }
@@ -117,9 +121,22 @@ impl Contradiction {
     /// Returns the [write](Self::write), and the operations which show that it had taken effect.
     pub(super) fn operations(&self) -> Vec<usize> {
         match *self {
-            Self::Missed { write, known: KnownBy::Acknowledgment, .. } | Self::Refused { write, .. } => vec![write],
-            Self::Missed { write, known: KnownBy::Read(read), .. } => vec![write, read],
-            Self::Missed { write, known: KnownBy::Effect { read, effect }, .. } => vec![write, read, effect],
+            Self::Missed {
+                write,
+                known: KnownBy::Acknowledgment,
+                ..
+            }
+            | Self::Refused { write, .. } => vec![write],
+            Self::Missed {
+                write,
+                known: KnownBy::Read(read),
+                ..
+            } => vec![write, read],
+            Self::Missed {
+                write,
+                known: KnownBy::Effect { read, effect },
+                ..
+            } => vec![write, read, effect],
             _ => Vec::new(),
         }
     }
@@ -128,26 +145,45 @@ impl Contradiction {
 fn find_in_transactions(run: &CheckedRun<'_>, subject: usize) -> Option<Contradiction> {
     // Try the history up to the subject's reply first, because the client may have called its next operation in the
     // same step.
-    let reply = run.history.events().iter().position(|event| *event == HistoryEvent::Returned(subject));
+    let reply = run
+        .history
+        .events()
+        .iter()
+        .position(|event| *event == HistoryEvent::Returned(subject));
     let events_until_reply = reply.map_or(run.events, |index| index + 1);
     let names = Names::new(run.config);
     let (_, failure) = isolation::weakest_broken_level(run.history, events_until_reply, &names)
         .or_else(|| isolation::weakest_broken_level(run.history, run.events, &names))?;
 
-    let IsolationFailure { phenomenon, description, conflicts, .. } = failure;
-    Some(Contradiction::NotIsolated { phenomenon, description, conflicts })
+    let IsolationFailure {
+        phenomenon,
+        description,
+        conflicts,
+        ..
+    } = failure;
+    Some(Contradiction::NotIsolated {
+        phenomenon,
+        description,
+        conflicts,
+    })
 }
 
 /// Finds two replicas that have different values for the key of `write`.
 fn find_in_replicas(run: &CheckedRun<'_>, write: usize) -> Option<Contradiction> {
     let key = run.operations()[write].op().written()?;
     for group in replicas::replica_groups(run.world) {
-        let mut replicas = group
-            .into_iter()
-            .filter_map(|server| Some(ReplicaValues { server, values: values_at(run.world, server, key)? }));
+        let mut replicas = group.into_iter().filter_map(|server| {
+            Some(ReplicaValues {
+                server,
+                values: values_at(run.world, server, key)?,
+            })
+        });
         let Some(first) = replicas.next() else { continue };
         if let Some(other) = replicas.find(|other| other.values != first.values) {
-            return Some(Contradiction::Diverged { key: key.clone(), replicas: [first, other] });
+            return Some(Contradiction::Diverged {
+                key: key.clone(),
+                replicas: [first, other],
+            });
         }
     }
     None
@@ -158,7 +194,12 @@ fn find_in_read(operations: &[Operation], anomaly: &Anomaly) -> Option<Contradic
     let mut keys: Vec<&Key> = read.op().keys().iter().collect();
     if keys.is_empty() {
         // A read of all keys names none, so examine the keys that are written in the proof.
-        keys.extend(anomaly.operations.iter().filter_map(|index| operations[*index].op().written()));
+        keys.extend(
+            anomaly
+                .operations
+                .iter()
+                .filter_map(|index| operations[*index].op().written()),
+        );
     }
     keys.retain(|key| values_read(read, key).is_some());
 
@@ -170,13 +211,22 @@ fn find_in_read(operations: &[Operation], anomaly: &Anomaly) -> Option<Contradic
         if let [value] = values
             && writers(operations, key, value).next().is_none()
         {
-            let write = operations.iter().position(|operation| operation.op().puts().contains(&(key, value)))?;
-            return Some(Contradiction::Refused { key: key.clone(), write });
+            let write = operations
+                .iter()
+                .position(|operation| operation.op().puts().contains(&(key, value)))?;
+            return Some(Contradiction::Refused {
+                key: key.clone(),
+                write,
+            });
         }
     }
 
     let MissedWrite { key, write, known } = find_missed_write(operations, anomaly, &keys)?;
-    Some(Contradiction::Missed { key: key.clone(), write, known })
+    Some(Contradiction::Missed {
+        key: key.clone(),
+        write,
+        known,
+    })
 }
 
 /// Returns the values that a server has for a key, even if it is handing the key over to another shard. Returns `None`

@@ -53,22 +53,36 @@ pub(super) struct Experimenter<'a> {
 
 impl<'a> Experimenter<'a> {
     pub(super) fn new(original: &'a OriginalRun, outline: &'a Explanation) -> Self {
-        let Explanation { anomaly, contradiction, is_small, .. } = outline;
+        let Explanation {
+            anomaly,
+            contradiction,
+            is_small,
+            ..
+        } = outline;
 
         let mut witnesses = Vec::new();
         if *is_small {
             witnesses.push(anomaly.subject);
             witnesses.extend(&anomaly.operations);
             witnesses.extend(contradiction.operations());
-            witnesses.retain(|index| original.operations().get(*index).is_some_and(|witness| witness.ended.is_some()));
+            witnesses.retain(|index| {
+                original
+                    .operations()
+                    .get(*index)
+                    .is_some_and(|witness| witness.ended.is_some())
+            });
             witnesses.sort_unstable();
             witnesses.dedup();
         }
 
         let mut steps = original.steps.clone();
         for step in &mut steps {
-            step.after
-                .retain(|ended| original.run.history_index(*ended).is_some_and(|index| witnesses.contains(&index)));
+            step.after.retain(|ended| {
+                original
+                    .run
+                    .history_index(*ended)
+                    .is_some_and(|index| witnesses.contains(&index))
+            });
         }
 
         Self {
@@ -133,12 +147,18 @@ impl<'a> Experimenter<'a> {
 
     /// Continues a replay after its last input, until the anomaly has had its chance to happen.
     fn advance_to_anomaly(&self, replay: &mut Rerun) {
-        let witnesses: Vec<OperationRef> =
-            self.witnesses.iter().map(|index| self.original.run.operation_refs[*index]).collect();
+        let witnesses: Vec<OperationRef> = self
+            .witnesses
+            .iter()
+            .map(|index| self.original.run.operation_refs[*index])
+            .collect();
         if self.is_small && self.anomaly.kind == AnomalyKind::WrongAnswer {
             replay.wait(&witnesses, replay.world().now().max(self.anomaly.at) + REPLY_TIMEOUT);
         } else {
-            let end_of_instant = Moment { events: u32::MAX, ..self.original.run.world().moment() };
+            let end_of_instant = Moment {
+                events: u32::MAX,
+                ..self.original.run.world().moment()
+            };
             replay.advance(end_of_instant, &witnesses);
         }
 
@@ -150,22 +170,38 @@ impl<'a> Experimenter<'a> {
     /// Compares a replay with the original run.
     pub(super) fn compare(&self, replay: &Rerun) -> ExperimentResult {
         if !self.is_small {
-            return if self.breaks_guarantee(replay) { ExperimentResult::Recurs } else { ExperimentResult::Gone };
+            return if self.breaks_guarantee(replay) {
+                ExperimentResult::Recurs
+            } else {
+                ExperimentResult::Gone
+            };
         }
 
         let subject = self.anomaly.subject;
-        let Some(index) = self.index_in(replay, subject) else { return ExperimentResult::Unsent(subject) };
-        let Some(outcome) = self.outcome_in(replay, subject) else { return self.replies(replay, &[subject]) };
+        let Some(index) = self.index_in(replay, subject) else {
+            return ExperimentResult::Unsent(subject);
+        };
+        let Some(outcome) = self.outcome_in(replay, subject) else {
+            return self.replies(replay, &[subject]);
+        };
 
         if *self.contradiction == Contradiction::Lost {
             if self.differs(replay, subject) && !outcome.is_success() {
                 return self.replies(replay, &[subject]);
             }
-            return if self.is_lost(replay, index) { ExperimentResult::Recurs } else { ExperimentResult::Kept };
+            return if self.is_lost(replay, index) {
+                ExperimentResult::Recurs
+            } else {
+                ExperimentResult::Kept
+            };
         }
         if self.anomaly.kind == AnomalyKind::Divergence {
             let is_equal = replicas::convergence(&replay.checked_run(), Time::MAX) == Verdict::Holds;
-            return if is_equal { ExperimentResult::Converged } else { ExperimentResult::Recurs };
+            return if is_equal {
+                ExperimentResult::Converged
+            } else {
+                ExperimentResult::Recurs
+            };
         }
         if self.has_contradiction(replay, index) {
             return ExperimentResult::Recurs;
@@ -175,16 +211,28 @@ impl<'a> Experimenter<'a> {
 
     /// Picks the changed replies that best show why a wrong answer is gone.
     fn compare_replies(&self, replay: &Rerun) -> ExperimentResult {
-        let changed: Vec<usize> = self.witnesses.iter().copied().filter(|index| self.differs(replay, *index)).collect();
+        let changed: Vec<usize> = self
+            .witnesses
+            .iter()
+            .copied()
+            .filter(|index| self.differs(replay, *index))
+            .collect();
         let Some(&first_changed) = changed.first() else {
-            return if self.breaks_guarantee(replay) { ExperimentResult::Recurs } else { ExperimentResult::Allowed };
+            return if self.breaks_guarantee(replay) {
+                ExperimentResult::Recurs
+            } else {
+                ExperimentResult::Allowed
+            };
         };
         if self.config().has_transactions() {
             return self.compare_transactions(replay, &changed);
         }
 
         let subject = self.anomaly.subject;
-        if let Some(&write) = changed.iter().find(|index| **index != subject && self.is_unconfirmed(replay, **index)) {
+        if let Some(&write) = changed
+            .iter()
+            .find(|index| **index != subject && self.is_unconfirmed(replay, **index))
+        {
             self.replies(replay, &[write, subject])
         } else if changed.contains(&subject) {
             self.replies(replay, &[subject])
@@ -200,7 +248,10 @@ impl<'a> Experimenter<'a> {
         if changed.contains(&subject) && self.outcome_in(replay, subject).is_some_and(Outcome::is_refused) {
             return self.replies(replay, &[subject]);
         }
-        match changed.iter().find(|index| self.original.operations()[**index].op().key().is_some()) {
+        match changed
+            .iter()
+            .find(|index| self.original.operations()[**index].op().key().is_some())
+        {
             Some(index) => self.replies(replay, &[*index]),
             None => ExperimentResult::Gone,
         }
@@ -212,9 +263,9 @@ impl<'a> Experimenter<'a> {
             Contradiction::Missed { key, write, .. } => self
                 .index_in(replay, *write)
                 .is_some_and(|write| !real_time_evidence(replay.operations(), subject, key, write).is_empty()),
-            Contradiction::NotIsolated { phenomenon, conflicts, .. } => {
-                self.has_same_conflicts(replay, *phenomenon, conflicts)
-            }
+            Contradiction::NotIsolated {
+                phenomenon, conflicts, ..
+            } => self.has_same_conflicts(replay, *phenomenon, conflicts),
             Contradiction::Siblings(key) => {
                 values_read(&replay.operations()[subject], key).is_some_and(|values| values.len() > 1)
                     && self.breaks_guarantee(replay)
@@ -261,7 +312,11 @@ impl<'a> Experimenter<'a> {
     /// Whether an operation has another outcome in a replay.
     fn differs(&self, replay: &Rerun, index: usize) -> bool {
         let has_timestamps = self.config().clients_run_transactions();
-        !is_same_outcome(self.outcome_in(&self.original.run, index), self.outcome_in(replay, index), has_timestamps)
+        !is_same_outcome(
+            self.outcome_in(&self.original.run, index),
+            self.outcome_in(replay, index),
+            has_timestamps,
+        )
     }
 
     fn is_unconfirmed(&self, replay: &Rerun, index: usize) -> bool {
@@ -271,7 +326,10 @@ impl<'a> Experimenter<'a> {
 
     fn replies(&self, replay: &Rerun, operations: &[usize]) -> ExperimentResult {
         ExperimentResult::Replies(
-            operations.iter().map(|index| (*index, self.outcome_in(replay, *index).cloned())).collect(),
+            operations
+                .iter()
+                .map(|index| (*index, self.outcome_in(replay, *index).cloned()))
+                .collect(),
         )
     }
 
@@ -280,13 +338,17 @@ impl<'a> Experimenter<'a> {
         let checked = replay.checked_run();
         let mut judge = Judge::new(checked.config);
         judge.follow(&checked);
-        judge.verdict(self.anomaly.guarantee, &checked, Budget::LIVE).is_broken()
+        judge
+            .verdict(self.anomaly.guarantee, &checked, Budget::LIVE)
+            .is_broken()
     }
 }
 
 /// Whether two outcomes mean the same to a client. Ignores causal contexts and the timestamps of transactions.
 fn is_same_outcome(one: Option<&Outcome>, other: Option<&Outcome>, has_timestamps: bool) -> bool {
-    let (Some(Outcome::Ok(one)), Some(Outcome::Ok(other))) = (one, other) else { return one == other };
+    let (Some(Outcome::Ok(one)), Some(Outcome::Ok(other))) = (one, other) else {
+        return one == other;
+    };
     match one {
         KVSResponse::GetResult { .. } => one.values() == other.values(),
         KVSResponse::Items(_) | KVSResponse::All { .. } => {

@@ -51,7 +51,11 @@ pub(super) fn find(experimenter: &mut Experimenter<'_>) -> Option<Fix> {
     if let Some(fix) = find_option(experimenter, &run, &diagnosis) {
         return Some(fix);
     }
-    if diagnosis.needs_stronger_store { find_other_store(experimenter, &run) } else { None }
+    if diagnosis.needs_stronger_store {
+        find_other_store(experimenter, &run)
+    } else {
+        None
+    }
 }
 
 impl Diagnosis {
@@ -65,7 +69,9 @@ impl Diagnosis {
         let mut faulty = Vec::new();
         for &SuspectOption { option, default } in suspects.iter().rev() {
             // Resetting another option may have removed this one.
-            let Some(reset) = with_option(&config, option, default) else { continue };
+            let Some(reset) = with_option(&config, option, default) else {
+                continue;
+            };
             if experimenter.is_small && experimenter.recurs(&reset) {
                 config = reset;
             } else {
@@ -76,7 +82,11 @@ impl Diagnosis {
         // If an option is known to be at fault, any other advice would distract from it.
         let is_cause_known = experimenter.is_small && !faulty.is_empty();
         let needs_stronger_store = !guarantees(run, run.config, guarantee) && !is_cause_known;
-        Self { suspects, faulty, needs_stronger_store }
+        Self {
+            suspects,
+            faulty,
+            needs_stronger_store,
+        }
     }
 
     /// Returns the changes to try, beginning with the corrections of faulty options.
@@ -84,12 +94,18 @@ impl Diagnosis {
         let should_vary_counts = self.needs_stronger_store || self.faulty.iter().any(|option| is_count(option));
         let mut proposals = Vec::new();
         for &SuspectOption { option, default } in &self.suspects {
-            let correction = |value| ProposedChange { option, value, is_correction: true };
+            let correction = |value| ProposedChange {
+                option,
+                value,
+                is_correction: true,
+            };
             if is_count(option) && should_vary_counts {
                 // Counts act together. For example, the default read quorum may be too small for the chosen write
                 // quorum, and raising either of them can help.
                 let current = config.option(option.name);
-                let larger = alternatives(option).into_iter().skip_while(|value| Some(*value) != current);
+                let larger = alternatives(option)
+                    .into_iter()
+                    .skip_while(|value| Some(*value) != current);
                 proposals.extend(larger.map(correction));
                 proposals.push(correction(default));
             } else if self.is_faulty(option) {
@@ -101,7 +117,11 @@ impl Diagnosis {
         if self.needs_stronger_store {
             for (option, _) in config.options().filter(|(option, _)| !is_count(option)) {
                 for value in alternatives(option) {
-                    proposals.push(ProposedChange { option, value, is_correction: false });
+                    proposals.push(ProposedChange {
+                        option,
+                        value,
+                        is_correction: false,
+                    });
                 }
             }
         }
@@ -122,8 +142,15 @@ fn find_option(experimenter: &mut Experimenter<'_>, run: &CheckedRun<'_>, diagno
 
     let mut preferred = Vec::new();
     let mut fallbacks = Vec::new();
-    for ProposedChange { option, value, is_correction } in diagnosis.proposals(config) {
-        let Some(changed) = with_option(config, option, value).filter(|changed| changed != config) else { continue };
+    for ProposedChange {
+        option,
+        value,
+        is_correction,
+    } in diagnosis.proposals(config)
+    {
+        let Some(changed) = with_option(config, option, value).filter(|changed| changed != config) else {
+            continue;
+        };
         let is_guaranteed = can_trust_claims && guarantees(run, &changed, guarantee);
         let is_testable_correction = is_correction && experimenter.is_small;
         if is_guaranteed || (is_testable_correction && guarantees_more(run, &changed)) {
@@ -135,7 +162,11 @@ fn find_option(experimenter: &mut Experimenter<'_>, run: &CheckedRun<'_>, diagno
 
     for (change, changed) in preferred.into_iter().chain(fallbacks) {
         if let Some(experiment) = test_change(experimenter, &changed, &[]) {
-            return Some(Fix { change, experiment, claim_ended_by: faults_ending_claim(run, &changed, guarantee) });
+            return Some(Fix {
+                change,
+                experiment,
+                claim_ended_by: faults_ending_claim(run, &changed, guarantee),
+            });
         }
     }
     None
@@ -149,7 +180,12 @@ fn find_other_store(experimenter: &mut Experimenter<'_>, run: &CheckedRun<'_>) -
     let sim = Sim::new(&other, 0, &mut ());
     let mut skipped = Vec::new();
     let mut left_out = 0;
-    for (index, step) in experimenter.steps.iter().enumerate().filter(|(_, step)| !is_portable(step, &sim)) {
+    for (index, step) in experimenter
+        .steps
+        .iter()
+        .enumerate()
+        .filter(|(_, step)| !is_portable(step, &sim))
+    {
         if step.input.makes_requests() {
             return None;
         }
@@ -161,7 +197,10 @@ fn find_other_store(experimenter: &mut Experimenter<'_>, run: &CheckedRun<'_>) -
 
     let experiment = test_change(experimenter, &other, &skipped)?;
     Some(Fix {
-        change: FixKind::Store { store: *other.info(), left_out },
+        change: FixKind::Store {
+            store: *other.info(),
+            left_out,
+        },
         experiment,
         claim_ended_by: faults_ending_claim(run, &other, guarantee),
     })
@@ -190,7 +229,11 @@ fn test_change(experimenter: &mut Experimenter<'_>, changed: &ClusterConfig, ski
             return None;
         }
         if is_shown {
-            shown = Some(Experiment { at: replay.world().now(), recording: replay.runner.finish().0, result: ending });
+            shown = Some(Experiment {
+                at: replay.world().now(),
+                recording: replay.runner.finish().0,
+                result: ending,
+            });
         }
     }
     shown
@@ -214,9 +257,22 @@ fn comparable_store(config: &ClusterConfig) -> Option<ClusterConfig> {
     let mut recommended = config.store.as_ref()?.recommended().iter().map(Store::config);
     let defaults = recommended.find(|other| other.sharding.is_some() == config.sharding.is_some())?;
 
-    let ClusterConfig { clients, links, disks, load, .. } = *config;
+    let ClusterConfig {
+        clients,
+        links,
+        disks,
+        load,
+        ..
+    } = *config;
     let names = config.names.clone();
-    let mut other = ClusterConfig { clients, links, disks, load, names, ..defaults };
+    let mut other = ClusterConfig {
+        clients,
+        links,
+        disks,
+        load,
+        names,
+        ..defaults
+    };
     for size in ["shards", "spares", "replicas"] {
         if let Some(value) = config.option(size)
             && other.option(size).is_some()
@@ -235,7 +291,10 @@ fn is_portable(step: &ScriptStep, other: &Sim) -> bool {
         |pattern: &Pattern| matches!(pattern.kind.as_deref(), None | Some("Request" | "Response"));
     match &step.input {
         Input::Hold(pattern) | Input::Release(pattern) | Input::DropNext(pattern) => applies_to_any_store(pattern),
-        Input::Message { .. } => step.message.as_ref().is_some_and(|message| applies_to_any_store(&message.pattern)),
+        Input::Message { .. } => step
+            .message
+            .as_ref()
+            .is_some_and(|message| applies_to_any_store(&message.pattern)),
         Input::Fire { .. } | Input::FlipBit { .. } | Input::DamageFile { .. } | Input::View { .. } => false,
         input => other.check(input).is_ok(),
     }
@@ -243,6 +302,11 @@ fn is_portable(step: &ScriptStep, other: &Sim) -> bool {
 
 /// Whether a store has no custom parts, so that its options fully describe its behavior.
 fn is_built_in(config: &ClusterConfig) -> bool {
-    let CustomParts { has_own_storage, router, specification, .. } = &config.custom;
+    let CustomParts {
+        has_own_storage,
+        router,
+        specification,
+        ..
+    } = &config.custom;
     !has_own_storage && specification.is_none() && router.is_none()
 }

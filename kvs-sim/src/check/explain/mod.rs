@@ -124,7 +124,9 @@ impl ExperimentResult {
     /// Whether a client is left without an answer.
     fn lacks_answer(&self) -> bool {
         match self {
-            Self::Replies(replies) => replies.iter().any(|(_, outcome)| !matches!(outcome, Some(Outcome::Ok(_)))),
+            Self::Replies(replies) => replies
+                .iter()
+                .any(|(_, outcome)| !matches!(outcome, Some(Outcome::Ok(_)))),
             Self::Unsent(_) => true,
             _ => false,
         }
@@ -138,7 +140,15 @@ const SMALL_INPUTS_MAX: usize = 40;
 pub fn is_small(recording: &Recording, until: Time) -> bool {
     let inputs = recording.inputs().iter().take_while(|(at, _)| at.time <= until);
     // Deliveries don't count, because a run whose messages are delivered by hand has an input for each of them.
-    let counted = inputs.filter(|(_, input)| !matches!(input, Input::Message { fate: Fate::Deliver, .. }));
+    let counted = inputs.filter(|(_, input)| {
+        !matches!(
+            input,
+            Input::Message {
+                fate: Fate::Deliver,
+                ..
+            }
+        )
+    });
     counted.count() <= SMALL_INPUTS_MAX && !recording.has_traffic(until)
 }
 
@@ -148,14 +158,21 @@ impl Explanation {
         let original = OriginalRun::new(recording, anomaly);
         let outline = Self::without_fix(recording, &original, anomaly)?;
         let fix = fix::find(&mut Experimenter::new(&original, &outline));
-        Some(Self { fix: fix, routes: original.routes, ..outline })
+        Some(Self {
+            fix: fix,
+            routes: original.routes,
+            ..outline
+        })
     }
 
     /// Finds only what is wrong, without looking for a fix. Takes at most two replays.
     pub fn outline(recording: &Recording, anomaly: &Anomaly) -> Option<Self> {
         let original = OriginalRun::new(recording, anomaly);
         let outline = Self::without_fix(recording, &original, anomaly)?;
-        Some(Self { routes: original.routes, ..outline })
+        Some(Self {
+            routes: original.routes,
+            ..outline
+        })
     }
 
     fn without_fix(recording: &Recording, original: &OriginalRun, anomaly: &Anomaly) -> Option<Self> {
@@ -168,9 +185,10 @@ impl Explanation {
         // The check that found the anomaly may have looked at only one key. Prefer the proof of a judge that sees the
         // whole history, if it finds the same anomaly.
         let anomaly = match Judge::new(config).anomaly(&run, Budget::LIVE) {
-            Some(judged) if judged.subject == anomaly.subject && judged.kind == anomaly.kind => {
-                Anomaly { at: anomaly.at, ..judged }
-            }
+            Some(judged) if judged.subject == anomaly.subject && judged.kind == anomaly.kind => Anomaly {
+                at: anomaly.at,
+                ..judged
+            },
             _ => anomaly.clone(),
         };
 

@@ -18,7 +18,13 @@ pub(super) fn write_of(operation: &Operation, key: &Key) -> Option<Write> {
 /// Returns the values that a read found under a key. None if it didn't read the key.
 pub(super) fn values_read<'a>(operation: &'a Operation, key: &Key) -> Option<&'a [Value]> {
     let (_, response) = successful_reply(operation)?;
-    let item = || response.items().iter().find(|item| item.key == *key).map(|item| &*item.values);
+    let item = || {
+        response
+            .items()
+            .iter()
+            .find(|item| item.key == *key)
+            .map(|item| &*item.values)
+    };
     match operation.op() {
         KVSOperation::Get(asked) if asked == key => response.values(),
         KVSOperation::MGet(_) => item(),
@@ -44,7 +50,11 @@ pub(super) fn writers(operations: &[Operation], key: &Key, value: &Value) -> imp
 
 /// Whether `read` returned a value that `write` stores.
 pub(super) fn has_seen(read: &Operation, write: &Operation) -> bool {
-    write.op().puts().iter().any(|(key, value)| values_read(read, key).is_some_and(|values| values.contains(value)))
+    write
+        .op()
+        .puts()
+        .iter()
+        .any(|(key, value)| values_read(read, key).is_some_and(|values| values.contains(value)))
 }
 
 /// Whether two operations come from the same client. In open-loop traffic, one node runs many sessions at once, and

@@ -21,7 +21,9 @@ pub(super) fn suspect_options(config: &ClusterConfig, guarantee: Guarantee) -> V
     let mut baseline = config.with_defaults();
     let mut suspects = Vec::new();
     for (option, value) in config.changes() {
-        let Some(default) = baseline.option(option.name).filter(|default| *default != value) else { continue };
+        let Some(default) = baseline.option(option.name).filter(|default| *default != value) else {
+            continue;
+        };
         let is_applied = baseline.set(option.name, &value.to_string()).is_ok();
         if is_applied
             && may_affect_safety(config, option, default)

@@ -36,7 +36,10 @@ impl OriginalRun {
         // Following an empty timing changes nothing, but makes the world record its own.
         run.runner.world_mut().follow_timing(Arc::default());
 
-        let mut routes = RequestRoutes { servers: recording.config.servers, ..RequestRoutes::default() };
+        let mut routes = RequestRoutes {
+            servers: recording.config.servers,
+            ..RequestRoutes::default()
+        };
         let mut steps = Vec::new();
         let mut ended = Vec::new();
         // Stop right at the anomaly, even if more events or inputs follow at the same instant.
@@ -48,7 +51,12 @@ impl OriginalRun {
         if !has_happened(&run, anomaly) {
             run.runner.advance_to(anomaly.at, &mut routes);
         }
-        Self { timing: run.runner.world_mut().take_timing(), steps, run, routes }
+        Self {
+            timing: run.runner.world_mut().take_timing(),
+            steps,
+            run,
+            routes,
+        }
     }
 
     pub(super) fn config(&self) -> &ClusterConfig {
@@ -61,7 +69,9 @@ impl OriginalRun {
 }
 
 fn has_happened(run: &Rerun, anomaly: &Anomaly) -> bool {
-    let Some(subject) = run.operations().get(anomaly.subject) else { return false };
+    let Some(subject) = run.operations().get(anomaly.subject) else {
+        return false;
+    };
     if run.world().now() < anomaly.at {
         return false;
     }
@@ -123,7 +133,14 @@ impl RequestRoutes {
         let parts = self.received.get(&request)?;
         parts
             .iter()
-            .rfind(|part| part.answer.response.result.items().iter().any(|item| Some(&item.key) == key))
+            .rfind(|part| {
+                part.answer
+                    .response
+                    .result
+                    .items()
+                    .iter()
+                    .any(|item| Some(&item.key) == key)
+            })
             .or(parts.first())
     }
 
@@ -136,7 +153,11 @@ impl RequestRoutes {
         // An answer that is forwarded or sent again keeps its original server and time.
         let answer = match self.known.get(&(response.id, from)) {
             Some(known) if known.response == *response => known.clone(),
-            _ => ServerAnswer { response: response.clone(), server: from, at: now },
+            _ => ServerAnswer {
+                response: response.clone(),
+                server: from,
+                at: now,
+            },
         };
         self.known.insert((response.id, from), answer.clone());
         self.in_flight.insert(id, answer);
@@ -149,9 +170,14 @@ impl RequestRoutes {
             self.requests.insert(request.id, ReceivedRequest { transit, at: now });
         }
 
-        let Some(answer) = self.in_flight.remove(&transit.id) else { return };
+        let Some(answer) = self.in_flight.remove(&transit.id) else {
+            return;
+        };
         if self.is_client(transit.to) {
-            self.received.entry(answer.response.id).or_default().push(ReceivedAnswer { answer, transit });
+            self.received
+                .entry(answer.response.id)
+                .or_default()
+                .push(ReceivedAnswer { answer, transit });
         } else {
             self.known.insert((answer.response.id, transit.to), answer);
         }
@@ -161,9 +187,13 @@ impl RequestRoutes {
 impl Observer for RequestRoutes {
     fn on_event(&mut self, now: Time, event: WorldEvent<'_>) {
         match event {
-            WorldEvent::Sent { id, from, to, message, .. } => self.on_sent(now, Transit { id, from, to }, message),
+            WorldEvent::Sent {
+                id, from, to, message, ..
+            } => self.on_sent(now, Transit { id, from, to }, message),
             // A message that is lost at once has no `Sent` event.
-            WorldEvent::Lost { id, from, to, message, .. } if !self.in_flight.contains_key(&id) => {
+            WorldEvent::Lost {
+                id, from, to, message, ..
+            } if !self.in_flight.contains_key(&id) => {
                 self.on_sent(now, Transit { id, from, to }, message);
             }
             WorldEvent::Delivered { id, from, to, message } => {

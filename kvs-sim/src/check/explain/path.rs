@@ -56,16 +56,26 @@ pub(super) fn find(
 
     if let Some(request) = original.routes.requests.get(&write.id) {
         let Transit { from, to, .. } = request.transit;
-        path.push(Hop { from, to, role: HopRole::Fine });
+        path.push(Hop {
+            from,
+            to,
+            role: HopRole::Fine,
+        });
     }
     if is_small && let Some(hop) = find_missing_hop(original, anomaly, contradiction, write) {
         path.push(hop);
     }
     if anomaly.kind != AnomalyKind::Divergence
-        && let Some(answer) = original.routes.answer(operations[anomaly.subject].id, contradiction.key())
+        && let Some(answer) = original
+            .routes
+            .answer(operations[anomaly.subject].id, contradiction.key())
     {
         let Transit { from, to, .. } = answer.transit;
-        path.push(Hop { from, to, role: HopRole::Wrong });
+        path.push(Hop {
+            from,
+            to,
+            role: HopRole::Wrong,
+        });
     }
     path
 }
@@ -85,7 +95,9 @@ fn find_missing_hop(
         }
         Contradiction::Diverged { key, replicas } => {
             let spread = WriteSpread::trace(original, write, key, anomaly.at)?;
-            replicas.iter().find_map(|replica| spread.missing_hop_to(replica.server))
+            replicas
+                .iter()
+                .find_map(|replica| spread.missing_hop_to(replica.server))
         }
         Contradiction::Lost => {
             let spread = WriteSpread::trace(original, write, write.op().key()?, anomaly.at)?;
@@ -114,7 +126,13 @@ impl WriteSpread {
     fn trace(original: &OriginalRun, operation: &Operation, key: &Key, until: Time) -> Option<Self> {
         let request = operation.id;
         let write = write_of(operation, key)?;
-        let mut spread = Self { request, write, origin: None, reached: SortedSet::new(), lost: Vec::new() };
+        let mut spread = Self {
+            request,
+            write,
+            origin: None,
+            reached: SortedSet::new(),
+            lost: Vec::new(),
+        };
 
         // Skip ahead to the call of the write.
         let mut runner = Runner::new(original.run.runner.recording().clone(), &mut ());
@@ -142,7 +160,11 @@ impl WriteSpread {
         if self.reached.contains(&server) {
             return None;
         }
-        let unsent = Hop { from: self.origin?, to: server, role: HopRole::Missing };
+        let unsent = Hop {
+            from: self.origin?,
+            to: server,
+            role: HopRole::Missing,
+        };
         Some(self.lost.iter().copied().find(|hop| hop.to == server).unwrap_or(unsent))
     }
 }
@@ -156,8 +178,17 @@ impl Observer for WriteSpread {
                     self.reached.insert(to);
                 }
             }
-            WorldEvent::Lost { from, to, message: message @ Message::Peer(_), .. } if message.carries(&self.write) => {
-                self.lost.push(Hop { from, to, role: HopRole::Missing });
+            WorldEvent::Lost {
+                from,
+                to,
+                message: message @ Message::Peer(_),
+                ..
+            } if message.carries(&self.write) => {
+                self.lost.push(Hop {
+                    from,
+                    to,
+                    role: HopRole::Missing,
+                });
             }
             _ => {}
         }

@@ -50,7 +50,9 @@ pub(super) fn find_missed_write<'a>(
     let mut best = None;
     let mut best_rank = None;
     for &key in keys {
-        let newest_first = (0..operations.len()).rev().filter(|index| operations[*index].op().writes(key));
+        let newest_first = (0..operations.len())
+            .rev()
+            .filter(|index| operations[*index].op().writes(key));
         for (newer_writes, write) in newest_first.enumerate() {
             let is_in_proof = anomaly.operations.contains(&write);
             if newer_writes >= RECENT_OPERATIONS && !is_in_proof {
@@ -146,13 +148,19 @@ fn causal_evidence(operations: &[Operation], anomaly: &Anomaly, key: &Key, write
 
 /// Whether `read` lacks `write`, and found only what had already been written by the `cutoff`.
 fn is_stale(operations: &[Operation], read: &Operation, key: &Key, write: &Operation, cutoff: Time) -> bool {
-    let Some((read_ended, _)) = successful_reply(read) else { return false };
-    let Some(values) = values_read(read, key) else { return false };
+    let Some((read_ended, _)) = successful_reply(read) else {
+        return false;
+    };
+    let Some(values) = values_read(read, key) else {
+        return false;
+    };
     if is_refused(write) || write_of(write, key).is_none_or(|write| write.is_reflected_in(values)) {
         return false;
     }
     if !values.is_empty() {
-        return values.iter().all(|value| was_written_by(operations, key, value, cutoff, read_ended));
+        return values
+            .iter()
+            .all(|value| was_written_by(operations, key, value, cutoff, read_ended));
     }
 
     // Finding nothing is legitimate if the value may have expired, or may have been deleted after the cutoff.
@@ -174,7 +182,9 @@ fn was_written_by(operations: &[Operation], key: &Key, value: &Value, cutoff: Ti
 
     // If only one write has this value, a read of the value is as good as an acknowledgment.
     if let [writer] = *possible_writers
-        && operations.iter().any(|read| is_answered_by(read, cutoff) && has_seen(read, writer))
+        && operations
+            .iter()
+            .any(|read| is_answered_by(read, cutoff) && has_seen(read, writer))
     {
         return true;
     }
@@ -184,7 +194,9 @@ fn was_written_by(operations: &[Operation], key: &Key, value: &Value, cutoff: Ti
 /// Finds another read which proves that the value of `read` existed by the `cutoff`. Returns `None` if no such proof
 /// is needed, because the write of that value was already acknowledged.
 pub(super) fn earlier_read(operations: &[Operation], read: usize, key: &Key, cutoff: Time) -> Option<usize> {
-    let [value] = values_read(&operations[read], key)? else { return None };
+    let [value] = values_read(&operations[read], key)? else {
+        return None;
+    };
     let write = &operations[writers(operations, key, value).next()?];
     if is_answered_by(write, cutoff) {
         return None;

@@ -54,7 +54,10 @@ impl Invariants {
         config.protocol.invariants(config, &mut all);
         Self {
             all,
-            facts: RunFacts { catching_up_time: catching_up_time(config), ..RunFacts::default() },
+            facts: RunFacts {
+                catching_up_time: catching_up_time(config),
+                ..RunFacts::default()
+            },
             answers: SortedMap::new(),
             servers: config.servers as usize,
             active_servers: Vec::new(),
@@ -64,7 +67,9 @@ impl Invariants {
 
     /// Returns the elections and dropped entries so far, in all shards.
     pub fn counts(&self) -> ConsensusCounts {
-        self.all.iter().fold(ConsensusCounts::default(), |sum, invariant| sum + invariant.counts())
+        self.all
+            .iter()
+            .fold(ConsensusCounts::default(), |sum, invariant| sum + invariant.counts())
     }
 
     /// Checks all invariants after a step. Returns the first violation.
@@ -77,18 +82,32 @@ impl Invariants {
             if !world.is_up(node) {
                 continue;
             }
-            let step = ObservedStep { node, has_started, state: world.node(node), cluster: world };
-            let checked = self.all.for_server(Some(node)).try_for_each(|invariant| invariant.on_step(&step));
+            let step = ObservedStep {
+                node,
+                has_started,
+                state: world.node(node),
+                cluster: world,
+            };
+            let checked = self
+                .all
+                .for_server(Some(node))
+                .try_for_each(|invariant| invariant.on_step(&step));
             checked.map_err(|violated| to_violation(violated, Some(node)))?;
         }
 
-        let checked = self.all.for_server(None).try_for_each(|invariant| invariant.after_step(world, &self.facts));
+        let checked = self
+            .all
+            .for_server(None)
+            .try_for_each(|invariant| invariant.after_step(world, &self.facts));
         checked.map_err(|violated| to_violation(violated, None))
     }
 
     /// Checks the invariants that hold once a run is quiet: no faults, all servers up, and enough time.
     pub fn when_quiet(&self, world: &World) -> Result<(), Violation> {
-        let checked = self.all.iter().try_for_each(|invariant| invariant.when_quiet(world, &self.facts));
+        let checked = self
+            .all
+            .iter()
+            .try_for_each(|invariant| invariant.when_quiet(world, &self.facts));
         checked.map_err(|violated| to_violation(violated, None))
     }
 
@@ -122,14 +141,19 @@ impl Invariants {
     /// Remembers the request that an event introduces, if any, so that replies can be checked against it.
     fn record_request(&mut self, event: WorldEvent<'_>) {
         let request = match event {
-            WorldEvent::ToOutside { message: Message::Called(request), .. } => request,
+            WorldEvent::ToOutside {
+                message: Message::Called(request),
+                ..
+            } => request,
             // A client that coordinates a transaction sends requests of its own, which are not announced as calls.
-            WorldEvent::Sent { message: Message::Request(request), .. }
-            | WorldEvent::Lost { message: Message::Request(request), .. }
-                if matches!(request.op, KVSOperation::Transaction(_)) =>
-            {
-                request
+            WorldEvent::Sent {
+                message: Message::Request(request),
+                ..
             }
+            | WorldEvent::Lost {
+                message: Message::Request(request),
+                ..
+            } if matches!(request.op, KVSOperation::Transaction(_)) => request,
             _ => return,
         };
         self.facts.requests.insert(request.id, request.clone());
@@ -149,7 +173,10 @@ impl Invariants {
         answers.push(response.clone());
 
         let checked = match self.facts.requests.get(&response.id) {
-            None => violated("valid replies", format!("{} got a reply, but was never sent", response.id)),
+            None => violated(
+                "valid replies",
+                format!("{} got a reply, but was never sent", response.id),
+            ),
             Some(request) => self
                 .all
                 .for_server(Some(server))
@@ -174,17 +201,29 @@ impl Observer for Invariants {
 
         let node = event.node();
         let server = self.is_server(node).then_some(node);
-        let checked = self.all.for_server(server).try_for_each(|invariant| invariant.on_event(&event, &self.facts));
+        let checked = self
+            .all
+            .for_server(server)
+            .try_for_each(|invariant| invariant.on_event(&event, &self.facts));
         self.record_result(checked, node);
 
         match event {
             WorldEvent::Delivered { to: node, .. }
             | WorldEvent::FromOutside { node, .. }
             | WorldEvent::Fired { node, .. } => {
-                self.mark_active(ActiveServer { node, has_started: false });
+                self.mark_active(ActiveServer {
+                    node,
+                    has_started: false,
+                });
             }
-            WorldEvent::Booted { node } => self.mark_active(ActiveServer { node, has_started: true }),
-            WorldEvent::ToOutside { message: Message::Returned(returned), .. } => {
+            WorldEvent::Booted { node } => self.mark_active(ActiveServer {
+                node,
+                has_started: true,
+            }),
+            WorldEvent::ToOutside {
+                message: Message::Returned(returned),
+                ..
+            } => {
                 let request = self.facts.requests.get(&returned.id);
                 if matches!(returned.outcome, Outcome::Ok(_)) && request.is_some_and(|request| request.op.is_write()) {
                     self.facts.acknowledged.insert(returned.id);

@@ -33,24 +33,42 @@ pub(super) struct RequestInvariants {
 impl Invariant for RequestInvariants {
     fn on_event(&mut self, event: &WorldEvent<'_>, facts: &RunFacts) -> InvariantResult {
         match event {
-            WorldEvent::ToOutside { message: Message::Called(request), .. } => {
+            WorldEvent::ToOutside {
+                message: Message::Called(request),
+                ..
+            } => {
                 let puts = request.op.puts().into_iter();
-                self.written.extend(puts.map(|(key, value)| (key.clone(), value.clone())));
+                self.written
+                    .extend(puts.map(|(key, value)| (key.clone(), value.clone())));
                 Ok(())
             }
-            WorldEvent::ToOutside { message: Message::Returned(returned), .. } => {
-                facts.requests.get(&returned.id).map_or(Ok(()), |request| self.on_return(request, returned))
-            }
+            WorldEvent::ToOutside {
+                message: Message::Returned(returned),
+                ..
+            } => facts
+                .requests
+                .get(&returned.id)
+                .map_or(Ok(()), |request| self.on_return(request, returned)),
             _ => Ok(()),
         }
     }
 
     fn on_reply(&mut self, _server: NodeId, request: &Request, response: &Arc<Response>) -> InvariantResult {
         let is_refused_for_transaction = self.has_transactions
-            && matches!(response.result.refusal(), Some(KVStoreError::NoTransaction | KVStoreError::Conflict));
-        check(is_refused_for_transaction || is_valid_reply(&request.op, &response.result), "valid replies", || {
-            format!("{} was answered {}, which is not a valid reply to that request", request.op, response.result)
-        })?;
+            && matches!(
+                response.result.refusal(),
+                Some(KVStoreError::NoTransaction | KVStoreError::Conflict)
+            );
+        check(
+            is_refused_for_transaction || is_valid_reply(&request.op, &response.result),
+            "valid replies",
+            || {
+                format!(
+                    "{} was answered {}, which is not a valid reply to that request",
+                    request.op, response.result
+                )
+            },
+        )?;
         check(!is_partial_batch(&response.result), "atomic batches", || {
             format!("only a part of {} was executed: {}", request.op, response.result)
         })
@@ -59,16 +77,25 @@ impl Invariant for RequestInvariants {
 
 impl RequestInvariants {
     pub(super) fn new(config: &ClusterConfig) -> Self {
-        let only_converges =
-            config.has_plain_values() && config.claims().iter().all(|claim| claim.guarantee == Guarantee::Convergence);
+        let only_converges = config.has_plain_values()
+            && config
+                .claims()
+                .iter()
+                .all(|claim| claim.guarantee == Guarantee::Convergence);
         // A user's CRDT decides for itself what a put means and what a read returns.
         let has_registers = !only_converges && !config.has_custom_crdt();
-        Self { has_transactions: config.has_transactions(), has_registers, ..Self::default() }
+        Self {
+            has_transactions: config.has_transactions(),
+            has_registers,
+            ..Self::default()
+        }
     }
 
     fn on_return(&mut self, request: &Request, returned: &Return) -> InvariantResult {
         let is_first_return = self.ended.insert(returned.id);
-        check(is_first_return, "valid replies", || format!("{} ended twice", returned.id))?;
+        check(is_first_return, "valid replies", || {
+            format!("{} ended twice", returned.id)
+        })?;
 
         if self.has_registers
             && let Outcome::Ok(result) = &returned.outcome
@@ -90,7 +117,10 @@ impl RequestInvariants {
 fn is_valid_reply(op: &KVSOperation, result: &KVSResponse) -> bool {
     use KVSOperation as Op;
     use KVSResponse as Answer;
-    if matches!(result.refusal(), Some(KVStoreError::Unsupported | KVStoreError::Declined)) {
+    if matches!(
+        result.refusal(),
+        Some(KVStoreError::Unsupported | KVStoreError::Declined)
+    ) {
         return true;
     }
 
@@ -103,7 +133,10 @@ fn is_valid_reply(op: &KVSOperation, result: &KVSResponse) -> bool {
         Op::PutIf(..) => matches!(result, Answer::PutAt(_) | Answer::Refused(_)),
         Op::Delete(_) => matches!(result, Answer::DeleteOk),
         Op::Get(_) => {
-            matches!(result, Answer::GetResult { .. } | Answer::GetAt(_) | Answer::Refused(KVStoreError::StorageError))
+            matches!(
+                result,
+                Answer::GetResult { .. } | Answer::GetAt(_) | Answer::Refused(KVStoreError::StorageError)
+            )
         }
         Op::Keyless(Keyless::Read) => matches!(result, Answer::GetResult { .. }),
         Op::MGet(_) => matches!(result, Answer::Items(_)),
@@ -113,7 +146,10 @@ fn is_valid_reply(op: &KVSOperation, result: &KVSResponse) -> bool {
         Op::Clear => matches!(result, Answer::Cleared),
         Op::Size => matches!(result, Answer::Size(_)),
         Op::Batch(commands) => matches!(result, Answer::Batch(results) if commands.len() == results.len()),
-        Op::Transaction(_) => matches!(result, Answer::Transaction(_) | Answer::GetAt(_) | Answer::GetResult { .. }),
+        Op::Transaction(_) => matches!(
+            result,
+            Answer::Transaction(_) | Answer::GetAt(_) | Answer::GetResult { .. }
+        ),
         // Replies to custom operations are judged by the user's own model.
         Op::Custom(_) => true,
         // Only servers move keys, so a client must never get a reply to this operation.
@@ -123,7 +159,9 @@ fn is_valid_reply(op: &KVSOperation, result: &KVSResponse) -> bool {
 
 /// Whether only a part of a batch was executed.
 fn is_partial_batch(result: &KVSResponse) -> bool {
-    let KVSResponse::Batch(results) = result else { return false };
+    let KVSResponse::Batch(results) = result else {
+        return false;
+    };
     let refused = results.iter().filter(|result| result.error().is_some()).count();
     refused > 0 && refused < results.len()
 }
@@ -139,9 +177,16 @@ fn values_read<'a>(op: &'a KVSOperation, result: &'a KVSResponse) -> Vec<(&'a Ke
                 _ => None,
             })
             .collect(),
-        (KVSOperation::Get(key), result) => {
-            result.values().unwrap_or_default().iter().map(|value| (key, value)).collect()
-        }
-        _ => result.items().iter().flat_map(|item| item.values.iter().map(|value| (&item.key, value))).collect(),
+        (KVSOperation::Get(key), result) => result
+            .values()
+            .unwrap_or_default()
+            .iter()
+            .map(|value| (key, value))
+            .collect(),
+        _ => result
+            .items()
+            .iter()
+            .flat_map(|item| item.values.iter().map(|value| (&item.key, value)))
+            .collect(),
     }
 }

@@ -37,7 +37,13 @@ impl<'a> DependencyCycle<'a> {
         keys: &'a Numbering<&'a Key>,
         names: &'a Names,
     ) -> Self {
-        Self { involved: anomaly.transactions(), anomaly, transactions, keys, names }
+        Self {
+            involved: anomaly.transactions(),
+            anomaly,
+            transactions,
+            keys,
+            names,
+        }
     }
 
     /// Reduces the cycle to two transactions, if those are enough to break `level`.
@@ -77,7 +83,10 @@ impl<'a> DependencyCycle<'a> {
 
     /// Looks for a transaction that missed a write, and then overwrote it.
     fn reduce_to_lost_update(&mut self) {
-        if matches!(self.anomaly.kind, Phenomenon::LostUpdate | Phenomenon::StaleRead | Phenomenon::WrongOrder) {
+        if matches!(
+            self.anomaly.kind,
+            Phenomenon::LostUpdate | Phenomenon::StaleRead | Phenomenon::WrongOrder
+        ) {
             return;
         }
         if let Some(&step) = self.anomaly.steps.iter().find(|step| self.is_lost_update(step))
@@ -90,7 +99,14 @@ impl<'a> DependencyCycle<'a> {
     /// Replaces the cycle with `step` and a step in the opposite direction.
     fn reduce_to(&mut self, phenomenon: Phenomenon, step: CycleStep, opposite: Dependency) {
         self.anomaly.kind = phenomenon;
-        self.anomaly.steps = vec![step, CycleStep { from: step.to, to: step.from, why: opposite }];
+        self.anomaly.steps = vec![
+            step,
+            CycleStep {
+                from: step.to,
+                to: step.from,
+                why: opposite,
+            },
+        ];
     }
 
     /// Whether the transaction that must come second had already committed when the first one began.
@@ -110,7 +126,11 @@ impl<'a> DependencyCycle<'a> {
 
     /// Returns all operations of the involved transactions, as indices into the history.
     pub(super) fn operations(&self) -> Vec<usize> {
-        self.involved.iter().flat_map(|number| &self.transaction(*number).operations).copied().collect()
+        self.involved
+            .iter()
+            .flat_map(|number| &self.transaction(*number).operations)
+            .copied()
+            .collect()
     }
 
     /// Returns the operations that missed or overwrote another transaction's write, as indices into the history.
@@ -131,7 +151,10 @@ impl<'a> DependencyCycle<'a> {
         let (Dependency::Changed(key) | Dependency::Read(key) | Dependency::Missed(key)) = step.why else {
             return None;
         };
-        self.keys.iter().find(|(_, number)| **number == key).map(|(key, _)| *key)
+        self.keys
+            .iter()
+            .find(|(_, number)| **number == key)
+            .map(|(key, _)| *key)
     }
 
     /// Returns the read and the write behind a [`Dependency::Missed`], or `None` for any other step.

@@ -43,7 +43,9 @@ pub(super) struct IsolationFailure {
 /// `history` must begin with an empty store. Nothing else of the run is needed, so this also works for real processes.
 pub fn judge_isolation(config: &ClusterConfig, history: &History) -> Option<Verdict<Proof>> {
     let claims = config.claims();
-    let (_, level) = LEVELS.iter().rfind(|(guarantee, _)| claims.iter().any(|claim| claim.guarantee == *guarantee))?;
+    let (_, level) = LEVELS
+        .iter()
+        .rfind(|(guarantee, _)| claims.iter().any(|claim| claim.guarantee == *guarantee))?;
     let verdict = judge(history, usize::MAX, &Names::new(config), *level, Budget::PATIENT);
     Some(verdict.map(|failure| failure.proof))
 }
@@ -59,10 +61,12 @@ pub(super) fn weakest_broken_level(
     if matches!(judge_level(IsolationLevel::StrictSerializable), Verdict::Holds) {
         return None;
     }
-    LEVELS.into_iter().find_map(|(guarantee, level)| match judge_level(level) {
-        Verdict::Broken(failure) => Some((guarantee, failure)),
-        _ => None,
-    })
+    LEVELS
+        .into_iter()
+        .find_map(|(guarantee, level)| match judge_level(level) {
+            Verdict::Broken(failure) => Some((guarantee, failure)),
+            _ => None,
+        })
 }
 
 /// Checks whether the first `events` events of a history satisfy an isolation level.
@@ -76,7 +80,10 @@ pub(super) fn judge(
     let observed = transactions(history, events);
     let mut keys = Numbering::new();
     let mut values = Numbering::new();
-    let numbered: Vec<_> = observed.iter().map(|transaction| translate(transaction, &mut keys, &mut values)).collect();
+    let numbered: Vec<_> = observed
+        .iter()
+        .map(|transaction| translate(transaction, &mut keys, &mut values))
+        .collect();
 
     check(&numbered, level, budget).map(|anomaly| {
         let mut cycle = DependencyCycle::new(anomaly, &observed, &keys, names);
@@ -84,8 +91,16 @@ pub(super) fn judge(
 
         let phenomenon = cycle.anomaly.kind;
         let description = cycle.describe();
-        let proof = Proof { operations: cycle.operations(), what: format!("{}: {description}", phenomenon.title()) };
-        IsolationFailure { phenomenon, proof, description, conflicts: cycle.conflicts() }
+        let proof = Proof {
+            operations: cycle.operations(),
+            what: format!("{}: {description}", phenomenon.title()),
+        };
+        IsolationFailure {
+            phenomenon,
+            proof,
+            description,
+            conflicts: cycle.conflicts(),
+        }
     })
 }
 
@@ -102,8 +117,17 @@ fn translate<'a>(
         requests.push(if access.is_write {
             MicroOp::Write { key, value }
         } else {
-            MicroOp::Read { key, value, timestamp: access.timestamp }
+            MicroOp::Read {
+                key,
+                value,
+                timestamp: access.timestamp,
+            }
         });
     }
-    Transaction { began: transaction.began, outcome: transaction.outcome, timestamp: transaction.timestamp, requests }
+    Transaction {
+        began: transaction.began,
+        outcome: transaction.outcome,
+        timestamp: transaction.timestamp,
+        requests,
+    }
 }

@@ -31,7 +31,9 @@ impl DependencyCycle<'_> {
 
     /// Describes the anomaly if a transaction overwrote a change that it had not read.
     fn describe_lost_update(&self) -> Option<String> {
-        let [first, .., last] = &*self.anomaly.steps else { return None };
+        let [first, .., last] = &*self.anomaly.steps else {
+            return None;
+        };
         if self.anomaly.kind != Phenomenon::LostUpdate || !matches!(last.why, Dependency::Changed(_)) {
             return None;
         }
@@ -44,12 +46,16 @@ impl DependencyCycle<'_> {
             None => format!("deleted {key}"),
         };
         let lost = self.describe_write(last.from, key);
-        Some(format!("{name} read {read} and then {wrote}. That overwrote {lost}, which {name} never saw"))
+        Some(format!(
+            "{name} read {read} and then {wrote}. That overwrote {lost}, which {name} never saw"
+        ))
     }
 
     /// Describes the anomaly if it consists of two writes whose versions contradict their order in real time.
     fn describe_wrong_order(&self) -> Option<String> {
-        let [first, second] = &*self.anomaly.steps else { return None };
+        let [first, second] = &*self.anomaly.steps else {
+            return None;
+        };
         let (real_time, overwrite) = match (first.why, second.why) {
             (Dependency::Time, Dependency::Changed(_)) => (first, second),
             (Dependency::Changed(_), Dependency::Time) => (second, first),
@@ -59,7 +65,9 @@ impl DependencyCycle<'_> {
         let key = self.key(overwrite)?;
         let old = self.describe_write(real_time.from, key);
         let new = self.describe_write(real_time.to, key);
-        Some(format!("{old} was committed before {new} was written, but the store treats it as the newer one"))
+        Some(format!(
+            "{old} was committed before {new} was written, but the store treats it as the newer one"
+        ))
     }
 
     fn describe_short_cycle(&self) -> String {
@@ -125,7 +133,10 @@ impl DependencyCycle<'_> {
         let reader = self.name(step.to);
         if step.from == step.to {
             // No other transaction explains the value. `false` sorts first, so this prefers an uncommitted read.
-            let read = self.transaction(step.to).external_reads(key).min_by_key(|read| self.is_committed(read));
+            let read = self
+                .transaction(step.to)
+                .external_reads(key)
+                .min_by_key(|read| self.is_committed(read));
             let found = read_result(key, read.and_then(|read| read.value));
             return format!("{reader} read {found}, which was never committed");
         }
@@ -145,7 +156,12 @@ impl DependencyCycle<'_> {
             .steps
             .iter()
             .map(|step| {
-                format!("{} must come before {}: {}.", self.name(step.from), self.name(step.to), self.reason(step))
+                format!(
+                    "{} must come before {}: {}.",
+                    self.name(step.from),
+                    self.name(step.to),
+                    self.reason(step)
+                )
             })
             .collect();
         format!("no serial order explains them. {} That is a cycle", sentences.join(" "))
@@ -153,7 +169,9 @@ impl DependencyCycle<'_> {
 
     /// Says why one transaction of a cycle comes before the next one.
     fn reason(&self, step: &CycleStep) -> String {
-        let Some(key) = self.key(step) else { return "the first ended before the second began".into() };
+        let Some(key) = self.key(step) else {
+            return "the first ended before the second began".into();
+        };
         let change = |number| match self.written_value(number, key) {
             Some(value) => format!("{key}={value}"),
             None => format!("deletion of {key}"),
@@ -165,7 +183,11 @@ impl DependencyCycle<'_> {
         } else if let Dependency::Read(_) = step.why {
             format!("the second saw the first's {}", change(step.from))
         } else {
-            format!("the first's {} was overwritten by the second's {}", change(step.from), change(step.to))
+            format!(
+                "the first's {} was overwritten by the second's {}",
+                change(step.from),
+                change(step.to)
+            )
         }
     }
 
@@ -191,9 +213,15 @@ impl DependencyCycle<'_> {
 
         if others_of_client.is_empty() || self.is_simple_stale_read() {
             String::from(name)
-        } else if others_of_client.iter().any(|other| time(other.began_at) == time(*began_at)) {
+        } else if others_of_client
+            .iter()
+            .any(|other| time(other.began_at) == time(*began_at))
+        {
             // Start times can be equal, for example if messages are delivered by hand, so count transactions instead.
-            let nth = self.transactions[..=number as usize].iter().filter(|other| other.client == *client).count();
+            let nth = self.transactions[..=number as usize]
+                .iter()
+                .filter(|other| other.client == *client)
+                .count();
             format!("{name} (transaction {nth})")
         } else {
             format!("{name} (begun at {})", time(*began_at))
@@ -213,7 +241,11 @@ impl DependencyCycle<'_> {
         self.transactions
             .iter()
             .filter(|transaction| transaction.timestamp == read.timestamp)
-            .any(|transaction| transaction.last_write(read.key).is_some_and(|write| write.value == read.value))
+            .any(|transaction| {
+                transaction
+                    .last_write(read.key)
+                    .is_some_and(|write| write.value == read.value)
+            })
     }
 
     fn written_value(&self, number: u32, key: &Key) -> Option<&Value> {

@@ -15,7 +15,10 @@ use kvs_check::{Budget, Verdict};
 use kvs_process::model::ClientId;
 
 /// The budget for each search for a linearization.
-const SEARCH_BUDGET: Budget = Budget { steps: 20_000, configurations: 20_000 };
+const SEARCH_BUDGET: Budget = Budget {
+    steps: 20_000,
+    configurations: 20_000,
+};
 /// If more operations than this have to be kept, the key is no longer checked.
 const OPERATIONS_MAX: usize = 200;
 
@@ -82,25 +85,37 @@ impl KeyHistory {
             return;
         }
         if self.operations.len() >= OPERATIONS_MAX {
-            *self = Self { has_overflowed: true, ..Self::default() };
+            *self = Self {
+                has_overflowed: true,
+                ..Self::default()
+            };
             return;
         }
 
         self.search().call(0, StoreOp::One(access));
         self.events.push(KeyEvent::Call(self.operations.len()));
-        self.operations.push(KeyOperation { index, client, access, outcome: ClientOutcome::InProgress });
+        self.operations.push(KeyOperation {
+            index,
+            client,
+            access,
+            outcome: ClientOutcome::InProgress,
+        });
     }
 
     /// Ends a write. Unlike the end of a read, this can't reveal a contradiction.
     pub(super) fn end_write(&mut self, index: usize, outcome: ClientOutcome) {
-        let Some(position) = self.find_in_progress(index) else { return };
+        let Some(position) = self.find_in_progress(index) else {
+            return;
+        };
         self.end(position, outcome);
         self.compact();
     }
 
     /// Ends an operation that has neither read nor written anything, as far as its client knows.
     pub(super) fn end_without_effect(&mut self, index: usize) {
-        let Some(position) = self.find_in_progress(index) else { return };
+        let Some(position) = self.find_in_progress(index) else {
+            return;
+        };
         if self.has_taken_effect(position) {
             // A read has seen the value, so the write did have an effect. Keep it, so that later reads of the value
             // don't count as contradictions.
@@ -142,10 +157,18 @@ impl KeyHistory {
                 operation.access.change == Modification::Delete && operation.outcome == ClientOutcome::Done
             }));
         }
-        proof.extend(proof_positions.iter().map(|position| &self.operations[*position as usize]));
+        proof.extend(
+            proof_positions
+                .iter()
+                .map(|position| &self.operations[*position as usize]),
+        );
 
         let read = &self.operations[read_position];
-        let own = || proof.iter().filter(|operation| operation.index != read.index && operation.client == read.client);
+        let own = || {
+            proof
+                .iter()
+                .filter(|operation| operation.index != read.index && operation.client == read.client)
+        };
         KeyContradiction {
             operations: proof.iter().map(|operation| operation.index).collect(),
             has_own_write: own().any(|operation| operation.is_write()),
@@ -172,7 +195,11 @@ impl KeyHistory {
             match *event {
                 KeyEvent::Call(position) => {
                     let access = self.operations[position].access;
-                    let op = if omitted.contains(&position) { StoreOp::nothing() } else { StoreOp::One(access) };
+                    let op = if omitted.contains(&position) {
+                        StoreOp::nothing()
+                    } else {
+                        StoreOp::One(access)
+                    };
                     search.call(0, op);
                 }
                 KeyEvent::Return(position) if omitted.contains(&position) => {}
@@ -198,7 +225,8 @@ impl KeyHistory {
 
     fn remove(&mut self, removed: usize) {
         self.operations.remove(removed);
-        self.events.retain(|event| *event != KeyEvent::Call(removed) && *event != KeyEvent::Return(removed));
+        self.events
+            .retain(|event| *event != KeyEvent::Call(removed) && *event != KeyEvent::Return(removed));
         for KeyEvent::Call(position) | KeyEvent::Return(position) in &mut self.events {
             if *position > removed {
                 *position -= 1;
@@ -209,11 +237,17 @@ impl KeyHistory {
 
     /// Forgets the operations that can no longer affect an answer. Does nothing while an operation is in progress.
     fn compact(&mut self) {
-        if self.operations.iter().any(|operation| operation.outcome == ClientOutcome::InProgress) {
+        if self
+            .operations
+            .iter()
+            .any(|operation| operation.outcome == ClientOutcome::InProgress)
+        {
             return;
         }
         let is_done = self.done_operations();
-        let Some(last_writes) = self.last_writes(&is_done) else { return };
+        let Some(last_writes) = self.last_writes(&is_done) else {
+            return;
+        };
         let pending_writes = (0..self.operations.len())
             .filter(|position| self.operations[*position].outcome == ClientOutcome::Unknown && !is_done[*position]);
 
@@ -233,8 +267,9 @@ impl KeyHistory {
 
     /// Returns for each position whether compaction should treat the operation as having taken effect.
     fn done_operations(&self) -> Vec<bool> {
-        let mut is_done: Vec<bool> =
-            (0..self.operations.len()).map(|position| self.has_taken_effect(position)).collect();
+        let mut is_done: Vec<bool> = (0..self.operations.len())
+            .map(|position| self.has_taken_effect(position))
+            .collect();
 
         // If a read saw a value that several unanswered writes have, one of them took effect, but it is unknown which.
         // Omit them, newest first, as long as the reads can still be explained. That leaves the earliest as done.
@@ -277,7 +312,10 @@ impl KeyHistory {
         candidates.sort_by_key(|position| (!is_done[*position], Reverse(*position)));
         let mut distinct: Vec<usize> = Vec::new();
         for position in candidates {
-            if distinct.iter().all(|other| self.operations[*other].access != self.operations[position].access) {
+            if distinct
+                .iter()
+                .all(|other| self.operations[*other].access != self.operations[position].access)
+            {
                 distinct.push(position);
             }
         }
@@ -289,7 +327,9 @@ impl KeyHistory {
         // Earlier reads may have settled the order of these writes. Keep a write only if a read could return it now.
         let mut readable = Vec::new();
         for position in distinct {
-            let Some(read) = self.operations[position].access.read_after() else { continue };
+            let Some(read) = self.operations[position].access.read_after() else {
+                continue;
+            };
             let mut search = self.search().clone();
             let number = search.call(0, StoreOp::nothing());
             search.returned(number, StoreOp::One(read));
@@ -314,7 +354,9 @@ impl KeyHistory {
             }
         }
 
-        let mut writes: Vec<usize> = (0..count).filter(|position| self.operations[*position].is_write()).collect();
+        let mut writes: Vec<usize> = (0..count)
+            .filter(|position| self.operations[*position].is_write())
+            .collect();
         let mut last_call = None;
         for &write in writes.iter().filter(|write| is_done[**write]) {
             // A write without a reply had taken effect by the time that a read returned its value.

@@ -118,7 +118,10 @@ impl LiveCheck {
             keyless: if workload.has_keys() {
                 None
             } else {
-                Some(KeylessCheck { workload, history: History::default() })
+                Some(KeylessCheck {
+                    workload,
+                    history: History::default(),
+                })
             },
             suspect: None,
             found: None,
@@ -141,11 +144,22 @@ impl LiveCheck {
         // The search for a value looks only at the world, so it needs no history.
         let history = History::default();
         let quiet_since = self.last_event.max(last_input);
-        let run = CheckedRun { config, world, history: &history, events: 0, inputs: &[], quiet_since };
+        let run = CheckedRun {
+            config,
+            world,
+            history: &history,
+            events: 0,
+            inputs: &[],
+            quiet_since,
+        };
 
         for _ in 0..keys.min(self.keys.len()) {
             let after = self.last_checked_key.as_ref().map_or(Bound::Unbounded, Bound::Excluded);
-            let next = self.keys.range((after, Bound::Unbounded)).next().or_else(|| self.keys.first_key_value());
+            let next = self
+                .keys
+                .range((after, Bound::Unbounded))
+                .next()
+                .or_else(|| self.keys.first_key_value());
             let Some((key, watched)) = next else { return };
             let key = key.clone();
             if let Some((index, value)) = watched.last_write.acknowledged()
@@ -176,9 +190,15 @@ impl LiveCheck {
     }
 
     fn check_keyless_reply(&mut self, now: Time) {
-        let Some(KeylessCheck { workload, history }) = &self.keyless else { return };
-        let Some(HistoryEvent::Returned(index)) = history.events().last() else { return };
-        let Some(wrong_read) = WrongRead::detect(*workload, history.operations(), *index) else { return };
+        let Some(KeylessCheck { workload, history }) = &self.keyless else {
+            return;
+        };
+        let Some(HistoryEvent::Returned(index)) = history.events().last() else {
+            return;
+        };
+        let Some(wrong_read) = WrongRead::detect(*workload, history.operations(), *index) else {
+            return;
+        };
         if wrong_read.excused_after.is_some() {
             self.suspect = Some(wrong_read);
         } else {
@@ -191,7 +211,11 @@ impl LiveCheck {
         let watched = self.keys.entry(key.clone()).or_insert_with(|| {
             // A pending clear can delete this key, too, although it was called before the key was first used.
             let mut watched = WatchedKey::default();
-            let delete = Access { key: id(key.as_str()), found: Observed::Anything, change: Modification::Delete };
+            let delete = Access {
+                key: id(key.as_str()),
+                found: Observed::Anything,
+                change: Modification::Delete,
+            };
             for clear in &self.pending_clears {
                 watched.on_call(clear.index, clear.client, delete, None, self.write_order);
             }
@@ -221,14 +245,24 @@ impl LiveCheck {
         let index = self.calls;
         let client = request.id.client;
         self.calls += 1;
-        self.open_operations.insert(request.id, OpenOperation { index, request: request.clone() });
+        self.open_operations.insert(
+            request.id,
+            OpenOperation {
+                index,
+                request: request.clone(),
+            },
+        );
         if clears_all(&request.op) {
             self.pending_clears.push(PendingClear { index, client });
         }
 
         let op = translate_call(&request.op);
         let has_single_key = request.op.key().is_some();
-        let put = if has_single_key { request.op.puts().first().map(|(_, value)| *value) } else { None };
+        let put = if has_single_key {
+            request.op.puts().first().map(|(_, value)| *value)
+        } else {
+            None
+        };
         let write_order = self.write_order;
         for key in self.keys_of(&request.op) {
             let access = simplified(op.access_to(id(key.as_str())));
@@ -237,7 +271,9 @@ impl LiveCheck {
     }
 
     fn on_return(&mut self, request: RequestId, outcome: &Outcome, now: Time) {
-        let Some(OpenOperation { index, request }) = self.open_operations.remove(&request) else { return };
+        let Some(OpenOperation { index, request }) = self.open_operations.remove(&request) else {
+            return;
+        };
         if request.op.is_write() {
             for key in self.keys_of(&request.op) {
                 self.watched(&key).on_write_return(index, outcome);
@@ -264,7 +300,9 @@ impl LiveCheck {
                 continue;
             }
 
-            let Some(contradiction) = history.end_read(index, found) else { continue };
+            let Some(contradiction) = history.end_read(index, found) else {
+                continue;
+            };
             self.found = Some(Anomaly {
                 kind: AnomalyKind::WrongAnswer,
                 guarantee: self.guarantee_to_report(&contradiction),
@@ -286,13 +324,18 @@ impl LiveCheck {
         }
         broken.push(Guarantee::Linearizability);
 
-        *broken.iter().rfind(|guarantee| self.claims.contains(guarantee)).unwrap_or(&broken[0])
+        *broken
+            .iter()
+            .rfind(|guarantee| self.claims.contains(guarantee))
+            .unwrap_or(&broken[0])
     }
 }
 
 impl Observer for LiveCheck {
     fn on_event(&mut self, now: Time, event: WorldEvent<'_>) {
-        let WorldEvent::ToOutside { message, .. } = event else { return };
+        let WorldEvent::ToOutside { message, .. } = event else {
+            return;
+        };
         if let Some(keyless) = &mut self.keyless {
             keyless.history.on_event(now, event);
         }
@@ -322,7 +365,9 @@ impl TransactionCheck {
             return None;
         }
         let (guarantee, failure) = isolation::weakest_broken_level(&self.history, usize::MAX, &self.names)?;
-        let HistoryEvent::Returned(subject) = *self.history.events().last()? else { return None };
+        let HistoryEvent::Returned(subject) = *self.history.events().last()? else {
+            return None;
+        };
         self.has_reported = true;
 
         // Add the last reply to the proof, because it can be the only sign that an unanswered commit has succeeded.
@@ -330,7 +375,13 @@ impl TransactionCheck {
         operations.push(subject);
         operations.sort_unstable();
         operations.dedup();
-        Some(Anomaly { kind: AnomalyKind::WrongAnswer, operations, subject, guarantee, at: now })
+        Some(Anomaly {
+            kind: AnomalyKind::WrongAnswer,
+            operations,
+            subject,
+            guarantee,
+            at: now,
+        })
     }
 }
 
@@ -374,9 +425,10 @@ mod tests {
 
     #[test]
     fn keeps_only_relevant_operations() {
-        for text in
-            ["zoo local\ntraffic every 20ms keys 3\nrun 100s", "zoo replicated\ntraffic every 20ms keys 3\nrun 60s"]
-        {
+        for text in [
+            "zoo local\ntraffic every 20ms keys 3\nrun 100s",
+            "zoo replicated\ntraffic every 20ms keys 3\nrun 60s",
+        ] {
             let schedule = Schedule::parse(text, &kvs_core::catalog::built_in()).expect("a schedule");
             let mut live = LiveCheck::new(&schedule.config);
             let outcome = schedule.run(&mut live);

@@ -34,7 +34,14 @@ impl WatchedKey {
         let may_expire = matches!(access.change, Modification::PutExpiring(_));
         if may_expire {
             // Model the expiry as a delete that can take effect at any later time.
-            self.history.call(index, client, Access { change: Modification::Delete, ..access });
+            self.history.call(
+                index,
+                client,
+                Access {
+                    change: Modification::Delete,
+                    ..access
+                },
+            );
             self.history.end_write(index, ClientOutcome::Unknown);
         }
         self.history.call(index, client, access);
@@ -83,7 +90,11 @@ impl LastWrite {
 
         let may_lose_to_earlier_write =
             self.unanswered > 0 || (order == WriteOrder::Causal && self.has_several_writers);
-        self.put = if may_lose_to_earlier_write { None } else { put.map(|value| (index, value.clone())) };
+        self.put = if may_lose_to_earlier_write {
+            None
+        } else {
+            put.map(|value| (index, value.clone()))
+        };
         self.is_acknowledged = false;
         self.unanswered += 1;
     }

@@ -20,7 +20,9 @@ pub(super) struct ReplicaDifference {
 /// Finds two servers that should have equal data, but don't.
 pub(super) fn find_difference(world: &World) -> Option<ReplicaDifference> {
     for group in replica_groups(world) {
-        let Some((&one, others)) = group.split_first() else { continue };
+        let Some((&one, others)) = group.split_first() else {
+            continue;
+        };
         for &other in others {
             if let Some(key) = differing_key(world, one, other) {
                 return Some(ReplicaDifference { one, other, key });
@@ -49,19 +51,29 @@ pub fn count_distinct_states(world: &World) -> usize {
 
 /// Whether a server stores a value that it doesn't return to clients yet.
 pub(super) fn holds_back_values(world: &World, node: NodeId) -> bool {
-    let Some(stored) = stored_values(world, node) else { return false };
+    let Some(stored) = stored_values(world, node) else {
+        return false;
+    };
     readable_values(world, node).is_some_and(|readable| differing_merged_key(stored, readable).is_some())
 }
 
 /// Returns the groups of servers that should have equal data: one group per shard, or a single group if the store is
 /// not sharded. Leaves out servers that are down.
 pub(in crate::check) fn replica_groups(world: &World) -> Vec<Vec<NodeId>> {
-    let servers = || world.node_ids().filter(|node| world.is_up(*node) && world.node(*node).as_server().is_some());
+    let servers = || {
+        world
+            .node_ids()
+            .filter(|node| world.is_up(*node) && world.node(*node).as_server().is_some())
+    };
     let views = servers().filter_map(|node| Some(world.node(node).status().shards?.map.view()));
     let Some(newest_view) = views.max_by_key(|view| view.epoch) else {
         return vec![servers().collect()];
     };
-    newest_view.shards.iter().map(|shard| servers().filter(|node| is_in_shard(world, *node, shard)).collect()).collect()
+    newest_view
+        .shards
+        .iter()
+        .map(|shard| servers().filter(|node| is_in_shard(world, *node, shard)).collect())
+        .collect()
 }
 
 fn is_in_shard(world: &World, node: NodeId, shard: &Shard) -> bool {
@@ -73,8 +85,15 @@ fn is_in_shard(world: &World, node: NodeId, shard: &Shard) -> bool {
 }
 
 fn contents(world: &World, node: NodeId) -> Vec<(Key, Vec<Value>)> {
-    let Some(server) = world.node(node).as_server() else { return Vec::new() };
-    server.storage().all().iter().map(|entry| (entry.key.clone(), entry.values.clone())).collect()
+    let Some(server) = world.node(node).as_server() else {
+        return Vec::new();
+    };
+    server
+        .storage()
+        .all()
+        .iter()
+        .map(|entry| (entry.key.clone(), entry.values.clone()))
+        .collect()
 }
 
 /// Returns a key for which two servers have different data.
@@ -90,7 +109,10 @@ fn differing_key(world: &World, one: NodeId, other: NodeId) -> Option<Key> {
 }
 
 fn differing_plain_key(one: StorageRef<'_>, other: StorageRef<'_>) -> Option<Key> {
-    one.keys().into_iter().chain(other.keys()).find(|key| one.read(key) != other.read(key))
+    one.keys()
+        .into_iter()
+        .chain(other.keys())
+        .find(|key| one.read(key) != other.read(key))
 }
 
 fn differing_merged_key(one: &dyn MergedValues, other: &dyn MergedValues) -> Option<Key> {
@@ -101,7 +123,11 @@ fn differing_merged_key(one: &dyn MergedValues, other: &dyn MergedValues) -> Opt
 fn unmatched_key(values: &dyn MergedValues, other: &dyn MergedValues) -> Option<Key> {
     values
         .visible()
-        .find(|(key, stored)| !other.get(key).is_some_and(|counterpart| counterpart.is_equivalent(stored)))
+        .find(|(key, stored)| {
+            !other
+                .get(key)
+                .is_some_and(|counterpart| counterpart.is_equivalent(stored))
+        })
         .map(|(key, _)| key.clone())
 }
 

@@ -20,14 +20,19 @@ use crate::world::World;
 pub(in crate::check) fn has_copy(run: &CheckedRun<'_>, key: &Key, value: &Value) -> bool {
     let CheckedRun { world, config, .. } = run;
     let is_on_server = config.server_ids().any(|node| {
-        let Some(server) = world.node(node).as_server() else { return false };
+        let Some(server) = world.node(node).as_server() else {
+            return false;
+        };
         if world.is_up(node) {
             server_has(server, key, value)
         } else {
             config.protocol.recovers_values(config) && will_recover(world, node, key, value)
         }
     });
-    is_on_server || world.unhandled().any(|envelope| message_carries(config, &envelope.message, key, value))
+    is_on_server
+        || world
+            .unhandled()
+            .any(|envelope| message_carries(config, &envelope.message, key, value))
 }
 
 /// Whether a server has this value and may return it to a client.
@@ -49,14 +54,19 @@ pub(super) fn may_be_served(run: &CheckedRun<'_>, key: &Key, value: &Value) -> b
 pub(super) fn is_known_as_replaced(run: &CheckedRun<'_>, key: &Key, value: &Value) -> bool {
     let CheckedRun { world, config, .. } = run;
     let is_known_to_server = config.server_ids().any(|node| {
-        let Some(server) = world.node(node).as_server() else { return false };
+        let Some(server) = world.node(node).as_server() else {
+            return false;
+        };
         if world.is_up(node) {
             server_has_replaced(node, server, key, value)
         } else {
             config.server.journal && !will_recover(world, node, key, value)
         }
     });
-    is_known_to_server || world.unhandled().any(|envelope| message_replaces(&envelope.message, key, value))
+    is_known_to_server
+        || world
+            .unhandled()
+            .any(|envelope| message_replaces(&envelope.message, key, value))
 }
 
 /// Whether a server has this value in its storage, among the keys that it is handing over, or in a log entry that it
@@ -72,8 +82,15 @@ fn server_has(server: &Server, key: &Key, value: &Value) -> bool {
         return true;
     }
 
-    let write = Write { key: key.clone(), value: Some(value.clone()) };
-    let mut unapplied = status.log.into_iter().flatten().filter(|entry| entry.index >= status.next_to_apply);
+    let write = Write {
+        key: key.clone(),
+        value: Some(value.clone()),
+    };
+    let mut unapplied = status
+        .log
+        .into_iter()
+        .flatten()
+        .filter(|entry| entry.index >= status.next_to_apply);
     unapplied.any(|entry| entry.command.is_some_and(|command| command.carries(&write)))
 }
 
@@ -101,7 +118,9 @@ fn storage_has(storage: StorageRef<'_>, key: &Key, value: &Value) -> bool {
 
 /// Whether a server that is down will have this value after a restart. Boots a copy of the server to find out.
 fn will_recover(world: &World, node: NodeId, key: &Key, value: &Value) -> bool {
-    let Some(mut server) = world.node(node).as_server().cloned() else { return false };
+    let Some(mut server) = world.node(node).as_server().cloned() else {
+        return false;
+    };
     let host = Host {
         me: node,
         incarnation: 0,
@@ -116,25 +135,28 @@ fn will_recover(world: &World, node: NodeId, key: &Key, value: &Value) -> bool {
 
 fn message_carries(config: &ClusterConfig, message: &Message, key: &Key, value: &Value) -> bool {
     match message {
-        Message::Sharding(sharding::Message::Handoff { parcels, .. }) => {
-            parcels.iter().any(|(parcel_key, parcel)| parcel_key == key && parcel.values().contains(value))
-        }
+        Message::Sharding(sharding::Message::Handoff { parcels, .. }) => parcels
+            .iter()
+            .any(|(parcel_key, parcel)| parcel_key == key && parcel.values().contains(value)),
         // Servers that act as a single copy must have a write before they confirm it, so their messages don't count.
-        Message::Peer(message) if !config.acts_as_one_copy() => {
-            message.label().carries(&Write { key: key.clone(), value: Some(value.clone()) })
-        }
+        Message::Peer(message) if !config.acts_as_one_copy() => message.label().carries(&Write {
+            key: key.clone(),
+            value: Some(value.clone()),
+        }),
         // A duplicate of the client's request may still arrive and write the value again.
         Message::Sharding(sharding::Message::Proxy(request)) => request.op.puts().contains(&(key, value)),
-        message => message.as_request().is_some_and(|request| request.op.puts().contains(&(key, value))),
+        message => message
+            .as_request()
+            .is_some_and(|request| request.op.puts().contains(&(key, value))),
     }
 }
 
 fn message_replaces(message: &Message, key: &Key, value: &Value) -> bool {
     match message {
         Message::Peer(message) => message.label().replaces(key, value),
-        Message::Sharding(sharding::Message::Handoff { parcels, .. }) => {
-            parcels.iter().any(|(parcel_key, parcel)| parcel_key == key && !parcel.values().contains(value))
-        }
+        Message::Sharding(sharding::Message::Handoff { parcels, .. }) => parcels
+            .iter()
+            .any(|(parcel_key, parcel)| parcel_key == key && !parcel.values().contains(value)),
         // A duplicate of the client's request may still arrive and remove the value again.
         Message::Sharding(sharding::Message::Proxy(request)) => request.op.writes(key),
         message => message.as_request().is_some_and(|request| request.op.writes(key)),

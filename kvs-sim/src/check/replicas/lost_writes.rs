@@ -48,14 +48,19 @@ pub(in crate::check) fn is_write_lost(run: &CheckedRun<'_>, index: usize) -> boo
 fn find_lost_put(run: &CheckedRun<'_>, excused_until: Time) -> Option<Proof> {
     for write in newest_writes(run) {
         let WriteOperation { index, operation, key } = write;
-        let (KVSOperation::Put(_, value) | KVSOperation::PutIf(_, value, _)) = operation.op() else { continue };
+        let (KVSOperation::Put(_, value) | KVSOperation::PutIf(_, value, _)) = operation.op() else {
+            continue;
+        };
         let is_lost = operation.called >= excused_until
             && is_acknowledged(run, index)
             && !has_copy(run, key, value)
             && !may_be_overwritten(run, write, excused_until);
         if is_lost {
             let what = format!("{key}={value} was acknowledged, and no server has it anymore");
-            return Some(Proof { operations: vec![index], what });
+            return Some(Proof {
+                operations: vec![index],
+                what,
+            });
         }
     }
     None
@@ -82,10 +87,15 @@ fn find_lost_delete(run: &CheckedRun<'_>, excused_until: Time) -> Option<Proof> 
 
         for value in values_known_before(run, write) {
             // If several puts wrote this value, the copy may come from a put that the client didn't know about.
-            let Some(put) = only_put_of(&operations[..index], key, value) else { continue };
+            let Some(put) = only_put_of(&operations[..index], key, value) else {
+                continue;
+            };
             if may_be_served(run, key, value) && !is_known_as_replaced(run, key, value) {
                 let what = format!("the deletion of {key}={value} was acknowledged, and no server has it");
-                return Some(Proof { operations: vec![put, index], what });
+                return Some(Proof {
+                    operations: vec![put, index],
+                    what,
+                });
             }
         }
     }
@@ -134,14 +144,21 @@ fn may_be_overwritten(run: &CheckedRun<'_>, write: WriteOperation<'_>, excused_u
     let known_values = can_earlier_write_win(run).then(|| values_known_before(run, write));
 
     // Start with the newest write, which is the most likely match.
-    let mut rivals = run.operations().iter().enumerate().rev().filter(|(_, rival)| rival.op().writes(key));
+    let mut rivals = run
+        .operations()
+        .iter()
+        .enumerate()
+        .rev()
+        .filter(|(_, rival)| rival.op().writes(key));
     rivals.any(|(rival_index, rival)| {
         let is_earlier_in_session = rival.id.client == operation.id.client && rival.id.sequence < operation.id.sequence;
         let had_ended = run.ended(rival_index).is_some_and(|ended| {
             matches!(ended.outcome, Outcome::Ok(_)) && (is_earlier_in_session || ended.at < operation.called)
         });
         let was_known = is_earlier_in_session
-            || known_values.as_ref().is_none_or(|known| values_put(rival, key).any(|value| known.contains(value)));
+            || known_values
+                .as_ref()
+                .is_none_or(|known| values_put(rival, key).any(|value| known.contains(value)));
         let is_superseded = had_ended && was_known && rival.called >= excused_until;
         rival_index != index && !is_superseded && !is_refused_by_now(run, rival_index)
     })
@@ -152,9 +169,10 @@ fn may_be_overwritten(run: &CheckedRun<'_>, write: WriteOperation<'_>, excused_u
 fn can_earlier_write_win(run: &CheckedRun<'_>) -> bool {
     match run.config.conflict_resolution() {
         Some(ConflictResolution::LogicalOrder) => true,
-        Some(ConflictResolution::Timestamp) => {
-            run.inputs.iter().any(|(_, input)| matches!(input, Input::Clock { offset_us, .. } if *offset_us != 0))
-        }
+        Some(ConflictResolution::Timestamp) => run
+            .inputs
+            .iter()
+            .any(|(_, input)| matches!(input, Input::Clock { offset_us, .. } if *offset_us != 0)),
         _ => false,
     }
 }
@@ -168,7 +186,13 @@ fn values_known_before<'a>(run: &CheckedRun<'a>, write: WriteOperation<'_>) -> S
         }
         known.extend(values_put(operation, write.key));
 
-        let Some(OperationEnd { outcome: Outcome::Ok(response), .. }) = run.ended(index) else { continue };
+        let Some(OperationEnd {
+            outcome: Outcome::Ok(response),
+            ..
+        }) = run.ended(index)
+        else {
+            continue;
+        };
         if operation.op().key() == Some(write.key) {
             known.extend(response.values().unwrap_or_default());
         }
@@ -180,7 +204,12 @@ fn values_known_before<'a>(run: &CheckedRun<'a>, write: WriteOperation<'_>) -> S
 }
 
 fn values_put<'a>(operation: &'a Operation, key: &Key) -> impl Iterator<Item = &'a Value> {
-    operation.op().puts().into_iter().filter(move |(written, _)| *written == key).map(|(_, value)| value)
+    operation
+        .op()
+        .puts()
+        .into_iter()
+        .filter(move |(written, _)| *written == key)
+        .map(|(_, value)| value)
 }
 
 fn is_acknowledged(run: &CheckedRun<'_>, index: usize) -> bool {

@@ -51,7 +51,10 @@ pub(super) fn convergence(run: &CheckedRun<'_>, excused_until: Time) -> Verdict<
     let Some(ReplicaDifference { one, other, key }) = find_difference(world) else {
         return find_lost_write(run, excused_until).map_or(Verdict::Holds, Verdict::Broken);
     };
-    if world.cuts().any(|(from, to)| config.is_server(from) && config.is_server(to)) {
+    if world
+        .cuts()
+        .any(|(from, to)| config.is_server(from) && config.is_server(to))
+    {
         return Verdict::Undecided(Undecided::NotYet("replicas are cut off from each other"));
     }
     if may_be_converging(run) {
@@ -65,7 +68,10 @@ pub(super) fn convergence(run: &CheckedRun<'_>, excused_until: Time) -> Verdict<
         names.name(other),
         world.now().since(run.quiet_since)
     );
-    Verdict::Broken(Proof { operations: run.writes_of(&key), what })
+    Verdict::Broken(Proof {
+        operations: run.writes_of(&key),
+        what,
+    })
 }
 
 /// Checks that no acknowledged write is lost: each one must still be on a server or in a message. Skips writes that
@@ -100,7 +106,9 @@ pub(super) fn is_value_lost(run: &CheckedRun<'_>, key: &Key, value: &Value) -> b
 }
 
 fn hides_values(world: &World) -> bool {
-    world.node_ids().any(|node| world.node(node).as_server().is_some_and(Server::hides_values))
+    world
+        .node_ids()
+        .any(|node| world.node(node).as_server().is_some_and(Server::hides_values))
 }
 
 /// Whether a server has keys left to hand over or to receive after a change of the shard map.

@@ -30,7 +30,10 @@ pub fn settling_time(config: &ClusterConfig) -> Span {
     }
 
     let handoff_interval = is_sharded.then_some(HANDOFF_RESEND);
-    let longest_interval = gossip_interval.max(config.reacts_within()).max(handoff_interval).unwrap_or(Span::ZERO);
+    let longest_interval = gossip_interval
+        .max(config.reacts_within())
+        .max(handoff_interval)
+        .unwrap_or(Span::ZERO);
     let round_trip = config.links.latency_max + config.links.latency_max;
     (longest_interval + round_trip).saturating_mul(SETTLING_ROUNDS)
 }

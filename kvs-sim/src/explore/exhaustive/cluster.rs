@@ -43,7 +43,13 @@ pub struct Bounds {
 
 impl Default for Bounds {
     fn default() -> Self {
-        Self { drops: 0, duplicates: 0, crashes: 0, timers: 0, states: 1_000_000 }
+        Self {
+            drops: 0,
+            duplicates: 0,
+            crashes: 0,
+            timers: 0,
+            states: 1_000_000,
+        }
     }
 }
 
@@ -104,7 +110,10 @@ impl ClusterState {
             envelopes: Vec::new(),
         };
         for (client, call) in calls {
-            state.apply(Input::Call { client: *client, call: call.clone().into() });
+            state.apply(Input::Call {
+                client: *client,
+                call: call.clone().into(),
+            });
         }
 
         let world = state.sim.world();
@@ -135,7 +144,10 @@ impl ClusterState {
         // Completes disk syncs, which take no time here.
         self.sim.advance_to(moment.time, &mut observers);
 
-        self.last_input = Some(Arc::new(InputChain { input: (moment, input), previous: self.last_input.take() }));
+        self.last_input = Some(Arc::new(InputChain {
+            input: (moment, input),
+            previous: self.last_input.take(),
+        }));
         if self.history.events().len() > events {
             self.history_fingerprint = fingerprint_of_history(&self.history);
         }
@@ -156,7 +168,12 @@ impl ClusterState {
             return self.violated_invariant.clone();
         }
         // Until an operation ends, only the passing of time could break a guarantee, and time stands still here.
-        if self.history.operations().iter().all(|operation| operation.ended.is_none()) {
+        if self
+            .history
+            .operations()
+            .iter()
+            .all(|operation| operation.ended.is_none())
+        {
             return None;
         }
 
@@ -191,16 +208,41 @@ impl StateSpace for ClusterState {
     fn fingerprint(&self) -> u128 {
         let mut envelopes: Vec<u128> = self.envelopes.iter().map(|(_, envelope)| *envelope).collect();
         envelopes.sort_unstable();
-        let Bounds { drops, duplicates, crashes, timers, .. } = self.remaining;
-        fingerprint(&(&self.nodes, envelopes, self.history_fingerprint, drops, duplicates, crashes, timers))
+        let Bounds {
+            drops,
+            duplicates,
+            crashes,
+            timers,
+            ..
+        } = self.remaining;
+        fingerprint(&(
+            &self.nodes,
+            envelopes,
+            self.history_fingerprint,
+            drops,
+            duplicates,
+            crashes,
+            timers,
+        ))
     }
 
     fn add_choices(&self, choices: &mut Vec<Transition>) {
         let world = self.sim.world();
         let mut add = |node: NodeId, input: Input| {
             let is_client = world.node(node).as_client().is_some();
-            let is_bounded = !matches!(input, Input::Message { fate: Fate::Deliver, .. } | Input::Restart(_));
-            choices.push(Transition { input, node, is_client, is_bounded });
+            let is_bounded = !matches!(
+                input,
+                Input::Message {
+                    fate: Fate::Deliver,
+                    ..
+                } | Input::Restart(_)
+            );
+            choices.push(Transition {
+                input,
+                node,
+                is_client,
+                is_bounded,
+            });
         };
 
         let mut seen: Vec<u128> = Vec::new();
@@ -212,13 +254,25 @@ impl StateSpace for ClusterState {
             }
             seen.push(*fingerprint);
             if !world.would_overtake(id) {
-                add(envelope.to, Input::Message { id, fate: Fate::Deliver });
+                add(
+                    envelope.to,
+                    Input::Message {
+                        id,
+                        fate: Fate::Deliver,
+                    },
+                );
             }
             if self.remaining.drops > 0 {
                 add(envelope.to, Input::Message { id, fate: Fate::Drop });
             }
             if self.remaining.duplicates > 0 {
-                add(envelope.to, Input::Message { id, fate: Fate::Duplicate });
+                add(
+                    envelope.to,
+                    Input::Message {
+                        id,
+                        fate: Fate::Duplicate,
+                    },
+                );
             }
         }
 
@@ -232,7 +286,13 @@ impl StateSpace for ClusterState {
             }
             if self.remaining.timers > 0 {
                 for (timer, _) in world.timers(node) {
-                    add(node, Input::Fire { node, timer: timer.name().into() });
+                    add(
+                        node,
+                        Input::Fire {
+                            node,
+                            timer: timer.name().into(),
+                        },
+                    );
                 }
             }
         }
@@ -241,7 +301,9 @@ impl StateSpace for ClusterState {
     fn after(mut self, step: &Transition) -> Self {
         let remaining = match &step.input {
             Input::Message { fate: Fate::Drop, .. } => Some(&mut self.remaining.drops),
-            Input::Message { fate: Fate::Duplicate, .. } => Some(&mut self.remaining.duplicates),
+            Input::Message {
+                fate: Fate::Duplicate, ..
+            } => Some(&mut self.remaining.duplicates),
             Input::Crash(_) => Some(&mut self.remaining.crashes),
             Input::Fire { .. } => Some(&mut self.remaining.timers),
             _ => None,
@@ -287,7 +349,11 @@ fn fingerprints_of_envelopes(world: &World, known: &[(Sequence, u128)]) -> Vec<(
 }
 
 fn fingerprint_of_node(world: &World, node: NodeId) -> u128 {
-    let mut timers: Vec<String> = world.timers(node).iter().map(|(timer, _)| format!("{timer:?}")).collect();
+    let mut timers: Vec<String> = world
+        .timers(node)
+        .iter()
+        .map(|(timer, _)| format!("{timer:?}"))
+        .collect();
     timers.sort_unstable();
     let disk = world.disk(node);
     let files: Vec<_> = disk.files().map(|file| (file, disk.read(file))).collect();

@@ -39,7 +39,10 @@ pub fn explore(
 ) -> Exploration<Counterexample> {
     let config = &exploration_config(config);
     let first = ClusterState::new(config, calls, bounds);
-    let limits = SearchLimits { states: bounds.states, breadth: BREADTH };
+    let limits = SearchLimits {
+        states: bounds.states,
+        breadth: BREADTH,
+    };
 
     let checked_histories = RefCell::default();
     let has_answer = Cell::new(false);
@@ -56,7 +59,9 @@ pub fn explore(
         steps: exploration.steps,
         max_depth: exploration.max_depth,
         is_complete: exploration.is_complete,
-        found: exploration.found.map(|(state, violation)| state.to_counterexample(config, violation)),
+        found: exploration
+            .found
+            .map(|(state, violation)| state.to_counterexample(config, violation)),
         is_nearest: exploration.is_nearest,
         is_vacuous: !has_answer.get(),
     }
@@ -70,7 +75,10 @@ pub fn exploration_config(config: &ClusterConfig) -> ClusterConfig {
     adapted.links.latency_max = LATENCY;
     adapted.links.loss = Probability::NEVER;
     adapted.links.duplication = Probability::NEVER;
-    if config.options().any(|(option, _)| option.name == "sync-latency" && config.has_effect(option)) {
+    if config
+        .options()
+        .any(|(option, _)| option.name == "sync-latency" && config.has_effect(option))
+    {
         adapted.disks.sync_latency = Span::ZERO;
     }
     adapted

@@ -88,7 +88,9 @@ struct TakenChoice<C> {
 impl<S: StateSpace> QueuedState<S> {
     /// Whether a choice leads to a state that is also reached in another order.
     fn is_redundant(&self, choice: &S::Choice) -> bool {
-        let Some(TakenChoice { choices, index }) = &self.reached_by else { return false };
+        let Some(TakenChoice { choices, index }) = &self.reached_by else {
+            return false;
+        };
         S::is_redundant(&choices[*index], choice) && choices.contains(choice)
     }
 }
@@ -114,14 +116,22 @@ pub fn search<S: StateSpace, Match>(
         is_nearest: true,
         is_vacuous: false,
     };
-    let mut queue = VecDeque::from([QueuedState { state: first, depth: 0, reached_by: None }]);
+    let mut queue = VecDeque::from([QueuedState {
+        state: first,
+        depth: 0,
+        reached_by: None,
+    }]);
     // These lists are reused, because this loop runs a million times a second.
     let mut possible = Vec::new();
     let mut to_try = Vec::new();
 
     loop {
         let is_queue_full = queue.len() > limits.breadth;
-        let next = if is_queue_full { queue.pop_back() } else { queue.pop_front() };
+        let next = if is_queue_full {
+            queue.pop_back()
+        } else {
+            queue.pop_front()
+        };
         let Some(next) = next else { break };
         exploration.is_nearest &= !is_queue_full;
         if let Some(found) = find_match(&next.state) {
@@ -144,8 +154,15 @@ pub fn search<S: StateSpace, Match>(
                 continue;
             }
 
-            let reached_by = Some(TakenChoice { choices: choices.clone(), index });
-            queue.push_back(QueuedState { state, depth, reached_by });
+            let reached_by = Some(TakenChoice {
+                choices: choices.clone(),
+                index,
+            });
+            queue.push_back(QueuedState {
+                state,
+                depth,
+                reached_by,
+            });
             exploration.states += 1;
             exploration.max_depth = exploration.max_depth.max(depth);
             let is_report_due = exploration.states.is_multiple_of(REPORT_INTERVAL);

@@ -73,7 +73,11 @@ impl Percentiles {
             let rank = (spans.len() * percent).div_ceil(100);
             spans.get(rank.saturating_sub(1)).copied()
         };
-        Some(Self { p50: percentile(50)?, p95: percentile(95)?, p99: percentile(99)? })
+        Some(Self {
+            p50: percentile(50)?,
+            p95: percentile(95)?,
+            p99: percentile(99)?,
+        })
     }
 }
 
@@ -122,12 +126,18 @@ impl Measurements {
         while at < until {
             at = (at + every).min(until);
             runner.advance_to(at, &mut counter);
-            convergence.push(Some(Sample { value: count_distinct_states(runner.world()) as u64, at }));
+            convergence.push(Some(Sample {
+                value: count_distinct_states(runner.world()) as u64,
+                at,
+            }));
         }
 
         let operations = requested_operations(runner.inputs(), runner.history());
         let reads = answered_reads(runner.history());
-        let intervals = Intervals { length: every, count: convergence.len() };
+        let intervals = Intervals {
+            length: every,
+            count: convergence.len(),
+        };
         // The order must match the variants of `Measure`.
         let series = [
             availability_series(&operations, intervals, until),
@@ -137,7 +147,10 @@ impl Measurements {
         ];
 
         let count = |predicate: fn(&Outcome) -> bool| {
-            operations.iter().filter(|operation| operation.outcome().is_some_and(predicate)).count() as u64
+            operations
+                .iter()
+                .filter(|operation| operation.outcome().is_some_and(predicate))
+                .count() as u64
         };
         let measurements = Self {
             judgments: Judge::new(runner.config()).judge(&CheckedRun::so_far(&runner), Budget::LIVE),
@@ -200,7 +213,9 @@ impl RequestedOperation<'_> {
 
     /// Returns the time from the request to the answer, or `None` if there was no answer.
     fn latency(&self) -> Option<Span> {
-        self.ended.filter(|ended| ended.outcome.is_success()).map(|ended| ended.at.since(self.at))
+        self.ended
+            .filter(|ended| ended.outcome.is_success())
+            .map(|ended| ended.at.since(self.at))
     }
 }
 
@@ -230,10 +245,16 @@ fn requested_operations<'a>(inputs: &[(Moment, Input)], history: &'a History) ->
             }
             _ => operation.called,
         };
-        requested.push(RequestedOperation { at, ended: operation.ended.as_ref() });
+        requested.push(RequestedOperation {
+            at,
+            ended: operation.ended.as_ref(),
+        });
     }
 
-    let not_started = queues.into_values().flatten().map(|(at, _)| RequestedOperation { at, ended: None });
+    let not_started = queues
+        .into_values()
+        .flatten()
+        .map(|(at, _)| RequestedOperation { at, ended: None });
     requested.extend(not_started);
     requested
 }
@@ -311,7 +332,13 @@ fn latency_series(operations: &[RequestedOperation<'_>], intervals: Intervals) -
         if let Some(latency) = operation.latency()
             && let Some(index) = intervals.index_of(operation.at)
         {
-            keep_maximum(&mut series[index], Sample { value: latency.as_us(), at: operation.at });
+            keep_maximum(
+                &mut series[index],
+                Sample {
+                    value: latency.as_us(),
+                    at: operation.at,
+                },
+            );
         }
     }
     series
@@ -321,7 +348,13 @@ fn staleness_series(reads: &[MeasuredRead], intervals: Intervals) -> Vec<Option<
     let mut series = vec![None; intervals.count];
     for read in reads {
         if let Some(index) = intervals.index_of(read.called) {
-            keep_maximum(&mut series[index], Sample { value: read.staleness.as_us(), at: read.ended });
+            keep_maximum(
+                &mut series[index],
+                Sample {
+                    value: read.staleness.as_us(),
+                    at: read.ended,
+                },
+            );
         }
     }
     series

@@ -31,7 +31,11 @@ pub(super) fn answered_reads(history: &History) -> Vec<MeasuredRead> {
         {
             let writes = writes_by_key.get(key).map(Vec::as_slice).unwrap_or_default();
             let staleness = staleness(values, writes, operation.called);
-            reads.push(MeasuredRead { called: operation.called, ended: ended.at, staleness });
+            reads.push(MeasuredRead {
+                called: operation.called,
+                ended: ended.at,
+                staleness,
+            });
         }
     }
     reads
@@ -70,7 +74,11 @@ fn writes_by_key(history: &History) -> SortedMap<&Key, Vec<TimedWrite<'_>>> {
         writes.entry(key).or_default().push(TimedWrite {
             value,
             called: operation.called,
-            ended: operation.ended.as_ref().filter(|ended| ended.outcome != Outcome::Maybe).map(|ended| ended.at),
+            ended: operation
+                .ended
+                .as_ref()
+                .filter(|ended| ended.outcome != Outcome::Maybe)
+                .map(|ended| ended.at),
             is_acknowledged: operation.is_answered(),
         });
     }
@@ -95,5 +103,9 @@ fn staleness(values: &[Value], writes: &[TimedWrite<'_>], called: Time) -> Span 
 
 /// Returns when a value was first replaced, given that its own write ended at `written`.
 fn replaced_at(written: Time, writes: &[TimedWrite<'_>]) -> Option<Time> {
-    writes.iter().filter(|write| write.is_acknowledged && write.called >= written).filter_map(|write| write.ended).min()
+    writes
+        .iter()
+        .filter(|write| write.is_acknowledged && write.called >= written)
+        .filter_map(|write| write.ended)
+        .min()
 }

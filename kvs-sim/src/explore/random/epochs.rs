@@ -25,8 +25,13 @@ use crate::{Fate, Input, Links, Operation, Pattern, Runner};
 /// Converts the workload's length from [moves](super::RequestMix::moves) to epochs with about as many requests.
 const MOVES_PER_EPOCH: u32 = 6;
 /// The kinds of fault that epochs aim at chosen servers, and therefore don't also inject at random.
-const TARGETED_FAULTS: Faults =
-    Faults::new(&[Fault::Partition, Fault::CutLink, Fault::Crash, Fault::Pause, Fault::Delay]);
+const TARGETED_FAULTS: Faults = Faults::new(&[
+    Fault::Partition,
+    Fault::CutLink,
+    Fault::Crash,
+    Fault::Pause,
+    Fault::Delay,
+]);
 /// The message loss on a very bad network.
 const HEAVY_LOSS: Probability = Probability::from_percent(40);
 
@@ -69,7 +74,13 @@ impl<'r, 'a> Epochs<'r, 'a> {
         }
 
         let picker = MessagePicker::new(run.random.next_seed(), run.random.one_of([0, 15, 40, 80]));
-        Self { has_terms: run.has_terms(), run, servers, picker, held: Vec::new() }
+        Self {
+            has_terms: run.has_terms(),
+            run,
+            servers,
+            picker,
+            held: Vec::new(),
+        }
     }
 
     fn play_epoch(&mut self) -> Result<(), Violation> {
@@ -189,9 +200,15 @@ impl<'r, 'a> Epochs<'r, 'a> {
             0..=7 if may_partition => vec![cut(&[target], &peers)],
             8 if may_partition && may_cut_links => {
                 let links = if self.run.random.one_in(2) {
-                    Links::OneWay { from: vec![target], to: peers }
+                    Links::OneWay {
+                        from: vec![target],
+                        to: peers,
+                    }
                 } else {
-                    Links::OneWay { from: peers, to: vec![target] }
+                    Links::OneWay {
+                        from: peers,
+                        to: vec![target],
+                    }
                 };
                 vec![Input::Cut(links)]
             }
@@ -210,9 +227,17 @@ impl<'r, 'a> Epochs<'r, 'a> {
             14 if faults.contains(Fault::Pause) => vec![Input::Pause(target)],
             15 | 16 if faults.contains(Fault::Delay) => {
                 let pattern = if self.run.random.one_in(2) {
-                    Pattern { kind: None, from: Some(target), to: None }
+                    Pattern {
+                        kind: None,
+                        from: Some(target),
+                        to: None,
+                    }
                 } else {
-                    Pattern { kind: None, from: Some(peer), to: Some(target) }
+                    Pattern {
+                        kind: None,
+                        from: Some(peer),
+                        to: Some(target),
+                    }
                 };
                 self.run.held_patterns.push(pattern.clone());
                 vec![Input::Hold(pattern)]
@@ -232,7 +257,10 @@ impl<'r, 'a> Epochs<'r, 'a> {
             0..=3 if faults.contains(Fault::Crash) => self.run.reboot(from),
             0..=5 if faults.contains(Fault::Delay) => self.hold(message),
             0..=7 if faults.contains(Fault::Duplicate) => {
-                self.run.act(Input::Message { id, fate: Fate::Duplicate })?;
+                self.run.act(Input::Message {
+                    id,
+                    fate: Fate::Duplicate,
+                })?;
                 self.hold(message)
             }
             8 if faults.contains(Fault::Loss) => self.run.act(Input::Message { id, fate: Fate::Drop }),
@@ -244,7 +272,10 @@ impl<'r, 'a> Epochs<'r, 'a> {
 
     fn hold(&mut self, message: PickedMessage) -> Result<(), Violation> {
         self.held.push(message);
-        self.run.act(Input::Message { id: message.id, fate: Fate::Hold })
+        self.run.act(Input::Message {
+            id: message.id,
+            fate: Fate::Hold,
+        })
     }
 
     /// Releases the messages that are held for a random server.
@@ -257,8 +288,16 @@ impl<'r, 'a> Epochs<'r, 'a> {
     fn release(&mut self, is_due: impl Fn(&PickedMessage) -> bool) -> Result<(), Violation> {
         let world = self.run.runner.world();
         let can_arrive = |held: &PickedMessage| world.is_up(held.to) && !world.is_cut(held.from, held.to);
-        let due: Vec<PickedMessage> = self.held.extract_if(.., |held| is_due(held) && can_arrive(held)).collect();
-        due.into_iter().try_for_each(|held| self.run.act(Input::Message { id: held.id, fate: Fate::Release }))
+        let due: Vec<PickedMessage> = self
+            .held
+            .extract_if(.., |held| is_due(held) && can_arrive(held))
+            .collect();
+        due.into_iter().try_for_each(|held| {
+            self.run.act(Input::Message {
+                id: held.id,
+                fate: Fate::Release,
+            })
+        })
     }
 
     /// Applies random inputs as other styles do, such as a wrong clock, a membership change or a custom action.
@@ -303,7 +342,10 @@ impl<'r, 'a> Epochs<'r, 'a> {
         for client in self.run.idle_clients().into_iter().take(count) {
             let Some(op) = self.run.draw_operation() else { continue };
             let to = server.and_then(|server| self.run.addressable(server));
-            self.run.act(Input::Call { client, call: Call { op, to }.into() })?;
+            self.run.act(Input::Call {
+                client,
+                call: Call { op, to }.into(),
+            })?;
         }
         Ok(())
     }
@@ -358,7 +400,10 @@ impl<'r, 'a> Epochs<'r, 'a> {
 }
 
 fn is_unanswered_command(operation: &Operation) -> bool {
-    let has_reply = operation.ended.as_ref().is_some_and(|ended| matches!(ended.outcome, Outcome::Ok(_)));
+    let has_reply = operation
+        .ended
+        .as_ref()
+        .is_some_and(|ended| matches!(ended.outcome, Outcome::Ok(_)));
     !has_reply && matches!(operation.op(), KVSOperation::Custom(_))
 }
 

@@ -75,14 +75,23 @@ impl RandomRun<'_> {
             11 if faults.contains(Fault::CutLink) => Some(if self.random.one_in(2) {
                 Input::HealAll
             } else {
-                Input::Cut(Links::OneWay { from: vec![server], to: vec![peer] })
+                Input::Cut(Links::OneWay {
+                    from: vec![server],
+                    to: vec![peer],
+                })
             }),
-            12 if faults.contains(Fault::Pause) => {
-                Some(if self.random.one_in(2) { Input::Pause(server) } else { Input::Resume(server) })
-            }
+            12 if faults.contains(Fault::Pause) => Some(if self.random.one_in(2) {
+                Input::Pause(server)
+            } else {
+                Input::Resume(server)
+            }),
             13 if faults.contains(Fault::Skew) || faults.contains(Fault::Drift) => {
                 // Transactions can take their timestamps from the clocks of clients.
-                let node = if self.config.clients_run_transactions() { client } else { server };
+                let node = if self.config.clients_run_transactions() {
+                    client
+                } else {
+                    server
+                };
                 Some(self.draw_clock_fault(node))
             }
             14 | 15 if faults.contains(Fault::Loss) || faults.contains(Fault::Duplicate) => self.draw_message_fault(),
@@ -98,18 +107,32 @@ impl RandomRun<'_> {
 
         let op = self.draw_operation()?;
         let roams = self.random.percent(50) && self.swarm.faults.contains(Fault::Roaming);
-        let mut to = if self.style == Style::Steady { None } else { self.draw_leader() };
+        let mut to = if self.style == Style::Steady {
+            None
+        } else {
+            self.draw_leader()
+        };
         if to.is_none() && roams && self.config.takes_requests(server) {
             to = Some(server);
         }
-        Some(Input::Call { client, call: Call { op, to }.into() })
+        Some(Input::Call {
+            client,
+            call: Call { op, to }.into(),
+        })
     }
 
     /// Draws the start or the end of a subscription to a key prefix.
     fn draw_subscription(&mut self, client: NodeId, server: NodeId) -> Option<Input> {
         let prefix = Key::new(self.random.one_of(["", "k", "k1"])).ok()?;
-        let watch = Watch { server, prefix, is_on: !self.random.one_in(4) };
-        Some(Input::Watch { client, watch: watch.into() })
+        let watch = Watch {
+            server,
+            prefix,
+            is_on: !self.random.one_in(4),
+        };
+        Some(Input::Watch {
+            client,
+            watch: watch.into(),
+        })
     }
 
     /// Draws a wrong speed (drift) or a wrong offset (skew) for a node's clock.
@@ -122,10 +145,16 @@ impl RandomRun<'_> {
         if faults.contains(Fault::Drift) && (prefers_drift || !faults.contains(Fault::Skew)) {
             let slowest = 100 - DRIFT_PERCENT_MAX;
             let speed_count = 2 * DRIFT_PERCENT_MAX + 1;
-            Input::ClockSpeed { node, percent: slowest + (number / 2) % speed_count }
+            Input::ClockSpeed {
+                node,
+                percent: slowest + (number / 2) % speed_count,
+            }
         } else {
             let base_offset_us = i64::from(number) - i64::from(BASE_SKEW_US);
-            Input::Clock { node, offset_us: base_offset_us * self.skew_factor() }
+            Input::Clock {
+                node,
+                offset_us: base_offset_us * self.skew_factor(),
+            }
         }
     }
 
@@ -147,13 +176,23 @@ impl RandomRun<'_> {
 
     /// Draws a message in flight, and what happens to it.
     fn draw_message_fault(&mut self) -> Option<Input> {
-        const FATES: [Fate; 6] =
-            [Fate::Drop, Fate::Duplicate, Fate::Duplicate, Fate::Hold, Fate::Release, Fate::Deliver];
+        const FATES: [Fate; 6] = [
+            Fate::Drop,
+            Fate::Duplicate,
+            Fate::Duplicate,
+            Fate::Hold,
+            Fate::Release,
+            Fate::Deliver,
+        ];
 
         let messages = self.runner.world().in_flight();
         let &(id, ..) = messages.get(self.random.below_len(messages.len()))?;
         let fate = self.random.one_of(FATES);
-        let fault = if fate == Fate::Duplicate { Fault::Duplicate } else { Fault::Loss };
+        let fault = if fate == Fate::Duplicate {
+            Fault::Duplicate
+        } else {
+            Fault::Loss
+        };
         self.swarm.faults.contains(fault).then_some(Input::Message { id, fate })
     }
 
@@ -172,8 +211,16 @@ impl RandomRun<'_> {
         let loss = Probability::from_percent(self.random.one_of([0, 0, 5, 25])).max(usual.loss);
         let duplication = Probability::from_percent(self.random.one_of([0, 0, 5, 25])).max(usual.duplication);
         LinkOptions {
-            loss: if self.swarm.allowed.contains(Fault::Loss) { loss } else { usual.loss },
-            duplication: if self.swarm.allowed.contains(Fault::Duplicate) { duplication } else { usual.duplication },
+            loss: if self.swarm.allowed.contains(Fault::Loss) {
+                loss
+            } else {
+                usual.loss
+            },
+            duplication: if self.swarm.allowed.contains(Fault::Duplicate) {
+                duplication
+            } else {
+                usual.duplication
+            },
             latency_min: usual.latency_min.min(Span::from_ms(5)),
             latency_max: usual.latency_max.max(Span::from_ms(self.random.one_of([5, 60, 500]))),
             fifo: usual.fifo,
@@ -188,7 +235,10 @@ impl RandomRun<'_> {
         names.sort_by_key(|name| declared.iter().position(|known| known == name));
 
         let name = names.get(self.random.below_len(names.len()))?;
-        Some(Input::Fire { node: server, timer: name.as_ref().into() })
+        Some(Input::Fire {
+            node: server,
+            timer: name.as_ref().into(),
+        })
     }
 
     /// Sometimes draws one of the [actions](kvs_process::process::Process::actions) that a server offers.
@@ -199,7 +249,10 @@ impl RandomRun<'_> {
             return None;
         }
         let action = self.random.choose(&actions)?;
-        Some(Input::Fire { node: server, timer: action.name().into() })
+        Some(Input::Fire {
+            node: server,
+            timer: action.name().into(),
+        })
     }
 
     /// Makes a server slower or faster, or changes how many requests arrive.
@@ -213,14 +266,21 @@ impl RandomRun<'_> {
         let rate = self.random.one_of([0, 20, 100]);
         // With many keys, few requests for the same key overlap. Otherwise, the checker could take too long to find a
         // valid order for them.
-        let traffic = OpenTraffic { rate, keys: 100, reads_percent: 50, popular_percent: 0 };
+        let traffic = OpenTraffic {
+            rate,
+            keys: 100,
+            reads_percent: 50,
+            popular_percent: 0,
+        };
         Input::OpenTraffic((rate > 0).then_some(traffic))
     }
 
     /// Draws the announcement of a new membership view, which `server` joins or leaves.
     fn draw_view(&mut self, server: NodeId) -> Option<Input> {
         let joins = self.random.one_in(2);
-        let Ok(Input::View { view, .. }) = self.runner.sim().membership_change(&[server], joins) else { return None };
+        let Ok(Input::View { view, .. }) = self.runner.sim().membership_change(&[server], joins) else {
+            return None;
+        };
 
         // An empty list of receivers announces the view to all servers.
         let mut to = Vec::new();
@@ -244,7 +304,9 @@ impl RandomRun<'_> {
     /// Chooses one random server and about a quarter of the others. Returns the chosen servers and the rest.
     fn split_servers(&mut self) -> (Vec<NodeId>, Vec<NodeId>) {
         let first = self.any_server();
-        self.servers.iter().partition(|server| **server == first || self.random.one_in(4))
+        self.servers
+            .iter()
+            .partition(|server| **server == first || self.random.one_in(4))
     }
 
     /// Picks a message in flight, and holds back all messages of its kind on its link. May end an earlier hold instead.

@@ -25,12 +25,18 @@ impl LeaderClaim {
     /// Returns a server's claim, or `None` if its status doesn't say that it leads.
     pub(super) fn from_status(node: NodeId, runner: &Runner) -> Option<Self> {
         let status = runner.world().node(node).status();
-        status.leads.then_some(Self { term: status.term, node })
+        status.leads.then_some(Self {
+            term: status.term,
+            node,
+        })
     }
 
     /// Returns the claim with the highest term among these servers.
     pub(crate) fn latest(servers: &[NodeId], runner: &Runner) -> Option<Self> {
-        servers.iter().filter_map(|server| Self::from_status(*server, runner)).max()
+        servers
+            .iter()
+            .filter_map(|server| Self::from_status(*server, runner))
+            .max()
     }
 
     /// Whether this leader has taken over from `previous`, which may be the same server in an earlier term.
@@ -45,18 +51,24 @@ impl RandomRun<'_> {
         /// For stores that don't declare how quickly they react to a failure.
         const DEFAULT: Span = Span::from_secs(3);
 
-        self.config.reacts_within().map_or(DEFAULT, |timeout| timeout.saturating_mul(3))
+        self.config
+            .reacts_within()
+            .map_or(DEFAULT, |timeout| timeout.saturating_mul(3))
     }
 
     /// Whether any server reports a term in its status. If so, the protocol is assumed to elect a leader.
     pub(super) fn has_terms(&self) -> bool {
-        self.servers.iter().any(|server| self.runner.world().node(*server).status().term.is_some())
+        self.servers
+            .iter()
+            .any(|server| self.runner.world().node(*server).status().term.is_some())
     }
 
     /// Waits for the first leader. Until then, requests would only be refused.
     pub(super) fn await_leader(&mut self) -> Result<(), Violation> {
         let servers = self.servers.clone();
-        self.run_until(self.election_time(), &mut (), |runner, ()| LeaderClaim::latest(&servers, runner).is_some())
+        self.run_until(self.election_time(), &mut (), |runner, ()| {
+            LeaderClaim::latest(&servers, runner).is_some()
+        })
     }
 
     /// Returns `server` if a client may send requests directly to it. `None` leaves the choice to the client's router.

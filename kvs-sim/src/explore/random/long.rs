@@ -45,7 +45,12 @@ fn send(run: &mut RandomRun<'_>, requests: u64, keys: u32) -> Result<(), Violati
             run.draw_transaction([first, Write])
         } else {
             let client = run.any_client();
-            run.draw_operation().map(|op| vec![Input::Call { client, call: Call { op, to: None }.into() }])
+            run.draw_operation().map(|op| {
+                vec![Input::Call {
+                    client,
+                    call: Call { op, to: None }.into(),
+                }]
+            })
         };
 
         sent += calls.as_ref().map_or(1, |calls| calls.len() as u64);

@@ -71,7 +71,11 @@ impl MessagePicker {
         let index = match self.countdowns.iter().position(|(known, _)| *known == kind) {
             Some(index) => index,
             None => {
-                let start = if self.random.percent(self.percent) { self.random.one_of(START_VALUES) } else { 0 };
+                let start = if self.random.percent(self.percent) {
+                    self.random.one_of(START_VALUES)
+                } else {
+                    0
+                };
                 self.countdowns.push((kind, start));
                 self.countdowns.len() - 1
             }
@@ -84,12 +88,20 @@ impl Observer for MessagePicker {
     fn on_event(&mut self, _now: Time, event: WorldEvent<'_>) {
         match event {
             WorldEvent::Delivered { to: node, .. } | WorldEvent::Fired { node, .. } => self.last_stepped = Some(node),
-            WorldEvent::Sent { from, message: Message::Response(response), .. }
-                if response.result.refusal().is_none() =>
-            {
+            WorldEvent::Sent {
+                from,
+                message: Message::Response(response),
+                ..
+            } if response.result.refusal().is_none() => {
                 self.last_responder = Some(from);
             }
-            WorldEvent::Sent { id, from, to, message: message @ Message::Peer(_), .. } if self.percent > 0 => {
+            WorldEvent::Sent {
+                id,
+                from,
+                to,
+                message: message @ Message::Peer(_),
+                ..
+            } if self.percent > 0 => {
                 self.on_sent(message.kind(), PickedMessage { id, from, to });
             }
             _ => {}

@@ -70,7 +70,12 @@ pub struct RequestMix {
 
 impl Default for RequestMix {
     fn default() -> Self {
-        Self { moves: 40, keys: 2, reads_percent: 40, deletes_percent: 10 }
+        Self {
+            moves: 40,
+            keys: 2,
+            reads_percent: 40,
+            deletes_percent: 10,
+        }
     }
 }
 
@@ -125,7 +130,11 @@ impl RandomRuns {
     pub fn new(config: ClusterConfig) -> Self {
         let faults = default_faults(&config);
         let deletes_percent = if config.supports(OperationKind::Delete) { 25 } else { 0 };
-        let workload = RequestMix { keys: key_count(&config), deletes_percent, ..RequestMix::default() };
+        let workload = RequestMix {
+            keys: key_count(&config),
+            deletes_percent,
+            ..RequestMix::default()
+        };
         Self {
             config,
             workload,
@@ -159,7 +168,9 @@ impl RandomRuns {
         match self.target {
             CheckTarget::Claims => {
                 let claimed = self.config.strongest_claims().into_iter().map(|claim| claim.guarantee);
-                claimed.filter(|guarantee| can_judge(*guarantee, &self.config)).collect()
+                claimed
+                    .filter(|guarantee| can_judge(*guarantee, &self.config))
+                    .collect()
             }
             CheckTarget::Goal(goal) => vec![goal],
             CheckTarget::Invariants | CheckTarget::Assertions => Vec::new(),
@@ -168,7 +179,9 @@ impl RandomRuns {
 
     /// Returns the guarantees of a store that a search can be told to break.
     pub fn goals(config: &ClusterConfig) -> impl Iterator<Item = Guarantee> + '_ {
-        Guarantee::ALL.into_iter().filter(move |guarantee| can_be_goal(*guarantee, config))
+        Guarantee::ALL
+            .into_iter()
+            .filter(move |guarantee| can_be_goal(*guarantee, config))
     }
 
     /// Simulates the random run of this seed, and then its [tiny runs](Self::tiny_runs). Returns the first violation.
@@ -195,13 +208,19 @@ impl RandomRuns {
     pub(crate) fn run_counted(&self, seed: u64, scope: CheckScope, tally: &mut Tally) -> Option<FailedRun> {
         let settings = self.with_options_of(seed);
         let failure = settings.simulate(seed, scope, &mut (), tally);
-        if failure.as_ref().is_some_and(|failure| failure.check == FailedCheck::Safety) {
+        if failure
+            .as_ref()
+            .is_some_and(|failure| failure.check == FailedCheck::Safety)
+        {
             return failure;
         }
 
         // A safety violation in a tiny run takes precedence over a stall.
         match settings.tiny_runs(seed) {
-            Some(counterexample) => Some(FailedRun { check: FailedCheck::Safety, counterexample }),
+            Some(counterexample) => Some(FailedRun {
+                check: FailedCheck::Safety,
+                counterexample,
+            }),
             None => failure,
         }
     }
@@ -230,11 +249,17 @@ impl RandomRuns {
             Ok(after_faults) => {
                 tally.add(&run.runner, &run.checks, &self.guarantees());
                 let counterexample = self.find_stall(after_faults?, tally)?;
-                Some(FailedRun { check: FailedCheck::Liveness, counterexample })
+                Some(FailedRun {
+                    check: FailedCheck::Liveness,
+                    counterexample,
+                })
             }
             Err(violation) => {
                 let counterexample = Counterexample::new(violation, &run.runner);
-                Some(FailedRun { check: FailedCheck::Safety, counterexample })
+                Some(FailedRun {
+                    check: FailedCheck::Safety,
+                    counterexample,
+                })
             }
         }
     }
@@ -272,7 +297,9 @@ fn key_count(config: &ClusterConfig) -> u32 {
     let default = RequestMix::default().keys;
     let shard_map = config.initial_shard_map();
     let owner = |number| shard_map.owner(&numbered_key(number));
-    (default..=KEYS_MAX).find(|last| owner(*last) != owner(1)).unwrap_or(default)
+    (default..=KEYS_MAX)
+        .find(|last| owner(*last) != owner(1))
+        .unwrap_or(default)
 }
 
 /// Whether random runs of this store can detect a violation of `guarantee`.
@@ -405,7 +432,11 @@ impl<'a> RandomRun<'a> {
     }
 
     fn queued_operations(&self, client: NodeId) -> usize {
-        self.runner.world().node(client).as_client().map_or(0, ClientNode::waiting_count)
+        self.runner
+            .world()
+            .node(client)
+            .as_client()
+            .map_or(0, ClientNode::waiting_count)
     }
 
     fn has_cut_links(&self) -> bool {
@@ -461,7 +492,8 @@ impl<'a> RandomRun<'a> {
         let until = self.now() + limit;
         while !is_done(&self.runner, observer) {
             if !self.runner.has_step_by(until) {
-                self.runner.advance_to(until, &mut (&mut self.checks, &mut *self.observer));
+                self.runner
+                    .advance_to(until, &mut (&mut self.checks, &mut *self.observer));
                 break;
             }
             self.step_seen_by(observer)?;

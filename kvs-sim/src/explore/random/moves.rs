@@ -32,7 +32,11 @@ pub(super) fn play(run: &mut RandomRun<'_>) -> Result<(), Violation> {
         start_background_traffic(run)?;
     }
 
-    let pace = if is_steady { STEADY_PACE } else { run.random.one_of(PACES) };
+    let pace = if is_steady {
+        STEADY_PACE
+    } else {
+        run.random.one_of(PACES)
+    };
     let moves = run.workload.moves + run.random.below(run.workload.moves);
     for _ in 0..moves {
         for _ in 0..run.random.below(pace) {
@@ -66,7 +70,10 @@ fn make_move(run: &mut RandomRun<'_>) -> Result<(), Violation> {
 
     match input {
         // A copy that arrives right after the original is usually harmless, so one of the two is often held back.
-        Input::Message { id, fate: Fate::Duplicate } => {
+        Input::Message {
+            id,
+            fate: Fate::Duplicate,
+        } => {
             run.act(input)?;
             if run.random.one_in(2) {
                 run.act(Input::Message { id, fate: Fate::Hold })?;

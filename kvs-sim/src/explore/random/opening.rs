@@ -29,7 +29,13 @@ const INTERFERING_REQUESTS: u32 = 6;
 pub(super) fn play(run: &mut RandomRun<'_>) -> Result<(), Violation> {
     // The seed is rotated so that this generator doesn't repeat the numbers of the run's own generator.
     let random = RunRng::new(run.runner.world().seed().rotate_left(32));
-    let mut opening = TimedRestarts { run, random, calls: 0, key: None, held: SortedSet::default() };
+    let mut opening = TimedRestarts {
+        run,
+        random,
+        calls: 0,
+        key: None,
+        held: SortedSet::default(),
+    };
 
     for _ in 0..SCENARIOS {
         opening.key = None;
@@ -60,7 +66,11 @@ impl TimedRestarts<'_, '_> {
 
         // Prefer to restart a server that no client is waiting for.
         let mut servers = self.run.servers.clone();
-        let mut idle = servers.iter().copied().filter(|server| !asked.contains(server)).collect();
+        let mut idle = servers
+            .iter()
+            .copied()
+            .filter(|server| !asked.contains(server))
+            .collect();
         let target = self.remove_any(&mut idle).or_else(|| self.remove_any(&mut servers));
         let Some(target) = target else { return Ok(()) };
 
@@ -71,7 +81,8 @@ impl TimedRestarts<'_, '_> {
         let may_partition = self.run.swarm.allowed.contains(Fault::Partition) && !left.is_empty();
         let is_partitioned = may_partition && !self.random.one_in(4);
         if is_partitioned {
-            self.run.act(Input::Cut(Links::Between(vec![left.to_vec(), right.to_vec()])))?;
+            self.run
+                .act(Input::Cut(Links::Between(vec![left.to_vec(), right.to_vec()])))?;
         }
 
         let holds_messages = !is_partitioned && self.random.one_in(2);
@@ -92,8 +103,12 @@ impl TimedRestarts<'_, '_> {
     /// that the server sent before its restart arrive last.
     fn restart_between_requests(&mut self) -> Result<(), Violation> {
         let mut clients = self.run.clients.clone();
-        let Some(client) = self.remove_any(&mut clients) else { return Ok(()) };
-        let Some(target) = self.send_request(client)? else { return Ok(()) };
+        let Some(client) = self.remove_any(&mut clients) else {
+            return Ok(());
+        };
+        let Some(target) = self.send_request(client)? else {
+            return Ok(());
+        };
 
         let sent = self.await_messages_from(target)?;
         self.hold(sent)?;
@@ -102,7 +117,9 @@ impl TimedRestarts<'_, '_> {
 
         // Requests of other clients may come between the interrupted request and its retry.
         for _ in 0..self.random.one_of([0, INTERFERING_REQUESTS]) {
-            let Some(&other) = clients.get(self.random.below_len(clients.len())) else { break };
+            let Some(&other) = clients.get(self.random.below_len(clients.len())) else {
+                break;
+            };
             self.send_request(other)?;
         }
         self.finish_scenario()
@@ -113,7 +130,9 @@ impl TimedRestarts<'_, '_> {
         let mut clients = self.run.clients.clone();
         let mut asked = Vec::new();
         for _ in 0..self.random.one_of([2, 3]) {
-            let Some(client) = self.remove_any(&mut clients) else { break };
+            let Some(client) = self.remove_any(&mut clients) else {
+                break;
+            };
             for _ in 0..self.random.one_of([1, 2, 3]) {
                 if let Some(server) = self.send_request(client)? {
                     asked.push(server);
@@ -125,9 +144,14 @@ impl TimedRestarts<'_, '_> {
 
     /// Lets a client call an operation. Returns the server to which the client has a message in flight, if any.
     fn send_request(&mut self, client: NodeId) -> Result<Option<NodeId>, Violation> {
-        let Some(op) = self.draw_operation() else { return Ok(None) };
+        let Some(op) = self.draw_operation() else {
+            return Ok(None);
+        };
         self.key = op.key().cloned();
-        self.run.act(Input::Call { client, call: Call { op, to: None }.into() })?;
+        self.run.act(Input::Call {
+            client,
+            call: Call { op, to: None }.into(),
+        })?;
         self.calls += 1;
 
         let messages = self.run.runner.world().in_flight();
@@ -181,7 +205,9 @@ impl TimedRestarts<'_, '_> {
             return Ok(());
         }
         self.held = messages;
-        self.held.iter().try_for_each(|&id| self.run.act(Input::Message { id, fate: Fate::Hold }))
+        self.held
+            .iter()
+            .try_for_each(|&id| self.run.act(Input::Message { id, fate: Fate::Hold }))
     }
 
     /// Waits for the requests to end, and releases the messages that were held back.
@@ -192,7 +218,10 @@ impl TimedRestarts<'_, '_> {
             }
         }
         for id in core::mem::take(&mut self.held) {
-            self.run.act(Input::Message { id, fate: Fate::Release })?;
+            self.run.act(Input::Message {
+                id,
+                fate: Fate::Release,
+            })?;
         }
         Ok(())
     }

@@ -81,7 +81,10 @@ impl RandomRun<'_> {
         let unused_digit = (self.config.servers + CLIENTS_MAX) % 10;
         let unique_number = (self.values_drawn + 1) * 10 + unused_digit;
 
-        let request = self.config.workload().request(kind == ReadOrWrite::Read, unique_number)?;
+        let request = self
+            .config
+            .workload()
+            .request(kind == ReadOrWrite::Read, unique_number)?;
         self.values_drawn += 1;
         Some(request)
     }

@@ -58,7 +58,13 @@ fn send_requests(run: &mut RandomRun<'_>, is_wanted: fn(&KVSOperation) -> bool) 
 fn isolate_server(run: &mut RandomRun<'_>) -> Result<(), Violation> {
     let target = run.any_server();
     let others: Vec<NodeId> = run.servers.iter().copied().filter(|server| *server != target).collect();
-    let mut kinds = vec![Fault::Partition, Fault::Partition, Fault::Crash, Fault::Pause, Fault::Delay];
+    let mut kinds = vec![
+        Fault::Partition,
+        Fault::Partition,
+        Fault::Crash,
+        Fault::Pause,
+        Fault::Delay,
+    ];
     kinds.retain(|kind| run.swarm.allowed.contains(*kind));
 
     match run.random.choose(&kinds) {
@@ -66,7 +72,11 @@ fn isolate_server(run: &mut RandomRun<'_>) -> Result<(), Violation> {
         Some(Fault::Crash) => run.act(Input::Crash(target)),
         Some(Fault::Pause) => run.act(Input::Pause(target)),
         Some(Fault::Delay) => {
-            let pattern = Pattern { kind: None, from: Some(target), to: None };
+            let pattern = Pattern {
+                kind: None,
+                from: Some(target),
+                to: None,
+            };
             run.held_patterns.push(pattern.clone());
             run.act(Input::Hold(pattern))
         }
@@ -82,7 +92,11 @@ fn outlast_timers(run: &mut RandomRun<'_>) -> Result<(), Violation> {
     let has_fired_by = run.now() + longest + Span::from_secs(1);
 
     run.run_until(longest.saturating_mul(multiple), &mut (), |runner, ()| {
-        let budget = if runner.now() < has_fired_by { EVENTS_HARD_LIMIT } else { EVENTS_SOFT_LIMIT };
+        let budget = if runner.now() < has_fired_by {
+            EVENTS_HARD_LIMIT
+        } else {
+            EVENTS_SOFT_LIMIT
+        };
         runner.world().events() - events_before > budget
     })
 }

@@ -174,9 +174,18 @@ impl RandomRun<'_> {
         let may_roam = tests_convergence || (allows_roaming && self.config.sharding.is_none());
 
         if may_roam && let Some(&client) = self.clients.first() {
-            self.config.entry_points().map(|server| RequestRoute { client, to: Some(server) }).collect()
+            self.config
+                .entry_points()
+                .map(|server| RequestRoute {
+                    client,
+                    to: Some(server),
+                })
+                .collect()
         } else {
-            self.clients.iter().map(|&client| RequestRoute { client, to: None }).collect()
+            self.clients
+                .iter()
+                .map(|&client| RequestRoute { client, to: None })
+                .collect()
         }
     }
 
@@ -200,7 +209,10 @@ impl RandomRun<'_> {
             ops.push(KVSOperation::Transaction(TransactionOp::Commit));
         }
         for op in ops {
-            self.act(Input::Call { client, call: Call { op, to }.into() })?;
+            self.act(Input::Call {
+                client,
+                call: Call { op, to }.into(),
+            })?;
             self.await_idle_clients()?;
         }
         Ok(())
@@ -235,10 +247,17 @@ impl RandomRun<'_> {
     /// Reads the single object of a store without keys at each server, once all writes have had time to spread.
     fn read_object_everywhere(&mut self) -> Result<(), Violation> {
         self.wait(SPREADING_TIME)?;
-        let Some(client) = self.clients.first().copied() else { return Ok(()) };
+        let Some(client) = self.clients.first().copied() else {
+            return Ok(());
+        };
         for server in self.servers.clone() {
-            let Some(op) = self.keyless_request(ReadOrWrite::Read) else { continue };
-            self.act(Input::Call { client, call: Call { op, to: Some(server) }.into() })?;
+            let Some(op) = self.keyless_request(ReadOrWrite::Read) else {
+                continue;
+            };
+            self.act(Input::Call {
+                client,
+                call: Call { op, to: Some(server) }.into(),
+            })?;
         }
         self.await_idle_clients()
     }
@@ -276,24 +295,44 @@ pub(crate) fn repairs_of(server: NodeId, world: &World) -> Vec<Input> {
         repairs.push(Input::Resume(server));
     }
     if world.clock_offset_us(server) != 0 {
-        repairs.push(Input::Clock { node: server, offset_us: 0 });
+        repairs.push(Input::Clock {
+            node: server,
+            offset_us: 0,
+        });
     }
     if world.clock_speed(server) != 100 {
-        repairs.push(Input::ClockSpeed { node: server, percent: 100 });
+        repairs.push(Input::ClockSpeed {
+            node: server,
+            percent: 100,
+        });
     }
     if world.delay(server) > Span::ZERO {
-        repairs.push(Input::Slow { node: server, by: Span::ZERO });
+        repairs.push(Input::Slow {
+            node: server,
+            by: Span::ZERO,
+        });
     }
     repairs
 }
 
 /// Returns the inputs that release all messages that are held.
 pub(crate) fn releases(world: &World) -> Vec<Input> {
-    let held = world.in_flight().into_iter().filter(|(_, status, _)| *status == MessageStatus::Held);
-    held.map(|(id, ..)| Input::Message { id, fate: Fate::Release }).collect()
+    let held = world
+        .in_flight()
+        .into_iter()
+        .filter(|(_, status, _)| *status == MessageStatus::Held);
+    held.map(|(id, ..)| Input::Message {
+        id,
+        fate: Fate::Release,
+    })
+    .collect()
 }
 
 /// Returns the usual links of a store, without loss and duplication.
 pub(crate) fn reliable_links(config: &ClusterConfig) -> LinkOptions {
-    LinkOptions { loss: Probability::NEVER, duplication: Probability::NEVER, ..config.links }
+    LinkOptions {
+        loss: Probability::NEVER,
+        duplication: Probability::NEVER,
+        ..config.links
+    }
 }

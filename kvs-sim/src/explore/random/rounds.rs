@@ -96,7 +96,11 @@ impl<'r, 'a> Rounds<'r, 'a> {
         Self {
             plans: BTreeMap::new(),
             last_round: None,
-            restart_percent: if may_crash { run.random.one_of([0, 40, 90, 90]) } else { 0 },
+            restart_percent: if may_crash {
+                run.random.one_of([0, 40, 90, 90])
+            } else {
+                0
+            },
             late_percent: run.random.one_of([0, 30, 70]),
             is_reading: false,
             last_step: StepObserver::default(),
@@ -114,7 +118,11 @@ impl<'r, 'a> Rounds<'r, 'a> {
     fn play_episode(&mut self) -> Result<(), Violation> {
         self.is_reading = false;
         for _ in 0..self.run.random.one_of([2, 3]) {
-            let kind = if self.run.random.one_in(4) { ReadOrWrite::Read } else { ReadOrWrite::Write };
+            let kind = if self.run.random.one_in(4) {
+                ReadOrWrite::Read
+            } else {
+                ReadOrWrite::Write
+            };
             self.send_request(kind)?;
             if self.run.random.percent(self.restart_percent) {
                 self.restart()?;
@@ -137,11 +145,18 @@ impl<'r, 'a> Rounds<'r, 'a> {
     }
 
     fn send_request(&mut self, kind: ReadOrWrite) -> Result<(), Violation> {
-        let Some(client) = self.await_idle_client()? else { return Ok(()) };
-        let Some(op) = self.run.draw_preferring(kind) else { return Ok(()) };
+        let Some(client) = self.await_idle_client()? else {
+            return Ok(());
+        };
+        let Some(op) = self.run.draw_preferring(kind) else {
+            return Ok(());
+        };
         self.coordinator = self.draw_coordinator();
         let to = self.run.addressable(self.coordinator);
-        self.act(Input::Call { client, call: Call { op, to }.into() })?;
+        self.act(Input::Call {
+            client,
+            call: Call { op, to }.into(),
+        })?;
         self.settle()
     }
 
@@ -149,7 +164,10 @@ impl<'r, 'a> Rounds<'r, 'a> {
     /// compete. Otherwise, consecutive writes often go to the same server.
     fn draw_coordinator(&mut self) -> NodeId {
         let may_stay = self.waiting.is_empty() && !self.is_reading;
-        let has_broken_off = self.last_round.as_ref().is_some_and(|round| round.plan == RoundPlan::BreakOff);
+        let has_broken_off = self
+            .last_round
+            .as_ref()
+            .is_some_and(|round| round.plan == RoundPlan::BreakOff);
         if may_stay && (has_broken_off || self.run.random.one_in(3)) {
             return self.coordinator;
         }
@@ -236,7 +254,9 @@ impl<'r, 'a> Rounds<'r, 'a> {
             if same_kind.iter().any(|message| message.to != first.to) {
                 self.begin_round(same_kind)?;
             } else {
-                same_kind.into_iter().try_for_each(|message| self.maybe_hold_reply(message))?;
+                same_kind
+                    .into_iter()
+                    .try_for_each(|message| self.maybe_hold_reply(message))?;
             }
         }
         Ok(())
@@ -245,11 +265,17 @@ impl<'r, 'a> Rounds<'r, 'a> {
     /// Holds all messages of a new round, draws its plan, and carries it out.
     fn begin_round(&mut self, round: Vec<MessageHeader>) -> Result<(), Violation> {
         for message in &round {
-            self.run.act(Input::Message { id: message.id, fate: Fate::Hold })?;
+            self.run.act(Input::Message {
+                id: message.id,
+                fate: Fate::Hold,
+            })?;
         }
 
         let random = &mut self.run.random;
-        let plans = self.plans.entry(round[0].kind.clone()).or_insert_with(|| draw_plans(random));
+        let plans = self
+            .plans
+            .entry(round[0].kind.clone())
+            .or_insert_with(|| draw_plans(random));
         let plan = match &self.waiting[..] {
             // Prefer a second waiting round of the same kind, because the two can then continue in either order.
             [other] if other[0].kind == round[0].kind && !random.one_in(4) => RoundPlan::Wait,
@@ -289,9 +315,16 @@ impl<'r, 'a> Rounds<'r, 'a> {
         let late = arriving.split_off(arriving_count.min(arriving.len()));
 
         let receivers = arriving.iter().map(|message| message.to).collect();
-        self.last_round = Some(PastRound { sender, plan, receivers });
+        self.last_round = Some(PastRound {
+            sender,
+            plan,
+            receivers,
+        });
         for message in arriving {
-            self.run.act(Input::Message { id: message.id, fate: Fate::Release })?;
+            self.run.act(Input::Message {
+                id: message.id,
+                fate: Fate::Release,
+            })?;
             self.awaiting_reply.push(message);
         }
         self.late.extend(late);
@@ -313,11 +346,16 @@ impl<'r, 'a> Rounds<'r, 'a> {
 
     /// Delivers some of the held replies to a server's earlier rounds of this kind.
     fn deliver_stale_replies(&mut self, server: NodeId, kind: &str) -> Result<(), Violation> {
-        let mut stale: Vec<HeldReply> =
-            self.held_replies.extract_if(.., |reply| reply.message.to == server && reply.answers == kind).collect();
+        let mut stale: Vec<HeldReply> = self
+            .held_replies
+            .extract_if(.., |reply| reply.message.to == server && reply.answers == kind)
+            .collect();
         let count = 1 + self.run.random.index(self.run.servers.len()).unwrap_or_default();
         for reply in remove_random(&mut stale, count, &mut self.run.random) {
-            self.act(Input::Message { id: reply.message.id, fate: Fate::Deliver })?;
+            self.act(Input::Message {
+                id: reply.message.id,
+                fate: Fate::Deliver,
+            })?;
         }
         self.held_replies.extend(stale);
         Ok(())
@@ -326,26 +364,44 @@ impl<'r, 'a> Rounds<'r, 'a> {
     fn deliver(&mut self, message: MessageHeader) -> Result<(), Violation> {
         let id = message.id;
         self.awaiting_reply.push(message);
-        self.act(Input::Message { id, fate: Fate::Deliver })
+        self.act(Input::Message {
+            id,
+            fate: Fate::Deliver,
+        })
     }
 
     /// Holds a message back if it is a reply that a later round can use for [`RoundPlan::StaleReplies`].
     fn maybe_hold_reply(&mut self, message: MessageHeader) -> Result<(), Violation> {
         let is_answered = |request: &MessageHeader| request.from == message.to && request.to == message.from;
-        let Some(index) = self.awaiting_reply.iter().rposition(is_answered) else { return Ok(()) };
+        let Some(index) = self.awaiting_reply.iter().rposition(is_answered) else {
+            return Ok(());
+        };
         let request = self.awaiting_reply.remove(index);
-        if !self.plans.get(&request.kind).is_some_and(|plans| plans.contains(&RoundPlan::StaleReplies)) {
+        if !self
+            .plans
+            .get(&request.kind)
+            .is_some_and(|plans| plans.contains(&RoundPlan::StaleReplies))
+        {
             return Ok(());
         }
 
         // With a duplicate, the current round still gets its reply. Without one, it loses the reply, so few are held.
         if self.run.swarm.allowed.contains(Fault::Duplicate) {
-            self.run.act(Input::Message { id: message.id, fate: Fate::Duplicate })?;
+            self.run.act(Input::Message {
+                id: message.id,
+                fate: Fate::Duplicate,
+            })?;
         } else if !self.run.random.one_in(4) {
             return Ok(());
         }
-        self.run.act(Input::Message { id: message.id, fate: Fate::Hold })?;
-        self.held_replies.push(HeldReply { message, answers: request.kind });
+        self.run.act(Input::Message {
+            id: message.id,
+            fate: Fate::Hold,
+        })?;
+        self.held_replies.push(HeldReply {
+            message,
+            answers: request.kind,
+        });
         Ok(())
     }
 }
@@ -353,7 +409,12 @@ impl<'r, 'a> Rounds<'r, 'a> {
 /// Draws the plans for one kind of message. The weights are uneven, because a bug may need the same plan several times.
 fn draw_plans(random: &mut RunRng) -> Vec<RoundPlan> {
     let mut plans = vec![RoundPlan::Majority; 4];
-    for plan in [RoundPlan::BreakOff, RoundPlan::Wait, RoundPlan::Wait, RoundPlan::StaleReplies] {
+    for plan in [
+        RoundPlan::BreakOff,
+        RoundPlan::Wait,
+        RoundPlan::Wait,
+        RoundPlan::StaleReplies,
+    ] {
         let weight = random.one_of([0, 0, 0, 1, 4]);
         plans.extend(core::iter::repeat_n(plan, weight));
     }

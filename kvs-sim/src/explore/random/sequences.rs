@@ -50,7 +50,11 @@ impl RandomRun<'_> {
         let node = self.damage_target;
         let how = self.random.one_of(FileDamage::ALL);
         let byte = self.random.below(DAMAGED_BYTE_BOUND);
-        vec![Input::Crash(node), Input::DamageFile { node, how, byte }, Input::Restart(node)]
+        vec![
+            Input::Crash(node),
+            Input::DamageFile { node, how, byte },
+            Input::Restart(node),
+        ]
     }
 
     /// Draws one to three bit flips in one file. Returns `None` if the disk is empty.
@@ -61,12 +65,19 @@ impl RandomRun<'_> {
 
         // Each flip has a maximum distance from the end of the file. Flips in both the last record and its seal are a
         // hard case, because they look like a write that a crash has torn.
-        let choices: [&[u32]; 4] =
-            [&[length], &[length, length], &[LAST_RECORD_BYTES, SEAL_BYTES], &[length, LAST_RECORD_BYTES, SEAL_BYTES]];
+        let choices: [&[u32]; 4] = [
+            &[length],
+            &[length, length],
+            &[LAST_RECORD_BYTES, SEAL_BYTES],
+            &[length, LAST_RECORD_BYTES, SEAL_BYTES],
+        ];
         let mut inputs = Vec::new();
         for &distance_max in self.random.one_of(choices) {
             let distance = self.random.below(distance_max.min(length));
-            inputs.push(Input::FlipBit { node, byte: file.end - 1 - distance });
+            inputs.push(Input::FlipBit {
+                node,
+                byte: file.end - 1 - distance,
+            });
         }
 
         // Most servers read their disk only when they start, and wouldn't notice the flips without a restart.
@@ -108,7 +119,13 @@ impl RandomRun<'_> {
             self.get_or_put(accesses[1], second)?,
             KVSOperation::Transaction(TransactionOp::Commit),
         ];
-        Some(ops.map(|op| Input::Call { client, call: Call { op, to: None }.into() }).into())
+        Some(
+            ops.map(|op| Input::Call {
+                client,
+                call: Call { op, to: None }.into(),
+            })
+            .into(),
+        )
     }
 
     fn get_or_put(&mut self, access: ReadOrWrite, key_index: u32) -> Option<KVSOperation> {

@@ -45,8 +45,15 @@ impl StepObserver {
 impl Observer for StepObserver {
     fn on_event(&mut self, _now: Time, event: WorldEvent<'_>) {
         match event {
-            WorldEvent::Sent { id, from, to, message, .. } => {
-                self.sent.push(MessageHeader { id, from, to, kind: message.kind() });
+            WorldEvent::Sent {
+                id, from, to, message, ..
+            } => {
+                self.sent.push(MessageHeader {
+                    id,
+                    from,
+                    to,
+                    kind: message.kind(),
+                });
             }
             WorldEvent::Delivered { to: node, .. } | WorldEvent::Fired { node, .. } | WorldEvent::Booted { node } => {
                 self.node = Some(node);

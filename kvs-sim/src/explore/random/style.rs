@@ -66,21 +66,29 @@ impl Style {
         use Style::{Calm, Crashes, Epochs, Mixed, Network, OneKey, Outage, Rounds};
 
         let config = &settings.config;
-        let has_terms = config.server_ids().any(|server| runner.world().node(server).status().term.is_some());
+        let has_terms = config
+            .server_ids()
+            .any(|server| runner.world().node(server).status().term.is_some());
         let has_leader = has_terms || config.is_ordered() || config.routing == RoutingOptions::Leader;
 
         let mut styles = if config.servers == 1 {
             vec![Calm, Mixed, Network, Crashes, OneKey, Outage]
         } else if has_leader {
-            vec![Epochs, Mixed, Epochs, Network, Epochs, Crashes, Epochs, OneKey, Epochs, Calm, Rounds, Epochs, Outage]
+            vec![
+                Epochs, Mixed, Epochs, Network, Epochs, Crashes, Epochs, OneKey, Epochs, Calm, Rounds, Epochs, Outage,
+            ]
         } else if config.replication().gossips() {
             vec![Calm, Mixed, Outage, Network, Crashes, OneKey, Outage, Epochs]
         } else if !settings.guarantees().contains(&Guarantee::Linearizability) && config.has_clients() {
             // Weakly consistent stores may forget data over time, which outages test. They also have fewer rounds of
             // messages to get wrong.
-            vec![Calm, Mixed, Outage, Network, Rounds, Outage, Crashes, OneKey, Outage, Rounds, Epochs]
+            vec![
+                Calm, Mixed, Outage, Network, Rounds, Outage, Crashes, OneKey, Outage, Rounds, Epochs,
+            ]
         } else {
-            vec![Calm, Mixed, Rounds, Network, Rounds, Crashes, Rounds, Outage, Rounds, OneKey, Epochs]
+            vec![
+                Calm, Mixed, Rounds, Network, Rounds, Crashes, Rounds, Outage, Rounds, OneKey, Epochs,
+            ]
         };
 
         if !settings.faults.contains(Fault::Delay) || !config.has_clients() || config.has_transactions() {
@@ -110,16 +118,38 @@ impl Style {
     pub(super) fn workload(self, base: RequestMix, random: &mut RunRng) -> RequestMix {
         match self {
             Self::Steady | Self::Mixed | Self::Crashes => base,
-            Self::Calm => RequestMix { moves: base.moves.saturating_mul(3), keys: 1, ..base },
-            Self::Network => RequestMix { moves: base.moves.saturating_mul(2), keys: 1, ..base },
+            Self::Calm => RequestMix {
+                moves: base.moves.saturating_mul(3),
+                keys: 1,
+                ..base
+            },
+            Self::Network => RequestMix {
+                moves: base.moves.saturating_mul(2),
+                keys: 1,
+                ..base
+            },
             Self::OneKey | Self::Rounds => RequestMix { keys: 1, ..base },
-            Self::Epochs => RequestMix { keys: random.one_of([1, base.keys]), ..base },
-            Self::Long => RequestMix { reads_percent: base.reads_percent / 2, ..base },
+            Self::Epochs => RequestMix {
+                keys: random.one_of([1, base.keys]),
+                ..base
+            },
+            Self::Long => RequestMix {
+                reads_percent: base.reads_percent / 2,
+                ..base
+            },
             Self::Outage => {
                 // An outage needs writes and deletes that it can lose. But a read-only workload stays read-only.
-                let reads_percent = if base.reads_percent == 100 { 100 } else { base.reads_percent / 4 };
+                let reads_percent = if base.reads_percent == 100 {
+                    100
+                } else {
+                    base.reads_percent / 4
+                };
                 let doubled_deletes = base.deletes_percent.saturating_mul(2).min(50);
-                RequestMix { reads_percent, deletes_percent: doubled_deletes.max(base.deletes_percent), ..base }
+                RequestMix {
+                    reads_percent,
+                    deletes_percent: doubled_deletes.max(base.deletes_percent),
+                    ..base
+                }
             }
         }
     }

@@ -50,12 +50,18 @@ fn draw_excluded_faults(settings: &RandomRuns, random: &mut RunRng) -> Faults {
         return Faults::NONE;
     }
     let claims = settings.config.strongest_claims();
-    let Some(Claim { ended_by, .. }) = random.choose(&claims) else { return Faults::NONE };
+    let Some(Claim { ended_by, .. }) = random.choose(&claims) else {
+        return Faults::NONE;
+    };
 
     // Drift needn't be excluded, because a search keeps it within the bounds that claims tolerate.
     let faults = ended_by.iter().copied().collect::<Faults>().without(&[Fault::Drift]);
     // `DamagedDisk` is never injected directly. It stands for two more specific faults.
-    if faults.contains(Fault::DamagedDisk) { faults.with(&[Fault::FlippedBit, Fault::DamagedFile]) } else { faults }
+    if faults.contains(Fault::DamagedDisk) {
+        faults.with(&[Fault::FlippedBit, Fault::DamagedFile])
+    } else {
+        faults
+    }
 }
 
 /// Draws a subset of `allowed`. Each group of faults in the table is kept with its own probability, and the kinds that
@@ -117,15 +123,29 @@ impl ChoiceFilter {
 
     fn draw(random: &mut RunRng) -> Self {
         let seed = random.below(u32::MAX);
-        let first_switch = if seed.is_multiple_of(2) { Self::EARLY_SWITCH } else { Self::NO_SWITCH };
-        Self { seed, kept_percent: random.one_of([100, 100, 50, 25]), first_switch }
+        let first_switch = if seed.is_multiple_of(2) {
+            Self::EARLY_SWITCH
+        } else {
+            Self::NO_SWITCH
+        };
+        Self {
+            seed,
+            kept_percent: random.one_of([100, 100, 50, 25]),
+            first_switch,
+        }
     }
 
     /// Wraps `source` so that it draws only the alternatives that are kept for the request with this index.
     pub(super) fn apply(self, request_index: u32, source: &mut RunRng) -> impl Choose {
         // Switches get rarer over time: they come after 8, 32, 128, … requests.
-        let switches = (request_index / self.first_switch).checked_ilog(4).map_or(0, |log| log + 1);
-        FilteredRng { seed: self.seed.wrapping_add(switches << 16), kept_percent: self.kept_percent, source }
+        let switches = (request_index / self.first_switch)
+            .checked_ilog(4)
+            .map_or(0, |log| log + 1);
+        FilteredRng {
+            seed: self.seed.wrapping_add(switches << 16),
+            kept_percent: self.kept_percent,
+            source,
+        }
     }
 }
 

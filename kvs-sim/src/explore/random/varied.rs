@@ -82,7 +82,11 @@ impl RandomRuns {
                 found = replayed;
             }
         }
-        if found.recording.config == varied_config { found } else { without_needless_inputs(&found) }
+        if found.recording.config == varied_config {
+            found
+        } else {
+            without_needless_inputs(&found)
+        }
     }
 
     /// Replays a counterexample with the original value of one option. Returns `None` if the run then passes, or if the

@@ -25,7 +25,10 @@ pub(super) struct CausedMessages {
 
 impl CausedMessages {
     pub(super) fn new(server_count: u32) -> Self {
-        Self { server_count, ..Self::default() }
+        Self {
+            server_count,
+            ..Self::default()
+        }
     }
 
     /// Whether any tracked message is on its way.

@@ -52,17 +52,27 @@ pub(super) enum DemandedRequest {
 impl DemandedRequest {
     /// Replaces this request with a random custom one if the store has a custom specification.
     fn or_custom(self, config: &ClusterConfig, random: &mut RunRng) -> Self {
-        if config.custom.specification.is_some() { Self::Custom(random.next_seed()) } else { self }
+        if config.custom.specification.is_some() {
+            Self::Custom(random.next_seed())
+        } else {
+            self
+        }
     }
 
     /// Returns the operation of an attempt. `number` is unique in the run.
     pub(super) fn operation(&self, number: u32, runner: &Runner) -> Option<KVSOperation> {
         let config = runner.config();
         match self {
-            Self::Read(key) => config.workload().request(true, number).or(Some(KVSOperation::Get(key.clone()))),
+            Self::Read(key) => config
+                .workload()
+                .request(true, number)
+                .or(Some(KVSOperation::Get(key.clone()))),
             Self::Write(key) => {
                 let value = Value::abridged(&format!("last{}", runner.history().operations().len()));
-                config.workload().request(false, number).or(Some(KVSOperation::Put(key.clone(), value)))
+                config
+                    .workload()
+                    .request(false, number)
+                    .or(Some(KVSOperation::Put(key.clone(), value)))
             }
             Self::Custom(seed) => custom::request(config, number, &mut Stream::new(*seed, StreamPurpose::Workload)),
             Self::Other(op) => Some(op.clone()),
@@ -73,7 +83,9 @@ impl DemandedRequest {
 /// Returns the demands on a cluster in which `servers` remain. If there is a leader, it should be listed first.
 pub(super) fn for_cluster(servers: &[NodeId], runner: &Runner) -> Vec<Demand> {
     let config = runner.config();
-    let Some(client) = config.client_ids().next() else { return Vec::new() };
+    let Some(client) = config.client_ids().next() else {
+        return Vec::new();
+    };
     let mut random = RunRng::new(runner.recording().seed);
     let key = recent_keys(runner).remove(0);
 
@@ -88,19 +100,34 @@ pub(super) fn for_cluster(servers: &[NodeId], runner: &Runner) -> Vec<Demand> {
     let mut demands = Vec::new();
     for group in groups {
         for request in read_and_write(&key, config, &mut random) {
-            demands.push(Demand { client, request, asked: group.to_vec(), first_reply: FirstReply::Arrives });
+            demands.push(Demand {
+                client,
+                request,
+                asked: group.to_vec(),
+                first_reply: FirstReply::Arrives,
+            });
         }
     }
 
     // The less common operations go to only one group. Runs with other seeds cover the other groups.
     for op in other_operations(config, &key) {
         let request = DemandedRequest::Other(op);
-        demands.push(Demand { client, request, asked: sampled_group.to_vec(), first_reply: FirstReply::Arrives });
+        demands.push(Demand {
+            client,
+            request,
+            asked: sampled_group.to_vec(),
+            first_reply: FirstReply::Arrives,
+        });
     }
 
     if config.client.retries > 0 && !config.has_transactions() {
         for request in read_and_write(&key, config, &mut random) {
-            demands.push(Demand { client, request, asked: servers.to_vec(), first_reply: FirstReply::IsLost });
+            demands.push(Demand {
+                client,
+                request,
+                asked: servers.to_vec(),
+                first_reply: FirstReply::IsLost,
+            });
         }
     }
     demands
@@ -127,7 +154,12 @@ pub(super) fn for_site(site: &HealthySite, runner: &Runner) -> Option<Vec<Demand
             let owner = *site.servers.iter().find(|server| map.owns(**server, &key))?;
             for &client in &site.clients {
                 let request = kind(key.clone()).or_custom(runner.config(), &mut random);
-                demands.push(Demand { client, request, asked: vec![owner], first_reply: FirstReply::Arrives });
+                demands.push(Demand {
+                    client,
+                    request,
+                    asked: vec![owner],
+                    first_reply: FirstReply::Arrives,
+                });
             }
         }
     }
@@ -160,7 +192,11 @@ fn other_operations(config: &ClusterConfig, key: &Key) -> Vec<KVSOperation> {
     }
     if config.supports(OperationKind::Command) {
         let batch = Batch([BatchOperation::Get(key.clone())].into_iter().collect());
-        operations.extend([PutFor(key.clone(), value, Span::from_secs(1)), Exists(key.clone()), batch]);
+        operations.extend([
+            PutFor(key.clone(), value, Span::from_secs(1)),
+            Exists(key.clone()),
+            batch,
+        ]);
         operations.extend([ListKeys, Size, Clear]);
     }
     operations
@@ -171,7 +207,13 @@ fn recent_keys(runner: &Runner) -> Vec<Key> {
     const KEYS_MAX: usize = 4;
 
     let mut keys = Vec::new();
-    for key in runner.history().operations().iter().rev().filter_map(|operation| operation.op().key()) {
+    for key in runner
+        .history()
+        .operations()
+        .iter()
+        .rev()
+        .filter_map(|operation| operation.op().key())
+    {
         if keys.len() < KEYS_MAX && !keys.contains(key) {
             keys.push(key.clone());
         }

@@ -62,7 +62,11 @@ impl LostServers {
     pub(super) fn current(runner: &Runner, survives: Survives) -> Self {
         if survives == Survives::AllButOwnSite {
             let sites = HealthySite::all(runner);
-            return sites.iter().find(|site| site.is_cut_off(runner)).map(Self::outside).unwrap_or_default();
+            return sites
+                .iter()
+                .find(|site| site.is_cut_off(runner))
+                .map(Self::outside)
+                .unwrap_or_default();
         }
 
         let mut lost = Self::default();
@@ -84,7 +88,11 @@ impl LostServers {
 
     /// Returns all servers outside of `site`, as cut off.
     fn outside(site: &HealthySite) -> Self {
-        Self { down: Vec::new(), cut_off: site.others.clone(), site: Some(site.clone()) }
+        Self {
+            down: Vec::new(),
+            cut_off: site.others.clone(),
+            site: Some(site.clone()),
+        }
     }
 
     pub(super) fn count(&self) -> usize {
@@ -102,7 +110,9 @@ impl LostServers {
         let mut inputs = Vec::new();
 
         // `HealAll` also reconnects the lost servers, so they have to be cut off again after it.
-        let must_heal = world.cuts().any(|(from, to)| !self.contains(from) && !self.contains(to));
+        let must_heal = world
+            .cuts()
+            .any(|(from, to)| !self.contains(from) && !self.contains(to));
         if must_heal {
             inputs.push(Input::HealAll);
         }
@@ -127,7 +137,10 @@ impl LostServers {
         }
 
         let links = reliable_links(config);
-        if world.node_ids().any(|from| world.node_ids().any(|to| *world.link_options(from, to) != links)) {
+        if world
+            .node_ids()
+            .any(|from| world.node_ids().any(|to| *world.link_options(from, to) != links))
+        {
             inputs.push(Input::LinksEverywhere(links));
         }
         inputs.extend(ends_of_ongoing_faults(runner));
@@ -144,9 +157,16 @@ impl LostServers {
 /// After a membership change, servers may still follow any of the views. So only the peers that are members in all
 /// views count toward the size of the group.
 fn tolerated_losses(survives: Survives, peers: &[NodeId], runner: &Runner) -> usize {
-    let views = if runner.config().sharding.is_some() { &[] } else { runner.sim().views() };
-    let is_member =
-        |peer: &&NodeId| views.iter().all(|view| view.shards.iter().any(|shard| shard.nodes.contains(peer)));
+    let views = if runner.config().sharding.is_some() {
+        &[]
+    } else {
+        runner.sim().views()
+    };
+    let is_member = |peer: &&NodeId| {
+        views
+            .iter()
+            .all(|view| view.shards.iter().any(|shard| shard.nodes.contains(peer)))
+    };
     survives.losses(peers.iter().filter(is_member).count())
 }
 
@@ -161,9 +181,16 @@ fn missing_view(runner: &Runner) -> Option<Input> {
     }
 
     // If only some servers were told of the last view, the others may never hear of it, so announce the members again.
-    let last = runner.inputs().iter().rfind(|(_, input)| matches!(input, Input::View { .. }));
+    let last = runner
+        .inputs()
+        .iter()
+        .rfind(|(_, input)| matches!(input, Input::View { .. }));
     let is_partial = matches!(last, Some((_, Input::View { to, .. })) if !to.is_empty());
-    if is_partial { runner.sim().membership_change(&[], true).ok() } else { None }
+    if is_partial {
+        runner.sim().membership_change(&[], true).ok()
+    } else {
+        None
+    }
 }
 
 /// Returns the sets of servers that can stand in for each other: those with the same role in the same shard.
@@ -172,7 +199,11 @@ fn peer_groups(config: &ClusterConfig) -> Vec<Vec<NodeId>> {
     for shard in config.groups() {
         let mut servers: Vec<NodeId> = shard.map(NodeId).collect();
         while let Some(&first) = servers.first() {
-            groups.push(servers.extract_if(.., |server| config.role(*server) == config.role(first)).collect());
+            groups.push(
+                servers
+                    .extract_if(.., |server| config.role(*server) == config.role(first))
+                    .collect(),
+            );
         }
     }
     groups

@@ -51,7 +51,11 @@ impl NoProgressCheck {
 impl RandomRuns {
     /// Returns how many servers the store may lose and still have to make progress, or why progress is not checked.
     pub fn demanded_progress(&self) -> Result<Survives, NoProgressCheck> {
-        if self.checks_progress { testable_promise(&self.config) } else { Err(NoProgressCheck::Disabled) }
+        if self.checks_progress {
+            testable_promise(&self.config)
+        } else {
+            Err(NoProgressCheck::Disabled)
+        }
     }
 
     /// Checks progress after the fault phase of a run. Returns a counterexample if the store stalls or its code panics.
@@ -72,10 +76,18 @@ pub fn has_long_timeouts(config: &ClusterConfig) -> bool {
 
     // A request may have to wait for those of all other clients: Rabia agrees on one request at a time. If that takes
     // longer than clients wait, it only ever executes requests that have already timed out.
-    let requests = if config.supports(OperationKind::Command) { u64::from(config.clients) } else { 1 };
+    let requests = if config.supports(OperationKind::Command) {
+        u64::from(config.clients)
+    } else {
+        1
+    };
     let client = &config.client;
     let timeout = client.retry_after.saturating_mul(u64::from(client.retries) + 1);
-    timeout >= config.links.latency_max.saturating_mul(ELECTION_DELAYS + AGREEMENT_DELAYS * requests)
+    timeout
+        >= config
+            .links
+            .latency_max
+            .saturating_mul(ELECTION_DELAYS + AGREEMENT_DELAYS * requests)
 }
 
 /// Checks progress after the last input of a recording. Servers that are down or cut off by then stay that way.
@@ -114,7 +126,11 @@ pub(super) fn shrink(
             matches!(result, Err(TrialError::Stall(_))).then_some(last_input_at)
         });
 
-        let progress = ShrinkProgress { tried: shrinker.replays, steps, inputs: shrinker.best.inputs().len() };
+        let progress = ShrinkProgress {
+            tried: shrinker.replays,
+            steps,
+            inputs: shrinker.best.inputs().len(),
+        };
         if !may_go_on(&progress) {
             break;
         }
@@ -127,7 +143,9 @@ fn shortest_stall(recording: &Recording) -> Option<Counterexample> {
     let trial_with = |only_demand| {
         let mut trial = trial_after(recording)?;
         trial.only_demand = only_demand;
-        let Err(TrialError::Stall(stall)) = trial.run() else { return None };
+        let Err(TrialError::Stall(stall)) = trial.run() else {
+            return None;
+        };
         Some((trial, stall))
     };
 
@@ -139,7 +157,11 @@ fn shortest_stall(recording: &Recording) -> Option<Counterexample> {
 /// Returns the losses that a store promises to survive, provided that a trial can test the promise fairly.
 fn testable_promise(config: &ClusterConfig) -> Result<Survives, NoProgressCheck> {
     let survives = config.protocol.survives(config).ok_or(NoProgressCheck::NoPromise)?;
-    if !config.has_clients() || has_long_timeouts(config) { Ok(survives) } else { Err(NoProgressCheck::ShortTimeouts) }
+    if !config.has_clients() || has_long_timeouts(config) {
+        Ok(survives)
+    } else {
+        Err(NoProgressCheck::ShortTimeouts)
+    }
 }
 
 /// Replays a recording up to its last input, and sets up a trial from there. Returns `None` if the store's progress

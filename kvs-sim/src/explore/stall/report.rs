@@ -72,7 +72,11 @@ impl StallSummary {
         let now = runner.now();
 
         match stall {
-            Stall::Requests { asked, failed, first_reply } => {
+            Stall::Requests {
+                asked,
+                failed,
+                first_reply,
+            } => {
                 let failed: Vec<&Operation> = failed.iter().map(|index| &operations[*index]).collect();
                 let first = failed[0];
                 // The counterexample ends when each server has been asked once.
@@ -99,10 +103,18 @@ impl StallSummary {
                     ends_at: replied_at + ENDLESS_MESSAGES_SHOWN,
                 }
             }
-            Stall::Condition { since, at, why, has_held } => {
+            Stall::Condition {
+                since,
+                at,
+                why,
+                has_held,
+            } => {
                 let duration = whole_seconds(now.since(*since));
-                let failure =
-                    if *has_held { format!("never stays true for {STABLE_TIME}") } else { "never becomes true".into() };
+                let failure = if *has_held {
+                    format!("never stays true for {STABLE_TIME}")
+                } else {
+                    "never becomes true".into()
+                };
                 Self {
                     headline: why.clone(),
                     details: format!("For {duration}, the condition of `eventually` {failure}."),
@@ -142,8 +154,18 @@ fn describe_faults(trial: &Trial, stall: &Stall, names: &Names) -> String {
     }
 
     if !losses.is_empty() {
-        format!("{}, but {} should be enough.", list(losses), list_names(&trial.healthy, names))
-    } else if matches!(stall, Stall::Requests { first_reply: FirstReply::IsLost, .. }) {
+        format!(
+            "{}, but {} should be enough.",
+            list(losses),
+            list_names(&trial.healthy, names)
+        )
+    } else if matches!(
+        stall,
+        Stall::Requests {
+            first_reply: FirstReply::IsLost,
+            ..
+        }
+    ) {
         "All servers are up, and only the first reply is lost.".into()
     } else {
         "All servers are up, and no fault is active.".into()
@@ -170,7 +192,11 @@ fn describe_activity(trial: &Trial, stall: &Stall, names: &Names) -> Vec<String>
             None if awaits_condition && runner.world().timers(server).is_empty() => "has no timer set, and ".into(),
             None => String::new(),
         };
-        let mut line = format!("  {} {state}sends {}.", names.name(server), recent.describe(server, names));
+        let mut line = format!(
+            "  {} {state}sends {}.",
+            names.name(server),
+            recent.describe(server, names)
+        );
 
         let mut silent = trial.healthy.clone();
         silent.retain(|&peer| recent.has_message(server, peer) && !recent.has_message(peer, server));
@@ -196,8 +222,16 @@ fn describe_term_and_role(server: NodeId, before: &World, after: &World) -> Opti
     let last = status.term?;
     let role: &str = status.role?.into();
 
-    let terms = if first == last { format!("stays in {last}") } else { format!("goes from {first} to {last}") };
-    let timers = if after.timers(server).is_empty() { " with no timer set" } else { "" };
+    let terms = if first == last {
+        format!("stays in {last}")
+    } else {
+        format!("goes from {first} to {last}")
+    };
+    let timers = if after.timers(server).is_empty() {
+        " with no timer set"
+    } else {
+        ""
+    };
     Some(format!("{terms}, ends as {role}{timers}"))
 }
 
@@ -221,11 +255,16 @@ struct ServerTraffic {
 
 impl ServerTraffic {
     fn new(runner: &Runner) -> Self {
-        Self { server_count: runner.config().servers, receivers: SortedMap::new() }
+        Self {
+            server_count: runner.config().servers,
+            receivers: SortedMap::new(),
+        }
     }
 
     fn has_message(&self, from: NodeId, to: NodeId) -> bool {
-        self.receivers.iter().any(|((sender, _), receivers)| *sender == from && receivers.contains(&to))
+        self.receivers
+            .iter()
+            .any(|((sender, _), receivers)| *sender == from && receivers.contains(&to))
     }
 
     /// Returns the distinct kinds of message, sorted and in backticks.
@@ -238,9 +277,17 @@ impl ServerTraffic {
     fn describe(&self, server: NodeId, names: &Names) -> String {
         let mut kinds = Vec::new();
         for ((_, kind), receivers) in self.receivers.iter().filter(|((from, _), _)| *from == server) {
-            kinds.push(format!("{} × `{kind}` to {}", receivers.len(), list_names(receivers, names)));
+            kinds.push(format!(
+                "{} × `{kind}` to {}",
+                receivers.len(),
+                list_names(receivers, names)
+            ));
         }
-        if kinds.is_empty() { "nothing to any server".into() } else { kinds.join("; ") }
+        if kinds.is_empty() {
+            "nothing to any server".into()
+        } else {
+            kinds.join("; ")
+        }
     }
 }
 
@@ -251,7 +298,10 @@ impl Observer for ServerTraffic {
             && from.0 < self.server_count
             && to.0 < self.server_count
         {
-            self.receivers.entry((from, message.kind().to_string())).or_default().push(to);
+            self.receivers
+                .entry((from, message.kind().to_string()))
+                .or_default()
+                .push(to);
         }
     }
 }

@@ -40,7 +40,11 @@ impl HealthySite {
             }
 
             let others = config.server_ids().filter(|server| !servers.contains(server)).collect();
-            healthy.push(Self { servers: servers.clone(), clients, others });
+            healthy.push(Self {
+                servers: servers.clone(),
+                clients,
+                others,
+            });
         }
         healthy
     }
@@ -53,7 +57,11 @@ impl HealthySite {
     /// Whether all links between the site and the other servers are cut, in both directions.
     pub(super) fn is_cut_off(&self, runner: &Runner) -> bool {
         let world = runner.world();
-        self.nodes().all(|own| self.others.iter().all(|&other| world.is_cut(own, other) && world.is_cut(other, own)))
+        self.nodes().all(|own| {
+            self.others
+                .iter()
+                .all(|&other| world.is_cut(own, other) && world.is_cut(other, own))
+        })
     }
 
     fn nodes(&self) -> impl Iterator<Item = NodeId> {
@@ -62,7 +70,10 @@ impl HealthySite {
 }
 
 fn has_shard_map_changed(runner: &Runner) -> bool {
-    runner.inputs().iter().any(|(_, input)| matches!(input, Input::View { .. } | Input::Lost(_)))
+    runner
+        .inputs()
+        .iter()
+        .any(|(_, input)| matches!(input, Input::View { .. } | Input::Lost(_)))
 }
 
 fn has_any_crashed(servers: &[NodeId], runner: &Runner) -> bool {

@@ -109,7 +109,11 @@ enum ConditionState {
 
 impl Trial {
     pub(super) fn new(runner: Runner, lost: LostServers) -> Self {
-        let healthy = runner.config().server_ids().filter(|server| !lost.contains(*server)).collect();
+        let healthy = runner
+            .config()
+            .server_ids()
+            .filter(|server| !lost.contains(*server))
+            .collect();
         let events_max = runner.world().events() + EVENTS_MAX;
         // A server that lags may have to agree on each earlier request again, one after the other.
         let catching_up = Span::from_secs(runner.history().operations().len() as u64);
@@ -132,7 +136,10 @@ impl Trial {
     pub(super) fn run(&mut self) -> Result<(), TrialError> {
         // A server whose memory a crash has erased may need the lost servers to recover. If so, keep all servers.
         if self.lost.count() > 0 && self.is_stuck() {
-            *self = Self { only_demand: self.only_demand, ..Self::new(self.runner.clone(), LostServers::default()) };
+            *self = Self {
+                only_demand: self.only_demand,
+                ..Self::new(self.runner.clone(), LostServers::default())
+            };
         }
 
         for input in self.lost.inputs(&self.runner) {
@@ -148,7 +155,11 @@ impl Trial {
         if self.runner.config().has_clients() {
             return self.demand_service();
         }
-        if has_conditions { Ok(()) } else { Err(TrialError::Undecided) }
+        if has_conditions {
+            Ok(())
+        } else {
+            Err(TrialError::Undecided)
+        }
     }
 
     /// Waits until the protocol's own conditions have been true for [`STABLE_TIME`]. Returns false if it has none.
@@ -177,7 +188,12 @@ impl Trial {
                     // The most informative moment to report is the first at which the conditions turn false again.
                     let is_first_relapse = has_held && !matches!(stall, Some(Stall::Condition { has_held: true, .. }));
                     if is_first_relapse || (stall.is_none() && now >= since + REPORTED_WAIT) {
-                        stall = Some(Stall::Condition { since, at: now, why, has_held });
+                        stall = Some(Stall::Condition {
+                            since,
+                            at: now,
+                            why,
+                            has_held,
+                        });
                     }
                     match stall {
                         Some(stall) if now >= deadline => return Err(TrialError::Stall(stall)),
@@ -197,7 +213,10 @@ impl Trial {
 
     /// Whether the protocol has liveness conditions of its own.
     pub(super) fn has_conditions(&self) -> bool {
-        matches!(self.check_conditions(), Ok(ConditionState::Met | ConditionState::Unmet(_)))
+        matches!(
+            self.check_conditions(),
+            Ok(ConditionState::Met | ConditionState::Unmet(_))
+        )
     }
 
     /// Evaluates the protocol's conditions on the healthy servers of each replica group. Fails if a condition panics.
@@ -242,7 +261,10 @@ impl Trial {
     /// Aborts open transactions, waits for a leader, and returns demands that try the leader first.
     fn prepare_demands(&mut self) -> Result<Vec<Demand>, TrialError> {
         let config = self.runner.config();
-        let mut servers: Vec<NodeId> = config.entry_points().filter(|server| self.healthy.contains(server)).collect();
+        let mut servers: Vec<NodeId> = config
+            .entry_points()
+            .filter(|server| self.healthy.contains(server))
+            .collect();
         if config.has_transactions() {
             // An open transaction may hold locks.
             for client in config.client_ids() {
@@ -284,7 +306,10 @@ impl Trial {
     fn may_lack_dependency(&self) -> bool {
         let config = self.runner.config();
         let replication = config.replication();
-        let is_causal = config.claims().iter().any(|claim| claim.guarantee == Guarantee::CausalConsistency);
+        let is_causal = config
+            .claims()
+            .iter()
+            .any(|claim| claim.guarantee == Guarantee::CausalConsistency);
         let waits_for_dependencies = replication.delivers_causally() || (replication.gossips() && is_causal);
         let may_have_lost_writes = !config.server.journal && self.runner.world().crashes() > 0;
 
@@ -303,14 +328,21 @@ impl Trial {
 
     /// Sends the request of a demand to each of its servers in turn, until it succeeds or the trial's patience ends.
     fn retry_until_served(&mut self, demand: &Demand) -> Result<(), TrialError> {
-        let Demand { client, ref request, ref asked, first_reply } = *demand;
+        let Demand {
+            client,
+            ref request,
+            ref asked,
+            first_reply,
+        } = *demand;
         let deadline = self.runner.now() + self.patience;
         let mut failed = Vec::new();
         let mut pause = FIRST_PAUSE;
         loop {
             for server in asked {
                 self.request_number += 1;
-                let op = request.operation(self.request_number, &self.runner).ok_or(TrialError::Undecided)?;
+                let op = request
+                    .operation(self.request_number, &self.runner)
+                    .ok_or(TrialError::Undecided)?;
                 let is_served = self.attempt(client, op, *server, first_reply)?;
                 if is_served {
                     return Ok(());
@@ -327,7 +359,11 @@ impl Trial {
         if self.is_excused() {
             return Err(TrialError::Undecided);
         }
-        Err(TrialError::Stall(Stall::Requests { asked: asked.clone(), failed, first_reply }))
+        Err(TrialError::Stall(Stall::Requests {
+            asked: asked.clone(),
+            failed,
+            first_reply,
+        }))
     }
 
     /// Lets a client send a request, in a transaction if the store needs one. Returns whether it is served.
@@ -340,8 +376,14 @@ impl Trial {
     ) -> Result<bool, TrialError> {
         let to = Some(server);
         if first_reply == FirstReply::IsLost {
-            let reply = Pattern { kind: None, from: None, to: Some(client) };
-            self.runner.act(Input::DropNext(reply), &mut ()).map_err(|_| TrialError::Undecided)?;
+            let reply = Pattern {
+                kind: None,
+                from: None,
+                to: Some(client),
+            };
+            self.runner
+                .act(Input::DropNext(reply), &mut ())
+                .map_err(|_| TrialError::Undecided)?;
         }
         if !self.runner.config().has_transactions() {
             return self.call(client, op, to);
@@ -360,11 +402,20 @@ impl Trial {
     fn call(&mut self, client: NodeId, op: KVSOperation, to: Option<NodeId>) -> Result<bool, TrialError> {
         // Any reply to a conditional write counts, because a server may decline such a write without saying why.
         let is_conditional = matches!(op, KVSOperation::Cas(..) | KVSOperation::PutIf(..));
-        let call = Input::Call { client, call: Call { op, to }.into() };
-        self.runner.act(call, &mut self.caused_messages).map_err(|_| TrialError::Undecided)?;
+        let call = Input::Call {
+            client,
+            call: Call { op, to }.into(),
+        };
+        self.runner
+            .act(call, &mut self.caused_messages)
+            .map_err(|_| TrialError::Undecided)?;
         self.await_idle_clients()?;
 
-        let ended = self.runner.history().last_of(client).and_then(|last| last.ended.as_ref());
+        let ended = self
+            .runner
+            .history()
+            .last_of(client)
+            .and_then(|last| last.ended.as_ref());
         Ok(match &ended.ok_or(TrialError::Undecided)?.outcome {
             Outcome::Ok(response) => is_conditional || response.refusal().is_none_or(depends_on_data),
             // The retry of a conditional put was answered, even though the client can't tell what the first copy did.
@@ -375,7 +426,10 @@ impl Trial {
 
     /// Waits a while for a leader, if servers have terms. A request before that would only clutter the report.
     fn await_leader(&mut self) -> Result<Option<NodeId>, TrialError> {
-        let has_terms = self.healthy.iter().any(|server| self.runner.world().node(*server).status().term.is_some());
+        let has_terms = self
+            .healthy
+            .iter()
+            .any(|server| self.runner.world().node(*server).status().term.is_some());
         let until = self.runner.now() + ELECTION_TIME;
         while has_terms && self.runner.now() < until {
             if let Some(leader) = LeaderClaim::latest(&self.healthy, &self.runner) {
@@ -388,7 +442,13 @@ impl Trial {
 
     fn await_idle_clients(&mut self) -> Result<(), TrialError> {
         for client in self.runner.config().client_ids() {
-            while self.runner.world().node(client).as_client().is_some_and(|client| !client.is_idle()) {
+            while self
+                .runner
+                .world()
+                .node(client)
+                .as_client()
+                .is_some_and(|client| !client.is_idle())
+            {
                 self.step()?;
             }
         }
@@ -421,5 +481,8 @@ impl Trial {
 /// Whether a refusal is caused by the stored data. Such a refusal proves that the server has executed the request.
 fn depends_on_data(refusal: KVStoreError) -> bool {
     use KVStoreError::{KeyAlreadyExists, KeyNotFound, StoreFull, VersionMismatch};
-    matches!(refusal, StoreFull | KeyNotFound | KeyAlreadyExists | VersionMismatch { .. })
+    matches!(
+        refusal,
+        StoreFull | KeyNotFound | KeyAlreadyExists | VersionMismatch { .. }
+    )
 }

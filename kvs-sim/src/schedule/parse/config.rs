@@ -31,14 +31,21 @@ impl Cursor<'_> {
             _ => None,
         };
         let Some(store) = store else {
-            let known = catalog.stores().iter().map(|store| store.name).collect::<Vec<_>>().join(", ");
+            let known = catalog
+                .stores()
+                .iter()
+                .map(|store| store.name)
+                .collect::<Vec<_>>()
+                .join(", ");
             return self.expected(format!("a store ({known})"));
         };
         self.advance();
 
         let mut config = store.config();
         self.apply_options(&mut config)?;
-        config.validate().map_err(|error| ParseError::at_line_start(self.line_number(), error.into()))?;
+        config
+            .validate()
+            .map_err(|error| ParseError::at_line_start(self.line_number(), error.into()))?;
         Ok(config)
     }
 
@@ -63,7 +70,9 @@ impl Cursor<'_> {
         while !self.is_at_end() {
             self.apply_option(config, &mut given)?;
         }
-        given.check_effects(config).map_err(|error| self.error_at(first_column, error))
+        given
+            .check_effects(config)
+            .map_err(|error| self.error_at(first_column, error))
     }
 
     /// Parses a `name=value` pair, applies it to `config`, and returns it. `given` collects the options of this line,
@@ -75,8 +84,12 @@ impl Cursor<'_> {
     ) -> Parsed<(String, String)> {
         let column = self.column();
         let (name, value) = self.assignment()?;
-        given.record(&name, &value).map_err(|error| self.error_at(column, error))?;
-        config.set(&name, &value).map_err(|error| self.error_at(column, error))?;
+        given
+            .record(&name, &value)
+            .map_err(|error| self.error_at(column, error))?;
+        config
+            .set(&name, &value)
+            .map_err(|error| self.error_at(column, error))?;
         Ok((name, value))
     }
 

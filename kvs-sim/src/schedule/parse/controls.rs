@@ -47,7 +47,10 @@ impl Cursor<'_> {
             return self.expected("a request, such as `Alice: get seat`");
         }
         self.skip_to_end();
-        Ok(SceneButton { label: None, statements })
+        Ok(SceneButton {
+            label: None,
+            statements,
+        })
     }
 
     /// Parses `tokens` as the statements that a control executes. Doesn't move this cursor.
@@ -67,7 +70,10 @@ impl Cursor<'_> {
     pub(super) fn setting_control(&mut self) -> Parsed<Control> {
         let config = self.config();
         let option = self.parse_word("an option of this store, such as replicas", |word| {
-            config.options().map(|(option, _)| option).find(|option| option.name == word)
+            config
+                .options()
+                .map(|(option, _)| option)
+                .find(|option| option.name == word)
         })?;
         let label = self.prose("a label")?;
 
@@ -83,11 +89,19 @@ impl Cursor<'_> {
         for word in words {
             // Check only the value itself. Whether it conflicts with other options can't be known yet, because the
             // reader may change those with another setting.
-            config.clone().set(option.name, &word).map_err(|error| self.error_at(column, error))?;
+            config
+                .clone()
+                .set(option.name, &word)
+                .map_err(|error| self.error_at(column, error))?;
             let normalized = option.kind.parse(&word).map_or(word, |value| value.to_string());
             values.push(normalized);
         }
-        Ok(Control::Setting(OptionControl { option: option.name, label, values, is_range }))
+        Ok(Control::Setting(OptionControl {
+            option: option.name,
+            label,
+            values,
+            is_range,
+        }))
     }
 
     /// Parses the list of values that a setting offers. Without a list, a switch or a choice offers all of its values.
@@ -125,7 +139,12 @@ impl Cursor<'_> {
         }
 
         self.skip_to_end();
-        Ok(Control::Slider(Slider { label, positions, start, template }))
+        Ok(Control::Slider(Slider {
+            label,
+            positions,
+            start,
+            template,
+        }))
     }
 
     /// Parses a slider's statement, with `number` in place of `{}`.
@@ -135,7 +154,10 @@ impl Cursor<'_> {
         // Columns in the filled-in text don't match those in the line, so errors point at the start of the template.
         let statements = tokenize(&text, self.line_number())
             .and_then(|tokens| self.control_statements(&tokens))
-            .map_err(|error| ParseError { column: self.column(), ..error })?;
+            .map_err(|error| ParseError {
+                column: self.column(),
+                ..error
+            })?;
         match statements.as_slice() {
             [statement] => Ok(statement.clone()),
             _ => self.expected("a single statement"),
@@ -173,7 +195,10 @@ fn split_at_semicolons(tokens: &[LocatedToken]) -> Vec<Vec<LocatedToken>> {
             && let Some(last_word) = word.strip_suffix(';')
         {
             if !last_word.is_empty() {
-                group.push(LocatedToken { token: Token::Word(last_word.into()), column: located.column });
+                group.push(LocatedToken {
+                    token: Token::Word(last_word.into()),
+                    column: located.column,
+                });
             }
             groups.push(core::mem::take(&mut group));
         } else {

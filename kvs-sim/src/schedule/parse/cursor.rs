@@ -28,7 +28,11 @@ pub(super) struct TokenizedLine<'a> {
 impl<'a> TokenizedLine<'a> {
     pub(super) fn new(text: &'a str, number: u32) -> Parsed<Self> {
         let tokens = tokenize(text, number)?;
-        Ok(Self { text: text.trim_end(), number, tokens })
+        Ok(Self {
+            text: text.trim_end(),
+            number,
+            tokens,
+        })
     }
 }
 
@@ -46,12 +50,22 @@ pub(super) struct Cursor<'a> {
 
 impl<'a> Cursor<'a> {
     pub(super) fn new(line: &'a TokenizedLine<'a>, names: &'a Names, schedule: &'a Schedule) -> Self {
-        Self { line, tokens: &line.tokens, position: 0, names, schedule }
+        Self {
+            line,
+            tokens: &line.tokens,
+            position: 0,
+            names,
+            schedule,
+        }
     }
 
     /// Returns a cursor for a statement that is nested in this line, such as the statement of a button.
     pub(super) fn nested(&self, tokens: &'a [LocatedToken]) -> Self {
-        Self { tokens, position: 0, ..*self }
+        Self {
+            tokens,
+            position: 0,
+            ..*self
+        }
     }
 
     pub(super) fn config(&self) -> &'a ClusterConfig {
@@ -124,7 +138,11 @@ impl<'a> Cursor<'a> {
     }
 
     pub(super) fn error_at(&self, column: u32, problem: impl Into<ParseProblem>) -> ParseError {
-        ParseError { line: self.line.number, column, problem: problem.into() }
+        ParseError {
+            line: self.line.number,
+            column,
+            problem: problem.into(),
+        }
     }
 
     /// Fails with an error that points at the next token.
@@ -134,8 +152,13 @@ impl<'a> Cursor<'a> {
 
     /// Fails with an error that says what was expected in place of the next token.
     pub(super) fn expected<T>(&self, expected: impl Into<String>) -> Parsed<T> {
-        let found = self.peek().map_or_else(|| "the end of the line".to_owned(), Token::describe);
-        self.fail(ParseProblem::Expected { expected: expected.into(), found })
+        let found = self
+            .peek()
+            .map_or_else(|| "the end of the line".to_owned(), Token::describe);
+        self.fail(ParseProblem::Expected {
+            expected: expected.into(),
+            found,
+        })
     }
 
     pub(super) fn take_sign(&mut self, sign: &str) -> bool {
@@ -155,20 +178,34 @@ impl<'a> Cursor<'a> {
     }
 
     pub(super) fn expect_sign(&mut self, sign: &str) -> Parsed<()> {
-        if self.take_sign(sign) { Ok(()) } else { self.expected(format!("`{sign}`")) }
+        if self.take_sign(sign) {
+            Ok(())
+        } else {
+            self.expected(format!("`{sign}`"))
+        }
     }
 
     pub(super) fn expect_word(&mut self, word: &str) -> Parsed<()> {
-        if self.take_word(word) { Ok(()) } else { self.expected(format!("`{word}`")) }
+        if self.take_word(word) {
+            Ok(())
+        } else {
+            self.expected(format!("`{word}`"))
+        }
     }
 
     pub(super) fn expect_end(&self) -> Parsed<()> {
-        if self.is_at_end() { Ok(()) } else { self.expected("the end of the line") }
+        if self.is_at_end() {
+            Ok(())
+        } else {
+            self.expected("the end of the line")
+        }
     }
 
     /// Converts the next word with `parse`, and consumes it. `expected` describes a valid word for the error message.
     pub(super) fn parse_word<T>(&mut self, expected: &str, parse: impl FnOnce(&str) -> Option<T>) -> Parsed<T> {
-        let Some(value) = self.peek_word().and_then(parse) else { return self.expected(expected) };
+        let Some(value) = self.peek_word().and_then(parse) else {
+            return self.expected(expected);
+        };
         self.advance();
         Ok(value)
     }
@@ -192,7 +229,9 @@ impl<'a> Cursor<'a> {
 
     /// Parses a word or a quoted text.
     pub(super) fn text(&mut self, expected: &str) -> Parsed<String> {
-        let Some(Token::Word(text) | Token::Quoted(text)) = self.peek() else { return self.expected(expected) };
+        let Some(Token::Word(text) | Token::Quoted(text)) = self.peek() else {
+            return self.expected(expected);
+        };
         self.advance();
         Ok(text.clone())
     }

@@ -24,7 +24,10 @@ impl Cursor<'_> {
         }
         if self.take_word("mark") {
             let mark = self.text("a mark, such as \"rumor went cold\"")?;
-            return Ok(Statement::ExpectMark { mark, node: self.node()? });
+            return Ok(Statement::ExpectMark {
+                mark,
+                node: self.node()?,
+            });
         }
         if self.take_word("invariant") {
             let id = self.text("an invariant, such as \"election safety\"")?;
@@ -58,7 +61,10 @@ impl Cursor<'_> {
         if self.config().is_server(node) {
             self.server_expectation(node)
         } else {
-            Ok(Statement::ExpectLast { client: node, expected: self.expected_outcome()? })
+            Ok(Statement::ExpectLast {
+                client: node,
+                expected: self.expected_outcome()?,
+            })
         }
     }
 
@@ -88,7 +94,11 @@ impl Cursor<'_> {
 
         let key = self.key()?;
         self.expect_sign("=")?;
-        Ok(Statement::ExpectHeld { node, key, values: self.values()? })
+        Ok(Statement::ExpectHeld {
+            node,
+            key,
+            values: self.values()?,
+        })
     }
 
     /// Parses the outcome of an operation, such as `ok`, `refused @1` or the value that a read returns.
@@ -107,7 +117,9 @@ impl Cursor<'_> {
         self.advance();
         Ok(match keyword {
             Some("ok") => self.version()?.map_or(ExpectedOutcome::Ok, ExpectedOutcome::OkAt),
-            Some("refused") => self.version()?.map_or(ExpectedOutcome::Refused, ExpectedOutcome::RefusedAt),
+            Some("refused") => self
+                .version()?
+                .map_or(ExpectedOutcome::Refused, ExpectedOutcome::RefusedAt),
             Some("unknown-closed") => ExpectedOutcome::UnknownClosed,
             Some("unavailable") => ExpectedOutcome::Unavailable,
             Some("unknown") => ExpectedOutcome::Unknown,
@@ -147,12 +159,17 @@ impl Cursor<'_> {
     /// Parses the result of reading one key. A single value may be followed by its version, as in `x @1`.
     fn read_outcome(&mut self) -> Parsed<ExpectedOutcome> {
         let values = self.values()?;
-        let Some(version) = self.version()? else { return Ok(ExpectedOutcome::Values(values)) };
+        let Some(version) = self.version()? else {
+            return Ok(ExpectedOutcome::Values(values));
+        };
         let [value] = values.as_slice() else {
             self.step_back();
             return self.expected("one value before its version");
         };
-        Ok(ExpectedOutcome::ValueAt(Versioned { value: value.clone(), version }))
+        Ok(ExpectedOutcome::ValueAt(Versioned {
+            value: value.clone(),
+            version,
+        }))
     }
 
     /// Parses the values of a key: `none`, a single value, or a set such as `{v, w}`. Returns them sorted.

@@ -45,24 +45,35 @@ impl Cursor<'_> {
     /// Parses the rest of a line such as `slow R2 20ms`.
     pub(super) fn slow(&mut self) -> Parsed<Statement> {
         let node = self.server()?;
-        let by =
-            self.parse_word("a time up to 1s, such as 20ms", |word| parse_span(word).filter(|by| *by <= SLOWDOWN_MAX))?;
+        let by = self.parse_word("a time up to 1s, such as 20ms", |word| {
+            parse_span(word).filter(|by| *by <= SLOWDOWN_MAX)
+        })?;
         Ok(Statement::Act(Input::Slow { node, by }))
     }
 
     /// Parses the rest of a line that sets a clock's offset (`clock R1 -500ms`) or its speed (`clock R1 110%`).
     pub(super) fn clock(&mut self) -> Parsed<Statement> {
         // A client's clock can be set only in a store with transactions, which may take their timestamps from it.
-        let node = if self.config().clients_run_transactions() { self.node()? } else { self.server()? };
+        let node = if self.config().clients_run_transactions() {
+            self.node()?
+        } else {
+            self.server()?
+        };
 
-        let input = self.parse_word("an offset, such as +500ms or -2s, or a speed from 1% to 10000%", |word| {
-            if let Some(percent) = word.strip_suffix('%') {
-                let percent = percent.parse().ok().filter(|percent| CLOCK_SPEEDS.contains(percent))?;
-                Some(Input::ClockSpeed { node, percent })
-            } else {
-                Some(Input::Clock { node, offset_us: parse_offset_us(word)? })
-            }
-        })?;
+        let input = self.parse_word(
+            "an offset, such as +500ms or -2s, or a speed from 1% to 10000%",
+            |word| {
+                if let Some(percent) = word.strip_suffix('%') {
+                    let percent = percent.parse().ok().filter(|percent| CLOCK_SPEEDS.contains(percent))?;
+                    Some(Input::ClockSpeed { node, percent })
+                } else {
+                    Some(Input::Clock {
+                        node,
+                        offset_us: parse_offset_us(word)?,
+                    })
+                }
+            },
+        )?;
         Ok(Statement::Act(input))
     }
 
@@ -71,14 +82,22 @@ impl Cursor<'_> {
         let starts_with_links = !self.is_followed_by("=") && self.peek_node().is_some();
         let links = if starts_with_links { Some(self.links()?) } else { None };
 
-        let known: Vec<&str> = LinkOptions::default().specs().into_iter().map(|option| option.name).collect();
+        let known: Vec<&str> = LinkOptions::default()
+            .specs()
+            .into_iter()
+            .map(|option| option.name)
+            .collect();
         let mut given = DistinctOptions::default();
         let mut changes = Vec::new();
         while changes.is_empty() || !self.is_at_end() {
             let word = self.peek_word().unwrap_or_default();
             if !known.iter().any(|name| name.eq_ignore_ascii_case(word)) {
                 let is_first_argument = links.is_none() && changes.is_empty();
-                let alternative = if is_first_argument { "links, such as R1 -> R2, or " } else { "" };
+                let alternative = if is_first_argument {
+                    "links, such as R1 -> R2, or "
+                } else {
+                    ""
+                };
                 return self.expected(format!("{alternative}an option of links ({})", known.join(", ")));
             }
 

@@ -133,7 +133,9 @@ impl Cursor<'_> {
 
     fn speed(&mut self) -> Parsed<&'static str> {
         let expected = format!("a speed ({})", SceneHeader::SPEEDS.join(", "));
-        self.parse_word(&expected, |word| SceneHeader::SPEEDS.into_iter().find(|speed| *speed == word))
+        self.parse_word(&expected, |word| {
+            SceneHeader::SPEEDS.into_iter().find(|speed| *speed == word)
+        })
     }
 
     /// Parses the rest of a line such as `card term voted-for log`.
@@ -205,7 +207,10 @@ impl Cursor<'_> {
             return Ok(AutoDelivery { pattern, timer: None });
         }
         self.expect_word("fire")?;
-        Ok(AutoDelivery { pattern, timer: Some(self.timer()?) })
+        Ok(AutoDelivery {
+            pattern,
+            timer: Some(self.timer()?),
+        })
     }
 }
 

@@ -38,7 +38,9 @@ impl Cursor<'_> {
 
     fn update_count(&mut self) -> Parsed<u8> {
         let expected = format!("a number of updates from 0 to {UPDATES_MAX}");
-        self.parse_word(&expected, |word| word.parse().ok().filter(|count| *count <= UPDATES_MAX))
+        self.parse_word(&expected, |word| {
+            word.parse().ok().filter(|count| *count <= UPDATES_MAX)
+        })
     }
 
     /// Parses the rest of a line such as `replica "2 milk" "no milk"`, which names the updates that a replica offers.
@@ -74,8 +76,9 @@ impl Cursor<'_> {
             }
         }
 
-        let name =
-            self.parse_word("a law, or the name of a method", |word| is_identifier(word).then(|| word.into()))?;
+        let name = self.parse_word("a law, or the name of a method", |word| {
+            is_identifier(word).then(|| word.into())
+        })?;
         self.expect_sign(":")?;
         let title = self.prose("the requirement, in a few words")?;
         Ok(LatticeCheck::Method { name, title })
@@ -108,5 +111,6 @@ impl Cursor<'_> {
 }
 
 fn is_identifier(word: &str) -> bool {
-    word.chars().all(|character| character.is_ascii_alphanumeric() || character == '_')
+    word.chars()
+        .all(|character| character.is_ascii_alphanumeric() || character == '_')
 }

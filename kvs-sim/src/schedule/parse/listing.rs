@@ -16,12 +16,18 @@ impl Cursor<'_> {
         let file = self.prose("the path of a file")?;
         let functions =
             self.one_or_more(|cursor| cursor.parse_word("the name of a function", |word| Some(word.to_string())))?;
-        Ok(ShownCode { file, functions, hole: None })
+        Ok(ShownCode {
+            file,
+            functions,
+            hole: None,
+        })
     }
 
     /// Parses the rest of a line such as `hole on_vote: "Write the rule."`.
     pub(super) fn hole_line(&mut self, header: &mut SceneHeader) -> Parsed<()> {
-        let Some(listing) = &mut header.listing else { return self.expected("a `listing` above this line") };
+        let Some(listing) = &mut header.listing else {
+            return self.expected("a `listing` above this line");
+        };
         let lines = self.excerpt(&listing.functions)?;
         let text = self.prose("an instruction")?;
         listing.hole = Some(Hole {
@@ -38,7 +44,12 @@ impl Cursor<'_> {
 
     /// Parses the rest of a line such as `fold on_vote until "let progress": "a later rule"`.
     pub(super) fn fold_line(&mut self, header: &mut SceneHeader) -> Parsed<()> {
-        let Some(ShownCode { functions, hole: Some(hole), .. }) = &mut header.listing else {
+        let Some(ShownCode {
+            functions,
+            hole: Some(hole),
+            ..
+        }) = &mut header.listing
+        else {
             return self.expected("a `hole` above this line");
         };
         let lines = self.excerpt(functions)?;
@@ -50,18 +61,38 @@ impl Cursor<'_> {
     /// Parses a range of lines, such as `on_vote from "let votes" until "self.role":`. The function must be in
     /// `listed`.
     fn excerpt(&mut self, listed: &[String]) -> Parsed<Excerpt> {
-        let function = self.parse_word("a function of the listing", |word| listed.iter().find(|name| *name == word))?;
-        let from = if self.take_word("from") { Some(self.text("the beginning of a line")?) } else { None };
-        let until = if self.take_word("until") { Some(self.text("the beginning of a line")?) } else { None };
+        let function = self.parse_word("a function of the listing", |word| {
+            listed.iter().find(|name| *name == word)
+        })?;
+        let from = if self.take_word("from") {
+            Some(self.text("the beginning of a line")?)
+        } else {
+            None
+        };
+        let until = if self.take_word("until") {
+            Some(self.text("the beginning of a line")?)
+        } else {
+            None
+        };
         self.expect_sign(":")?;
-        Ok(Excerpt { function: function.clone(), from, until })
+        Ok(Excerpt {
+            function: function.clone(),
+            from,
+            until,
+        })
     }
 
     /// Parses the rest of a line such as `suggestion wrong "count the votes": "Why."`.
     pub(super) fn suggestion_line(&mut self, header: &mut SceneHeader) -> Parsed<()> {
         let hole = self.require_hole(header)?;
-        let Some(answer) = self.quiz_answer()? else { return self.expected("`right` or `wrong`") };
-        hole.suggestions.push(Suggestion { answer, code: Vec::new(), changes: Vec::new() });
+        let Some(answer) = self.quiz_answer()? else {
+            return self.expected("`right` or `wrong`");
+        };
+        hole.suggestions.push(Suggestion {
+            answer,
+            code: Vec::new(),
+            changes: Vec::new(),
+        });
         Ok(())
     }
 
@@ -93,7 +124,9 @@ impl Cursor<'_> {
 
     fn cluster_size(&mut self) -> Parsed<u32> {
         let expected = format!("a number of servers, from 1 to {}", Hole::SERVERS_MAX);
-        self.parse_word(&expected, |word| word.parse().ok().filter(|size| (1..=Hole::SERVERS_MAX).contains(size)))
+        self.parse_word(&expected, |word| {
+            word.parse().ok().filter(|size| (1..=Hole::SERVERS_MAX).contains(size))
+        })
     }
 
     /// Parses the rest of a line such as `carry 2 "who gets a vote"` or `carry all`.

@@ -24,7 +24,9 @@ impl Cursor<'_> {
     /// Parses a line such as `deliver Vote from S2 S3 to S1` into one statement per link. For any other kind of line,
     /// returns `None` and consumes nothing.
     pub(super) fn message_statements(&mut self) -> Parsed<Option<Vec<Statement>>> {
-        let Some(fate) = self.peek_word().and_then(parse_fate) else { return Ok(None) };
+        let Some(fate) = self.peek_word().and_then(parse_fate) else {
+            return Ok(None);
+        };
         self.advance();
 
         // `drop next` is a different statement, and a word before a colon is the name of a client.
@@ -38,7 +40,10 @@ impl Cursor<'_> {
 
         let patterns = self.patterns()?;
         let index = self.message_number()?;
-        let statements = patterns.into_iter().map(|pattern| Statement::Message { fate, pattern, index }).collect();
+        let statements = patterns
+            .into_iter()
+            .map(|pattern| Statement::Message { fate, pattern, index })
+            .collect();
         Ok(Some(statements))
     }
 
@@ -59,10 +64,22 @@ impl Cursor<'_> {
         }
         let index = self.message_number()?;
 
-        let reply = Pattern { kind: None, from: pattern.to, to: pattern.from };
+        let reply = Pattern {
+            kind: None,
+            from: pattern.to,
+            to: pattern.from,
+        };
         Ok(vec![
-            Statement::Message { fate: Fate::Deliver, pattern, index },
-            Statement::Message { fate: Fate::Deliver, pattern: reply, index: None },
+            Statement::Message {
+                fate: Fate::Deliver,
+                pattern,
+                index,
+            },
+            Statement::Message {
+                fate: Fate::Deliver,
+                pattern: reply,
+                index: None,
+            },
         ])
     }
 
@@ -71,7 +88,8 @@ impl Cursor<'_> {
         if !self.take_sign("#") {
             return Ok(None);
         }
-        self.parse_word("a position from 1", |word| word.parse().ok().filter(|index| *index > 0)).map(Some)
+        self.parse_word("a position from 1", |word| word.parse().ok().filter(|index| *index > 0))
+            .map(Some)
     }
 
     /// Parses a message pattern with at most one sender and one receiver.
@@ -103,7 +121,11 @@ impl Cursor<'_> {
         let receivers = self.endpoints("to")?;
         let mut patterns = Vec::new();
         for from in senders {
-            patterns.extend(receivers.iter().map(|&to| Pattern { kind: kind.clone(), from, to }));
+            patterns.extend(receivers.iter().map(|&to| Pattern {
+                kind: kind.clone(),
+                from,
+                to,
+            }));
         }
         Ok(patterns)
     }
@@ -124,9 +146,15 @@ impl Cursor<'_> {
 
         if kind.is_none() {
             let kinds = list_message_kinds(self.config());
-            return self.expected(format!("a message: a kind ({kinds}), its ends (from Alice to Berlin), or both"));
+            return self.expected(format!(
+                "a message: a kind ({kinds}), its ends (from Alice to Berlin), or both"
+            ));
         }
-        Ok(Pattern { kind, from: None, to: None })
+        Ok(Pattern {
+            kind,
+            from: None,
+            to: None,
+        })
     }
 
     /// Parses `keyword` and the nodes after it. Without the keyword, returns a single `None`, which matches any node.
@@ -143,7 +171,11 @@ impl Cursor<'_> {
 
     /// Parses a sender or a receiver. Returns `None` for `*`, which matches any node.
     fn endpoint(&mut self) -> Parsed<Option<NodeId>> {
-        if self.take_sign("*") { Ok(None) } else { self.node().map(Some) }
+        if self.take_sign("*") {
+            Ok(None)
+        } else {
+            self.node().map(Some)
+        }
     }
 
     /// Returns the kind of message that `word` names, ignoring case.
@@ -154,7 +186,11 @@ impl Cursor<'_> {
         }
 
         let has_other_meaning = self.names.node(word).is_some() || RESERVED_WORDS.contains(&word);
-        if self.has_unlisted_kinds() && !has_other_meaning { Some(word.into()) } else { None }
+        if self.has_unlisted_kinds() && !has_other_meaning {
+            Some(word.into())
+        } else {
+            None
+        }
     }
 
     /// Parses the name of a timer, ignoring case.
@@ -164,10 +200,12 @@ impl Cursor<'_> {
         let accepts_any_name = self.has_unlisted_kinds();
 
         let expected = format!("a timer ({})", timer_names(self.config()).join(", "));
-        self.parse_word(&expected, |word| match known.iter().find(|name| name.eq_ignore_ascii_case(word)) {
-            Some(&name) => Some(name.into()),
-            None if accepts_any_name => Some(word.into()),
-            None => None,
+        self.parse_word(&expected, |word| {
+            match known.iter().find(|name| name.eq_ignore_ascii_case(word)) {
+                Some(&name) => Some(name.into()),
+                None if accepts_any_name => Some(word.into()),
+                None => None,
+            }
         })
     }
 

@@ -104,7 +104,9 @@ impl<'a> ScheduleParser<'a> {
         }
         if let Some(continuation) = cursor.continuation_line()? {
             let previous = self.part.lines.last_mut().map(|line| &mut line.statement);
-            return continuation.add_to(previous).map_err(|problem| ParseError::at_line_start(number, problem));
+            return continuation
+                .add_to(previous)
+                .map_err(|problem| ParseError::at_line_start(number, problem));
         }
 
         match cursor.peek_word() {
@@ -118,7 +120,9 @@ impl<'a> ScheduleParser<'a> {
             _ => {
                 let statements = cursor.statements()?;
                 cursor.expect_end()?;
-                self.part.lines.extend(statements.into_iter().map(|statement| Line { number, statement }));
+                self.part
+                    .lines
+                    .extend(statements.into_iter().map(|statement| Line { number, statement }));
                 Ok(())
             }
         }
@@ -130,7 +134,9 @@ impl<'a> ScheduleParser<'a> {
             return cursor.fail(ParseProblem::LateZoo);
         }
         take_keyword_once(&mut cursor, &mut self.has_zoo_line)?;
-        let StoreSource::Catalog(catalog) = self.source else { return Ok(()) };
+        let StoreSource::Catalog(catalog) = self.source else {
+            return Ok(());
+        };
 
         let mut config = cursor.store_config(catalog)?;
         cursor.expect_end()?;
@@ -178,7 +184,10 @@ impl<'a> ScheduleParser<'a> {
             cursor.expect_word("instead")?;
             cursor.expect_end()?;
             let lines = self.part.setup_for_alternative_ending();
-            Schedule { lines, ..Schedule::new(self.part.config.clone(), self.part.seed) }
+            Schedule {
+                lines,
+                ..Schedule::new(self.part.config.clone(), self.part.seed)
+            }
         };
         self.names = second_part.names();
         self.first_part = Some(core::mem::replace(&mut self.part, second_part));
@@ -187,8 +196,15 @@ impl<'a> ScheduleParser<'a> {
 
     fn finish(self) -> Schedule {
         match self.first_part {
-            Some(first_part) => Schedule { header: self.header, second_part: Some(self.part.into()), ..first_part },
-            None => Schedule { header: self.header, ..self.part },
+            Some(first_part) => Schedule {
+                header: self.header,
+                second_part: Some(self.part.into()),
+                ..first_part
+            },
+            None => Schedule {
+                header: self.header,
+                ..self.part
+            },
         }
     }
 }

@@ -104,10 +104,18 @@ impl Cursor<'_> {
     pub(super) fn prose(&mut self, expected: &str) -> Parsed<String> {
         let text = match self.peek() {
             Some(Token::Quoted(text)) if text.chars().count() <= PROSE_CHARS_MAX => text,
-            _ => return self.expected(format!("{expected}, in quotes and with at most {PROSE_CHARS_MAX} characters")),
+            _ => {
+                return self.expected(format!(
+                    "{expected}, in quotes and with at most {PROSE_CHARS_MAX} characters"
+                ));
+            }
         };
         self.advance();
 
-        if self.config().info().has_plain_names { Ok(self.names.replace_standard(text)) } else { Ok(text.clone()) }
+        if self.config().info().has_plain_names {
+            Ok(self.names.replace_standard(text))
+        } else {
+            Ok(text.clone())
+        }
     }
 }

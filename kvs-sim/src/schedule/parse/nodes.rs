@@ -47,7 +47,10 @@ impl Cursor<'_> {
     /// Lists the names of the nodes for which `is_allowed` holds, for an error message. Abbreviates a long list.
     pub(super) fn list_nodes(&self, is_allowed: impl Fn(NodeId) -> bool) -> String {
         let config = self.config();
-        let nodes = config.server_ids().chain(config.client_ids()).filter(|node| is_allowed(*node));
+        let nodes = config
+            .server_ids()
+            .chain(config.client_ids())
+            .filter(|node| is_allowed(*node));
         let names: Vec<&str> = nodes.map(|node| self.names.name(node)).collect();
         match names.as_slice() {
             [first, second, .., last] if names.len() > LISTED_NODES_MAX => format!("{first}, {second}, …, {last}"),
@@ -94,7 +97,10 @@ impl Cursor<'_> {
     pub(super) fn links(&mut self) -> Parsed<Links> {
         let first = self.nodes()?;
         if self.take_sign("->") {
-            return Ok(Links::OneWay { from: first, to: self.nodes()? });
+            return Ok(Links::OneWay {
+                from: first,
+                to: self.nodes()?,
+            });
         }
         if !self.take_sign("|") {
             return self.expected("`|` or `->`");

@@ -31,8 +31,15 @@ struct PutArguments {
 impl Cursor<'_> {
     /// Returns the common verbs, followed by any verbs that the store's data type defines for its own updates.
     pub(super) fn operation_verbs(&self) -> impl Iterator<Item = &'static str> {
-        let updates = self.config().workload().object().into_iter().flat_map(|object| object.updates);
-        let own = updates.map(|update| update.verb).filter(|verb| !COMMON_VERBS.contains(verb));
+        let updates = self
+            .config()
+            .workload()
+            .object()
+            .into_iter()
+            .flat_map(|object| object.updates);
+        let own = updates
+            .map(|update| update.verb)
+            .filter(|verb| !COMMON_VERBS.contains(verb));
         COMMON_VERBS.into_iter().chain(own)
     }
 
@@ -43,9 +50,21 @@ impl Cursor<'_> {
         }
 
         let op = self.operation(verb)?;
-        let to = if self.take_sign("->") { Some(self.server()?) } else { None };
-        let expect = if self.take_word("expect") { Some(self.expected_outcome()?) } else { None };
-        Ok(Statement::Call { client, call: Arc::new(Call { op, to }), expect })
+        let to = if self.take_sign("->") {
+            Some(self.server()?)
+        } else {
+            None
+        };
+        let expect = if self.take_word("expect") {
+            Some(self.expected_outcome()?)
+        } else {
+            None
+        };
+        Ok(Statement::Call {
+            client,
+            call: Arc::new(Call { op, to }),
+            expect,
+        })
     }
 
     fn operation(&mut self, verb: &str) -> Parsed<KVSOperation> {
@@ -75,7 +94,11 @@ impl Cursor<'_> {
         let amount = self.number("an amount")?;
         let accounts = [self.key()?, self.key()?];
         let op = KVSOperation::Transaction(TransactionOp::Transfer { amount, accounts });
-        Ok(Statement::Call { client, call: Arc::new(Call { op, to: None }), expect: None })
+        Ok(Statement::Call {
+            client,
+            call: Arc::new(Call { op, to: None }),
+            expect: None,
+        })
     }
 
     /// Parses a line such as `txn get x, put y=1 expect ok` into a `begin`, the listed operations and a `commit`.
@@ -100,7 +123,11 @@ impl Cursor<'_> {
 
         // A write inside a transaction always succeeds, so an `expect` after a final write applies to the commit.
         let mut commit = self.call(client, "commit")?;
-        if let Some(Statement::Call { call: last_call, expect: last_expect, .. }) = statements.last_mut()
+        if let Some(Statement::Call {
+            call: last_call,
+            expect: last_expect,
+            ..
+        }) = statements.last_mut()
             && last_call.op.is_write()
             && let Statement::Call { expect, .. } = &mut commit
         {
@@ -113,7 +140,9 @@ impl Cursor<'_> {
     /// Whether an earlier line has begun a transaction for `client` that is neither committed nor aborted.
     fn has_open_transaction(&self, client: NodeId) -> bool {
         for line in self.schedule.lines.iter().rev() {
-            if let Statement::Call { client: caller, call, .. } = &line.statement
+            if let Statement::Call {
+                client: caller, call, ..
+            } = &line.statement
                 && *caller == client
             {
                 match call.op {
@@ -130,11 +159,19 @@ impl Cursor<'_> {
     /// subscription covers all keys. `verb` is `subscribe` or `unsubscribe`.
     pub(super) fn watch(&mut self, client: NodeId, verb: &str) -> Parsed<Statement> {
         let covers_all_keys = matches!(self.peek(), Some(Token::Sign("->")));
-        let prefix = if covers_all_keys { Key::new("").or_else(|error| self.fail(error))? } else { self.key()? };
+        let prefix = if covers_all_keys {
+            Key::new("").or_else(|error| self.fail(error))?
+        } else {
+            self.key()?
+        };
         self.expect_sign("->")?;
         let server = self.server()?;
 
-        let watch = Arc::new(Watch { server, prefix, is_on: verb == "subscribe" });
+        let watch = Arc::new(Watch {
+            server,
+            prefix,
+            is_on: verb == "subscribe",
+        });
         Ok(Statement::Act(Input::Watch { client, watch }))
     }
 
@@ -176,7 +213,9 @@ impl Cursor<'_> {
 
     /// Parses an optional version, such as `@3`.
     pub(super) fn version(&mut self) -> Parsed<Option<Version>> {
-        let Some(text) = self.peek_word().and_then(|word| word.strip_prefix('@')) else { return Ok(None) };
+        let Some(text) = self.peek_word().and_then(|word| word.strip_prefix('@')) else {
+            return Ok(None);
+        };
         match Version::parse(text) {
             Some(version) => {
                 self.advance();

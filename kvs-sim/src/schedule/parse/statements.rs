@@ -31,7 +31,10 @@ impl Cursor<'_> {
         }
         if self.take_word("reboot") {
             let node = self.server()?;
-            return Ok(vec![Statement::Act(Input::Crash(node)), Statement::Act(Input::Restart(node))]);
+            return Ok(vec![
+                Statement::Act(Input::Crash(node)),
+                Statement::Act(Input::Restart(node)),
+            ]);
         }
         if self.take_word("exchange") {
             return self.exchange();
@@ -39,7 +42,9 @@ impl Cursor<'_> {
 
         let has_client_prefix = self.is_followed_by(":");
         let client = self.client_prefix()?;
-        let Some(keyword) = self.peek_word() else { return self.expected_statement() };
+        let Some(keyword) = self.peek_word() else {
+            return self.expected_statement();
+        };
         if keyword == "txn" {
             return self.transaction(client);
         }
@@ -88,7 +93,10 @@ impl Cursor<'_> {
             "clock" => self.clock()?,
             "links" => self.link_options()?,
             "packet-loss" => self.packet_loss()?,
-            "fire" => Statement::Act(Input::Fire { timer: self.timer()?, node: self.node()? }),
+            "fire" => Statement::Act(Input::Fire {
+                timer: self.timer()?,
+                node: self.node()?,
+            }),
             "drop" if self.take_word("next") => Statement::Act(Input::DropNext(self.pattern()?)),
 
             "run" => Statement::Run(self.span()?),
@@ -98,13 +106,26 @@ impl Cursor<'_> {
             "settle" => Statement::Settle,
 
             "say" => Statement::Say(self.prose("a caption")?),
-            "ask" => Statement::Ask { question: self.prose("a question")?, answers: Vec::new() },
+            "ask" => Statement::Ask {
+                question: self.prose("a question")?,
+                answers: Vec::new(),
+            },
             "task" | "puzzle" => {
                 let text = self.prose("a task")?;
-                Statement::Task(Task { text, goals: Vec::new(), done: None, is_puzzle: keyword == "puzzle" })
+                Statement::Task(Task {
+                    text,
+                    goals: Vec::new(),
+                    done: None,
+                    is_puzzle: keyword == "puzzle",
+                })
             }
-            "set" => self.assignment().map(|(option, value)| Statement::Set { option, value })?,
-            "note" => Statement::Note { node: self.node()?, text: self.prose("a note")? },
+            "set" => self
+                .assignment()
+                .map(|(option, value)| Statement::Set { option, value })?,
+            "note" => Statement::Note {
+                node: self.node()?,
+                text: self.prose("a note")?,
+            },
             "highlight" => self.highlight()?,
             "expect" => self.expectation()?,
 
@@ -142,7 +163,11 @@ impl Cursor<'_> {
             shards.push(self.shard()?);
         }
 
-        let to = if self.take_sign("->") { self.nodes()? } else { Vec::new() };
+        let to = if self.take_sign("->") {
+            self.nodes()?
+        } else {
+            Vec::new()
+        };
         Ok(Statement::View { epoch, shards, to })
     }
 
@@ -154,7 +179,10 @@ impl Cursor<'_> {
         while self.take_sign(",") || self.peek_word().is_some() {
             nodes.push(self.server()?);
         }
-        Ok(Shard { name, nodes: nodes.into() })
+        Ok(Shard {
+            name,
+            nodes: nodes.into(),
+        })
     }
 
     fn shard_name(&mut self) -> Parsed<ShardName> {
@@ -164,7 +192,11 @@ impl Cursor<'_> {
     /// Parses the rest of a line such as `at 1.5s after 2`.
     fn at(&mut self) -> Parsed<Statement> {
         let time = Time::ZERO + self.span()?;
-        let events = if self.take_word("after") { Some(self.number("a number of events")?) } else { None };
+        let events = if self.take_word("after") {
+            Some(self.number("a number of events")?)
+        } else {
+            None
+        };
         Ok(Statement::At { time, events })
     }
 }

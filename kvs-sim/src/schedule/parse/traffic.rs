@@ -33,7 +33,10 @@ impl Cursor<'_> {
         let column = self.column();
         let every = self.span()?;
         if every == Span::ZERO {
-            let problem = ParseProblem::Expected { expected: "a time above 0s".into(), found: "`0s`".into() };
+            let problem = ParseProblem::Expected {
+                expected: "a time above 0s".into(),
+                found: "`0s`".into(),
+            };
             return Err(self.error_at(column, problem));
         }
 
@@ -52,7 +55,10 @@ impl Cursor<'_> {
         }
 
         let rate = self.parse_word("`off`, or the number of requests a second, such as 200/s", |word| {
-            word.strip_suffix("/s")?.parse().ok().filter(|rate| (1..=OpenTraffic::RATE_MAX).contains(rate))
+            word.strip_suffix("/s")?
+                .parse()
+                .ok()
+                .filter(|rate| (1..=OpenTraffic::RATE_MAX).contains(rate))
         })?;
         let parameters = self.traffic_parameters(&["keys", "reads", "popular"])?;
         Ok(Some(OpenTraffic {
@@ -79,7 +85,11 @@ impl Cursor<'_> {
             }
             self.advance();
 
-            let value = if keyword == "keys" { self.key_count(Traffic::KEYS_MAX)? } else { self.percentage()? };
+            let value = if keyword == "keys" {
+                self.key_count(Traffic::KEYS_MAX)?
+            } else {
+                self.percentage()?
+            };
             *parameter = Some(value);
         }
         Ok(parameters)
@@ -87,7 +97,9 @@ impl Cursor<'_> {
 
     pub(super) fn key_count(&mut self, max: u32) -> Parsed<u32> {
         let expected = format!("a number of keys from 1 to {max}");
-        self.parse_word(&expected, |word| word.parse().ok().filter(|keys| (1..=max).contains(keys)))
+        self.parse_word(&expected, |word| {
+            word.parse().ok().filter(|keys| (1..=max).contains(keys))
+        })
     }
 
     fn percentage(&mut self) -> Parsed<u32> {

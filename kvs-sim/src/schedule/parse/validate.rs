@@ -70,7 +70,11 @@ fn offers_value(header: &SceneHeader, option: &str, value: &str) -> bool {
 
 /// Checks that a puzzle has only one part, which consists of moves, captions and expectations.
 fn check_puzzle(schedule: &Schedule) -> Result<(), ParseError> {
-    if let Some(line) = schedule.lines.iter().find(|line| !is_allowed_in_puzzle(&line.statement)) {
+    if let Some(line) = schedule
+        .lines
+        .iter()
+        .find(|line| !is_allowed_in_puzzle(&line.statement))
+    {
         return Err(ParseError::at_line_start(line.number, ParseProblem::NotAMove));
     }
     if let Some(second_part) = &schedule.second_part {

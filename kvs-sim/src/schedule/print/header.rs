@@ -116,7 +116,11 @@ fn write_button(f: &mut fmt::Formatter<'_>, button: &SceneButton, names: &Names)
     if let Some(label) = &button.label {
         write!(f, "{} ", in_quotes(label))?;
     }
-    let statements: Vec<String> = button.statements.iter().map(|statement| statement.text(names)).collect();
+    let statements: Vec<String> = button
+        .statements
+        .iter()
+        .map(|statement| statement.text(names))
+        .collect();
     writeln!(f, "{}", statements.join("; "))
 }
 
@@ -135,7 +139,12 @@ fn write_slider(f: &mut fmt::Formatter<'_>, slider: &Slider) -> fmt::Result {
     let step = number_at(1).abs_diff(first);
     let last = number_at(slider.positions.len() - 1);
     let start = number_at(slider.start);
-    writeln!(f, "dial {} {first} to {last} by {step} from {start}: {}", in_quotes(&slider.label), slider.template)
+    writeln!(
+        f,
+        "dial {} {first} to {last} by {step} from {start}: {}",
+        in_quotes(&slider.label),
+        slider.template
+    )
 }
 
 impl fmt::Display for Excerpt {

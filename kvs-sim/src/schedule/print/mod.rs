@@ -82,5 +82,7 @@ fn write_second_part(f: &mut fmt::Formatter<'_>, first: &Schedule, second: &Sche
 }
 
 fn write_statements(f: &mut fmt::Formatter<'_>, lines: &[Line], names: &Names) -> fmt::Result {
-    lines.iter().try_for_each(|line| writeln!(f, "{}", line.statement.text(names)))
+    lines
+        .iter()
+        .try_for_each(|line| writeln!(f, "{}", line.statement.text(names)))
 }

@@ -47,7 +47,9 @@ impl fmt::Display for NamedStatement<'_> {
                 if let Some(links) = links {
                     write!(f, " {}", self.links(links))?;
                 }
-                changes.iter().try_for_each(|(option, value)| write!(f, " {option}={value}"))
+                changes
+                    .iter()
+                    .try_for_each(|(option, value)| write!(f, " {option}={value}"))
             }
             Statement::PacketLoss { requests, replies } => {
                 f.write_str("packet-loss")?;
@@ -70,7 +72,10 @@ impl fmt::Display for NamedStatement<'_> {
             Statement::Run(span) => write!(f, "run {span}"),
             Statement::Step(events) => write!(f, "step {events}"),
             Statement::At { time, events: None } => write!(f, "at {time}"),
-            Statement::At { time, events: Some(events) } => write!(f, "at {time} after {events}"),
+            Statement::At {
+                time,
+                events: Some(events),
+            } => write!(f, "at {time} after {events}"),
             Statement::Settle => f.write_str("settle"),
 
             Statement::Say(text) => write!(f, "say {}", in_quotes(text)),
@@ -94,7 +99,12 @@ impl fmt::Display for NamedStatement<'_> {
                 write!(f, "expect {} {}", name(client), outcome_text(expected))
             }
             Statement::ExpectVerdict { guarantee, holds } => {
-                write!(f, "expect {} {}", guarantee.name(), if *holds { "holds" } else { "broken" })
+                write!(
+                    f,
+                    "expect {} {}",
+                    guarantee.name(),
+                    if *holds { "holds" } else { "broken" }
+                )
             }
             Statement::ExpectViolation(id) => write!(f, "expect invariant {} broken", quoted(id)),
             Statement::ExpectHeard { client, notices } => {
@@ -102,7 +112,9 @@ impl fmt::Display for NamedStatement<'_> {
                 if notices.is_empty() {
                     return f.write_str(" nothing");
                 }
-                notices.iter().try_for_each(|notice| write!(f, " {}", in_quotes(notice)))
+                notices
+                    .iter()
+                    .try_for_each(|notice| write!(f, " {}", in_quotes(notice)))
             }
             Statement::ExpectMark { mark, node } => write!(f, "expect mark {} {}", quoted(mark), name(node)),
         }
@@ -115,11 +127,20 @@ impl NamedStatement<'_> {
         match input {
             Input::Traffic(None) => f.write_str("traffic off"),
             Input::Traffic(Some(traffic)) => {
-                write!(f, "traffic every {} keys {} reads {}%", traffic.every, traffic.keys, traffic.reads_percent)
+                write!(
+                    f,
+                    "traffic every {} keys {} reads {}%",
+                    traffic.every, traffic.keys, traffic.reads_percent
+                )
             }
             Input::OpenTraffic(None) => f.write_str("open-traffic off"),
             Input::OpenTraffic(Some(traffic)) => {
-                let OpenTraffic { rate, keys, reads_percent, popular_percent } = traffic;
+                let OpenTraffic {
+                    rate,
+                    keys,
+                    reads_percent,
+                    popular_percent,
+                } = traffic;
                 write!(f, "open-traffic {rate}/s keys {keys} reads {reads_percent}%")?;
                 if *popular_percent > 0 {
                     write!(f, " popular {popular_percent}%")?;
@@ -148,7 +169,12 @@ impl NamedStatement<'_> {
             Input::Resume(node) => write!(f, "resume {}", name(node)),
             Input::Clock { node, offset_us } => {
                 let sign = if *offset_us < 0 { '-' } else { '+' };
-                write!(f, "clock {} {sign}{}", name(node), Span::from_us(offset_us.unsigned_abs()))
+                write!(
+                    f,
+                    "clock {} {sign}{}",
+                    name(node),
+                    Span::from_us(offset_us.unsigned_abs())
+                )
             }
             Input::ClockSpeed { node, percent } => write!(f, "clock {} {percent}%", name(node)),
             Input::Slow { node, by } => write!(f, "slow {} {by}", name(node)),
@@ -216,12 +242,20 @@ impl NamedStatement<'_> {
     }
 
     fn nodes(&self, nodes: &[NodeId]) -> String {
-        nodes.iter().map(|node| self.names.name(*node)).collect::<Vec<_>>().join(" ")
+        nodes
+            .iter()
+            .map(|node| self.names.name(*node))
+            .collect::<Vec<_>>()
+            .join(" ")
     }
 
     fn links(&self, links: &Links) -> String {
         match links {
-            Links::Between(groups) => groups.iter().map(|group| self.nodes(group)).collect::<Vec<_>>().join(" | "),
+            Links::Between(groups) => groups
+                .iter()
+                .map(|group| self.nodes(group))
+                .collect::<Vec<_>>()
+                .join(" | "),
             Links::OneWay { from, to } => format!("{} -> {}", self.nodes(from), self.nodes(to)),
         }
     }
@@ -257,8 +291,10 @@ pub(crate) fn outcome_text(expected: &ExpectedOutcome) -> String {
         ExpectedOutcome::Unavailable => "unavailable".into(),
         ExpectedOutcome::Items(items) if items.is_empty() => "nothing".into(),
         ExpectedOutcome::Items(items) => {
-            let items: Vec<String> =
-                items.iter().map(|(key, values)| format!("{key} = {}", DisplayValues(values))).collect();
+            let items: Vec<String> = items
+                .iter()
+                .map(|(key, values)| format!("{key} = {}", DisplayValues(values)))
+                .collect();
             items.join(", ")
         }
         ExpectedOutcome::Pending => "pending".into(),

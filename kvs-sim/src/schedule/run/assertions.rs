@@ -46,7 +46,10 @@ impl Observations {
 
     fn record_notice(&mut self, client: NodeId, message: &Message) {
         if let Message::Noticed(noticed) = message {
-            self.notices.entry(client).or_default().push(format!("{:#}", noticed.notice));
+            self.notices
+                .entry(client)
+                .or_default()
+                .push(format!("{:#}", noticed.notice));
         }
     }
 }
@@ -100,7 +103,11 @@ impl RunState<'_> {
             }
             _ => "a server that is down".into(),
         };
-        if found == expected { Ok(()) } else { Err(LineProblem::mismatch(expected, found)) }
+        if found == expected {
+            Ok(())
+        } else {
+            Err(LineProblem::mismatch(expected, found))
+        }
     }
 
     fn expect_agreement(&self, expected: bool) -> Result<(), LineProblem> {
@@ -128,30 +135,61 @@ impl RunState<'_> {
 
         // If the run was rewound, its history may already contain an outcome that still lies in the future.
         let ends_later = last.ended.as_ref().is_some_and(|ended| ended.at > self.world.now());
-        let found = if ends_later { ExpectedOutcome::Pending } else { actual_outcome(last) };
+        let found = if ends_later {
+            ExpectedOutcome::Pending
+        } else {
+            actual_outcome(last)
+        };
         check_outcome(expected, &found)
     }
 
     fn expect_mark(&self, expected: &str, node: NodeId) -> Result<(), LineProblem> {
-        let marks: Vec<&str> =
-            self.observed.marks.iter().filter(|(reporter, _)| *reporter == node).map(|(_, mark)| mark.0).collect();
+        let marks: Vec<&str> = self
+            .observed
+            .marks
+            .iter()
+            .filter(|(reporter, _)| *reporter == node)
+            .map(|(_, mark)| mark.0)
+            .collect();
         if marks.contains(&expected) {
             return Ok(());
         }
-        let found = if marks.is_empty() { "none".into() } else { marks.join("; ") };
-        Err(LineProblem::mismatch(format!("the mark \"{expected}\" at {}", self.names.name(node)), found))
+        let found = if marks.is_empty() {
+            "none".into()
+        } else {
+            marks.join("; ")
+        };
+        Err(LineProblem::mismatch(
+            format!("the mark \"{expected}\" at {}", self.names.name(node)),
+            found,
+        ))
     }
 
     /// Checks that the client's notifications end with `expected`. If `expected` is empty, the client must not have
     /// received any.
     fn expect_heard(&self, client: NodeId, expected: &[String]) -> Result<(), LineProblem> {
-        let received = self.observed.notices.get(&client).map(Vec::as_slice).unwrap_or_default();
-        let start = if expected.is_empty() { 0 } else { received.len().saturating_sub(expected.len()) };
+        let received = self
+            .observed
+            .notices
+            .get(&client)
+            .map(Vec::as_slice)
+            .unwrap_or_default();
+        let start = if expected.is_empty() {
+            0
+        } else {
+            received.len().saturating_sub(expected.len())
+        };
         let found = &received[start..];
         if found == expected {
             return Ok(());
         }
-        let describe = |notices: &[String]| if notices.is_empty() { "nothing".into() } else { notices.join(" | ") };
+        let describe = |notices: &[String]| {
+            if notices.is_empty() {
+                "nothing".into()
+            } else {
+                notices.join(" | ")
+            }
+        };
         Err(LineProblem::mismatch(describe(expected), describe(found)))
     }
 }

@@ -12,7 +12,10 @@ use crate::world::World;
 
 /// Whether every operation of every client has ended.
 pub(super) fn are_clients_idle(world: &World) -> bool {
-    world.node_ids().filter_map(|node| world.node(node).as_client()).all(ClientNode::is_idle)
+    world
+        .node_ids()
+        .filter_map(|node| world.node(node).as_client())
+        .all(ClientNode::is_idle)
 }
 
 /// Whether the running replicas of each shard have the same data, and no view change or handoff is in progress.
@@ -25,12 +28,17 @@ pub(super) fn has_converged(world: &World, config: &ClusterConfig) -> bool {
     let mut cluster_epoch = None;
 
     for node in world.node_ids().filter(|node| world.is_up(*node)) {
-        let Some(server) = world.node(node).as_server() else { continue };
+        let Some(server) = world.node(node).as_server() else {
+            continue;
+        };
         let status = server.status();
         if status.role == Some(ServerRole::Idle) {
             continue;
         }
-        if status.read_copy.is_some_and(|read_copy| has_hidden_updates(read_copy, server.storage())) {
+        if status
+            .read_copy
+            .is_some_and(|read_copy| has_hidden_updates(read_copy, server.storage()))
+        {
             return false;
         }
 

@@ -48,9 +48,15 @@ pub struct RunLimits {
 
 impl RunLimits {
     /// The limits for tests and the command line: a few seconds of computation, and any amount of simulated time.
-    pub const TOOL: Self = Self { time: Time::MAX, events: 10_000_000 };
+    pub const TOOL: Self = Self {
+        time: Time::MAX,
+        events: 10_000_000,
+    };
     /// The limits in a browser: less than a second of computation, and one hour of simulated time.
-    pub const BROWSER: Self = Self { time: Time::from_us(3_600 * 1_000_000), events: 300_000 };
+    pub const BROWSER: Self = Self {
+        time: Time::from_us(3_600 * 1_000_000),
+        events: 300_000,
+    };
 }
 
 /// Turns the lines of a schedule into inputs, and checks their expectations.
@@ -127,7 +133,10 @@ impl<'a> Interpreter<'a> {
         self.next_index += 1;
 
         if let Err(problem) = self.execute(line, observer) {
-            self.failure = Some(LineError { line: line.number, problem });
+            self.failure = Some(LineError {
+                line: line.number,
+                problem,
+            });
             return false;
         }
         if line.statement.has_expectation() {
@@ -164,25 +173,40 @@ impl<'a> Interpreter<'a> {
         match line.statement.clone() {
             Statement::Act(Input::Fire { node, timer }) => self.fire(node, timer, observer),
             Statement::Act(input) => self.act(input, observer),
-            Statement::Call { client, call, expect: None } => self.act(Input::Call { client, call }, observer),
-            Statement::Call { client, call, expect: Some(expected) } => {
-                self.call_and_check(client, call, &expected, observer)
-            }
+            Statement::Call {
+                client,
+                call,
+                expect: None,
+            } => self.act(Input::Call { client, call }, observer),
+            Statement::Call {
+                client,
+                call,
+                expect: Some(expected),
+            } => self.call_and_check(client, call, &expected, observer),
             Statement::View { epoch, shards, to } => {
                 let newest = self.runner.sim().view_to_follow()?;
-                let view = ShardView { epoch: epoch.unwrap_or(newest.epoch + 1), shards: shards.into() };
+                let view = ShardView {
+                    epoch: epoch.unwrap_or(newest.epoch + 1),
+                    shards: shards.into(),
+                };
                 self.act(Input::View { view, to }, observer)
             }
             Statement::Join(nodes) => self.act(self.runner.sim().membership_change(&nodes, true)?, observer),
             Statement::Leave(nodes) => self.act(self.runner.sim().membership_change(&nodes, false)?, observer),
             Statement::Links { links: None, changes } => self.change_all_links(&changes, observer),
-            Statement::Links { links: Some(links), changes } => self.change_links(links, &changes, observer),
+            Statement::Links {
+                links: Some(links),
+                changes,
+            } => self.change_links(links, &changes, observer),
             Statement::PacketLoss { requests, replies } => self.set_packet_loss(requests, replies, observer),
             Statement::Message { fate, pattern, index } => self.apply_fate(fate, pattern, index, observer),
 
             Statement::Run(span) => self.run_for(span, observer),
             Statement::At { time, events: None } => self.run_to(time.into(), observer),
-            Statement::At { time, events: Some(events) } => self.run_to(Moment { time, events }, observer),
+            Statement::At {
+                time,
+                events: Some(events),
+            } => self.run_to(Moment { time, events }, observer),
             Statement::Step(events) => (0..events).try_for_each(|_| self.step(observer)),
             Statement::Settle => self.settle(observer),
 
@@ -204,7 +228,11 @@ impl<'a> Interpreter<'a> {
             | Statement::ExpectMark { .. }
             | Statement::ExpectHeard { .. } => self.check_state(&line.statement),
             Statement::ExpectVerdict { guarantee, holds } => {
-                self.verdicts.push(ExpectedVerdict { line: line.number, guarantee, holds });
+                self.verdicts.push(ExpectedVerdict {
+                    line: line.number,
+                    guarantee,
+                    holds,
+                });
                 Ok(())
             }
 
@@ -228,11 +256,19 @@ impl<'a> Interpreter<'a> {
     fn fire(&mut self, node: NodeId, timer: Arc<str>, observer: &mut dyn Observer) -> Result<(), LineProblem> {
         match self.act(Input::Fire { node, timer }, observer) {
             Err(LineProblem::Refused(Refusal::NoSuchTimer)) => {
-                let mut set: Vec<_> = self.world().timers(node).iter().map(|(timer, _)| timer.name()).collect();
+                let mut set: Vec<_> = self
+                    .world()
+                    .timers(node)
+                    .iter()
+                    .map(|(timer, _)| timer.name())
+                    .collect();
                 set.sort();
                 set.dedup();
                 let set = if set.is_empty() { "none".into() } else { set.join(", ") };
-                Err(LineProblem::NoSuchTimer { node: self.names.name(node).into(), set })
+                Err(LineProblem::NoSuchTimer {
+                    node: self.names.name(node).into(),
+                    set,
+                })
             }
             result => result,
         }
@@ -246,7 +282,11 @@ impl<'a> Interpreter<'a> {
         expected: &ExpectedOutcome,
         observer: &mut dyn Observer,
     ) -> Result<(), LineProblem> {
-        let queued = self.world().node(client).as_client().map_or(0, ClientNode::waiting_count);
+        let queued = self
+            .world()
+            .node(client)
+            .as_client()
+            .map_or(0, ClientNode::waiting_count);
         let history_len = self.runner.history().operations().len();
         self.act(Input::Call { client, call }, observer)?;
         if *expected == ExpectedOutcome::Pending {
@@ -262,7 +302,10 @@ impl<'a> Interpreter<'a> {
         let found = self.step_until(timeout, observer, |interpreter| {
             // An operation enters the history when it begins, so the queued operations appear before the new one.
             let begun = &interpreter.runner.history().operations()[history_len..];
-            let operation = begun.iter().filter(|operation| operation.client() == client).nth(queued)?;
+            let operation = begun
+                .iter()
+                .filter(|operation| operation.client() == client)
+                .nth(queued)?;
             operation.ended.is_some().then(|| actual_outcome(operation))
         })?;
         match found {
@@ -323,7 +366,10 @@ impl<'a> Interpreter<'a> {
             return Err(LineProblem::Past(self.world().now()));
         }
         if until.time > self.limits.time {
-            return Err(LineProblem::TooLong { until: until.time, max: self.limits.time });
+            return Err(LineProblem::TooLong {
+                until: until.time,
+                max: self.limits.time,
+            });
         }
 
         // Execute the events one by one to enforce the limit on their number, and then move the clock to the end.
@@ -359,9 +405,16 @@ impl<'a> Interpreter<'a> {
     /// Executes the next event. Fails if there is none, or if the run has reached its limit on events.
     fn step(&mut self, observer: &mut dyn Observer) -> Result<(), LineProblem> {
         if self.world().events() >= self.limits.events {
-            return Err(LineProblem::TooManyEvents { by: self.world().now(), max: self.limits.events });
+            return Err(LineProblem::TooManyEvents {
+                by: self.world().now(),
+                max: self.limits.events,
+            });
         }
         let has_happened = self.runner.step(&mut (observer, &mut self.observations));
-        if has_happened { Ok(()) } else { Err(LineProblem::NoMoreEvents) }
+        if has_happened {
+            Ok(())
+        } else {
+            Err(LineProblem::NoMoreEvents)
+        }
     }
 }

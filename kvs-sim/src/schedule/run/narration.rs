@@ -42,31 +42,53 @@ impl Interpreter<'_> {
 
         // A question after a task appears once the task is done, so no expectation has to reveal its answer.
         if !self.is_in_solution {
-            self.open_question = Some(OpenQuestion { index: self.narration.len(), line_number });
+            self.open_question = Some(OpenQuestion {
+                index: self.narration.len(),
+                line_number,
+            });
         }
-        self.narration.push((self.world().now(), Narration::Question { question, answers, shown: None }));
+        self.narration.push((
+            self.world().now(),
+            Narration::Question {
+                question,
+                answers,
+                shown: None,
+            },
+        ));
         self.run_for(QUESTION_DURATION, observer)
     }
 
     /// Records an expectation that has just held as the answer to the open question, if there is such a question.
     pub(super) fn reveal_answer(&mut self, expectation: &Statement) {
-        let Some(question) = self.open_question.take() else { return };
+        let Some(question) = self.open_question.take() else {
+            return;
+        };
         if let Some((_, Narration::Question { shown, .. })) = self.narration.get_mut(question.index) {
-            *shown = Some(MetExpectation { at: self.runner.now(), line: expectation.text(&self.names) });
+            *shown = Some(MetExpectation {
+                at: self.runner.now(),
+                line: expectation.text(&self.names),
+            });
         }
     }
 
     /// Records a failure at the line of the open question, unless the run has already failed.
     pub(super) fn fail_if_question_is_open(&mut self) {
         if let Some(question) = self.open_question.take() {
-            self.failure
-                .get_or_insert(LineError { line: question.line_number, problem: LineProblem::UnansweredQuestion });
+            self.failure.get_or_insert(LineError {
+                line: question.line_number,
+                problem: LineProblem::UnansweredQuestion,
+            });
         }
     }
 
     /// Lets [`QUESTION_DURATION`] pass if an answer was revealed at the current instant.
     pub(super) fn advance_past_answer(&mut self, observer: &mut dyn Observer) -> Result<(), LineProblem> {
-        if let Some((_, Narration::Question { shown: Some(answer), .. })) = self.narration.last()
+        if let Some((
+            _,
+            Narration::Question {
+                shown: Some(answer), ..
+            },
+        )) = self.narration.last()
             && answer.at == self.world().now()
         {
             self.run_for(QUESTION_DURATION, observer)?;

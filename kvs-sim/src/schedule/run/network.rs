@@ -45,7 +45,10 @@ impl Interpreter<'_> {
 
         let index = number.map(|number| number as usize - 1);
         let input = if self.manual_network.is_some() {
-            Input::Message { id: self.find_in_puzzle(&pattern, index)?, fate }
+            Input::Message {
+                id: self.find_in_puzzle(&pattern, index)?,
+                fate,
+            }
         } else {
             self.message_input(fate, pattern, index.unwrap_or(0), observer)?
         };
@@ -67,7 +70,9 @@ impl Interpreter<'_> {
             Some(index) => matches.nth(index),
             None => matches.last(),
         };
-        id.ok_or_else(|| LineProblem::NoSuchMessage { in_flight: self.list_messages_in_flight() })
+        id.ok_or_else(|| LineProblem::NoSuchMessage {
+            in_flight: self.list_messages_in_flight(),
+        })
     }
 
     /// Returns the input that applies `fate` to the matching message at `index`. If nothing matches yet, `drop` applies
@@ -101,7 +106,10 @@ impl Interpreter<'_> {
             && !config.protocol.vocabulary().messages.is_empty()
             && !message_kinds(config).iter().any(|known| known.name == kind)
         {
-            return Err(LineProblem::NoSuchKind { kind: kind.into(), known: list_message_kinds(config) });
+            return Err(LineProblem::NoSuchKind {
+                kind: kind.into(),
+                known: list_message_kinds(config),
+            });
         }
         Err(LineProblem::NoSuchMessage { in_flight })
     }
@@ -159,14 +167,20 @@ impl Interpreter<'_> {
         }
 
         for ((from, to), options) in directions.into_iter().zip(new_options) {
-            let link = Links::OneWay { from: vec![from], to: vec![to] };
+            let link = Links::OneWay {
+                from: vec![from],
+                to: vec![to],
+            };
             self.act(Input::LinksBetween(link, options), observer)?;
         }
         Ok(())
     }
 
     fn changed_options(&self, options: LinkOptions, changes: &[(String, String)]) -> Result<LinkOptions, OptionError> {
-        let mut config = ClusterConfig { links: options, ..self.link_defaults.clone() };
+        let mut config = ClusterConfig {
+            links: options,
+            ..self.link_defaults.clone()
+        };
         set_options(&mut config, changes)?;
         Ok(config.links)
     }
@@ -188,7 +202,11 @@ impl Interpreter<'_> {
 /// Returns the IDs of the messages that a statement with this pattern can select, oldest first. A message that is still
 /// waiting for its sender's disk to sync has not been sent yet, so it doesn't count.
 pub(crate) fn selectable_messages(pattern: &Pattern, world: &World) -> impl Iterator<Item = Sequence> + use<> {
-    pattern.find(world).into_iter().filter(|(_, status)| *status != MessageStatus::Parked).map(|(id, _)| id)
+    pattern
+        .find(world)
+        .into_iter()
+        .filter(|(_, status)| *status != MessageStatus::Parked)
+        .map(|(id, _)| id)
 }
 
 /// Sets options by name, and validates the resulting configuration.

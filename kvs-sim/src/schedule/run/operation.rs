@@ -23,7 +23,9 @@ pub(super) fn check_outcome(expected: &ExpectedOutcome, found: &ExpectedOutcome)
 
 /// Returns the outcome of an operation in the terms of the schedule language.
 pub(super) fn actual_outcome(operation: &Operation) -> ExpectedOutcome {
-    let Some(ended) = &operation.ended else { return ExpectedOutcome::Pending };
+    let Some(ended) = &operation.ended else {
+        return ExpectedOutcome::Pending;
+    };
     match &ended.outcome {
         Outcome::Maybe => ExpectedOutcome::Unknown,
         Outcome::MaybeClosed => ExpectedOutcome::UnknownClosed,
@@ -47,7 +49,11 @@ fn response_outcome(op: &KVSOperation, response: &KVSResponse) -> ExpectedOutcom
         KVSResponse::Size(size) => ExpectedOutcome::Values(count_values(*size)),
         KVSResponse::Keys(keys) => ExpectedOutcome::Values(key_values(keys)),
         KVSResponse::Items(_) | KVSResponse::All { .. } => ExpectedOutcome::Items(
-            response.items().iter().map(|item| (item.key.clone(), item.values.clone())).collect(),
+            response
+                .items()
+                .iter()
+                .map(|item| (item.key.clone(), item.values.clone()))
+                .collect(),
         ),
         KVSResponse::Batch(_) if response.refusal().is_some() => ExpectedOutcome::Refused,
         KVSResponse::Batch(results) => batch_outcome(op, results),
@@ -58,14 +64,20 @@ fn response_outcome(op: &KVSOperation, response: &KVSResponse) -> ExpectedOutcom
 
 /// Returns the results of the reads in a successful batch, or `ok` if the batch has no reads.
 fn batch_outcome(op: &KVSOperation, results: &[BatchResult]) -> ExpectedOutcome {
-    let KVSOperation::Batch(commands) = op else { return ExpectedOutcome::Ok };
+    let KVSOperation::Batch(commands) = op else {
+        return ExpectedOutcome::Ok;
+    };
     let reads: Vec<Vec<Value>> = commands
         .iter()
         .zip(results)
         .filter(|(command, _)| !command.is_write())
         .filter_map(|(_, result)| read_values(result))
         .collect();
-    if reads.is_empty() { ExpectedOutcome::Ok } else { ExpectedOutcome::Batch(reads) }
+    if reads.is_empty() {
+        ExpectedOutcome::Ok
+    } else {
+        ExpectedOutcome::Batch(reads)
+    }
 }
 
 /// Returns what a command in a batch has read, or `None` if it has failed or returns no data.

@@ -158,7 +158,10 @@ pub enum LineProblem {
 
 impl LineProblem {
     pub(super) fn mismatch(expected: impl Into<String>, found: impl Into<String>) -> Self {
-        Self::Expected { expected: expected.into(), found: found.into() }
+        Self::Expected {
+            expected: expected.into(),
+            found: found.into(),
+        }
     }
 
     /// Whether the run was stopped for exceeding its limit on time or events.

@@ -82,7 +82,11 @@ pub fn outline(measure: Measure, points: &[Option<Sample>], scale: u64) -> Strin
         if point.value > 0 {
             height = height.max(BAR_HEIGHT_MIN);
         }
-        path.push_str(&format!("M{index} {HEIGHT}V{:.1}H{}V{HEIGHT}Z", HEIGHT - height, index + 1));
+        path.push_str(&format!(
+            "M{index} {HEIGHT}V{:.1}H{}V{HEIGHT}Z",
+            HEIGHT - height,
+            index + 1
+        ));
     }
     path
 }

@@ -47,10 +47,18 @@ impl Lane {
 
 /// Returns the store's name, with separator, if all titles begin with it. Otherwise returns an empty string.
 fn common_prefix(runs: &[(String, Recording)]) -> &str {
-    let Some(((first_title, _), rest)) = runs.split_first() else { return "" };
-    let Some(end) = first_title.find(TITLE_SEPARATOR) else { return "" };
+    let Some(((first_title, _), rest)) = runs.split_first() else {
+        return "";
+    };
+    let Some(end) = first_title.find(TITLE_SEPARATOR) else {
+        return "";
+    };
     let store = &first_title[..end + TITLE_SEPARATOR.len()];
-    if rest.iter().all(|(title, _)| title.starts_with(store)) { store } else { "" }
+    if rest.iter().all(|(title, _)| title.starts_with(store)) {
+        store
+    } else {
+        ""
+    }
 }
 
 /// Several runs that share one clock.
@@ -74,9 +82,20 @@ impl Comparison {
             let name = title.get(prefix_len..).unwrap_or(&title).to_owned();
             let mut player = Player::new(recording);
             apply(&mut player, Command::Seek(now));
-            lanes.push(Lane { title, name, player, measurements: None });
+            lanes.push(Lane {
+                title,
+                name,
+                player,
+                measurements: None,
+            });
         }
-        Self { lanes, now, horizon, is_playing: false, speed: Speed::default() }
+        Self {
+            lanes,
+            now,
+            horizon,
+            is_playing: false,
+            speed: Speed::default(),
+        }
     }
 
     /// The runs, one per lane.
@@ -118,10 +137,16 @@ impl Comparison {
     /// browser can render in between.
     pub fn compute_next(&mut self) -> bool {
         let interval = self.interval();
-        let Some(lane) = self.lanes.iter_mut().find(|lane| lane.measurements.is_none()) else { return false };
+        let Some(lane) = self.lanes.iter_mut().find(|lane| lane.measurements.is_none()) else {
+            return false;
+        };
         apply(&mut lane.player, Command::Seek(self.horizon));
         apply(&mut lane.player, Command::Seek(self.now));
-        lane.measurements = Some(Measurements::from_recording(lane.player.recording(), self.horizon, interval));
+        lane.measurements = Some(Measurements::from_recording(
+            lane.player.recording(),
+            self.horizon,
+            interval,
+        ));
         true
     }
 
@@ -136,7 +161,11 @@ impl Comparison {
     /// Pauses, and seeks to the next event in any run.
     pub fn step_forward(&mut self) {
         self.is_playing = false;
-        let next = self.lanes.iter_mut().filter_map(|lane| lane.player.next_instant()).min();
+        let next = self
+            .lanes
+            .iter_mut()
+            .filter_map(|lane| lane.player.next_instant())
+            .min();
         self.seek(next.unwrap_or(self.horizon));
     }
 

@@ -74,13 +74,27 @@ impl ComparisonLink {
 
     /// Returns a comparison of three well-known stores under the default scenario.
     pub fn with_defaults(catalog: &Catalog) -> Self {
-        let mut stores: Vec<_> =
-            DEFAULT_STORES.into_iter().filter_map(|name| catalog.find(name)).map(|store| store.page_config()).collect();
+        let mut stores: Vec<_> = DEFAULT_STORES
+            .into_iter()
+            .filter_map(|name| catalog.find(name))
+            .map(|store| store.page_config())
+            .collect();
         // A custom catalog may lack the default stores, or even have just one store.
         if stores.len() < Self::STORES_MIN {
-            stores = catalog.stores().iter().cycle().take(Self::STORES_MIN).map(Store::page_config).collect();
+            stores = catalog
+                .stores()
+                .iter()
+                .cycle()
+                .take(Self::STORES_MIN)
+                .map(Store::page_config)
+                .collect();
         }
-        Self { scenario: FaultScenario::default(), seed: 1, stores, at: Time::ZERO }
+        Self {
+            scenario: FaultScenario::default(),
+            seed: 1,
+            stores,
+            at: Time::ZERO,
+        }
     }
 
     /// Returns a comparison of a store with two others under the default scenario. If the store has too many servers,
@@ -136,7 +150,10 @@ impl ComparisonLink {
     }
 
     fn parse_query(query: &str, catalog: &Catalog) -> Result<Self, ComparisonError> {
-        let mut link = Self { stores: Vec::new(), ..Self::with_defaults(catalog) };
+        let mut link = Self {
+            stores: Vec::new(),
+            ..Self::with_defaults(catalog)
+        };
         // A parameter may not be repeated, but different stores may set the same option.
         let mut link_parameters = DistinctOptions::default();
         let mut store_options = Vec::new();
@@ -160,7 +177,9 @@ impl ComparisonLink {
                     link.at = Time::ZERO + parse_span(&value).ok_or_else(bad_part)?;
                 }
                 "store" => {
-                    let store = catalog.find(&value).ok_or_else(|| ComparisonError::UnknownStore(shorten(&value)))?;
+                    let store = catalog
+                        .find(&value)
+                        .ok_or_else(|| ComparisonError::UnknownStore(shorten(&value)))?;
                     link.stores.push(store.page_config());
                     store_options.push(DistinctOptions::default());
                 }
@@ -203,7 +222,10 @@ impl ComparisonLink {
     /// Returns a title and a run for each store.
     pub fn runs(&self) -> Vec<(String, Recording)> {
         let inputs = self.scenario_inputs();
-        self.stores.iter().map(|store| (title(store, &self.stores), inputs.recording(store))).collect()
+        self.stores
+            .iter()
+            .map(|store| (title(store, &self.stores), inputs.recording(store)))
+            .collect()
     }
 }
 
@@ -215,26 +237,51 @@ fn shorten(text: &str) -> String {
 /// Returns the title of a store in a comparison. If `all` has other configurations of the same store, the title names
 /// the options that set this one apart. Otherwise it names the options that differ from the defaults.
 pub(crate) fn title(config: &ClusterConfig, all: &[ClusterConfig]) -> String {
-    let others: Vec<&ClusterConfig> =
-        all.iter().filter(|other| other.name() == config.name() && *other != config).collect();
+    let others: Vec<&ClusterConfig> = all
+        .iter()
+        .filter(|other| other.name() == config.name() && *other != config)
+        .collect();
     let differs = |option: &OptionSpec, value| {
-        others.iter().any(|other| other.option(option.name).is_some_and(|other_value| other_value != value))
+        others.iter().any(|other| {
+            other
+                .option(option.name)
+                .is_some_and(|other_value| other_value != value)
+        })
     };
     let options: Vec<(&OptionSpec, OptionValue)> = if others.is_empty() {
         config.changes_since(&config.with_page_options()).collect()
     } else {
-        config.options().filter(|(option, value)| differs(option, *value)).collect()
+        config
+            .options()
+            .filter(|(option, value)| differs(option, *value))
+            .collect()
     };
 
     let details = match options.as_slice() {
         // If the stores differ only in this choice, its label is enough.
-        [(OptionSpec { kind: OptionKind::Choice(labels), .. }, OptionValue::Choice(name))] if !others.is_empty() => {
-            labels.iter().find(|(known, _)| known == name).map_or(*name, |(_, label)| *label).to_owned()
-        }
-        options => {
-            options.iter().map(|(option, value)| format!("{}={value}", option.name)).collect::<Vec<_>>().join(", ")
-        }
+        [
+            (
+                OptionSpec {
+                    kind: OptionKind::Choice(labels),
+                    ..
+                },
+                OptionValue::Choice(name),
+            ),
+        ] if !others.is_empty() => labels
+            .iter()
+            .find(|(known, _)| known == name)
+            .map_or(*name, |(_, label)| *label)
+            .to_owned(),
+        options => options
+            .iter()
+            .map(|(option, value)| format!("{}={value}", option.name))
+            .collect::<Vec<_>>()
+            .join(", "),
     };
     let store = config.info().title;
-    if details.is_empty() { store.into() } else { format!("{store}{TITLE_SEPARATOR}{details}") }
+    if details.is_empty() {
+        store.into()
+    } else {
+        format!("{store}{TITLE_SEPARATOR}{details}")
+    }
 }

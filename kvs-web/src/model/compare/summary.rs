@@ -80,21 +80,30 @@ pub fn rows(measurements: &Measurements) -> Vec<SummaryRow> {
 
 fn guarantees_row(judgments: &[Judgment]) -> SummaryRow {
     let claimed = || judgments.iter().filter(|judgment| judgment.claim.is_some());
-    let broken: Vec<&str> =
-        claimed().filter(|judgment| judgment.is_breach()).map(|judgment| judgment.guarantee.title()).collect();
+    let broken: Vec<&str> = claimed()
+        .filter(|judgment| judgment.is_breach())
+        .map(|judgment| judgment.guarantee.title())
+        .collect();
     // A store may claim a guarantee only until a certain fault happens, such as a crash.
     let ended = claimed().filter(|judgment| !judgment.ended_by.is_empty()).count();
     let all = claimed().count();
 
     let (value, rating) = if let Some((first, rest)) = broken.split_first() {
-        let more = if rest.is_empty() { String::new() } else { format!(" and {} more", rest.len()) };
+        let more = if rest.is_empty() {
+            String::new()
+        } else {
+            format!(" and {} more", rest.len())
+        };
         (format!("✕ broken: {first}{more}"), Rating::Bad)
     } else if ended == 0 {
         ("✓ kept".into(), Rating::Good)
     } else if ended == all {
         ("– no longer guaranteed after these faults".into(), Rating::Neutral)
     } else {
-        (format!("✓ kept, but {ended} of {all} no longer apply after these faults"), Rating::Good)
+        (
+            format!("✓ kept, but {ended} of {all} no longer apply after these faults"),
+            Rating::Good,
+        )
     };
     SummaryRow {
         name: "promises",
@@ -111,12 +120,23 @@ fn linearizability_row(judgments: &[Judgment]) -> SummaryRow {
         Some(judgment) => describe_verdict(judgment),
         None => ("… not checked".into(), Rating::Neutral),
     };
-    SummaryRow { name: "linearizable", label: "Linearizable", value, help: guarantee.meaning(), rating }
+    SummaryRow {
+        name: "linearizable",
+        label: "Linearizable",
+        value,
+        help: guarantee.meaning(),
+        rating,
+    }
 }
 
 /// Says whether a guarantee held. A violation is rated as bad only if the store still claims the guarantee.
 fn describe_verdict(judgment: &Judgment) -> (String, Rating) {
-    let Judgment { claim, ended_by, verdict, .. } = judgment;
+    let Judgment {
+        claim,
+        ended_by,
+        verdict,
+        ..
+    } = judgment;
     let aside = match claim {
         None => " (not guaranteed)",
         Some(_) if !ended_by.is_empty() => " (no longer guaranteed)",
@@ -124,7 +144,10 @@ fn describe_verdict(judgment: &Judgment) -> (String, Rating) {
     };
     match verdict {
         Verdict::Holds => (format!("✓ yes{aside}"), Rating::Good),
-        Verdict::Broken(_) => (format!("✕ no{aside}"), if aside.is_empty() { Rating::Bad } else { Rating::Neutral }),
+        Verdict::Broken(_) => (
+            format!("✕ no{aside}"),
+            if aside.is_empty() { Rating::Bad } else { Rating::Neutral },
+        ),
         Verdict::Undecided(_) => ("… not decided".into(), Rating::Neutral),
     }
 }
@@ -143,9 +166,11 @@ fn format_served_time(shares: &[ServedTime]) -> String {
 
 fn format_outcomes(measurements: &Measurements) -> String {
     let mut text = format!("{} of {} requests", measurements.answered, measurements.requested);
-    for (count, word) in
-        [(measurements.failed, "failed"), (measurements.unknown, "unknown"), (measurements.open(), "open")]
-    {
+    for (count, word) in [
+        (measurements.failed, "failed"),
+        (measurements.unknown, "unknown"),
+        (measurements.open(), "open"),
+    ] {
         if count > 0 {
             text.push_str(&format!(", {count} {word}"));
         }
@@ -155,7 +180,11 @@ fn format_outcomes(measurements: &Measurements) -> String {
 
 fn format_latency(measurements: &Measurements) -> String {
     match measurements.latency {
-        Some(latency) => format!("half within {}, 99% within {}", format_span(latency.p50), format_span(latency.p99)),
+        Some(latency) => format!(
+            "half within {}, 99% within {}",
+            format_span(latency.p50),
+            format_span(latency.p99)
+        ),
         None => "no replies".into(),
     }
 }
@@ -164,7 +193,11 @@ fn format_stale_reads(measurements: &Measurements) -> String {
     match measurements.stale {
         0 if measurements.reads == 0 => "no reads".into(),
         0 => format!("none of {}", measurements.reads),
-        stale => format!("{stale} of {}, up to {} old", measurements.reads, format_span(measurements.staleness)),
+        stale => format!(
+            "{stale} of {}, up to {} old",
+            measurements.reads,
+            format_span(measurements.staleness)
+        ),
     }
 }
 
@@ -178,5 +211,9 @@ fn format_messages(measurements: &Measurements) -> String {
 /// Formats a span: in milliseconds below a second, otherwise in seconds with one decimal.
 pub fn format_span(span: Span) -> String {
     let ms = span.as_us() / 1_000;
-    if ms < 1_000 { format!("{ms} ms") } else { format!("{:.1} s", (ms / 100) as f64 / 10.0) }
+    if ms < 1_000 {
+        format!("{ms} ms")
+    } else {
+        format!("{:.1} s", (ms / 100) as f64 / 10.0)
+    }
 }

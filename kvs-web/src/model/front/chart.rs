@@ -25,8 +25,13 @@ pub struct ChartCell {
 /// Returns the cell of a built-in store, or `None` if the store claims none of the chart's guarantees.
 pub fn cell_of(store: &Store) -> Option<ChartCell> {
     let claims = store.config().claims();
-    let (row, _) = ROWS.iter().find(|(_, row)| claims.iter().any(|claim| row.contains(&claim.guarantee)))?;
-    Some(ChartCell { row, serves_both_sides: ALWAYS_AVAILABLE.contains(&store.name) })
+    let (row, _) = ROWS
+        .iter()
+        .find(|(_, row)| claims.iter().any(|claim| row.contains(&claim.guarantee)))?;
+    Some(ChartCell {
+        row,
+        serves_both_sides: ALWAYS_AVAILABLE.contains(&store.name),
+    })
 }
 
 #[cfg(test)]
@@ -44,7 +49,12 @@ mod tests {
             let sides = run_scenario(&store.page_config(), FaultScenario::Cut, 1).served;
             let was_served = sides.iter().all(|side| side.per_mille() >= Some(900));
             assert_eq!(serves_both_sides, was_served, "{}: {sides:?}", store.name);
-            assert_ne!((row, serves_both_sides), ("Linearizable", true), "{} refutes the CAP theorem", store.name);
+            assert_ne!(
+                (row, serves_both_sides),
+                ("Linearizable", true),
+                "{} refutes the CAP theorem",
+                store.name
+            );
         }
     }
 }

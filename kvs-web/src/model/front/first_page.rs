@@ -19,10 +19,15 @@ const PICTURE_HEIGHT: f64 = 348.0;
 fn first_page() -> String {
     let mut run = GuidedPlayer::from_start(&puzzle(test_library()), test_library().catalog());
     let _changes = run.arrive([]).expect("it begins");
-    let caption = run.playthrough.as_ref().and_then(|playthrough| playthrough.text_above().caption).expect("a caption");
+    let caption = run
+        .playthrough
+        .as_ref()
+        .and_then(|playthrough| playthrough.text_above().caption)
+        .expect("a caption");
     let picture = to_bare_svg(&run.player, &run.stage_options(), PICTURE_WIDTH, PICTURE_HEIGHT).replace("><", ">\n<");
-    let links =
-        LINKS.map(|link| format!("<a href=\"{}\">{}</a>", link.href.replace('&', "&amp;"), link.title)).join("\n");
+    let links = LINKS
+        .map(|link| format!("<a href=\"{}\">{}</a>", link.href.replace('&', "&amp;"), link.title))
+        .join("\n");
 
     format!(
         r##"<div class="page front">
@@ -53,5 +58,9 @@ fn the_first_page_has_the_texts_of_the_program() {
         fs::write(&file, &page).expect("it is written");
     }
     let known = fs::read_to_string(&file).unwrap_or_default();
-    assert!(known == page, "{} is out of date: KVS_BLESS=1 writes it again", file.display());
+    assert!(
+        known == page,
+        "{} is out of date: KVS_BLESS=1 writes it again",
+        file.display()
+    );
 }

@@ -28,10 +28,26 @@ pub struct NavLink {
 
 /// The links of the navigation bar, in order.
 pub const LINKS: [NavLink; 4] = [
-    NavLink { title: "Book", href: "book/index.html", testid: "to-book" },
-    NavLink { title: "Zoo", href: "#zoo", testid: "to-zoo" },
-    NavLink { title: "Compare", href: "#compare", testid: "to-comparison" },
-    NavLink { title: "Workshop", href: "#workshop", testid: "to-workshop" },
+    NavLink {
+        title: "Book",
+        href: "book/index.html",
+        testid: "to-book",
+    },
+    NavLink {
+        title: "Zoo",
+        href: "#zoo",
+        testid: "to-zoo",
+    },
+    NavLink {
+        title: "Compare",
+        href: "#compare",
+        testid: "to-comparison",
+    },
+    NavLink {
+        title: "Workshop",
+        href: "#workshop",
+        testid: "to-workshop",
+    },
 ];
 
 /// The heading of the front page.
@@ -60,7 +76,9 @@ mod tests {
     #[test]
     fn each_chapter_has_a_card_that_leads_to_it() {
         let contents = include_str!("../../../../book/src/SUMMARY.md");
-        let chapters = contents.lines().filter_map(|line| line.strip_prefix("- [")?.strip_suffix(".md)"));
+        let chapters = contents
+            .lines()
+            .filter_map(|line| line.strip_prefix("- [")?.strip_suffix(".md)"));
         let chapters: Vec<_> = chapters.filter(|line| !line.contains("reference/")).collect();
         let cards: Vec<&str> = CHAPTERS.split("<li><a href=\"book/").skip(1).collect();
         assert_eq!(cards.len(), chapters.len());

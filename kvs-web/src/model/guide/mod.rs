@@ -122,11 +122,15 @@ impl GuidedPlayer {
     /// Takes over the scene and the display settings of `start`, without loading its recording.
     pub fn configure(&mut self, start: &Start) {
         self.playthrough = start.scene.clone().map(Playthrough::new);
-        self.opening =
-            if self.playthrough.is_none() { Opening::recognize(&start.recording, &self.catalog) } else { None };
+        self.opening = if self.playthrough.is_none() {
+            Opening::recognize(&start.recording, &self.catalog)
+        } else {
+            None
+        };
         self.is_zoo = false;
         // In a scene, the author decides what the reader looks at.
-        self.player.set_follows_requests(self.wants_to_follow && self.playthrough.is_none());
+        self.player
+            .set_follows_requests(self.wants_to_follow && self.playthrough.is_none());
         self.hidden.clone_from(&start.hidden);
         self.figure = start.figure;
         self.shows_code = start.shows_code;
@@ -134,11 +138,22 @@ impl GuidedPlayer {
 
     /// Replaces the current run with `start`. Outside of scenes, only the store's own guarantees count as anomalies.
     pub fn visit(&mut self, start: &Start) -> Result<Changes, CommandError> {
-        let Start { recording, at, steps_back, speed, autoplay, .. } = start;
+        let Start {
+            recording,
+            at,
+            steps_back,
+            speed,
+            autoplay,
+            ..
+        } = start;
         let old_config = self.player.config().clone();
         self.configure(start);
         self.is_zoo = self.playthrough.is_none();
-        let criterion = if self.playthrough.is_some() { Criterion::SingleCopy } else { Criterion::OwnGuarantees };
+        let criterion = if self.playthrough.is_some() {
+            Criterion::SingleCopy
+        } else {
+            Criterion::OwnGuarantees
+        };
         self.player.set_criterion(criterion);
 
         let load = Command::Load(Box::new(recording.clone()), *at);
@@ -181,14 +196,26 @@ impl GuidedPlayer {
             self.player.finish_seek();
 
             // One press makes a write, but a transaction takes all of the first client's buttons.
-            let presses = if self.player.config().servers_run_transactions() { usize::MAX } else { 1 };
-            for button in buttons.iter().filter(|button| button.client == first.client).take(presses) {
+            let presses = if self.player.config().servers_run_transactions() {
+                usize::MAX
+            } else {
+                1
+            };
+            for button in buttons
+                .iter()
+                .filter(|button| button.client == first.client)
+                .take(presses)
+            {
                 let _changes = self.player.apply(Command::Input(button.input(&self.player)))?;
             }
             self.player.stop_following();
             let _changes = self.player.apply(Command::Seek(self.player.now() + WARM_UP))?;
         }
-        Ok(if self.reduces_motion { changes } else { changes.and(self.apply(Command::Play)?) })
+        Ok(if self.reduces_motion {
+            changes
+        } else {
+            changes.and(self.apply(Command::Play)?)
+        })
     }
 
     /// Returns the real time in milliseconds for which nothing will move while the run plays. `None` if something moves
@@ -204,8 +231,10 @@ impl GuidedPlayer {
 
     /// Whether nothing will happen until the reader begins a task, so that no animation frames are needed.
     pub fn is_dormant(&mut self) -> bool {
-        let is_untouched =
-            self.playthrough.as_ref().is_some_and(|playthrough| playthrough.needs_action_first(&self.player));
+        let is_untouched = self
+            .playthrough
+            .as_ref()
+            .is_some_and(|playthrough| playthrough.needs_action_first(&self.player));
         // With reduced motion, one more frame is needed to pause the run.
         is_untouched && !self.reduces_motion && self.player.idle_ms().is_some_and(f64::is_infinite)
     }
@@ -250,12 +279,18 @@ impl GuidedPlayer {
 
     /// Returns the command that lets the run go on. With reduced motion, it skips ahead instead of animating.
     fn resume_command(&self) -> Command {
-        if self.reduces_motion { Command::Skip } else { Command::Play }
+        if self.reduces_motion {
+            Command::Skip
+        } else {
+            Command::Play
+        }
     }
 
     /// While a request is followed, makes the step commands move along its path instead of by single events.
     fn along_path(&self, command: Command) -> Command {
-        let Some(followed) = self.player.followed() else { return command };
+        let Some(followed) = self.player.followed() else {
+            return command;
+        };
         match command {
             Command::StepForward if followed.step().is_some() => Command::ShowStep(followed.position + 1),
             Command::StepBack => Command::ShowStep(followed.position.saturating_sub(1)),
@@ -266,7 +301,10 @@ impl GuidedPlayer {
     /// Shows the whole path of the last request, if it gets a reply.
     fn show_last_path(&mut self) -> Result<Changes, CommandError> {
         self.player.finish_seek();
-        let answered = self.player.follow_last_call(self.player.now()).is_some_and(|path| path.latency().is_some());
+        let answered = self
+            .player
+            .follow_last_call(self.player.now())
+            .is_some_and(|path| path.latency().is_some());
         if !answered {
             self.player.stop_following();
         }
@@ -292,7 +330,8 @@ impl GuidedPlayer {
 
     /// Tells the player whether to stop at anomalies. A scene never stops at them.
     fn update_stops(&mut self) {
-        self.player.set_pauses_at_violations(self.stops_at_anomalies && self.playthrough.is_none());
+        self.player
+            .set_pauses_at_violations(self.stops_at_anomalies && self.playthrough.is_none());
     }
 
     /// Explains the anomaly at which the run has stopped, and drops the explanation when the run continues.
@@ -378,11 +417,16 @@ impl GuidedPlayer {
     /// Replaces the preliminary explanation with the worker's. If the worker failed, the preliminary one becomes final.
     fn complete_explanation(&mut self, report: WorkerReport) {
         // The run may have moved on, even to another anomaly, while the worker was busy.
-        let Some(partial) = self.explanation.as_deref().filter(|explanation| explanation.is_partial) else { return };
+        let Some(partial) = self.explanation.as_deref().filter(|explanation| explanation.is_partial) else {
+            return;
+        };
         self.explanation = match report {
             WorkerReport::Explained(explanation) if explanation.anomaly != partial.anomaly => return,
             WorkerReport::Explained(explanation) => Some(Rc::new(*explanation)),
-            _ => Some(Rc::new(AnomalyExplanation { is_partial: false, ..partial.clone() })),
+            _ => Some(Rc::new(AnomalyExplanation {
+                is_partial: false,
+                ..partial.clone()
+            })),
         };
     }
 }

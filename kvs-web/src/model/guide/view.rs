@@ -17,7 +17,11 @@ impl GuidedPlayer {
     pub fn caption(&self) -> Option<String> {
         match self.example() {
             Some(example) => Some(example.caption(self.player.now())),
-            None => self.opening.as_ref()?.caption(self.player.recording()).map(String::from),
+            None => self
+                .opening
+                .as_ref()?
+                .caption(self.player.recording())
+                .map(String::from),
         }
     }
 
@@ -27,8 +31,13 @@ impl GuidedPlayer {
             return headline;
         }
 
-        let lost = self.previous_store.as_mut().and_then(|previous| previous.lost_write(&self.player));
-        let state = lost.or_else(|| moved_keys(&self.player)).or_else(|| agreement(&self.player));
+        let lost = self
+            .previous_store
+            .as_mut()
+            .and_then(|previous| previous.lost_write(&self.player));
+        let state = lost
+            .or_else(|| moved_keys(&self.player))
+            .or_else(|| agreement(&self.player));
         if self.player.world().cuts().next().is_some() {
             return state.unwrap_or_default() + " Click a cut link, or the ✕ on a wall, to heal it.";
         }
@@ -63,12 +72,16 @@ impl GuidedPlayer {
 
     /// Whether the run is the opening of its store, without a change.
     pub fn is_opening(&self) -> bool {
-        self.opening.as_ref().is_some_and(|opening| opening.is_unchanged(self.player.recording()))
+        self.opening
+            .as_ref()
+            .is_some_and(|opening| opening.is_unchanged(self.player.recording()))
     }
 
     /// Returns the example that the "Show me" button opened, unless the reader has changed or left that run.
     pub fn example(&self) -> Option<&Example> {
-        self.example.as_ref().filter(|example| example.recording == *self.player.recording())
+        self.example
+            .as_ref()
+            .filter(|example| example.recording == *self.player.recording())
     }
 
     /// The figure that is shown: the chosen one, or else the store's own.
@@ -98,7 +111,13 @@ impl GuidedPlayer {
             _ => StageOptions::for_free_play(&self.player),
         };
         let shows_latency = self.is_zoo || self.player.followed().is_some();
-        StageOptions { hidden: self.hidden.clone(), shows_sites: true, shows_latency, shows_rumors: true, ..options }
+        StageOptions {
+            hidden: self.hidden.clone(),
+            shows_sites: true,
+            shows_latency,
+            shows_rumors: true,
+            ..options
+        }
     }
 
     /// Returns the URL fragment, without `#`, that opens the run at its current moment. In a scene, the link leaves out
@@ -107,10 +126,18 @@ impl GuidedPlayer {
         let player = &self.player;
         let hidden = self.hidden.clone();
         if self.playthrough.is_some() {
-            let presentation = Presentation { steps_back: 0, figure: self.figure, hidden };
+            let presentation = Presentation {
+                steps_back: 0,
+                figure: self.figure,
+                hidden,
+            };
             return share::encode_presented(&self.recording_so_far(), player.now(), &presentation);
         }
-        let presentation = Presentation { steps_back: player.steps_to_end_of_instant(), figure: self.figure, hidden };
+        let presentation = Presentation {
+            steps_back: player.steps_to_end_of_instant(),
+            figure: self.figure,
+            hidden,
+        };
         share::encode_presented(player.recording(), player.now(), &presentation)
     }
 
@@ -124,7 +151,10 @@ impl GuidedPlayer {
         let Moment { time, events } = self.player.world().moment();
         let events = (self.player.steps_to_end_of_instant() > 0).then_some(events);
         let number = schedule.lines.last().map_or(1, |line| line.number + 1);
-        schedule.lines.push(Line { number, statement: Statement::At { time, events } });
+        schedule.lines.push(Line {
+            number,
+            statement: Statement::At { time, events },
+        });
         schedule
     }
 

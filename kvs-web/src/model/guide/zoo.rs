@@ -39,7 +39,11 @@ impl GuidedPlayer {
     pub(super) fn compare_with(&mut self, old: &ClusterConfig) {
         let new = self.player.config();
         // The old store needs all clients of the current run, and renamed nodes shouldn't count as a difference.
-        let old = ClusterConfig { clients: new.clients, names: new.names.clone(), ..old.clone() };
+        let old = ClusterConfig {
+            clients: new.clients,
+            names: new.names.clone(),
+            ..old.clone()
+        };
         let is_related = old.name() == new.name()
             || (Composition::from_config(&old).is_some() && Composition::from_config(new).is_some());
         self.previous_store =
@@ -67,8 +71,11 @@ impl GuidedPlayer {
     pub(super) fn show_example(&mut self, found: FoundRun) -> Result<Changes, CommandError> {
         let example =
             Example::new(found, &self.catalog).map_err(|error| CommandError::Statements(error.to_string()))?;
-        let (at, playback) =
-            if self.reduces_motion { (example.end, Command::Pause) } else { (example.start(), Command::Play) };
+        let (at, playback) = if self.reduces_motion {
+            (example.end, Command::Pause)
+        } else {
+            (example.start(), Command::Play)
+        };
 
         // Leave an earlier example first, so that the run to return to is still the reader's own.
         let leave = self.example().is_some().then_some(Command::RestoreReplaced);

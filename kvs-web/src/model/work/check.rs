@@ -58,12 +58,17 @@ pub struct CheckedPrefix {
 impl CheckResults {
     /// Checks a player's run right away, if it is short enough for the main thread.
     pub fn check_if_short(player: &Player, judge: &mut Judge) -> Option<Self> {
-        let run = player.checked_run().filter(|run| run.operations().len() <= MAIN_THREAD_OPERATIONS_MAX)?;
+        let run = player
+            .checked_run()
+            .filter(|run| run.operations().len() <= MAIN_THREAD_OPERATIONS_MAX)?;
         Some(Self::new(judge.judge(&run, Budget::QUICK), None))
     }
 
     fn new(judgments: Vec<check::Judgment>, prefix: Option<CheckedPrefix>) -> Self {
-        Self { guarantees: judgments.into_iter().map(GuaranteeResult::from).collect(), prefix }
+        Self {
+            guarantees: judgments.into_iter().map(GuaranteeResult::from).collect(),
+            prefix,
+        }
     }
 
     /// Returns the result for a guarantee; `None` if it doesn't apply to the store.
@@ -102,16 +107,36 @@ impl GuaranteeResult {
 
 impl From<check::Judgment> for GuaranteeResult {
     fn from(judgment: check::Judgment) -> Self {
-        let check::Judgment { guarantee, claim, ended_by, verdict } = judgment;
-        let is_out_of_budget = matches!(verdict, Verdict::Undecided(Undecided::OutOfSteps | Undecided::OutOfMemory));
+        let check::Judgment {
+            guarantee,
+            claim,
+            ended_by,
+            verdict,
+        } = judgment;
+        let is_out_of_budget = matches!(
+            verdict,
+            Verdict::Undecided(Undecided::OutOfSteps | Undecided::OutOfMemory)
+        );
         let (holds, why, operations) = match verdict {
             Verdict::Holds => (Some(true), None, Vec::new()),
             Verdict::Broken(proof) => (Some(false), Some(proof.what), proof.operations),
             Verdict::Undecided(why) => (None, Some(why.to_string()), Vec::new()),
         };
-        let operations = operations.into_iter().map(|number| u32::try_from(number).unwrap_or(u32::MAX)).collect();
+        let operations = operations
+            .into_iter()
+            .map(|number| u32::try_from(number).unwrap_or(u32::MAX))
+            .collect();
         let title = claim.as_ref().map_or_else(|| guarantee.title().into(), Claim::title);
-        Self { guarantee, title, is_claimed: claim.is_some(), ended_by, holds, why, is_out_of_budget, operations }
+        Self {
+            guarantee,
+            title,
+            is_claimed: claim.is_some(),
+            ended_by,
+            holds,
+            why,
+            is_out_of_budget,
+            operations,
+        }
     }
 }
 
@@ -133,7 +158,12 @@ impl Verdicts {
     pub fn new(player: &Player, results: CheckResults) -> Self {
         let mut recording = player.recording().clone();
         recording.swap_tail(player.inputs_done(), Vec::new());
-        Self { recording, progress: player.progress(), at: player.now(), results }
+        Self {
+            recording,
+            progress: player.progress(),
+            at: player.now(),
+            results,
+        }
     }
 
     /// Whether the results are for the player's run, at its current moment or an earlier one.
@@ -175,7 +205,11 @@ pub struct IncrementalChecker {
 
 impl IncrementalChecker {
     fn new(recording: Recording) -> Self {
-        Self { judge: Judge::new(&recording.config), runner: Runner::new(recording, &mut ()), final_results: None }
+        Self {
+            judge: Judge::new(&recording.config),
+            runner: Runner::new(recording, &mut ()),
+            final_results: None,
+        }
     }
 
     /// Executes a job. `cached` holds the checker between jobs, and is reused if this job continues the same run.
@@ -188,9 +222,13 @@ impl IncrementalChecker {
 
     fn try_check(cached: &mut Option<Self>, job: &CheckJob, catalog: &Catalog) -> Result<CheckResults, ShareError> {
         let (recording, time) = share::decode(&job.run, catalog)?;
-        let until = Moment { time, events: job.events };
-        let mut checker =
-            cached.take_if(|checker| checker.try_extend(&recording, until)).unwrap_or_else(|| Self::new(recording));
+        let until = Moment {
+            time,
+            events: job.events,
+        };
+        let mut checker = cached
+            .take_if(|checker| checker.try_extend(&recording, until))
+            .unwrap_or_else(|| Self::new(recording));
 
         let results = checker.continue_to(until, job.retries);
         *cached = Some(checker);
@@ -209,7 +247,10 @@ impl IncrementalChecker {
 
         let prefix = self.replay_to(until);
         let run = CheckedRun::so_far(&self.runner);
-        let budget = Budget { steps: Budget::LIVE.steps << retries.min(BUDGET_DOUBLINGS_MAX), ..Budget::LIVE };
+        let budget = Budget {
+            steps: Budget::LIVE.steps << retries.min(BUDGET_DOUBLINGS_MAX),
+            ..Budget::LIVE
+        };
         let results = CheckResults::new(self.judge.judge(&run, budget), prefix);
         if prefix.is_some() {
             self.final_results = Some(results.clone());

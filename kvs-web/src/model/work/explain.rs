@@ -21,7 +21,10 @@ pub struct ExplainJob {
 impl ExplainJob {
     /// Asks for the explanation of an anomaly in a player's run.
     pub fn new(player: &Player, anomaly: &Anomaly) -> Self {
-        Self { run: share::encode(player.recording(), anomaly.at), anomaly: anomaly.clone() }
+        Self {
+            run: share::encode(player.recording(), anomaly.at),
+            anomaly: anomaly.clone(),
+        }
     }
 
     /// Replays the run up to the anomaly, and explains it. Refuses the job if the link can't be decoded.

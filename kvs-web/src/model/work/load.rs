@@ -58,7 +58,10 @@ impl From<LoadPoint> for CurvePoint {
         Self {
             rate: point.rate,
             answered: point.answered,
-            latency_ms: point.latency.map(|latency| LatencyMs { p50: ms(latency.p50), p99: ms(latency.p99) }),
+            latency_ms: point.latency.map(|latency| LatencyMs {
+                p50: ms(latency.p50),
+                p99: ms(latency.p99),
+            }),
             run: share::encode(&point.recording, point.until),
         }
     }
@@ -78,13 +81,22 @@ pub fn load_curves(stores: &[String], catalog: &Catalog, report: &mut impl FnMut
             Ok((recording, _)) => with_service_times(&recording.config),
             Err(error) => return report(WorkerReport::Refused(error.to_string())),
         };
-        let Some(Capacity { rate, bottleneck: limit }) = capacity(&config) else {
+        let Some(Capacity {
+            rate,
+            bottleneck: limit,
+        }) = capacity(&config)
+        else {
             return report(WorkerReport::Refused(
                 "clients of this store send one request at a time, so they can't overload it".into(),
             ));
         };
 
         let points = CURVE_PERCENTS.map(|percent| measure(&config, (rate * percent / 100).max(1)).into());
-        report(WorkerReport::Load(LoadCurve { store: index, limit: rate, limited_by: limit, points: points.into() }));
+        report(WorkerReport::Load(LoadCurve {
+            store: index,
+            limit: rate,
+            limited_by: limit,
+            points: points.into(),
+        }));
     }
 }

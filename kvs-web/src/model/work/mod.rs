@@ -18,7 +18,10 @@ use crate::model::anomaly::AnomalyExplanation;
 
 /// A message from the main thread to a worker.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[expect(clippy::large_enum_variant, reason = "a job is encoded and posted as soon as it is made")]
+#[expect(
+    clippy::large_enum_variant,
+    reason = "a job is encoded and posted as soon as it is made"
+)]
 pub enum WorkerJob {
     /// A search, or work on a reader's code.
     Lesson(Job),

@@ -65,8 +65,16 @@ impl RequestCost {
         for op in [put("milk"), measured] {
             let _changes = player.apply(Command::Seek(player.now() + PAUSE)).ok()?;
             player.finish_seek();
-            let call = Call { op: translate_request(&op, default_client, &default_store, config), to: None };
-            let _changes = player.apply(Command::Input(Input::Call { client, call: call.into() })).ok()?;
+            let call = Call {
+                op: translate_request(&op, default_client, &default_store, config),
+                to: None,
+            };
+            let _changes = player
+                .apply(Command::Input(Input::Call {
+                    client,
+                    call: call.into(),
+                }))
+                .ok()?;
         }
 
         player.set_follows_requests(true);
@@ -78,7 +86,10 @@ impl RequestCost {
     pub fn from_path(path: &RequestPath) -> Self {
         let has_background_work = path.steps.iter().any(|step| step.urgency == Urgency::Background);
         let collects_answers = path.steps.iter().any(|step| step.answers.is_some());
-        Self { messages: path.steps_before_reply().count(), spreads_later: has_background_work && !collects_answers }
+        Self {
+            messages: path.steps_before_reply().count(),
+            spreads_later: has_background_work && !collects_answers,
+        }
     }
 
     /// Measures a request in several well-known stores. Returns their titles and costs, the cheapest first.

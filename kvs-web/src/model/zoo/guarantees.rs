@@ -40,9 +40,14 @@ pub fn given(config: &ClusterConfig) -> Vec<Claim> {
 /// Returns the well-known guarantees that a store doesn't give, and that a search can check.
 pub fn lacking(config: &ClusterConfig) -> Vec<Guarantee> {
     let claims = given(config);
-    let is_given =
-        |goal| claims.iter().any(|claim| claim.guarantee == goal || claim.guarantee.implied().contains(&goal));
-    RandomRuns::goals(config).filter(|goal| WELL_KNOWN.contains(goal) && !is_given(*goal)).collect()
+    let is_given = |goal| {
+        claims
+            .iter()
+            .any(|claim| claim.guarantee == goal || claim.guarantee.implied().contains(&goal))
+    };
+    RandomRuns::goals(config)
+        .filter(|goal| WELL_KNOWN.contains(goal) && !is_given(*goal))
+        .collect()
 }
 
 /// Describes which clients a store serves during a partition.
@@ -81,7 +86,11 @@ pub fn availability(config: &ClusterConfig) -> Option<AvailabilityClaim> {
 pub fn fine_print(claim: &Claim) -> String {
     let conditions: Vec<&str> = claim.ended_by.iter().map(|fault| fault.condition()).collect();
     let meaning = claim.guarantee.meaning();
-    if conditions.is_empty() { meaning.into() } else { format!("{meaning} It holds if {}.", conditions.join(", and ")) }
+    if conditions.is_empty() {
+        meaning.into()
+    } else {
+        format!("{meaning} It holds if {}.", conditions.join(", and "))
+    }
 }
 
 /// Returns a job that searches for a run in which the store violates `guarantee`.
@@ -142,7 +151,12 @@ impl Example {
 
     /// Iterates over the steps that have begun by an instant.
     pub fn steps(&self, now: Time) -> impl Iterator<Item = &str> {
-        let ended = self.found.steps.iter().filter(|step| step.at.min(self.end) <= now).count();
+        let ended = self
+            .found
+            .steps
+            .iter()
+            .filter(|step| step.at.min(self.end) <= now)
+            .count();
         self.found.steps.iter().take(ended + 1).map(|step| step.text.as_str())
     }
 

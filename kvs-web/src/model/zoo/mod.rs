@@ -70,9 +70,20 @@ pub fn moved_keys(player: &Player) -> Option<String> {
     }
 
     let keys = Keyspace::new(player)?;
-    let moved: Vec<String> = keys.keys.iter().filter(|dot| dot.has_moved).map(|dot| format!("`{}`", dot.key)).collect();
+    let moved: Vec<String> = keys
+        .keys
+        .iter()
+        .filter(|dot| dot.has_moved)
+        .map(|dot| format!("`{}`", dot.key))
+        .collect();
     let share = format!("**{} of {}**", moved.len(), counted(keys.keys.len(), "key"));
-    let names = if (1..=NAMED_MAX).contains(&moved.len()) { format!(": {}", list(moved)) } else { String::new() };
+    let names = if (1..=NAMED_MAX).contains(&moved.len()) {
+        format!(": {}", list(moved))
+    } else {
+        String::new()
+    };
     let shards = counted(keys.shards.len(), "shard");
-    Some(format!("The store now has {shards}. That moves {share}{names}. The others stay where they are."))
+    Some(format!(
+        "The store now has {shards}. That moves {share}{names}. The others stay where they are."
+    ))
 }

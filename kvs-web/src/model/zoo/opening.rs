@@ -52,7 +52,10 @@ impl Opening {
     /// Plays the opening of a store up to its caption. `None` if the store has none.
     pub fn new(store: &Store, catalog: &Catalog) -> Option<Self> {
         let mut schedule = Schedule::parse(store.opening, catalog).ok()?;
-        let first = schedule.lines.iter().position(|line| matches!(line.statement, Statement::Say(_)))?;
+        let first = schedule
+            .lines
+            .iter()
+            .position(|line| matches!(line.statement, Statement::Say(_)))?;
 
         let mut captions = Vec::new();
         let mut solution = Vec::new();
@@ -70,9 +73,17 @@ impl Opening {
         if outcome.failure.is_some() {
             return None;
         }
-        let start =
-            Start { figure: schedule.header.figure, autoplay: true, ..Start::new(outcome.recording, outcome.end) };
-        Some(Self { start, header: schedule.header, caption: captions.join(" "), solution })
+        let start = Start {
+            figure: schedule.header.figure,
+            autoplay: true,
+            ..Start::new(outcome.recording, outcome.end)
+        };
+        Some(Self {
+            start,
+            header: schedule.header,
+            caption: captions.join(" "),
+            solution,
+        })
     }
 
     /// Finds the opening that a run began with: that of its own store, or that of the default store.
@@ -133,8 +144,15 @@ impl Opening {
             if let Some(label) = button.label.clone()
                 && !matches!(button.statements[..], [Statement::Call { .. }])
             {
-                let lines: Vec<String> = button.statements.iter().map(|statement| statement.text(&names)).collect();
-                experiments.push(ExperimentButton { label, statements: lines.join("\n") });
+                let lines: Vec<String> = button
+                    .statements
+                    .iter()
+                    .map(|statement| statement.text(&names))
+                    .collect();
+                experiments.push(ExperimentButton {
+                    label,
+                    statements: lines.join("\n"),
+                });
             }
         }
         experiments
@@ -152,7 +170,12 @@ impl Opening {
             [only] => only.cloned(),
             _ => None,
         };
-        StageOptions { buttons, key, shows_quorums: self.header.shows_quorums, ..StageOptions::default() }
+        StageOptions {
+            buttons,
+            key,
+            shows_quorums: self.header.shows_quorums,
+            ..StageOptions::default()
+        }
     }
 
     fn request_buttons(&self, player: &Player) -> Vec<RequestButton> {
@@ -160,7 +183,16 @@ impl Opening {
         let config = player.config();
         let mut buttons = Vec::new();
         for button in &self.header.buttons {
-            let [Statement::Call { client: original_client, call, .. }] = &button.statements[..] else { continue };
+            let [
+                Statement::Call {
+                    client: original_client,
+                    call,
+                    ..
+                },
+            ] = &button.statements[..]
+            else {
+                continue;
+            };
             // Client IDs follow the server IDs, so they shift when the reader changes the number of servers.
             let client = NodeId(original_client.0 - original.servers + config.servers);
             let (original_op, original_label) = match next_grocery(&call.op, client, player) {
@@ -171,7 +203,11 @@ impl Opening {
             let op = translate_request(&original_op, *original_client, original, config);
             // A label such as "put milk" would be wrong for a request that now increments a counter.
             let label = if op == original_op { original_label } else { None };
-            buttons.push(RequestButton { client, call: Call { op, to: None }.into(), label });
+            buttons.push(RequestButton {
+                client,
+                call: Call { op, to: None }.into(),
+                label,
+            });
         }
         buttons
     }

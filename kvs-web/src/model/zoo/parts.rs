@@ -92,7 +92,11 @@ pub struct StoreType<'a> {
 impl<'a> StoreType<'a> {
     /// Returns the type of a store. `None` if it is not composed of the built-in parts.
     pub fn from_config(config: &'a ClusterConfig, catalog: &'a Catalog) -> Option<Self> {
-        Some(Self { config, catalog, parts: Composition::from_config(config)? })
+        Some(Self {
+            config,
+            catalog,
+            parts: Composition::from_config(config)?,
+        })
     }
 
     /// Returns how many servers have a copy of each key.
@@ -117,24 +121,40 @@ impl<'a> StoreType<'a> {
         let mut offer = |name: &str, about: &str, store| {
             let is_chosen = name == self.name(slot);
             let store = if is_chosen { Ok(self.config.clone()) } else { store };
-            choices.push(PartChoice { name: name.into(), about: about.into(), is_chosen, store });
+            choices.push(PartChoice {
+                name: name.into(),
+                about: about.into(),
+                is_chosen,
+                store,
+            });
         };
 
         match slot {
             TypeSlot::Values => {
                 for values in ValueKind::in_menu() {
-                    let MenuEntry { type_name, description: about } = values.menu();
+                    let MenuEntry {
+                        type_name,
+                        description: about,
+                    } = values.menu();
                     offer(type_name, about, self.with_values(values));
                 }
             }
             TypeSlot::Shards => {
                 for shards in SHARD_COUNTS {
-                    offer(&shards_name(shards), "", self.build(Composition { shards, ..self.parts }));
+                    offer(
+                        &shards_name(shards),
+                        "",
+                        self.build(Composition { shards, ..self.parts }),
+                    );
                 }
             }
             TypeSlot::Storage => {
                 for &backend in BackendKind::ALL {
-                    offer(backend.menu.type_name, backend.menu.description, self.with_backend(backend));
+                    offer(
+                        backend.menu.type_name,
+                        backend.menu.description,
+                        self.with_backend(backend),
+                    );
                 }
             }
             TypeSlot::Replicas if self.config.option("replicas").is_none() => {}
@@ -144,9 +164,13 @@ impl<'a> StoreType<'a> {
                 }
             }
             TypeSlot::Router => {
-                let OptionKind::Choice(routers) = RoutingOptions::KIND else { return choices };
+                let OptionKind::Choice(routers) = RoutingOptions::KIND else {
+                    return choices;
+                };
                 for (name, _) in routers {
-                    let Some(router) = RoutingOptions::from_value(OptionValue::Choice(name)) else { continue };
+                    let Some(router) = RoutingOptions::from_value(OptionValue::Choice(name)) else {
+                        continue;
+                    };
                     offer(&format!("{router:?}"), about_router(router), self.with_router(router));
                 }
             }
@@ -156,7 +180,13 @@ impl<'a> StoreType<'a> {
 
     /// Returns the name of this store's most important part that differs from `other`, if any does.
     pub fn difference_from(&self, other: &Self) -> Option<String> {
-        let slots = [TypeSlot::Storage, TypeSlot::Shards, TypeSlot::Values, TypeSlot::Router, TypeSlot::Replicas];
+        let slots = [
+            TypeSlot::Storage,
+            TypeSlot::Shards,
+            TypeSlot::Values,
+            TypeSlot::Router,
+            TypeSlot::Replicas,
+        ];
         match slots.into_iter().find(|slot| self.name(*slot) != other.name(*slot))? {
             TypeSlot::Replicas => Some(format!("{} replicas", self.replicas())),
             TypeSlot::Storage if self.parts.shards.is_some() => {
@@ -182,8 +212,14 @@ impl<'a> StoreType<'a> {
     /// Switches the backend. If it can't store the current values, also switches to the first kind that it can.
     fn with_backend(&self, backend: BackendKind) -> Result<ClusterConfig, PartError> {
         let mut candidates = [self.parts.values].into_iter().chain(ValueKind::in_menu());
-        let values = candidates.find(|values| backend.takes(*values)).unwrap_or(self.parts.values);
-        self.build(Composition { values, backend, ..self.parts })
+        let values = candidates
+            .find(|values| backend.takes(*values))
+            .unwrap_or(self.parts.values);
+        self.build(Composition {
+            values,
+            backend,
+            ..self.parts
+        })
     }
 
     fn with_router(&self, router: RoutingOptions) -> Result<ClusterConfig, PartError> {

@@ -21,8 +21,11 @@ impl StoreType<'_> {
         let name = self.name(TypeSlot::Storage);
         let mut backend_imports = name.clone();
         let mut backend_type = name.clone();
-        let mut backend_value =
-            if matches!(values, ValueKind::Crdt(_)) { format!("{name}::default()") } else { name.clone() };
+        let mut backend_value = if matches!(values, ValueKind::Crdt(_)) {
+            format!("{name}::default()")
+        } else {
+            name.clone()
+        };
         if let Some(shards) = self.parts.shards {
             backend_imports = format!("{{{name}, Sharded}}");
             backend_type = format!("Sharded<{name}>");
@@ -30,7 +33,11 @@ impl StoreType<'_> {
         }
 
         let options = option_calls(self.without_options(values), self.config);
-        let module = if let ValueKind::Crdt(crdt) = values { crdt.module } else { "values" };
+        let module = if let ValueKind::Crdt(crdt) = values {
+            crdt.module
+        } else {
+            "values"
+        };
         let values = values.menu().type_name;
         let without_parameters = values.split_once('<').map_or(values, |(name, _)| name);
         let router = self.name(TypeSlot::Router);
@@ -54,9 +61,14 @@ fn main() -> Result<(), Error> {{
 
     /// Returns the store that `KVSServer::new` builds from these parts.
     fn without_options(&self, values: ValueKind) -> ClusterConfig {
-        let config = Composition { values, ..self.parts }.config().routed(self.config.routing);
+        let config = Composition { values, ..self.parts }
+            .config()
+            .routed(self.config.routing);
         // A search or a cluster chooses its own number of clients, so the program needs no option for that.
-        ClusterConfig { clients: self.config.clients, ..config }
+        ClusterConfig {
+            clients: self.config.clients,
+            ..config
+        }
     }
 }
 

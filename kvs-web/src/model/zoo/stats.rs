@@ -34,9 +34,15 @@ impl RequestStats {
         let mut stats = Self::default();
         let mut writes = 0;
         let mut write_us = 0;
-        for operation in operations.iter().take(REQUESTS_MAX).filter(|operation| operation.called <= now) {
+        for operation in operations
+            .iter()
+            .take(REQUESTS_MAX)
+            .filter(|operation| operation.called <= now)
+        {
             stats.requests += 1;
-            let Some(at) = answered_at(operation).filter(|at| *at <= now) else { continue };
+            let Some(at) = answered_at(operation).filter(|at| *at <= now) else {
+                continue;
+            };
             stats.answered += 1;
 
             if let KVSOperation::Get(_) = operation.op() {
@@ -49,12 +55,19 @@ impl RequestStats {
                 write_us += at.since(operation.called).as_us();
             }
         }
-        Self { write_ms: write_us.checked_div(writes * 1_000), ..stats }
+        Self {
+            write_ms: write_us.checked_div(writes * 1_000),
+            ..stats
+        }
     }
 }
 
 fn answered_at(operation: &Operation) -> Option<Time> {
-    operation.ended.as_ref().filter(|ended| matches!(ended.outcome, Outcome::Ok(_))).map(|ended| ended.at)
+    operation
+        .ended
+        .as_ref()
+        .filter(|ended| matches!(ended.outcome, Outcome::Ok(_)))
+        .map(|ended| ended.at)
 }
 
 /// Whether `first` got its reply before `second` was called.
@@ -65,7 +78,9 @@ fn precedes(first: &Operation, second: &Operation) -> bool {
 /// Whether a read returned neither the last write that was confirmed before it, nor a write that may be newer.
 fn is_stale(read: &Operation, operations: &[Operation]) -> bool {
     let Some(ended) = &read.ended else { return false };
-    let Outcome::Ok(response) = &ended.outcome else { return false };
+    let Outcome::Ok(response) = &ended.outcome else {
+        return false;
+    };
     let Some(found) = response.values() else { return false };
 
     // A write without a single key, such as a batch, may affect any key.
@@ -76,9 +91,11 @@ fn is_stale(read: &Operation, operations: &[Operation]) -> bool {
         return false;
     };
 
-    writes().filter(|write| !precedes(write, last_confirmed)).all(|write| match write.op() {
-        KVSOperation::Put(_, value) | KVSOperation::PutIf(_, value, _) => !found.contains(value),
-        // A delete or a batch could have produced what the read returned, so give the read the benefit of the doubt.
-        _ => false,
-    })
+    writes()
+        .filter(|write| !precedes(write, last_confirmed))
+        .all(|write| match write.op() {
+            KVSOperation::Put(_, value) | KVSOperation::PutIf(_, value, _) => !found.contains(value),
+            // A delete or a batch could have produced what the read returned, so give the read the benefit of the doubt.
+            _ => false,
+        })
 }

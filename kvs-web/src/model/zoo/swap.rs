@@ -41,11 +41,18 @@ impl PreviousStore {
         let name = part.map_or_else(|| "the old options".into(), |part| format!("`{part}`"));
 
         let messages = |config| Some(RequestCost::measure(RequestKind::Put, config, catalog)?.messages);
-        let cost =
-            messages(old).zip(messages(&recording.config)).map(|(before, now)| describe_cost(before, now, &name));
+        let cost = messages(old)
+            .zip(messages(&recording.config))
+            .map(|(before, now)| describe_cost(before, now, &name));
 
         let runner = Runner::new(translate_run(recording, old), &mut ());
-        Self { recording: recording.clone(), runner, inputs_at_swap: recording.inputs().len(), name, cost }
+        Self {
+            recording: recording.clone(),
+            runner,
+            inputs_at_swap: recording.inputs().len(),
+            name,
+            cost,
+        }
     }
 
     /// The configuration of the previous store.
@@ -91,12 +98,17 @@ impl PreviousStore {
         }
 
         let operations = requests(player)?;
-        operations.iter().rev().find_map(|operation| self.describe_if_lost(operation, operations, player))
+        operations
+            .iter()
+            .rev()
+            .find_map(|operation| self.describe_if_lost(operation, operations, player))
     }
 
     /// Describes the fate of `operation`, if it is a confirmed put that only the previous store has kept.
     fn describe_if_lost(&self, operation: &Operation, operations: &[Operation], player: &Player) -> Option<String> {
-        let KVSOperation::Put(key, value) = operation.op() else { return None };
+        let KVSOperation::Put(key, value) = operation.op() else {
+            return None;
+        };
         let is_confirmed = operation.is_answered() && outcome_by(operation, player.now()).is_some();
         let kept = values(player.world(), key);
         let kept_before = values(self.runner.world(), key);
@@ -109,13 +121,22 @@ impl PreviousStore {
         let winners: Vec<String> = kept
             .iter()
             .filter_map(|winner| {
-                let write = operations.iter().rfind(|other| other.op().puts().contains(&(key, winner)))?;
+                let write = operations
+                    .iter()
+                    .rfind(|other| other.op().puts().contains(&(key, winner)))?;
                 Some(format!("{}'s {winner}", player.names().name(write.client())))
             })
             .collect();
-        let fate = if winners.is_empty() { "is gone".into() } else { format!("lost to {}", list(winners)) };
+        let fate = if winners.is_empty() {
+            "is gone".into()
+        } else {
+            format!("lost to {}", list(winners))
+        };
         let writer = player.names().name(operation.client());
-        Some(format!("**{writer}'s confirmed {value} {fate}.** With {}, it was kept.", self.name))
+        Some(format!(
+            "**{writer}'s confirmed {value} {fate}.** With {}, it was kept.",
+            self.name
+        ))
     }
 
     /// Describes the latest request that both stores got in the same form, but answered differently.
@@ -133,7 +154,11 @@ impl PreviousStore {
             let old_reply = describe_reply(outcome_by(old, now));
             let client = player.names().name(operation.client());
             (reply != old_reply).then(|| {
-                format!("{client}'s `{}` now gets {reply}. With {}, it got {old_reply}.", operation.op(), self.name)
+                format!(
+                    "{client}'s `{}` now gets {reply}. With {}, it got {old_reply}.",
+                    operation.op(),
+                    self.name
+                )
             })
         })
     }
@@ -179,7 +204,11 @@ fn requests(player: &Player) -> Option<&[Operation]> {
 }
 
 fn outcome_by(operation: &Operation, now: Time) -> Option<&Outcome> {
-    operation.ended.as_ref().filter(|ended| ended.at <= now).map(|ended| &ended.outcome)
+    operation
+        .ended
+        .as_ref()
+        .filter(|ended| ended.at <= now)
+        .map(|ended| &ended.outcome)
 }
 
 fn describe_reply(outcome: Option<&Outcome>) -> String {

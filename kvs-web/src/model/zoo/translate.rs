@@ -21,10 +21,15 @@ const VIEW_SERVICE_SITE: usize = 2;
 /// Translates a run for the store `config`. Leaves out the inputs that are impossible there.
 pub fn translate_run(run: &Recording, config: &ClusterConfig) -> Recording {
     let old = &run.config;
-    let nodes = NodeMapping { old: positions(old), new: positions(config) };
+    let nodes = NodeMapping {
+        old: positions(old),
+        new: positions(config),
+    };
     let counterpart = |node| nodes.counterpart(node);
-    let is_partition =
-        |sides: &[Vec<NodeId>]| old.server_ids().all(|server| sides.iter().any(|side| side.contains(&server)));
+    let is_partition = |sides: &[Vec<NodeId>]| {
+        old.server_ids()
+            .all(|server| sides.iter().any(|side| side.contains(&server)))
+    };
 
     let mut translated = Recording::new(config.clone(), run.seed);
     let mut sim = Sim::new(config, run.seed, &mut ());
@@ -33,9 +38,14 @@ pub fn translate_run(run: &Recording, config: &ClusterConfig) -> Recording {
             Input::Cut(Links::Between(sides)) if is_partition(sides) => nodes.partition(sides).map(Input::Cut),
             Input::Heal(Links::Between(sides)) if is_partition(sides) => nodes.partition(sides).map(Input::Heal),
             Input::Call { client, call } => {
-                let call =
-                    Call { op: translate_request(&call.op, *client, old, config), to: call.to.and_then(counterpart) };
-                counterpart(*client).map(|client| Input::Call { client, call: call.into() })
+                let call = Call {
+                    op: translate_request(&call.op, *client, old, config),
+                    to: call.to.and_then(counterpart),
+                };
+                counterpart(*client).map(|client| Input::Call {
+                    client,
+                    call: call.into(),
+                })
             }
             // An input about a particular message or layout of shards means nothing in a different store.
             Input::Message { .. } => None,
@@ -68,7 +78,9 @@ pub(super) fn translate_request(
         };
     }
 
-    let Some(value) = written_value(op, client_index, from) else { return op.clone() };
+    let Some(value) = written_value(op, client_index, from) else {
+        return op.clone();
+    };
     let Some(object) = to.workload().object() else {
         return KVSOperation::Put(Key::abridged(KEY), value);
     };
@@ -143,12 +155,24 @@ struct NodePosition {
 impl NodePosition {
     /// Returns the node of another store that has the same role, shard and site.
     fn same_among(self, others: &[Self]) -> Option<NodeId> {
-        others.iter().find(|other| **other == Self { node: other.node, ..self }).map(|other| other.node)
+        others
+            .iter()
+            .find(|other| {
+                **other
+                    == Self {
+                        node: other.node,
+                        ..self
+                    }
+            })
+            .map(|other| other.node)
     }
 
     /// Returns the nearest node of another store: the same one, else one at the same site, else the first server.
     fn nearest_among(self, others: &[Self]) -> NodeId {
-        let neighbor = others.iter().find(|other| other.site == self.site).map(|other| other.node);
+        let neighbor = others
+            .iter()
+            .find(|other| other.site == self.site)
+            .map(|other| other.node);
         self.same_among(others).or(neighbor).unwrap_or(NodeId(0))
     }
 }
@@ -163,14 +187,25 @@ fn positions(config: &ClusterConfig) -> Vec<NodePosition> {
             Role::Server => Role::Replica,
             role => role,
         };
-        let shard =
-            if has_replicated_shards && role != Role::Client { config.shard_index(node).unwrap_or(0) } else { 0 };
+        let shard = if has_replicated_shards && role != Role::Client {
+            config.shard_index(node).unwrap_or(0)
+        } else {
+            0
+        };
         let site = if role == Role::ViewService {
             VIEW_SERVICE_SITE
         } else {
-            positions.iter().filter(|other| other.role == role && other.shard == shard).count()
+            positions
+                .iter()
+                .filter(|other| other.role == role && other.shard == shard)
+                .count()
         };
-        positions.push(NodePosition { node, role, shard, site });
+        positions.push(NodePosition {
+            node,
+            role,
+            shard,
+            site,
+        });
     }
     positions
 }

@@ -30,7 +30,11 @@ impl PartialEq for PageVisit {
 /// A visit that starts a new run of the default store.
 impl Default for PageVisit {
     fn default() -> Self {
-        Self { number: 0, start: Rc::new(Start::with_default_store(library().catalog())), error: None }
+        Self {
+            number: 0,
+            start: Rc::new(Start::with_default_store(library().catalog())),
+            error: None,
+        }
     }
 }
 
@@ -50,7 +54,10 @@ impl App {
     /// Sets the page's title to the scene or the store, so that tabs and history entries can be told apart.
     pub(super) fn update_title(&self) {
         let title = self.player.guided(|run| {
-            let scene_title = run.playthrough.as_ref().and_then(|playthrough| playthrough.scene().header.title.clone());
+            let scene_title = run
+                .playthrough
+                .as_ref()
+                .and_then(|playthrough| playthrough.scene().header.title.clone());
             scene_title.unwrap_or_else(|| run.player.config().info().title.into())
         });
         set_title(&title);

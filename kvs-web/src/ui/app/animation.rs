@@ -111,7 +111,8 @@ impl App {
         let frame_ms = self.frames.begin_frame(now_ms);
         let advance_ms = if self.stage.freezes_time() { 0.0 } else { frame_ms };
         let deadline_ms = elapsed_ms() + budget_ms;
-        self.player.guided_mut(|run| run.advance(advance_ms, || elapsed_ms() < deadline_ms))
+        self.player
+            .guided_mut(|run| run.advance(advance_ms, || elapsed_ms() < deadline_ms))
     }
 
     fn refresh_panels(&mut self, now_ms: f64) {

@@ -123,7 +123,9 @@ fn use_fix_dialog(
     {
         let opened = opened.clone();
         let on_close = Callback::from(move |()| opened.set(None));
-        let actual = props.player.read(|player| share::encode(player.recording(), anomaly.at));
+        let actual = props
+            .player
+            .read(|player| share::encode(player.recording(), anomaly.at));
         html! { <FixDialog {explanation} {actual} {fixed} {on_close} may_open={!props.is_embedded} /> }
     } else {
         Html::default()
@@ -140,17 +142,24 @@ fn use_fix_dialog(
 fn use_scroll_into_view(explanation: Option<&AnomalyExplanation>, may_scroll: bool) -> NodeRef {
     let card = use_node_ref();
     let card_ref = card.clone();
-    use_effect_with(explanation.map(|explanation| explanation.anomaly.clone()), move |anomaly| {
-        let find = |selector: &str| card_ref.cast::<Element>()?.query_selector(selector).ok()?;
-        if anomaly.is_some()
-            && may_scroll
-            && let Some(buttons) = find(".verbs")
-        {
-            let is_above = find(".headline").is_some_and(|line| line.get_bounding_client_rect().top() < 0.0);
-            let block = if is_above { ScrollLogicalPosition::End } else { ScrollLogicalPosition::Nearest };
-            scroll_to(&buttons, block);
-        }
-    });
+    use_effect_with(
+        explanation.map(|explanation| explanation.anomaly.clone()),
+        move |anomaly| {
+            let find = |selector: &str| card_ref.cast::<Element>()?.query_selector(selector).ok()?;
+            if anomaly.is_some()
+                && may_scroll
+                && let Some(buttons) = find(".verbs")
+            {
+                let is_above = find(".headline").is_some_and(|line| line.get_bounding_client_rect().top() < 0.0);
+                let block = if is_above {
+                    ScrollLogicalPosition::End
+                } else {
+                    ScrollLogicalPosition::Nearest
+                };
+                scroll_to(&buttons, block);
+            }
+        },
+    );
     card
 }
 

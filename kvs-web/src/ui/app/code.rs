@@ -23,7 +23,9 @@ impl App {
     /// Renders the code viewer if the user or the author of a chapter has asked for it. On the playground's own page,
     /// selecting a message also opens the viewer.
     pub(super) fn code(&self, ctx: &Context<Self>) -> Html {
-        self.panels.render(PanelGroup::Drawer(Drawer::Code), || self.code_frame(ctx).unwrap_or_default())
+        self.panels.render(PanelGroup::Drawer(Drawer::Code), || {
+            self.code_frame(ctx).unwrap_or_default()
+        })
     }
 
     fn code_frame(&self, ctx: &Context<Self>) -> Option<Html> {
@@ -51,7 +53,11 @@ impl App {
         let text = authors_file.map(AuthorFile::running_text);
 
         let onclick = ctx.link().callback(move |_: MouseEvent| {
-            if is_open { Msg::ToggleDrawer(Drawer::Code) } else { Msg::Select(Selection::Nothing) }
+            if is_open {
+                Msg::ToggleDrawer(Drawer::Code)
+            } else {
+                Msg::Select(Selection::Nothing)
+            }
         });
         Some(html! {
             <section class={classes!("frame", "code", follows.then_some("follows"))} aria-label="Code" tabindex="-1"

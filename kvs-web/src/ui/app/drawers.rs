@@ -118,8 +118,9 @@ impl App {
     pub(super) fn openers(&self, ctx: &Context<Self>) -> Html {
         use Drawer::{Code, Events, Guarantees, Help, Load, Requests, Schedule, Search, Servers, Share};
         let comparison = self.panels.render(PanelGroup::Comparison, || {
-            let link =
-                self.player.read(|player| ComparisonLink::with_store(player.config(), library().catalog()).encode());
+            let link = self
+                .player
+                .read(|player| ComparisonLink::with_store(player.config(), library().catalog()).encode());
             html! {
                 <a class="button" href={format!("#{link}")} data-testid="open-comparison">{ "Compare with others" }</a>
             }

@@ -57,7 +57,9 @@ impl App {
             }
         });
 
-        let onchange = ctx.link().callback(|event: Event| Msg::Figure(Figure::named(&field_value(&event))));
+        let onchange = ctx
+            .link()
+            .callback(|event: Event| Msg::Figure(Figure::named(&field_value(&event))));
         html! {
             <header>
                 <select class="title" aria-label="Figure" data-testid="choose-figure" onkeydown={open_list} {onchange}>
@@ -69,7 +71,9 @@ impl App {
     }
 
     fn shard_buttons(&self, ctx: &Context<Self>) -> Html {
-        self.panels.render(PanelGroup::Shards, || shards(&self.player, &ctx.link().callback(Msg::Command)))
+        self.panels.render(PanelGroup::Shards, || {
+            shards(&self.player, &ctx.link().callback(Msg::Command))
+        })
     }
 
     /// Draws the figure, without showing it yet.
@@ -144,7 +148,13 @@ impl FigureCanvas {
         let onclick = ctx.link().batch_callback({
             let pointer = self.pointer.clone();
             let node = self.canvas.node.clone();
-            move |event: MouseEvent| if may_seek { pointer.borrow_mut().click(&event, &node) } else { Vec::new() }
+            move |event: MouseEvent| {
+                if may_seek {
+                    pointer.borrow_mut().click(&event, &node)
+                } else {
+                    Vec::new()
+                }
+            }
         });
 
         html! {
@@ -176,7 +186,10 @@ struct DraggedServer {
 impl FigurePointer {
     fn press(&mut self, event: &PointerEvent) {
         self.pressed_at = (event.button() == PRIMARY_BUTTON).then(|| (event.client_x(), event.client_y()));
-        self.spare = spare_server_at(event).map(|server| DraggedServer { server, offset: (0.0, 0.0) });
+        self.spare = spare_server_at(event).map(|server| DraggedServer {
+            server,
+            offset: (0.0, 0.0),
+        });
         self.has_dragged = false;
     }
 
@@ -190,7 +203,11 @@ impl FigurePointer {
         }
 
         self.has_dragged |= dx.abs() > DRAG_THRESHOLD_PX;
-        if self.has_dragged && may_seek { self.seek_to(event, canvas) } else { None }
+        if self.has_dragged && may_seek {
+            self.seek_to(event, canvas)
+        } else {
+            None
+        }
     }
 
     fn release(&mut self, event: &PointerEvent) -> Option<Msg> {
@@ -198,7 +215,11 @@ impl FigurePointer {
         let spare = self.spare.take()?;
         // A server's hash decides its position on the ring, so it can be dropped anywhere. Even a tap is enough.
         let is_dropped = event.type_() == "pointerup";
-        Some(if is_dropped { Msg::AddShard(spare.server) } else { Msg::Redraw })
+        Some(if is_dropped {
+            Msg::AddShard(spare.server)
+        } else {
+            Msg::Redraw
+        })
     }
 
     fn click(&mut self, event: &MouseEvent, canvas: &NodeRef) -> Vec<Msg> {
@@ -206,7 +227,11 @@ impl FigurePointer {
             // The browser also sends a click at the end of a drag, which must not select anything.
             let ends_drag = core::mem::take(&mut self.has_dragged);
             if !ends_drag {
-                return vec![Msg::Command(Command::Pause), Msg::Command(Command::Seek(time)), Msg::Select(selection)];
+                return vec![
+                    Msg::Command(Command::Pause),
+                    Msg::Command(Command::Seek(time)),
+                    Msg::Select(selection),
+                ];
             }
         }
         self.seek_to(event, canvas).into_iter().collect()
@@ -236,10 +261,14 @@ fn clicked_part(event: &MouseEvent) -> Option<(Time, Selection)> {
 /// Sets `data-pointed` on every element of the tree whose `attribute` has the value `wanted`.
 fn highlight(element: &mut markup::Element, attribute: &str, wanted: &str) {
     let attributes = &mut element.attributes;
-    if attributes.iter().any(|(name, value)| name == attribute && value == wanted) {
+    if attributes
+        .iter()
+        .any(|(name, value)| name == attribute && value == wanted)
+    {
         // Faults are looked up by their time, so skip any message or operation that happens to have the same time.
-        let is_other_kind =
-            attributes.iter().any(|(name, _)| name != attribute && (name == "data-id" || name == "data-operation"));
+        let is_other_kind = attributes
+            .iter()
+            .any(|(name, _)| name != attribute && (name == "data-id" || name == "data-operation"));
         let marker = ("data-pointed".into(), String::new());
         if !is_other_kind && !attributes.contains(&marker) {
             attributes.push(marker);

@@ -43,7 +43,9 @@ impl App {
             KeyAction::Help => self.toggle_drawer(Drawer::Help),
             KeyAction::Escape => self.escape(),
             _ => {
-                let Some(command) = self.player.read(|player| self.command_for(action, player)) else { return false };
+                let Some(command) = self.player.read(|player| self.command_for(action, player)) else {
+                    return false;
+                };
                 self.apply_command(ctx, command);
             }
         }
@@ -86,7 +88,9 @@ pub(super) fn may_be_shortcut(event: &KeyboardEvent) -> bool {
     if event.ctrl_key() || event.meta_key() || event.alt_key() || event.default_prevented() {
         return false;
     }
-    let Some(target) = event.target_dyn_into::<Element>() else { return true };
+    let Some(target) = event.target_dyn_into::<Element>() else {
+        return true;
+    };
 
     let key = event.key();
     let is_typing = is_inside(&target, "input, textarea, select");

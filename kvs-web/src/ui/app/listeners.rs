@@ -14,7 +14,9 @@ use crate::ui::frame::reduced_motion_query;
 
 /// Registers the app's listeners. Dropping a listener removes it.
 pub(super) fn listeners(ctx: &Context<App>) -> Vec<EventListener> {
-    let Some(window) = web_sys::window() else { return Vec::new() };
+    let Some(window) = web_sys::window() else {
+        return Vec::new();
+    };
 
     let mut listeners = vec![forward(ctx, &window, "resize", || Msg::Resized)];
     if let Some(query) = reduced_motion_query() {
@@ -29,7 +31,9 @@ pub(super) fn listeners(ctx: &Context<App>) -> Vec<EventListener> {
         AppLocation::Chapter(embedding) => listen_for_shortcuts(ctx, &embedding.root),
         AppLocation::Page(_) => listen_for_shortcuts(ctx, &window),
         // The front page has no shortcuts, because it needs the keys for scrolling.
-        AppLocation::Front => forward(ctx, &window, "scroll", || Msg::InSight(is_puzzle_in_sight().unwrap_or(true))),
+        AppLocation::Front => forward(ctx, &window, "scroll", || {
+            Msg::InSight(is_puzzle_in_sight().unwrap_or(true))
+        }),
     });
     listeners
 }

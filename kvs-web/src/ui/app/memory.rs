@@ -15,7 +15,10 @@ pub(super) struct MemoryMonitor {
 
 impl Default for MemoryMonitor {
     fn default() -> Self {
-        Self { threshold_mb: INITIAL_THRESHOLD_MB, has_warned: false }
+        Self {
+            threshold_mb: INITIAL_THRESHOLD_MB,
+            has_warned: false,
+        }
     }
 }
 

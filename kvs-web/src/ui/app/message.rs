@@ -100,7 +100,9 @@ impl App {
                 self.set_figure(ctx, figure);
             }
             Msg::Judged(verdicts) => self.verdicts = Some(verdicts),
-            Msg::Resized => self.player.guided_mut(|run| run.reduces_motion = prefers_reduced_motion()),
+            Msg::Resized => self
+                .player
+                .guided_mut(|run| run.reduces_motion = prefers_reduced_motion()),
             Msg::Notice(notice) => self.notice = notice,
 
             // The remaining messages don't always need a render.
@@ -146,7 +148,9 @@ impl App {
 
     fn add_shard(&mut self, ctx: &Context<Self>, server: NodeId) {
         self.change_run(ctx, |run| {
-            let shard = spare_servers(&run.player).into_values().find(|servers| servers.contains(&server));
+            let shard = spare_servers(&run.player)
+                .into_values()
+                .find(|servers| servers.contains(&server));
             let join = run.player.sim().membership_change(&shard.unwrap_or_default(), true)?;
             run.apply(Command::Input(join))
         });
@@ -157,7 +161,10 @@ impl App {
             self.player.guided_mut(|run| run.figure = Some(Figure::Time));
             self.bring_into_view(".own");
         }
-        self.evidence = Evidence { operations, ..Evidence::default() };
+        self.evidence = Evidence {
+            operations,
+            ..Evidence::default()
+        };
     }
 
     fn set_figure(&mut self, ctx: &Context<Self>, figure: Option<Figure>) {

@@ -101,7 +101,9 @@ pub struct AppProps {
 /// A new run on its own page.
 impl Default for AppProps {
     fn default() -> Self {
-        Self { location: AppLocation::Page(PageVisit::default()) }
+        Self {
+            location: AppLocation::Page(PageVisit::default()),
+        }
     }
 }
 
@@ -209,7 +211,9 @@ impl Component for App {
 
     /// Called when the user navigates to another run, or opens the link to the current run again.
     fn changed(&mut self, ctx: &Context<Self>, _old: &AppProps) -> bool {
-        let AppLocation::Page(visit) = &ctx.props().location else { return false };
+        let AppLocation::Page(visit) = &ctx.props().location else {
+            return false;
+        };
         self.invalidate_all();
         self.load_visit(ctx, visit);
         true

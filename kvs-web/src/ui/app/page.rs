@@ -53,7 +53,9 @@ impl App {
     /// Renders the line that says whether the run keeps its guarantees.
     pub(super) fn verdict(&self, ctx: &Context<Self>) -> Html {
         self.panels.render(PanelGroup::Verdict, || {
-            let on_why = ctx.link().callback(|_: MouseEvent| Msg::Step(GuideStep::ReturnToAnomaly));
+            let on_why = ctx
+                .link()
+                .callback(|_: MouseEvent| Msg::Step(GuideStep::ReturnToAnomaly));
             let on_verdicts = ctx.link().callback(Msg::Judged);
             html! { <VerdictLine player={self.player.clone()} {on_verdicts} {on_why} /> }
         })

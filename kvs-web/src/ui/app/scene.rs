@@ -49,15 +49,30 @@ struct SceneView<'a> {
 impl<'a> SceneView<'a> {
     fn new(app: &'a App, ctx: &'a Context<App>, run: &'a GuidedPlayer, playthrough: &'a Playthrough) -> Self {
         let player = &run.player;
-        let clients = player.config().client_ids().map(|id| player.names().name(id).into()).collect();
+        let clients = player
+            .config()
+            .client_ids()
+            .map(|id| player.names().name(id).into())
+            .collect();
         let panes = playthrough.panes(run.figure, run.shows_code);
         let front_pane = playthrough.front_pane(&panes, app.pane);
         let on_step = ctx.link().callback(|step| Msg::Step(GuideStep::Scene(step)));
-        Self { app, ctx, run, playthrough, clients, panes, front_pane, on_step }
+        Self {
+            app,
+            ctx,
+            run,
+            playthrough,
+            clients,
+            panes,
+            front_pane,
+            on_step,
+        }
     }
 
     fn render(&self) -> Html {
-        let Self { app, ctx, playthrough, .. } = self;
+        let Self {
+            app, ctx, playthrough, ..
+        } = self;
         let header = &playthrough.scene().header;
         let title = header.title.clone().unwrap_or_else(|| "Scene".into());
         let phase = match playthrough.state() {
@@ -109,7 +124,11 @@ impl<'a> SceneView<'a> {
     }
 
     fn puzzle(&self, diagram: &RunDiagram) -> Html {
-        let settings = SceneControls { disabled: false, ..self.controls() }.settings();
+        let settings = SceneControls {
+            disabled: false,
+            ..self.controls()
+        }
+        .settings();
         let on_turn = self.on_step.reform(SceneStep::Turn);
         html! {
             <div class="scene-box scene-board">
@@ -139,7 +158,13 @@ impl<'a> SceneView<'a> {
 
     /// Renders the stage with the other panes, the texts above and below them, and all controls.
     fn full_stage(&self) -> Html {
-        let Self { app, ctx, playthrough, clients, .. } = self;
+        let Self {
+            app,
+            ctx,
+            playthrough,
+            clients,
+            ..
+        } = self;
         let scene = playthrough.scene();
         let controls = self.controls();
         let on_answer = self.on_step.reform(SceneStep::Answer);
@@ -200,7 +225,11 @@ impl<'a> SceneView<'a> {
 
     fn workbench(&self) -> Html {
         let Self { ctx, playthrough, .. } = self;
-        let page = ctx.props().embedding().map(|embedding| embedding.page.to_string()).unwrap_or_default();
+        let page = ctx
+            .props()
+            .embedding()
+            .map(|embedding| embedding.page.to_string())
+            .unwrap_or_default();
         let on_reveal = ctx.link().callback(|()| Msg::Redraw);
         let on_solved = ctx.link().callback(Msg::Solved);
         let on_report = self.on_problem_report();
@@ -236,9 +265,18 @@ impl<'a> SceneView<'a> {
 
     /// Renders the links below the scene: to its earlier parts, to the book, to a problem report and to the playground.
     fn links(&self) -> Html {
-        let Self { app, playthrough, on_step, .. } = self;
+        let Self {
+            app,
+            playthrough,
+            on_step,
+            ..
+        } = self;
         let head = playthrough.text_above();
-        let back_label = if head.is_other_ending { "◀ From the start" } else { "◀ Without the fix" };
+        let back_label = if head.is_other_ending {
+            "◀ From the start"
+        } else {
+            "◀ Without the fix"
+        };
         let has_left_games = playthrough.game().is_none() && !playthrough.scene().games.is_empty();
         let has_workbench = playthrough.scene().header.has_workbench();
         let can_take_over = playthrough.puzzle_diagram().is_none() && !has_workbench && app.authors_file().is_none();

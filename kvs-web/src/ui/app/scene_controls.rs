@@ -29,7 +29,9 @@ impl SceneControls<'_> {
     /// Renders "Next", "Show me", "Again" and "Pause". A button that doesn't apply at the moment is disabled instead of
     /// hidden, so that the other buttons don't move.
     pub(super) fn playback_buttons(&self) -> Html {
-        let Self { playthrough, on_step, .. } = self;
+        let Self {
+            playthrough, on_step, ..
+        } = self;
         let has_next = playthrough.has_next();
         let is_passage_over =
             matches!(playthrough.state(), PassageState::Waiting | PassageState::End) || playthrough.success().is_some();
@@ -60,16 +62,24 @@ impl SceneControls<'_> {
             "Play"
         };
         let disabled = matches!(self.playthrough.state(), PassageState::Asking | PassageState::Waiting);
-        let onclick = self.ctx.link().callback(|_: MouseEvent| Msg::Command(Command::TogglePlay));
+        let onclick = self
+            .ctx
+            .link()
+            .callback(|_: MouseEvent| Msg::Command(Command::TogglePlay));
         html! { <button class="scene-pause" data-testid="scene-pause" {disabled} {onclick}>{ label }</button> }
     }
 
     /// Renders a sentence about the current step of a request, between buttons for the previous and the next step.
     pub(super) fn path_steps(&self) -> Html {
         let followed = self.run.player.followed();
-        let sentence = followed.map_or_else(|| "The steps of a request appear here.".into(), FollowedRequest::caption);
+        let sentence = followed.map_or_else(
+            || "The steps of a request appear here.".into(),
+            FollowedRequest::caption,
+        );
         let previous = followed.and_then(|followed| followed.position.checked_sub(1));
-        let next = followed.filter(|followed| followed.step().is_some()).map(|followed| followed.position + 1);
+        let next = followed
+            .filter(|followed| followed.step().is_some())
+            .map(|followed| followed.position + 1);
         html! {
             <div class="scene-path" data-testid="scene-path">
                 { self.step_button(previous, "◀", "Previous step") }
@@ -81,7 +91,10 @@ impl SceneControls<'_> {
 
     fn step_button(&self, step: Option<usize>, symbol: &'static str, label: &'static str) -> Html {
         let disabled = step.is_none() || self.disabled;
-        let onclick = self.ctx.link().batch_callback(move |_: MouseEvent| Some(Msg::Command(Command::ShowStep(step?))));
+        let onclick = self
+            .ctx
+            .link()
+            .batch_callback(move |_: MouseEvent| Some(Msg::Command(Command::ShowStep(step?))));
         html! { <button aria-label={label} title={label} {disabled} {onclick}>{ symbol }</button> }
     }
 
@@ -114,7 +127,10 @@ impl SceneControls<'_> {
             let state = ControlState {
                 position: self.playthrough.control_position(index, player),
                 disabled: self.disabled,
-                on_move: self.on_step.reform(move |position| SceneStep::SetControl { control: index, position }),
+                on_move: self.on_step.reform(move |position| SceneStep::SetControl {
+                    control: index,
+                    position,
+                }),
             };
             settings.push(match control {
                 Control::Setting(setting) => state.option_control(setting, player),
@@ -141,7 +157,10 @@ impl ControlState {
             return self.slider(setting.option, &setting.label, &setting.values);
         }
 
-        let option = player.config().options().find(|(option, _)| option.name == setting.option);
+        let option = player
+            .config()
+            .options()
+            .find(|(option, _)| option.name == setting.option);
         match option.map(|(option, _)| option.kind) {
             Some(OptionKind::Switch) => self.switch(setting),
             Some(OptionKind::Choice(labels)) => self.choice(setting, labels),
@@ -194,7 +213,10 @@ impl ControlState {
     /// Renders a button for each value. `labels` maps values to their labels; any other value is its own label.
     fn choice(&self, setting: &OptionControl, labels: &[(&str, &str)]) -> Html {
         let buttons = setting.values.iter().enumerate().map(|(position, value)| {
-            let label = labels.iter().find(|(name, _)| name == value).map_or(value.as_str(), |(_, label)| label);
+            let label = labels
+                .iter()
+                .find(|(name, _)| name == value)
+                .map_or(value.as_str(), |(_, label)| label);
             let is_chosen = self.position == Some(position);
             let onclick = self.on_move.reform(move |_: MouseEvent| position);
             html! {

@@ -17,7 +17,9 @@ impl App {
     /// [`Msg::Solved`](super::Msg::Solved) itself.
     pub(super) fn report_scene(&mut self, ctx: &Context<Self>) {
         let should_report = self.player.guided(|run| {
-            run.playthrough.as_ref().is_some_and(|playthrough| !playthrough.scene().header.has_workbench())
+            run.playthrough
+                .as_ref()
+                .is_some_and(|playthrough| !playthrough.scene().header.has_workbench())
         });
         if should_report {
             let solved_by = self.player.guided(|run| run.playthrough.as_ref()?.solved_by());

@@ -74,7 +74,10 @@ impl StageState {
     }
 
     fn paint(&mut self, run: &GuidedPlayer, selection: Selection, inspects: bool) -> Result<(), JsValue> {
-        let scene_highlight = run.playthrough.as_ref().and_then(|playthrough| playthrough.highlight(run.player.now()));
+        let scene_highlight = run
+            .playthrough
+            .as_ref()
+            .and_then(|playthrough| playthrough.highlight(run.player.now()));
         let highlight = match scene_highlight {
             Some(highlight) if self.highlight == Highlight::Nothing => highlight,
             _ => &self.highlight,
@@ -86,7 +89,10 @@ impl StageState {
             link_tab_stop: self.link_stop,
             inspects,
             stroke: self.stroke(),
-            anomaly: run.explanation.as_ref().and_then(|explanation| explanation.highlight.clone()),
+            anomaly: run
+                .explanation
+                .as_ref()
+                .and_then(|explanation| explanation.highlight.clone()),
         };
         self.canvas
             .paint(|width, height| Stage::new(&run.player, &run.stage_options(), width, height).draw(&interaction))
@@ -129,7 +135,10 @@ impl App {
         let on_release = link.callback(|_: PointerEvent| Msg::Gesture(Gesture::Release));
         let onpointercancel = link.callback(|_: PointerEvent| Msg::Gesture(Gesture::Cancel));
         let onclick = link.batch_callback(|event: MouseEvent| {
-            Some(Msg::Gesture(Gesture::Click(part_of(&event)?, InputDevice::from_click(&event))))
+            Some(Msg::Gesture(Gesture::Click(
+                part_of(&event)?,
+                InputDevice::from_click(&event),
+            )))
         });
         let onkeydown = link.batch_callback(|event: KeyboardEvent| key_on_stage(&event).map(Msg::Gesture));
         let onfocusin = link.batch_callback(|event: FocusEvent| Some(Msg::Gesture(Gesture::Focus(part_of(&event)?))));
@@ -145,7 +154,12 @@ impl App {
     pub(super) fn handle_gesture(&mut self, ctx: &Context<Self>, gesture: Gesture) -> bool {
         match gesture {
             Gesture::Press(part, at) => {
-                let press = Press { part, drag: Segment { from: at, to: at }, is_down: true, has_dragged: false };
+                let press = Press {
+                    part,
+                    drag: Segment { from: at, to: at },
+                    is_down: true,
+                    has_dragged: false,
+                };
                 self.stage.press = self.accepts_clicks().then_some(press);
                 false
             }
@@ -171,7 +185,9 @@ impl App {
 
     fn handle_move(&mut self, ctx: &Context<Self>, part: StagePart, to: Point) -> bool {
         self.stage.is_pointing_at_message = matches!(part, StagePart::Message(_));
-        let Some(press) = self.stage.press.as_mut().filter(|press| press.is_down) else { return false };
+        let Some(press) = self.stage.press.as_mut().filter(|press| press.is_down) else {
+            return false;
+        };
         press.drag.to = to;
         press.has_dragged |= press.drag.length() > DRAG_THRESHOLD_PX;
 
@@ -187,7 +203,9 @@ impl App {
     /// Sets a server's clock offset from the position of the pointer. Returns whether the offset is new.
     fn turn_clock(&mut self, ctx: &Context<Self>, node: NodeId, pointer: Point) -> bool {
         let new_offset_us = self.player.guided(|run| {
-            let offset_us = self.stage.with_layout(run, |stage| stage.clock_offset_us(node, pointer))??;
+            let offset_us = self
+                .stage
+                .with_layout(run, |stage| stage.clock_offset_us(node, pointer))??;
             (offset_us != run.player.world().clock_offset_us(node)).then_some(offset_us)
         });
         let Some(offset_us) = new_offset_us else { return false };
@@ -203,7 +221,9 @@ impl App {
         }
 
         let Some(stroke) = stroke else { return false };
-        let inputs = self.player.guided(|run| self.stage.with_layout(run, |stage| stage.partition_by(stroke)));
+        let inputs = self
+            .player
+            .guided(|run| self.stage.with_layout(run, |stage| stage.partition_by(stroke)));
         self.apply_inputs(ctx, inputs.unwrap_or_default());
         true
     }
@@ -300,8 +320,9 @@ impl App {
 
         let selected = self.selection;
         let (width, height) = self.stage.canvas.size()?;
-        let (center, radius) =
-            self.player.guided(|run| self.stage.with_layout(run, |stage| stage.place_of(selected)))??;
+        let (center, radius) = self
+            .player
+            .guided(|run| self.stage.with_layout(run, |stage| stage.place_of(selected)))??;
         let anchor = PopoverAnchor::new(center, width, height);
         #[expect(clippy::cast_possible_truncation, reason = "a small number of pixels")]
         let offset_px = radius as i32 + MENU_GAP_PX;
@@ -319,7 +340,9 @@ impl App {
 
     /// Renders the list of the messages in flight.
     pub(super) fn message_list(&self, ctx: &Context<Self>) -> Html {
-        let on_pick = ctx.link().callback(|(id, device)| Msg::Gesture(Gesture::Click(StagePart::Message(id), device)));
+        let on_pick = ctx
+            .link()
+            .callback(|(id, device)| Msg::Gesture(Gesture::Click(StagePart::Message(id), device)));
         messages_in_flight(&self.player, self.selection, &on_pick)
     }
 
@@ -338,7 +361,10 @@ impl App {
             return;
         }
         let is_inspecting = self.is_inspecting();
-        if let Err(error) = self.player.guided(|run| self.stage.paint(run, self.selection, is_inspecting)) {
+        if let Err(error) = self
+            .player
+            .guided(|run| self.stage.paint(run, self.selection, is_inspecting))
+        {
             self.show_paint_error(&error);
         }
     }

@@ -50,7 +50,9 @@ impl App {
 
     /// Returns the CSS class that shows an anomaly in gray instead of red, if the store's guarantees allow it.
     pub(super) fn allowed_class(&self) -> Option<&'static str> {
-        self.player.guided(|run| run.explanation.is_some() && run.player.anomaly().is_none()).then_some("allowed")
+        self.player
+            .guided(|run| run.explanation.is_some() && run.player.anomaly().is_none())
+            .then_some("allowed")
     }
 
     /// Renders the store's Rust type, with menus that exchange its parts.
@@ -77,7 +79,9 @@ impl App {
             } else {
                 self.player.guided_mut(GuidedPlayer::headline)
             };
-            let onclick = ctx.link().callback(|_: MouseEvent| Msg::Command(Command::RestoreReplaced));
+            let onclick = ctx
+                .link()
+                .callback(|_: MouseEvent| Msg::Command(Command::RestoreReplaced));
             html! {
                 <div class="note">
                     <p data-testid="caption">{ rich_text(&words) }</p>
@@ -109,8 +113,9 @@ impl App {
 
         for experiment in self.player.guided(GuidedPlayer::experiments) {
             let label = experiment.label.clone();
-            let onclick =
-                ctx.link().callback(move |_: MouseEvent| Msg::Step(GuideStep::RunExperiment(experiment.clone())));
+            let onclick = ctx
+                .link()
+                .callback(move |_: MouseEvent| Msg::Step(GuideStep::RunExperiment(experiment.clone())));
             buttons.push(html! { <button data-testid="experiment" {onclick}>{ label }</button> });
         }
 
@@ -135,7 +140,11 @@ impl App {
 
         // Until the reader chooses a tab, show the steps of a request for as long as it is followed.
         let follows_request = self.player.read(|player| player.followed().is_some());
-        if follows_request { SideTab::Request } else { SideTab::Guarantees }
+        if follows_request {
+            SideTab::Request
+        } else {
+            SideTab::Guarantees
+        }
     }
 
     /// Renders the row of tabs, and the contents of the active tab.
@@ -182,6 +191,10 @@ fn first_spare(player: &Player) -> Option<NodeId> {
 /// Returns the first server whose state machine counts its requests.
 fn server_with_metrics(player: &Player) -> Option<NodeId> {
     player.config().server_ids().find(|node| {
-        player.world().node(*node).as_server().is_some_and(|server| server.storage().machine::<KVStoreSMR>().is_some())
+        player
+            .world()
+            .node(*node)
+            .as_server()
+            .is_some_and(|server| server.storage().machine::<KVStoreSMR>().is_some())
     })
 }

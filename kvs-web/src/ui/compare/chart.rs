@@ -69,7 +69,9 @@ impl Chart<'_> {
                 }
             }
         });
-        let onmousemove = self.on_point.reform(move |event: MouseEvent| interval_under_pointer(&event, length));
+        let onmousemove = self
+            .on_point
+            .reform(move |event: MouseEvent| interval_under_pointer(&event, length));
         let onmouseleave = self.on_point.reform(|_: MouseEvent| None);
         let onblur = self.on_point.reform(|_: FocusEvent| None);
         let onkeydown = self.on_key(shown, length, on_pick);
@@ -106,9 +108,11 @@ impl Chart<'_> {
     /// Returns a callback that takes an interval, and seeks to the event that was measured in it.
     fn seek_to_interval(&self, measure: Measure, lane: usize, length: usize) -> Callback<usize> {
         // The callback can't borrow the comparison, so look up all times in advance.
-        let targets: Vec<Time> =
-            (0..length).map(|interval| seek_target(self.comparison, lane, measure, interval)).collect();
-        self.on_seek.reform(move |interval: usize| targets.get(interval).copied().unwrap_or_default())
+        let targets: Vec<Time> = (0..length)
+            .map(|interval| seek_target(self.comparison, lane, measure, interval))
+            .collect();
+        self.on_seek
+            .reform(move |interval: usize| targets.get(interval).copied().unwrap_or_default())
     }
 
     /// Returns the key handler of a strip whose slider is at the interval `shown`.
@@ -136,10 +140,17 @@ fn vertical_line(class: &'static str, x: f64) -> Html {
 
 fn interval_under_pointer(event: &MouseEvent, length: usize) -> Option<usize> {
     // Measures the SVG, because the strip around it is a little wider.
-    let svg = event.target_dyn_into::<web_sys::Element>()?.query_selector("svg").ok()??;
+    let svg = event
+        .target_dyn_into::<web_sys::Element>()?
+        .query_selector("svg")
+        .ok()??;
     let bounds = svg.get_bounding_client_rect();
     let fraction = (f64::from(event.client_x()) - bounds.left()) / bounds.width().max(1.0);
-    #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "clamped to the length of a series")]
+    #[expect(
+        clippy::cast_possible_truncation,
+        clippy::cast_sign_loss,
+        reason = "clamped to the length of a series"
+    )]
     let interval = (fraction * length as f64).clamp(0.0, length as f64 - 1.0) as usize;
     Some(interval)
 }

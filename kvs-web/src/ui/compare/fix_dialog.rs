@@ -39,8 +39,15 @@ pub struct FixDialogProps {
 /// The dialog is modal: the browser keeps the focus inside, and closes it with Escape.
 #[component]
 pub fn FixDialog(props: &FixDialogProps) -> Html {
-    let FixDialogProps { explanation, actual, fixed, .. } = props;
-    let comparison = use_memo((actual.clone(), fixed.clone()), |(actual, fixed)| compare(actual, fixed));
+    let FixDialogProps {
+        explanation,
+        actual,
+        fixed,
+        ..
+    } = props;
+    let comparison = use_memo((actual.clone(), fixed.clone()), |(actual, fixed)| {
+        compare(actual, fixed)
+    });
 
     let dialog = use_node_ref();
     let heading = use_node_ref();
@@ -54,7 +61,9 @@ pub fn FixDialog(props: &FixDialogProps) -> Html {
     let revision = use_state(|| 0_u32);
     let on_change = Callback::from(move |()| revision.set(revision.wrapping_add(1)));
 
-    let Some(comparison) = (*comparison).clone() else { return Html::default() };
+    let Some(comparison) = (*comparison).clone() else {
+        return Html::default();
+    };
     let actual_time = seek_button(explanation.anomaly.at, "fix-dialog-actual", &comparison, &on_change);
     let fixed_time = seek_button(fixed.at, "fix-dialog-fixed", &comparison, &on_change);
     let back = props.on_close.reform(|_: MouseEvent| ());

@@ -19,7 +19,10 @@ pub struct LanePicture {
 impl LanePicture {
     /// Paints the run at its current time.
     pub fn paint(&mut self, lane: &Lane) -> Result<(), JsValue> {
-        let options = StageOptions { is_locked: true, ..StageOptions::default() };
+        let options = StageOptions {
+            is_locked: true,
+            ..StageOptions::default()
+        };
         self.canvas
             .paint(|width, height| Stage::new(lane.player(), &options, width, height).draw(&Interaction::default()))
     }

@@ -77,7 +77,13 @@ impl Component for ComparisonPage {
         // Plays faster than a single run: the scenario is long, and its overall course matters more than single
         // messages.
         comparison.write(|comparison| comparison.set_speed(Speed::REAL_TIME.slower()));
-        Self { comparison, link, view_key: 0, notice, address_timer: None }
+        Self {
+            comparison,
+            link,
+            view_key: 0,
+            notice,
+            address_timer: None,
+        }
     }
 
     fn changed(&mut self, ctx: &Context<Self>, _old: &ComparisonPageProps) -> bool {
@@ -93,7 +99,9 @@ impl Component for ComparisonPage {
             Msg::FaultScenario(scenario) => link.scenario = scenario,
             Msg::Reseed => link.seed = link.seed.wrapping_add(1),
             Msg::Add(name) => {
-                let Some(store) = library().catalog().find(&name) else { return false };
+                let Some(store) = library().catalog().find(&name) else {
+                    return false;
+                };
                 link.stores.push(store.page_config());
             }
             Msg::Remove(index) if index < link.stores.len() => {

@@ -127,7 +127,9 @@ impl Component for ComparisonView {
     }
 
     fn update(&mut self, ctx: &Context<Self>, msg: Msg) -> bool {
-        let ComparisonViewProps { comparison, on_change, .. } = ctx.props();
+        let ComparisonViewProps {
+            comparison, on_change, ..
+        } = ctx.props();
         match msg {
             Msg::ComputeNext => {
                 let has_computed = comparison.write(Comparison::compute_next);
@@ -170,11 +172,21 @@ impl Component for ComparisonView {
                 on_point: ctx.link().callback(Msg::Point),
                 on_seek: ctx.link().callback(|time| Msg::Time(TimeAction::Seek(time))),
             };
-            let lanes = comparison.lanes().iter().zip(&self.pictures).enumerate().map(|(index, (lane, picture))| {
-                let on_open = props.may_open.then(|| ctx.link().callback(move |_: MouseEvent| Msg::Open(index)));
-                let on_remove = props.on_remove.as_ref().map(|on_remove| on_remove.reform(move |_: MouseEvent| index));
-                card(lane, picture, comparison.now(), LaneActions { on_open, on_remove })
-            });
+            let lanes = comparison
+                .lanes()
+                .iter()
+                .zip(&self.pictures)
+                .enumerate()
+                .map(|(index, (lane, picture))| {
+                    let on_open = props
+                        .may_open
+                        .then(|| ctx.link().callback(move |_: MouseEvent| Msg::Open(index)));
+                    let on_remove = props
+                        .on_remove
+                        .as_ref()
+                        .map(|on_remove| on_remove.reform(move |_: MouseEvent| index));
+                    card(lane, picture, comparison.now(), LaneActions { on_open, on_remove })
+                });
 
             html! {
                 <div class="compare" tabindex="-1" {onkeydown} data-testid="compare"
@@ -224,7 +236,10 @@ impl ComparisonView {
     /// Advances the runs by one frame. Returns whether the component must render again, which also paints the pictures.
     fn handle_frame(&mut self, ctx: &Context<Self>, now_ms: f64) -> bool {
         let elapsed_ms = self.frames.begin_frame(now_ms);
-        let has_moved = ctx.props().comparison.write(|comparison| comparison.advance(elapsed_ms));
+        let has_moved = ctx
+            .props()
+            .comparison
+            .write(|comparison| comparison.advance(elapsed_ms));
         let is_playing = ctx.props().comparison.read(Comparison::is_playing);
         self.update_animation(ctx);
 
@@ -288,7 +303,9 @@ fn listeners(ctx: &Context<ComparisonView>, window: &web_sys::Window) -> Vec<Eve
     let options = EventListenerOptions::enable_prevent_default();
     let key_listener = EventListener::new_with_options(window, "keydown", options, move |event| {
         if let Some(event) = event.dyn_ref::<KeyboardEvent>()
-            && event.target_dyn_into::<Element>().is_some_and(|target| target.tag_name() == "BODY")
+            && event
+                .target_dyn_into::<Element>()
+                .is_some_and(|target| target.tag_name() == "BODY")
         {
             on_key.emit(event.clone());
         }

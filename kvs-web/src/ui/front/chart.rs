@@ -7,7 +7,10 @@ use crate::model::front::chart::{ChartCell, ROWS, cell_of};
 use crate::ui::library;
 
 /// The cell that no store can be in, by the CAP theorem.
-const IMPOSSIBLE: ChartCell = ChartCell { row: "Linearizable", serves_both_sides: true };
+const IMPOSSIBLE: ChartCell = ChartCell {
+    row: "Linearizable",
+    serves_both_sides: true,
+};
 
 /// A table of the built-in stores, with a row for each consistency level and a column for each kind of availability.
 #[component]
@@ -50,7 +53,10 @@ fn table_row(row: &'static str, stores: &[(ChartCell, Store)]) -> Html {
 }
 
 fn table_cell(cell: ChartCell, stores: &[(ChartCell, Store)]) -> Html {
-    let links = stores.iter().filter(|(store_cell, _)| *store_cell == cell).map(|(_, store)| store_link(store));
+    let links = stores
+        .iter()
+        .filter(|(store_cell, _)| *store_cell == cell)
+        .map(|(_, store)| store_link(store));
     html! {
         <td>
             if cell == IMPOSSIBLE { <i>{ "The CAP theorem rules this out." }</i> }

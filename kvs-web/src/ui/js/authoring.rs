@@ -20,8 +20,20 @@ struct JsMistake {
 }
 
 impl From<Mistake> for JsMistake {
-    fn from(Mistake { file, line, column, message }: Mistake) -> Self {
-        Self { file, line, column, message }
+    fn from(
+        Mistake {
+            file,
+            line,
+            column,
+            message,
+        }: Mistake,
+    ) -> Self {
+        Self {
+            file,
+            line,
+            column,
+            message,
+        }
     }
 }
 
@@ -47,13 +59,22 @@ fn review_scene(schedule: &str, files: &JsValue, attacks: Option<Vec<String>>) -
     review.play()?;
 
     let Some(scenes) = attacks else { return Ok(Vec::new()) };
-    Ok(review.try_suggestions(SearchEffort { runs: RUNS, scenes: &scenes }))
+    Ok(review.try_suggestions(SearchEffort {
+        runs: RUNS,
+        scenes: &scenes,
+    }))
 }
 
 /// The finished programs of the book, as pairs of a file's name and its text. Each is a store in one file.
 #[wasm_bindgen(unchecked_return_type = "[string, string][]")]
 pub fn programs() -> Result<JsValue, JsError> {
-    let all = library().programs().map(|programs| (programs.all)()).unwrap_or_default();
-    let files: Vec<_> = all.into_iter().map(|program| (program.file_name, program.text)).collect();
+    let all = library()
+        .programs()
+        .map(|programs| (programs.all)())
+        .unwrap_or_default();
+    let files: Vec<_> = all
+        .into_iter()
+        .map(|program| (program.file_name, program.text))
+        .collect();
     to_js(&files)
 }

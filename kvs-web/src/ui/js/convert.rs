@@ -19,7 +19,10 @@ pub(super) fn parse_start(object: Option<&Object>) -> Result<Start, JsError> {
     let mut attributes = Vec::new();
     let mut files = JsValue::UNDEFINED;
     for entry in object.map(Object::entries).unwrap_or_default().iter() {
-        let name = Reflect::get_u32(&entry, 0).unwrap_or_default().as_string().unwrap_or_default();
+        let name = Reflect::get_u32(&entry, 0)
+            .unwrap_or_default()
+            .as_string()
+            .unwrap_or_default();
         let value = Reflect::get_u32(&entry, 1).unwrap_or_default();
         if name == "files" {
             files = value;
@@ -30,7 +33,10 @@ pub(super) fn parse_start(object: Option<&Object>) -> Result<Start, JsError> {
         }
     }
 
-    let attributes: Vec<_> = attributes.iter().map(|(name, value)| (name.as_str(), value.as_str())).collect();
+    let attributes: Vec<_> = attributes
+        .iter()
+        .map(|(name, value)| (name.as_str(), value.as_str()))
+        .collect();
     Start::with_files(&attributes, &|path| read_file(&files, path), library()).map_err(js_error)
 }
 

@@ -89,7 +89,10 @@ impl Run {
 
     /// Executes statements of a schedule at the current time, such as `put k=x -> R1; run 200ms`.
     pub fn input(&self, statements: &str) -> Result<(), JsError> {
-        let command = self.inner.read(|player| statements::parse_command(player, statements)).map_err(js_error)?;
+        let command = self
+            .inner
+            .read(|player| statements::parse_command(player, statements))
+            .map_err(js_error)?;
         self.apply(command)
     }
 
@@ -97,7 +100,10 @@ impl Run {
     /// the reader has not acted goes to the end of the author's run first.
     #[wasm_bindgen(js_name = setOptions)]
     pub fn set_options(&self, options: &str) -> Result<(), JsError> {
-        let config = self.inner.read(|player| with_options(player.config().clone(), options)).map_err(js_error)?;
+        let config = self
+            .inner
+            .read(|player| with_options(player.config().clone(), options))
+            .map_err(js_error)?;
         self.change(|run| match &mut run.playthrough {
             Some(playthrough) => playthrough.skip_to_end(&mut run.player),
             None => Ok(Changes::default()),
@@ -159,7 +165,10 @@ impl Run {
     /// ends the highlight.
     pub fn light(&self, name: Option<String>) -> Result<(), JsError> {
         let name = name.unwrap_or_default();
-        let highlight = self.inner.read(|player| statements::parse_highlight(player, &name)).map_err(js_error)?;
+        let highlight = self
+            .inner
+            .read(|player| statements::parse_highlight(player, &name))
+            .map_err(js_error)?;
         self.inner.send(Msg::Highlight(highlight));
         Ok(())
     }
@@ -193,7 +202,8 @@ impl Run {
     /// The run as a schedule.
     #[wasm_bindgen(getter)]
     pub fn schedule(&self) -> String {
-        self.inner.read(|player| kvs_sim::schedule::Schedule::from_recording(player.recording()).to_string())
+        self.inner
+            .read(|player| kvs_sim::schedule::Schedule::from_recording(player.recording()).to_string())
     }
 
     /// The state of all nodes, and the messages in flight.
@@ -231,7 +241,10 @@ impl Run {
                 }
             } else if let Some(figure) = run.figure {
                 // Outside of a scene, the figure takes the place of the stage.
-                let options = FigureOptions { hidden: run.hidden(), ..FigureOptions::new(width, height) };
+                let options = FigureOptions {
+                    hidden: run.hidden(),
+                    ..FigureOptions::new(width, height)
+                };
                 return to_svg(figure, &run.player, &options);
             }
             stage::to_svg(&run.player, &run.stage_options(), width, height)
@@ -251,8 +264,11 @@ impl Run {
                 return None;
             }
 
-            let options =
-                FigureOptions { hidden: run.hidden(), card: &scene.header.card, ..FigureOptions::new(width, height) };
+            let options = FigureOptions {
+                hidden: run.hidden(),
+                card: &scene.header.card,
+                ..FigureOptions::new(width, height)
+            };
             Some(to_svg(run.figure?, &run.player, &options))
         }))
     }
@@ -261,7 +277,10 @@ impl Run {
     #[wasm_bindgen(js_name = firstSvg)]
     pub fn first_svg(&self, width: u32, height: u32) -> Result<Option<String>, JsError> {
         check_size(width.into(), height.into())?;
-        Ok(self.inner.player.guided(|run| first_picture(run.playthrough.as_ref()?.scene(), width, height)))
+        Ok(self
+            .inner
+            .player
+            .guided(|run| first_picture(run.playthrough.as_ref()?.scene(), width, height)))
     }
 
     /// The author's run as an SVG file of this width, as `kvs draw` writes it. Pass `"steps"` to draw every step, or
@@ -281,8 +300,18 @@ impl Run {
         };
         Ok(self.inner.player.guided(|run| {
             let scene = run.playthrough.as_ref()?.scene();
-            let pictures = if moments == Moments::End { scene.pictures() } else { vec![scene.main_picture()] };
-            Some(Still { width, ..Still::new(&pictures) }.draw_scene(scene, &scene.parts[0], moments))
+            let pictures = if moments == Moments::End {
+                scene.pictures()
+            } else {
+                vec![scene.main_picture()]
+            };
+            Some(
+                Still {
+                    width,
+                    ..Still::new(&pictures)
+                }
+                .draw_scene(scene, &scene.parts[0], moments),
+            )
         }))
     }
 
@@ -317,7 +346,12 @@ impl Run {
             }
         });
         let player = self.inner.player.clone();
-        let mounted = MountedApp::new(Embedding { player, page: page.into(), root, on_change });
+        let mounted = MountedApp::new(Embedding {
+            player,
+            page: page.into(),
+            root,
+            on_change,
+        });
         self.inner.app.replace(Some(mounted));
     }
 
@@ -351,7 +385,15 @@ impl Run {
         }
 
         self.inner.player.guided_mut(|run| run.configure(&start));
-        let Start { recording, at, steps_back, scene, speed, autoplay, .. } = start;
+        let Start {
+            recording,
+            at,
+            steps_back,
+            scene,
+            speed,
+            autoplay,
+            ..
+        } = start;
         self.apply(Command::Load(Box::new(recording), at))?;
         self.apply(Command::StepsBack(steps_back))?;
         self.apply(Command::SetSpeed(speed))?;

@@ -46,7 +46,11 @@ struct JsPart {
 
 impl From<Tree> for JsPart {
     fn from(Tree { label, value, children }: Tree) -> Self {
-        Self { label, value, children: children.into_iter().map(Self::from).collect() }
+        Self {
+            label,
+            value,
+            children: children.into_iter().map(Self::from).collect(),
+        }
     }
 }
 
@@ -142,7 +146,9 @@ impl From<&Judgment> for JsJudgment {
 
 /// Judges each guarantee. Returns nothing if the run is so long that its beginning is no longer kept.
 pub(super) fn verdicts(player: &Player) -> Vec<JsJudgment> {
-    let Some(run) = player.checked_run() else { return Vec::new() };
+    let Some(run) = player.checked_run() else {
+        return Vec::new();
+    };
     let judgments = Judge::new(player.config()).judge(&run, Budget::LIVE);
     judgments.iter().map(JsJudgment::from).collect()
 }
@@ -160,7 +166,10 @@ pub(super) fn entries(player: &Player, from: usize) -> Vec<JsEntry> {
         .iter()
         .filter_map(|entry| {
             let words = describe(entry, player.names())?;
-            Some(JsEntry { time: to_ms(entry.time), words })
+            Some(JsEntry {
+                time: to_ms(entry.time),
+                words,
+            })
         })
         .collect()
 }
@@ -211,7 +220,13 @@ pub(super) struct JsChange {
 
 /// Builds the change passed to listeners. `reported` is the number of trace entries they already have.
 pub(super) fn change(player: &Player, changes: Changes, reported: usize) -> JsChange {
-    let Changes { time, playback, recording, run, violation: broken } = changes;
+    let Changes {
+        time,
+        playback,
+        recording,
+        run,
+        violation: broken,
+    } = changes;
     let happened = if time { entries(player, reported) } else { Vec::new() };
     JsChange {
         now: to_ms(player.now()),
@@ -236,6 +251,10 @@ pub(super) fn stores(catalog: &Catalog) -> Vec<JsStore> {
     catalog
         .stores()
         .iter()
-        .map(|store| JsStore { name: store.name, title: store.title, summary: store.summary })
+        .map(|store| JsStore {
+            name: store.name,
+            title: store.title,
+            summary: store.summary,
+        })
         .collect()
 }

@@ -56,7 +56,14 @@ impl Component for BoardView {
 
     fn create(ctx: &Context<Self>) -> Self {
         let board = ctx.props().board.clone();
-        Self { canvas: DomCanvas::default(), board, axis: None, is_dragging: false, needs_focus: false, on_touch: None }
+        Self {
+            canvas: DomCanvas::default(),
+            board,
+            axis: None,
+            is_dragging: false,
+            needs_focus: false,
+            on_touch: None,
+        }
     }
 
     fn changed(&mut self, ctx: &Context<Self>, old: &BoardProps) -> bool {
@@ -106,7 +113,9 @@ impl Component for BoardView {
             Some(BoardEvent::Key(target, key))
         });
         let onpointerdown = link.batch_callback(|event: PointerEvent| {
-            is_on_handle(&event).then(|| BoardEvent::Grab { pointer: event.pointer_id() })
+            is_on_handle(&event).then(|| BoardEvent::Grab {
+                pointer: event.pointer_id(),
+            })
         });
         let onpointermove = link.callback(|event: PointerEvent| BoardEvent::Drag {
             x: event.client_x().into(),
@@ -167,8 +176,17 @@ impl BoardView {
         }
 
         let axis = self.axis.as_ref()?;
-        let bounds = self.canvas.node.cast::<Element>()?.first_element_child()?.get_bounding_client_rect();
-        let position = if axis.runs_down { y - bounds.top() } else { x - bounds.left() };
+        let bounds = self
+            .canvas
+            .node
+            .cast::<Element>()?
+            .first_element_child()?
+            .get_bounding_client_rect();
+        let position = if axis.runs_down {
+            y - bounds.top()
+        } else {
+            x - bounds.left()
+        };
         let steps = self.board.steps_ended_by(axis.nearest_time(position));
         let (shown, _) = self.board.progress();
         (steps != shown).then_some(Turn::Show(steps))
@@ -177,7 +195,9 @@ impl BoardView {
 
 /// If `target` is a button in the diagram, returns the attribute that gives its kind, and its index.
 pub(super) fn diagram_button(target: &Element) -> Option<(&'static str, usize)> {
-    Turn::BUTTONS.into_iter().find_map(|name| Some((name, target.get_attribute(name)?.parse().ok()?)))
+    Turn::BUTTONS
+        .into_iter()
+        .find_map(|name| Some((name, target.get_attribute(name)?.parse().ok()?)))
 }
 
 /// If the focused button has been removed from the diagram, focuses another control.
@@ -193,11 +213,16 @@ pub(super) fn keep_focus(canvas: &DomCanvas) {
 /// Keeps the page from scrolling while a finger drags the handle. CSS can't do this, because browsers ignore
 /// `touch-action` on SVG shapes.
 fn keep_from_scrolling(board: &Element) -> EventListener {
-    EventListener::new_with_options(board, "touchstart", EventListenerOptions::enable_prevent_default(), |event| {
-        if is_on_handle(event) {
-            event.prevent_default();
-        }
-    })
+    EventListener::new_with_options(
+        board,
+        "touchstart",
+        EventListenerOptions::enable_prevent_default(),
+        |event| {
+            if is_on_handle(event) {
+                event.prevent_default();
+            }
+        },
+    )
 }
 
 /// Whether the event happened on the handle of the “now” line.

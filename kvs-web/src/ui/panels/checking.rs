@@ -106,7 +106,9 @@ impl BackgroundChecker {
     }
 
     fn may_send_job(&self, player: &Player) -> bool {
-        let has_just_answered = self.answered_ms.is_some_and(|answered_ms| elapsed_ms() - answered_ms < PAUSE_MS);
+        let has_just_answered = self
+            .answered_ms
+            .is_some_and(|answered_ms| elapsed_ms() - answered_ms < PAUSE_MS);
         let is_too_soon = player.is_playing() && has_just_answered;
         let was_refused = self.refused.as_ref().is_some_and(|refused| refused.applies_to(player));
         !is_too_soon && !was_refused
@@ -117,7 +119,11 @@ impl BackgroundChecker {
         let pending = Verdicts::new(player, CheckResults::default());
         let moment = player.world().moment();
         let run = share::encode(pending.recording(), moment.time);
-        let job = WorkerJob::Check(CheckJob { run, events: moment.events, retries: self.retries });
+        let job = WorkerJob::Check(CheckJob {
+            run,
+            events: moment.events,
+            retries: self.retries,
+        });
 
         // The last job may have failed because the worker never started, so don't reuse that worker.
         if self.refused.is_some() {

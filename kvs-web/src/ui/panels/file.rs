@@ -31,7 +31,9 @@ impl FileInput {
                 on_drop(event.data_transfer().and_then(|transfer| transfer.files()));
             }),
             onchange: Callback::from(move |event: Event| {
-                let input = event.target().and_then(|target| target.dyn_into::<HtmlInputElement>().ok());
+                let input = event
+                    .target()
+                    .and_then(|target| target.dyn_into::<HtmlInputElement>().ok());
                 on_pick(input.and_then(|input| input.files()));
             }),
         }
@@ -57,7 +59,9 @@ pub(super) fn download(name: &str, text: &str) {
 
 /// Saves the contents of a URL as a file, by clicking a temporary download link.
 pub(super) fn download_from(name: &str, url: &str) -> Result<(), JsValue> {
-    let document = web_sys::window().and_then(|window| window.document()).ok_or(JsValue::NULL)?;
+    let document = web_sys::window()
+        .and_then(|window| window.document())
+        .ok_or(JsValue::NULL)?;
     let link: HtmlAnchorElement = document.create_element("a")?.unchecked_into();
     link.set_href(url);
     link.set_download(name);

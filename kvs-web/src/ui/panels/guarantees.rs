@@ -35,7 +35,10 @@ pub struct GuaranteesProps {
 #[component]
 pub fn Guarantees(props: &GuaranteesProps) -> Html {
     let now = props.player.read(Player::now);
-    let current = props.verdicts.as_ref().filter(|verdicts| props.player.read(|player| verdicts.applies_to(player)));
+    let current = props
+        .verdicts
+        .as_ref()
+        .filter(|verdicts| props.player.read(|player| verdicts.applies_to(player)));
     let no_results = CheckResults::default();
     let results = current.as_ref().map_or(&no_results, |verdicts| &verdicts.results);
     let (claimed, others): (Vec<_>, Vec<_>) = results.guarantees.iter().partition(|result| result.is_claimed);
@@ -71,7 +74,15 @@ pub fn Guarantees(props: &GuaranteesProps) -> Html {
 }
 
 fn row(result: &GuaranteeResult, on_point: &Callback<Vec<usize>>) -> Html {
-    let GuaranteeResult { guarantee, title, ended_by, holds, why, operations, .. } = result;
+    let GuaranteeResult {
+        guarantee,
+        title,
+        ended_by,
+        holds,
+        why,
+        operations,
+        ..
+    } = result;
     let (class, sign, word) = match holds {
         Some(true) => ("holds", "✓", "holds so far"),
         Some(false) if result.is_breach() => ("breach", "✕", "broken"),

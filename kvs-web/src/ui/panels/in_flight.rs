@@ -24,7 +24,11 @@ pub fn messages_in_flight(
     player.read(|player| {
         let names = player.names();
         let envelopes = player.world().in_flight();
-        let listed = if player.is_playing() { LISTED_PLAYING_MAX } else { LISTED_MAX };
+        let listed = if player.is_playing() {
+            LISTED_PLAYING_MAX
+        } else {
+            LISTED_MAX
+        };
         let more = envelopes.len().saturating_sub(listed);
         let chips = envelopes
             .iter()

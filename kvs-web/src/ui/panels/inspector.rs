@@ -54,16 +54,27 @@ pub fn inspector(
 /// Shows every key on every server, and marks the keys on which servers disagree.
 fn data_table(player: &Player, on_select: &Callback<Selection>) -> Html {
     let columns = server_columns(player);
-    let keys: SortedSet<Key> =
-        columns.iter().filter_map(|column| column.server).flat_map(|server| server.storage().keys()).collect();
+    let keys: SortedSet<Key> = columns
+        .iter()
+        .filter_map(|column| column.server)
+        .flat_map(|server| server.storage().keys())
+        .collect();
     if keys.is_empty() {
         return html! { <p class="hint" data-testid="holdings">{ "No running server has any data." }</p> };
     }
 
-    let rows: Vec<KeyRow<'_>> = keys.iter().take(ROWS_MAX).map(|key| KeyRow::new(key, &columns)).collect();
+    let rows: Vec<KeyRow<'_>> = keys
+        .iter()
+        .take(ROWS_MAX)
+        .map(|key| KeyRow::new(key, &columns))
+        .collect();
     let more = keys.len().saturating_sub(ROWS_MAX);
     let all_agree = rows.iter().all(KeyRow::servers_agree);
-    let subject = if player.config().sharding.is_some() { "Data in each shard" } else { "Data on each replica" };
+    let subject = if player.config().sharding.is_some() {
+        "Data in each shard"
+    } else {
+        "Data on each replica"
+    };
     let verb = if all_agree { "agree" } else { "disagree" };
 
     html! {
@@ -86,8 +97,14 @@ fn server_columns(player: &Player) -> Vec<ServerColumn<'_>> {
     let mut columns = Vec::new();
     for id in player.config().server_ids() {
         // Skip nodes that store no keys, such as Paxos proposers and acceptors.
-        let Some(server) = world.node(id).as_server() else { continue };
-        columns.push(ServerColumn { id, name: player.names().name(id), server: world.is_up(id).then_some(server) });
+        let Some(server) = world.node(id).as_server() else {
+            continue;
+        };
+        columns.push(ServerColumn {
+            id,
+            name: player.names().name(id),
+            server: world.is_up(id).then_some(server),
+        });
     }
     columns
 }
@@ -107,8 +124,13 @@ impl ServerColumn<'_> {
     }
 
     fn cell(&self, key: &Key) -> ValueCell {
-        let Some(server) = self.server else { return ValueCell::Down };
-        let owns_key = server.status().shards.is_none_or(|shards| shards.map.owns(self.id, key));
+        let Some(server) = self.server else {
+            return ValueCell::Down;
+        };
+        let owns_key = server
+            .status()
+            .shards
+            .is_none_or(|shards| shards.map.owns(self.id, key));
         if owns_key || server.storage().contains_key(key) {
             ValueCell::Value(read(server, key))
         } else {
@@ -124,7 +146,10 @@ struct KeyRow<'a> {
 
 impl<'a> KeyRow<'a> {
     fn new(key: &'a Key, columns: &[ServerColumn<'_>]) -> Self {
-        Self { key, cells: columns.iter().map(|column| column.cell(key)).collect() }
+        Self {
+            key,
+            cells: columns.iter().map(|column| column.cell(key)).collect(),
+        }
     }
 
     fn servers_agree(&self) -> bool {
@@ -182,7 +207,9 @@ fn node_details(player: &Player, node: NodeId) -> Html {
     let names = player.names();
     let state: &Node = player.world().node(node);
     let tree = inspect::tree(names.name(node), state, names);
-    let before = player.node_before_last_step(node).map(|before| inspect::tree(names.name(node), &*before, names));
+    let before = player
+        .node_before_last_step(node)
+        .map(|before| inspect::tree(names.name(node), &*before, names));
     let timers = player.world().timers(node);
     let last = player.last_operation_of(node);
     let clock_offset_us = player.world().clock_offset_us(node);
@@ -245,7 +272,10 @@ fn link_details(player: &Player, a: NodeId, b: NodeId, send: &Callback<Command>)
 
     let names = player.names();
     let one_way = |from: NodeId, to: NodeId| {
-        let links = Links::OneWay { from: vec![from], to: vec![to] };
+        let links = Links::OneWay {
+            from: vec![from],
+            to: vec![to],
+        };
         let is_cut = player.world().is_cut(from, to);
         let input = if is_cut { Input::Heal(links) } else { Input::Cut(links) };
         let onclick = send.reform(move |_: MouseEvent| Command::Input(input.clone()));

@@ -19,12 +19,16 @@ pub fn listing(
     location: Option<&str>,
     on_step: &Callback<ExperimentStep>,
 ) -> Html {
-    let Some(ShownCode { file, functions, .. }) = &scene.header.listing else { return Html::default() };
+    let Some(ShownCode { file, functions, .. }) = &scene.header.listing else {
+        return Html::default();
+    };
 
     let switches = experiment.switches();
     // The element expects one line per rule, in the form `name=1 Label`.
-    let rules: String =
-        switches.iter().map(|(rule, is_on)| format!("{}={} {}\n", rule.name, u8::from(*is_on), rule.label)).collect();
+    let rules: String = switches
+        .iter()
+        .map(|(rule, is_on)| format!("{}={} {}\n", rule.name, u8::from(*is_on), rule.label))
+        .collect();
     let onchange = on_step.filter_reform(move |event: Event| {
         let switch = event.target_dyn_into::<HtmlInputElement>()?;
         let (rule, _) = switches.iter().find(|(rule, _)| rule.name == switch.name())?;

@@ -91,7 +91,10 @@ fn start_measuring(
     measurement: &Rc<RefCell<MeasurementProgress>>,
     render: UseForceUpdateHandle,
 ) -> Option<Worker> {
-    *measurement.borrow_mut() = MeasurementProgress { stores: stores.to_vec(), ..MeasurementProgress::default() };
+    *measurement.borrow_mut() = MeasurementProgress {
+        stores: stores.to_vec(),
+        ..MeasurementProgress::default()
+    };
     let on_report = {
         let measurement = measurement.clone();
         move |report| {
@@ -105,7 +108,10 @@ fn start_measuring(
     };
 
     // The worker gets each configuration as a link to an empty run.
-    let links = stores.iter().map(|config| share::encode(&Recording::new(config.clone(), 1), Time::ZERO)).collect();
+    let links = stores
+        .iter()
+        .map(|config| share::encode(&Recording::new(config.clone(), 1), Time::ZERO))
+        .collect();
     match Worker::start(WorkerJob::Load(links), on_report) {
         Ok(worker) => Some(worker),
         Err(error) => {
@@ -116,7 +122,12 @@ fn start_measuring(
 }
 
 fn curve_chart(curves: &[LoadCurve]) -> Html {
-    let rate_max = curves.iter().flat_map(|curve| &curve.points).map(|point| point.rate).max().unwrap_or(1);
+    let rate_max = curves
+        .iter()
+        .flat_map(|curve| &curve.points)
+        .map(|point| point.rate)
+        .max()
+        .unwrap_or(1);
     let title = "Reply time versus requests per second";
     let scale = format!("up to {rate_max}/s");
     html! {
@@ -163,7 +174,10 @@ fn plot(curve: &LoadCurve, rate_max: u32) -> Html {
 }
 
 fn dot(point: &CurvePoint, LatencyMs { p50, p99 }: LatencyMs, x: f64, y: f64) -> Html {
-    let label = format!("{}/s: {} answered, half within {p50} ms, 99% within {p99} ms", point.rate, point.answered);
+    let label = format!(
+        "{}/s: {} answered, half within {p50} ms, 99% within {p99} ms",
+        point.rate, point.answered
+    );
     let class = point.is_overloaded().then_some("failed");
     html! {
         <a href={format!("#{}{REPLAY}", point.run)} aria-label={label.clone()}>
@@ -183,7 +197,10 @@ fn legend(curve: &LoadCurve, stores: &[ClusterConfig]) -> Html {
     let store = stores.get(curve.store as usize);
     let name = store.map(|store| title(store, stores)).unwrap_or_default();
     let clients_retry = store.is_some_and(|store| store.client.retries > 0);
-    let limit = format!("at most {} requests a second, limited by {}", curve.limit, curve.limited_by);
+    let limit = format!(
+        "at most {} requests a second, limited by {}",
+        curve.limit, curve.limited_by
+    );
     let collapse = curve.points.iter().find(|point| point.is_overloaded());
     html! {
         <li class={color_class(curve)}>

@@ -38,7 +38,11 @@ const PRINT_DELAY_MS: u32 = 100;
 pub fn Log(props: &LogProps) -> Html {
     let filter = use_state(|| Filter::KeyEvents);
     let lines_max = use_state(|| LINES_INITIAL);
-    let AutoScroll { list, onscroll, is_at_end } = use_auto_scroll();
+    let AutoScroll {
+        list,
+        onscroll,
+        is_at_end,
+    } = use_auto_scroll();
     let (copy_status, copy_text) = use_clipboard();
     let show_earlier = {
         let lines_max = lines_max.clone();
@@ -51,7 +55,11 @@ pub fn Log(props: &LogProps) -> Html {
     };
 
     props.player.read(|player| {
-        let count = if player.is_playing() && is_at_end { LINES_PLAYING } else { *lines_max };
+        let count = if player.is_playing() && is_at_end {
+            LINES_PLAYING
+        } else {
+            *lines_max
+        };
         let mut newest_first = transcript::newest_first(player, *filter);
         let mut lines: Vec<_> = newest_first.by_ref().take(count).collect();
         let has_more = newest_first.next().is_some();
@@ -114,7 +122,11 @@ fn use_auto_scroll() -> AutoScroll {
         })
     };
     let is_at_end = *is_at_end.borrow();
-    AutoScroll { list, onscroll, is_at_end }
+    AutoScroll {
+        list,
+        onscroll,
+        is_at_end,
+    }
 }
 
 fn filter_select(selected: &UseStateHandle<Filter>) -> Html {

@@ -30,7 +30,10 @@ fn position_menu(event: &MouseEvent) -> Option<()> {
 
 fn close_when_chosen(event: &MouseEvent) -> Option<()> {
     closest(event.target(), "a, button:not([aria-disabled=true])")?;
-    closest(event.target(), "[popover]")?.unchecked_ref::<HtmlElement>().hide_popover().ok()
+    closest(event.target(), "[popover]")?
+        .unchecked_ref::<HtmlElement>()
+        .hide_popover()
+        .ok()
 }
 
 fn close_when_left(event: &FocusEvent) -> Option<()> {

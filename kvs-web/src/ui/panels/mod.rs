@@ -12,7 +12,10 @@
 //! - [`workbench`] and [`workshop`] let the reader write code.
 //! - [`dialog`], [`menu`], [`disclosure`], [`notice`] and [`term`] are general widgets.
 
-#![expect(unreachable_pub, reason = "a component's properties must be as public as the struct that Yew generates")]
+#![expect(
+    unreachable_pub,
+    reason = "a component's properties must be as public as the struct that Yew generates"
+)]
 
 mod board;
 mod checking;

@@ -55,7 +55,9 @@ pub fn Options(props: &OptionsProps) -> Html {
         }
 
         let is_default = config.changes_since(&defaults).next().is_none();
-        let reset = props.send.reform(move |_: MouseEvent| Command::Compose(Box::new(defaults.clone())));
+        let reset = props
+            .send
+            .reform(move |_: MouseEvent| Command::Compose(Box::new(defaults.clone())));
         html! {
             <section class="panel options" aria-label="Options" data-testid="options">
                 <h2>{ "Options" }</h2>
@@ -85,7 +87,10 @@ fn grouped_rows(
 
         match groups.iter_mut().find(|group| group.title == option.group) {
             Some(group) => group.rows.push(row),
-            None => groups.push(OptionGroup { title: option.group, rows: vec![row] }),
+            None => groups.push(OptionGroup {
+                title: option.group,
+                rows: vec![row],
+            }),
         }
     }
     groups.sort_by_key(|group| COLLAPSIBLE.contains(&group.title));
@@ -106,7 +111,10 @@ fn change_handler(
                 rejected.set(None);
                 send.emit(Command::Compose(Box::new(changed)));
             }
-            Err(error) => rejected.set(Some(RejectedOption { name, message: error.to_string() })),
+            Err(error) => rejected.set(Some(RejectedOption {
+                name,
+                message: error.to_string(),
+            })),
         }
     })
 }
@@ -158,7 +166,11 @@ fn control(option: &OptionSpec, value: OptionValue, id: String, help_id: String,
             // Let the user omit the percent sign.
             let onchange = change.reform(|event: Event| {
                 let text = field_value(&event);
-                if text.trim_end().ends_with('%') { text } else { text + "%" }
+                if text.trim_end().ends_with('%') {
+                    text
+                } else {
+                    text + "%"
+                }
             });
             html! {
                 <input {id} type="text" inputmode="decimal" value={value.to_string()} aria-describedby={help_id}

@@ -80,7 +80,11 @@ fn verdict(game: &OrderGame, clients: &[String]) -> Html {
         (OrderStatus::SolutionShown, true) => "✓ ",
         (OrderStatus::SolutionShown, false) => "✓ No order exists. ",
     };
-    let (class, conclusion) = if game.is_over() { ("scene-done", game.task().done.as_str()) } else { ("trouble", "") };
+    let (class, conclusion) = if game.is_over() {
+        ("scene-done", game.task().done.as_str())
+    } else {
+        ("trouble", "")
+    };
     html! { <p {class}><b>{ verdict }</b>{ rich_text_with_clients(conclusion, clients) }</p> }
 }
 
@@ -111,7 +115,9 @@ impl Component for OrderBoard {
         match event.type_().as_str() {
             "pointermove" => {
                 let Some(bar) = self.dragged else { return false };
-                let Some(board) = self.canvas.node.cast::<Element>() else { return false };
+                let Some(board) = self.canvas.node.cast::<Element>() else {
+                    return false;
+                };
                 let bounds = board.get_bounding_client_rect();
                 let fraction = fraction_at(f64::from(event.client_x()) - bounds.left(), bounds.width());
                 ctx.props().on_move.emit(OrderMove::Drag(bar, fraction));
@@ -146,7 +152,9 @@ impl Component for OrderBoard {
     }
 
     fn rendered(&mut self, ctx: &Context<Self>, _first_render: bool) {
-        let painted = self.canvas.paint(|width, _| draw_with_sliders(&ctx.props().game, width));
+        let painted = self
+            .canvas
+            .paint(|width, _| draw_with_sliders(&ctx.props().game, width));
         debug_assert!(painted.is_ok(), "the board has only valid names");
     }
 }

@@ -48,7 +48,10 @@ pub fn Overview(props: &OverviewProps) -> Html {
         return html! { <div class="overview" data-testid="overview">{ steps }</div> };
     }
 
-    let verdicts = props.verdicts.as_ref().filter(|verdicts| props.player.read(|player| verdicts.applies_to(player)));
+    let verdicts = props
+        .verdicts
+        .as_ref()
+        .filter(|verdicts| props.player.read(|player| verdicts.applies_to(player)));
     let result = |claim: &Claim| verdicts.and_then(|verdicts| verdicts.results.get(claim.guarantee));
     let given = given(&config);
     let lacking = lacking(&config);
@@ -86,7 +89,11 @@ fn use_example_search(config: &ClusterConfig, on_step: &Callback<GuideStep>) -> 
     let setter = search.setter();
     let config = config.clone();
     let on_step = on_step.clone();
-    let goal = if let ExampleSearch::Searching(goal) = *search { Some(goal) } else { None };
+    let goal = if let ExampleSearch::Searching(goal) = *search {
+        Some(goal)
+    } else {
+        None
+    };
     use_effect_with(goal, move |goal| {
         let pool = goal.and_then(|goal| find_example(goal, &config, setter, on_step));
         move || drop(pool)
@@ -141,7 +148,11 @@ fn given_row(claim: &Claim, result: Option<&GuaranteeResult>) -> Html {
         Some(result) if result.is_breach() => ("trouble", "✕", "broken".into()),
         Some(result) if let Some(fault) = result.ended_by.first() => ("ended", "–", format!("voided by {fault}")),
         _ => {
-            let note = if claim.ended_by.contains(&Fault::Crash) { "until a crash" } else { "" };
+            let note = if claim.ended_by.contains(&Fault::Crash) {
+                "until a crash"
+            } else {
+                ""
+            };
             ("given", "✓", note.into())
         }
     };
@@ -185,7 +196,11 @@ fn statistics(run: &mut GuidedPlayer) -> Option<Html> {
 
     let config = run.player.config();
     let is_truncated = current.requests == REQUESTS_MAX as u64;
-    let heading = if is_truncated { format!("The first {REQUESTS_MAX} requests") } else { "In this run".into() };
+    let heading = if is_truncated {
+        format!("The first {REQUESTS_MAX} requests")
+    } else {
+        "In this run".into()
+    };
     Some(html! { <>
         <h2>
             { heading }
@@ -224,14 +239,30 @@ struct StatBar {
 
 impl StatBar {
     fn fraction(part: u64, whole: u64) -> Self {
-        let label = if whole == 0 { "–".into() } else { format!("{part} of {whole}") };
-        Self { value: part, max: whole, label }
+        let label = if whole == 0 {
+            "–".into()
+        } else {
+            format!("{part} of {whole}")
+        };
+        Self {
+            value: part,
+            max: whole,
+            label,
+        }
     }
 
     fn duration(ms: Option<u64>) -> Self {
         match ms {
-            Some(ms) => Self { value: ms, max: ms, label: format!("{ms} ms") },
-            None => Self { value: 0, max: 0, label: "–".into() },
+            Some(ms) => Self {
+                value: ms,
+                max: ms,
+                label: format!("{ms} ms"),
+            },
+            None => Self {
+                value: 0,
+                max: 0,
+                label: "–".into(),
+            },
         }
     }
 

@@ -53,7 +53,10 @@ impl PopoverAnchor {
             let exact = part / whole.max(1.0) * 100.0;
             exact.clamp(EDGE_MARGIN_PERCENT, 100.0 - EDGE_MARGIN_PERCENT) as i32
         };
-        Self { x: percent(position.x, width), y: percent(position.y, height) }
+        Self {
+            x: percent(position.x, width),
+            y: percent(position.y, height),
+        }
     }
 }
 
@@ -72,9 +75,18 @@ pub fn Popover(props: &PopoverProps) -> Html {
         Selection::Message(id) => message_menu(player, id, &props.send),
         _ => None,
     });
-    let Some(PopoverContent { title, actions }) = content else { return html! {} };
+    let Some(PopoverContent { title, actions }) = content else {
+        return html! {};
+    };
 
-    let class = classes!("popover", if props.anchor.y > OPEN_UPWARD_PERCENT { "above" } else { "below" });
+    let class = classes!(
+        "popover",
+        if props.anchor.y > OPEN_UPWARD_PERCENT {
+            "above"
+        } else {
+            "below"
+        }
+    );
     html! {
         <div {class} ref={popover} role="group" aria-label={title.clone()} data-testid="popover">
             <div class="heading">
@@ -97,8 +109,11 @@ fn use_position(anchor: PopoverAnchor, offset_px: i32) -> NodeRef {
     let element = popover.clone();
     use_effect(move || {
         if let Some(element) = element.cast::<HtmlElement>() {
-            let properties =
-                [("--x", format!("{x}%")), ("--y", format!("{y}%")), ("--reach", format!("{offset_px}px"))];
+            let properties = [
+                ("--x", format!("{x}%")),
+                ("--y", format!("{y}%")),
+                ("--reach", format!("{offset_px}px")),
+            ];
             for (name, value) in properties {
                 // This can't fail, since custom properties accept any value.
                 let _ = element.style().set_property(name, &value);
@@ -112,18 +127,32 @@ fn client_menu(player: &Player, node: NodeId, props: &PopoverProps) -> PopoverCo
     let actions = html! {
         <Operations player={props.player.clone()} send={props.send.clone()} selected={props.selected} is_compact=true />
     };
-    PopoverContent { title: format!("{} sends", player.names().name(node)), actions }
+    PopoverContent {
+        title: format!("{} sends", player.names().name(node)),
+        actions,
+    }
 }
 
 fn server_menu(player: &Player, node: NodeId, send: &Callback<Command>) -> PopoverContent {
     let world = player.world();
     let is_up = world.is_up(node);
-    let (pause_label, pause) =
-        if world.is_paused(node) { ("Resume", Input::Resume(node)) } else { ("Pause", Input::Pause(node)) };
+    let (pause_label, pause) = if world.is_paused(node) {
+        ("Resume", Input::Resume(node))
+    } else {
+        ("Pause", Input::Pause(node))
+    };
     let is_slow = world.delay(node) > Span::ZERO;
-    let (slow_label, delay) = if is_slow { ("Full speed", Span::ZERO) } else { ("Slow down", SLOW_DELAY) };
+    let (slow_label, delay) = if is_slow {
+        ("Full speed", Span::ZERO)
+    } else {
+        ("Slow down", SLOW_DELAY)
+    };
     let isolate = toggle_isolation(player, node);
-    let isolate_label = if matches!(isolate, Some(Input::Heal(_))) { "Reconnect" } else { "Isolate" };
+    let isolate_label = if matches!(isolate, Some(Input::Heal(_))) {
+        "Reconnect"
+    } else {
+        "Isolate"
+    };
 
     // For a server that uses its disk, a crash is a power cut: it may lose unsynced data. Other servers lose only their
     // memory.
@@ -147,7 +176,10 @@ fn server_menu(player: &Player, node: NodeId, send: &Callback<Command>) -> Popov
         </div>
     };
     let state = if is_up { "" } else { " is down" };
-    PopoverContent { title: format!("{}{state}", player.names().name(node)), actions }
+    PopoverContent {
+        title: format!("{}{state}", player.names().name(node)),
+        actions,
+    }
 }
 
 /// Renders a button for each kind of timer that is set on a server. The button fires the timer early.
@@ -157,7 +189,10 @@ fn timer_buttons(player: &Player, node: NodeId, send: &Callback<Command>) -> Vec
     for (timer, _) in player.world().timers(node) {
         let name = timer.name();
         if !names.contains(&name) {
-            let fire = Input::Fire { node, timer: name.as_ref().into() };
+            let fire = Input::Fire {
+                node,
+                timer: name.as_ref().into(),
+            };
             let onclick = send.reform(move |_: MouseEvent| Command::Input(fire.clone()));
             buttons.push(html! { <button data-timer={name.to_string()} {onclick}>{ format!("Fire {name}") }</button> });
             names.push(name);
@@ -178,7 +213,9 @@ fn clock_speed_button(player: &Player, node: NodeId, send: &Callback<Command>) -
 
 /// Renders the button that makes a server join or leave its shard.
 fn membership_button(player: &Player, node: NodeId, send: &Callback<Command>) -> Html {
-    let Some(view) = player.sim().newest_view() else { return html! {} };
+    let Some(view) = player.sim().newest_view() else {
+        return html! {};
+    };
     let is_member = view.shard_of(node).is_some();
     let input = player.sim().membership_change(&[node], !is_member).ok();
     let input = input.filter(|input| player.sim().check(input).is_ok());
@@ -189,12 +226,20 @@ fn message_menu(player: &Player, id: Sequence, send: &Callback<Command>) -> Opti
     let envelopes = player.world().in_flight();
     let (_, status, envelope) = envelopes.into_iter().find(|(each, _, _)| *each == id)?;
     let names = player.names();
-    let title = format!("{} {} → {}", envelope.message.kind(), names.name(envelope.from), names.name(envelope.to));
+    let title = format!(
+        "{} {} → {}",
+        envelope.message.kind(),
+        names.name(envelope.from),
+        names.name(envelope.to)
+    );
 
     let is_parked = status == MessageStatus::Parked;
     let fate = |fate: Fate| (!is_parked).then_some(Input::Message { id, fate });
-    let (hold_label, hold) =
-        if status == MessageStatus::Held { ("Release", Fate::Release) } else { ("Hold", Fate::Hold) };
+    let (hold_label, hold) = if status == MessageStatus::Held {
+        ("Release", Fate::Release)
+    } else {
+        ("Hold", Fate::Hold)
+    };
     let actions = html! {
         <>
             <p><bdi>{ envelope.message.to_string() }</bdi></p>
@@ -230,12 +275,22 @@ pub fn toggle_isolation(player: &Player, node: NodeId) -> Option<Input> {
     }
 
     let world = player.world();
-    let is_isolated = others.iter().all(|&other| world.is_cut(node, other) && world.is_cut(other, node));
+    let is_isolated = others
+        .iter()
+        .all(|&other| world.is_cut(node, other) && world.is_cut(other, node));
     let links = Links::Between(vec![vec![node], others]);
-    Some(if is_isolated { Input::Heal(links) } else { Input::Cut(links) })
+    Some(if is_isolated {
+        Input::Heal(links)
+    } else {
+        Input::Cut(links)
+    })
 }
 
 /// Returns the input that crashes a server, or restarts it if it is down.
 pub fn toggle_crash(player: &Player, node: NodeId) -> Input {
-    if player.world().is_up(node) { Input::Crash(node) } else { Input::Restart(node) }
+    if player.world().is_up(node) {
+        Input::Crash(node)
+    } else {
+        Input::Restart(node)
+    }
 }

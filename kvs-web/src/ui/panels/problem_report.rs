@@ -26,10 +26,15 @@ pub fn open(report: &ProblemReport) -> bool {
     let title = String::from(encode_uri_component(&report.title));
     let body = String::from(encode_uri_component(&report.body));
     let url = template.replace("{title}", &title).replace("{body}", &body);
-    window.open_with_url_and_target_and_features(&url, "_blank", "noopener").is_ok()
+    window
+        .open_with_url_and_target_and_features(&url, "_blank", "noopener")
+        .is_ok()
 }
 
 fn url_template() -> Option<String> {
-    let tag = web_sys::window()?.document()?.query_selector("meta[name=kvs-zoo-report]").ok()??;
+    let tag = web_sys::window()?
+        .document()?
+        .query_selector("meta[name=kvs-zoo-report]")
+        .ok()??;
     tag.get_attribute("content")
 }

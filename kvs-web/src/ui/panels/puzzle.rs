@@ -103,7 +103,10 @@ fn body(
 ) -> Html {
     let (shown, _) = board.progress();
     let has_won = shows_win(diagram, &board);
-    let offers = board.controls().map(|controls| controls.offers.clone()).unwrap_or_default();
+    let offers = board
+        .controls()
+        .map(|controls| controls.offers.clone())
+        .unwrap_or_default();
     html! { <>
         <div class="board-words">
             <p class="board-status" role="status" tabindex="0" data-testid="board-status">
@@ -124,7 +127,11 @@ fn body(
 fn legend(diagram: &RunDiagram, clients: &[String]) -> Html {
     let captions = diagram.captions();
     let moves = captions.get(diagram.setup_len()..).unwrap_or_default();
-    let symbols = if diagram.is_space_time() { DIAGRAM_LEGEND } else { DISK_LEGEND };
+    let symbols = if diagram.is_space_time() {
+        DIAGRAM_LEGEND
+    } else {
+        DISK_LEGEND
+    };
     html! {
         <details class="board-moves">
             <summary>{ "Legend" }</summary>
@@ -190,7 +197,13 @@ fn puzzle_text(attempt: &Attempt, success: Option<Success>, clients: &[String]) 
     };
 
     // Invisible copies of the texts reserve enough space, so that the board doesn't move when the text changes.
-    let all = puzzle.captions.iter().map(|setup| setup.text.as_str()).enumerate().map(caption).chain([task, done]);
+    let all = puzzle
+        .captions
+        .iter()
+        .map(|setup| setup.text.as_str())
+        .enumerate()
+        .map(caption)
+        .chain([task, done]);
     html! { <>
         <div aria-live="polite" data-testid="scene-head">{ current }</div>
         { for all.map(|text| html! { <div class="reserved" aria-hidden="true">{ text }</div> }) }

@@ -9,8 +9,12 @@ use yew::prelude::*;
 
 /// Renders the size, log position, metrics and subscribers of a server's store. Empty for nodes of other stores.
 pub fn rabia_summary(player: &Player, node: NodeId) -> Html {
-    let Some(server) = player.world().node(node).as_server() else { return html! {} };
-    let Some(store) = server.storage().machine::<KVStoreSMR>() else { return html! {} };
+    let Some(server) = player.world().node(node).as_server() else {
+        return html! {};
+    };
+    let Some(store) = server.storage().machine::<KVStoreSMR>() else {
+        return html! {};
+    };
 
     let config = store.config();
     let usage = format!(
@@ -44,12 +48,19 @@ fn describe_log_position(store: &KVStoreSMR) -> String {
     match (state.slot, store.next_due()) {
         (None, _) => String::from("no slot yet"),
         (Some(slot), None) => format!("slot {slot}, log time {}", state.log_time),
-        (Some(slot), Some(due)) => format!("slot {slot}, log time {}; the next value expires at {due}", state.log_time),
+        (Some(slot), Some(due)) => format!(
+            "slot {slot}, log time {}; the next value expires at {due}",
+            state.log_time
+        ),
     }
 }
 
 fn describe_snapshot(server: &Server) -> String {
-    let first_slot = server.status().log.and_then(|mut log| log.next()).map(|entry| entry.index);
+    let first_slot = server
+        .status()
+        .log
+        .and_then(|mut log| log.next())
+        .map(|entry| entry.index);
     match first_slot {
         Some(first) if first > 1 => format!("Its log begins at slot {first}. A snapshot replaces the earlier slots."),
         _ => "None of its log has been replaced by a snapshot yet.".into(),
@@ -79,11 +90,25 @@ fn metric_rows(store: &KVStoreSMR) -> Html {
 /// Renders each subscriber, with the number of notifications that are queued for it or were dropped.
 fn subscriber_rows(server: &Server, store: &KVStoreSMR, names: &Names) -> Vec<Html> {
     let mut rows = Vec::new();
-    for SubscriberStatus { client, prefix, id, is_unacknowledged } in server.status().subscribers {
+    for SubscriberStatus {
+        client,
+        prefix,
+        id,
+        is_unacknowledged,
+    } in server.status().subscribers
+    {
         let Backlog { queued, dropped } = store.bus().backlog(id);
-        let keys = if prefix.as_str().is_empty() { String::from("all keys") } else { format!("{prefix}…") };
+        let keys = if prefix.as_str().is_empty() {
+            String::from("all keys")
+        } else {
+            format!("{prefix}…")
+        };
         let in_flight = if is_unacknowledged { "; one is in flight" } else { "" };
-        let lost = if dropped > 0 { format!(", {dropped} lost") } else { String::new() };
+        let lost = if dropped > 0 {
+            format!(", {dropped} lost")
+        } else {
+            String::new()
+        };
         rows.push(html! {
             <li>
                 { names.name(client) }{ " subscribed to " }<bdi>{ keys }</bdi>

@@ -64,33 +64,44 @@ pub fn RequestPanel(props: &RequestPanelProps) -> Html {
 
 fn steps(run: &GuidedPlayer, followed: FollowedRequest<'_>, send: &Callback<Command>) -> Html {
     let names = run.player.names();
-    let labels =
-        Stage::new(&run.player, &run.stage_options(), ARBITRARY_STAGE_SIZE, ARBITRARY_STAGE_SIZE).step_labels();
+    let labels = Stage::new(
+        &run.player,
+        &run.stage_options(),
+        ARBITRARY_STAGE_SIZE,
+        ARBITRARY_STAGE_SIZE,
+    )
+    .step_labels();
     let before_reply = followed.path.steps_before_reply().count();
 
-    let rows = followed.path.steps.iter().zip(labels).enumerate().map(|(index, (step, label))| {
-        let class = classes!(
-            (index > followed.position).then_some("ahead"),
-            step.loss.map(|_| "failed"),
-            (step.urgency == Urgency::Background).then_some("background"),
-        );
-        let onclick = send.reform(move |_: MouseEvent| Command::ShowStep(index));
-        html! {
-            <li {class}>
-                if index == before_reply { <small>{ "After the reply" }</small> }
-                <button aria-current={(index == followed.position).then_some("step")} {onclick}>
-                    <i>{ index + 1 }</i>
-                    <span>
-                        { names.name(step.from) }{ " → " }{ names.name(step.to) }
-                        { other_receivers(step, names) }
-                        { ": " }<b>{ label }</b>
-                        if step.loss.is_some() { { ", lost" } }
-                        if let Some(count) = step.answers { { format!(" ({} of {})", count.got, count.total) } }
-                    </span>
-                </button>
-            </li>
-        }
-    });
+    let rows = followed
+        .path
+        .steps
+        .iter()
+        .zip(labels)
+        .enumerate()
+        .map(|(index, (step, label))| {
+            let class = classes!(
+                (index > followed.position).then_some("ahead"),
+                step.loss.map(|_| "failed"),
+                (step.urgency == Urgency::Background).then_some("background"),
+            );
+            let onclick = send.reform(move |_: MouseEvent| Command::ShowStep(index));
+            html! {
+                <li {class}>
+                    if index == before_reply { <small>{ "After the reply" }</small> }
+                    <button aria-current={(index == followed.position).then_some("step")} {onclick}>
+                        <i>{ index + 1 }</i>
+                        <span>
+                            { names.name(step.from) }{ " → " }{ names.name(step.to) }
+                            { other_receivers(step, names) }
+                            { ": " }<b>{ label }</b>
+                            if step.loss.is_some() { { ", lost" } }
+                            if let Some(count) = step.answers { { format!(" ({} of {})", count.got, count.total) } }
+                        </span>
+                    </button>
+                </li>
+            }
+        });
     html! { <ol class="hops" data-testid="hops">{ for rows }</ol> }
 }
 
@@ -125,11 +136,17 @@ fn explanation(followed: FollowedRequest<'_>, headline: &str) -> Html {
 /// Renders a row of squares for this request, and for the same kind of request in each well-known store.
 fn comparison(path: Option<&RequestPath>) -> Html {
     let is_read = path.is_some_and(|path| !path.op.is_write());
-    let (kind, title) =
-        if is_read { (RequestKind::Get, "A read in each store") } else { (RequestKind::Put, "A put in each store") };
+    let (kind, title) = if is_read {
+        (RequestKind::Get, "A read in each store")
+    } else {
+        (RequestKind::Put, "A put in each store")
+    };
     let cache = if is_read { &GET_COSTS } else { &PUT_COSTS };
-    let costs =
-        cache.with(|costs| costs.get_or_init(|| RequestCost::measure_well_known(kind, library().catalog())).clone());
+    let costs = cache.with(|costs| {
+        costs
+            .get_or_init(|| RequestCost::measure_well_known(kind, library().catalog()))
+            .clone()
+    });
 
     // A request that never got a reply has no cost to compare.
     let own = path.filter(|path| path.latency().is_some()).map(RequestCost::from_path);

@@ -130,12 +130,25 @@ impl PartialEq for ReservedSpaceProps {
 
 /// Renders invisible copies of all texts that can appear at a position, in the same grid cell as the visible text.
 #[component]
-pub fn ReservedSpace(ReservedSpaceProps { scene, clients, position }: &ReservedSpaceProps) -> Html {
+pub fn ReservedSpace(
+    ReservedSpaceProps {
+        scene,
+        clients,
+        position,
+    }: &ReservedSpaceProps,
+) -> Html {
     let texts: Vec<Html> = match position {
-        TextPosition::Above => reserved_texts_above(scene).into_iter().map(|text| text_above(text, clients)).collect(),
-        TextPosition::Below => {
-            reserved_texts_below(scene).into_iter().map(|text| text_below(text, clients, None)).collect()
-        }
+        TextPosition::Above => reserved_texts_above(scene)
+            .into_iter()
+            .map(|text| text_above(text, clients))
+            .collect(),
+        TextPosition::Below => reserved_texts_below(scene)
+            .into_iter()
+            .map(|text| text_below(text, clients, None))
+            .collect(),
     };
-    texts.into_iter().map(|text| html! { <div class="reserved" aria-hidden="true">{ text }</div> }).collect()
+    texts
+        .into_iter()
+        .map(|text| html! { <div class="reserved" aria-hidden="true">{ text }</div> })
+        .collect()
 }

@@ -70,7 +70,9 @@ pub fn ScheduleDialog(props: &ScheduleDialogProps) -> Html {
     };
     let tag = snippet::scene(&text);
     let copy_tag = copy_text.reform(move |_| (tag.clone(), "Tag copied."));
-    let shown_status = (*status).clone().or_else(|| preview.error.clone().map(ScheduleStatus::Failed));
+    let shown_status = (*status)
+        .clone()
+        .or_else(|| preview.error.clone().map(ScheduleStatus::Failed));
 
     html! {
         <Dialog title="Write a schedule" testid="schedule" class="schedule" on_close={props.on_close.clone()}
@@ -104,7 +106,9 @@ fn status_line(status: ScheduleStatus) -> Html {
 fn file_input(text: UseStateSetter<String>, status: UseStateSetter<Option<ScheduleStatus>>) -> FileInput {
     FileInput::new(move |file| {
         if file.size() > FILE_BYTES_MAX {
-            status.set(Some(ScheduleStatus::Failed("This file is too long for a schedule.".into())));
+            status.set(Some(ScheduleStatus::Failed(
+                "This file is too long for a schedule.".into(),
+            )));
             return;
         }
 
@@ -146,7 +150,10 @@ impl SchedulePreview {
 fn use_preview(text: &str) -> SchedulePreview {
     let svg = use_state(|| None::<String>);
     let error = use_state(|| None::<String>);
-    let preview = SchedulePreview { svg: (*svg).clone(), error: (*error).clone() };
+    let preview = SchedulePreview {
+        svg: (*svg).clone(),
+        error: (*error).clone(),
+    };
 
     use_effect_with(text.to_owned(), move |text| {
         let text = text.clone();

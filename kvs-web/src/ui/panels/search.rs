@@ -155,7 +155,10 @@ impl SearchHandle {
         let status = self.status.clone();
         match WorkerPool::search(&job, move |report| status.set(report.into())) {
             Ok(pool) => {
-                *self.active.borrow_mut() = Some(ActiveSearch { config: config.clone(), pool });
+                *self.active.borrow_mut() = Some(ActiveSearch {
+                    config: config.clone(),
+                    pool,
+                });
                 self.status.set(SearchPanelState::Running(JobReport::Searching(0)));
             }
             Err(error) => self.status.set(SearchPanelState::Failed(error.to_string())),
@@ -173,7 +176,9 @@ impl SearchHandle {
     /// Like [`stop`](Self::stop), but also abandons a failing run that is still being shrunk.
     fn cancel(&self) {
         if matches!(*self.status, SearchPanelState::Running(JobReport::Shrinking { .. })) {
-            self.status.set(SearchPanelState::Failed("a run failed, but you canceled before it could be shown".into()));
+            self.status.set(SearchPanelState::Failed(
+                "a run failed, but you canceled before it could be shown".into(),
+            ));
         } else {
             self.stop();
         }
@@ -182,7 +187,11 @@ impl SearchHandle {
     /// Discards a search of another configuration. A failure that was found is kept, because replaying it loads the
     /// configuration in which it was found.
     fn on_config_changed(&self, config: &ClusterConfig) {
-        let is_current = self.active.borrow().as_ref().is_some_and(|active| active.config == *config);
+        let is_current = self
+            .active
+            .borrow()
+            .as_ref()
+            .is_some_and(|active| active.config == *config);
         if !is_current && !matches!(*self.status, SearchPanelState::Found(_)) {
             *self.active.borrow_mut() = None;
             self.status.set(SearchPanelState::Idle);
@@ -194,7 +203,10 @@ impl SearchHandle {
     }
 
     fn elapsed_seconds(&self) -> f64 {
-        self.active.borrow().as_ref().map_or(0.0, |active| (elapsed_ms() - active.pool.since_ms()) / 1_000.0)
+        self.active
+            .borrow()
+            .as_ref()
+            .map_or(0.0, |active| (elapsed_ms() - active.pool.since_ms()) / 1_000.0)
     }
 }
 
@@ -271,7 +283,10 @@ fn progress(report: &JobReport, search: SearchHandle) -> Html {
     let text = match report {
         JobReport::Searching(0) => "Starting…".into(),
         JobReport::Searching(runs) => {
-            format!("{runs} runs, {:.0} per second", f64::from(*runs) / seconds.max(RATE_SECONDS_MIN))
+            format!(
+                "{runs} runs, {:.0} per second",
+                f64::from(*runs) / seconds.max(RATE_SECONDS_MIN)
+            )
         }
         JobReport::Shrinking { tried, inputs } => {
             format!("Found one. Shrinking it: {inputs} steps left, {tried} attempts")

@@ -13,7 +13,9 @@ const FILL_KEYS: u32 = 120;
 
 /// Renders the buttons, and tells screen readers which keys have moved. Empty if the store is not sharded.
 pub fn shards(player: &SharedPlayer, send: &Callback<Command>) -> Html {
-    let Some(keyspace) = player.read(Keyspace::new) else { return html! {} };
+    let Some(keyspace) = player.read(Keyspace::new) else {
+        return html! {};
+    };
     let status = keyspace.describe_moves().unwrap_or_else(|| match keyspace.keys.len() {
         0 => "No keys yet.".into(),
         1 => "1 key, with one owner.".into(),
@@ -46,7 +48,9 @@ fn fill_command(player: &Player) -> Command {
 fn join_buttons(player: &Player, send: &Callback<Command>) -> Vec<Html> {
     let mut buttons = Vec::new();
     for (name, nodes) in &spare_servers(player) {
-        let Ok(join) = player.sim().membership_change(nodes, true) else { continue };
+        let Ok(join) = player.sim().membership_change(nodes, true) else {
+            continue;
+        };
         let onclick = send.reform(move |_: MouseEvent| Command::Input(join.clone()));
         let label = player.names().replace_standard(&format!("{name} joins"));
         buttons.push(html! { <button data-testid={format!("join-{name}")} {onclick}>{ label }</button> });

@@ -35,9 +35,24 @@ struct PictureChoice {
 
 /// The first choice is the default.
 const PICTURE_CHOICES: [PictureChoice; 3] = [
-    PictureChoice { name: "both", label: "the stage and the figure", has_stage: true, has_figure: true },
-    PictureChoice { name: "stage", label: "only the stage", has_stage: true, has_figure: false },
-    PictureChoice { name: "figure", label: "only the figure", has_stage: false, has_figure: true },
+    PictureChoice {
+        name: "both",
+        label: "the stage and the figure",
+        has_stage: true,
+        has_figure: true,
+    },
+    PictureChoice {
+        name: "stage",
+        label: "only the stage",
+        has_stage: true,
+        has_figure: false,
+    },
+    PictureChoice {
+        name: "figure",
+        label: "only the figure",
+        has_stage: false,
+        has_figure: true,
+    },
 ];
 
 /// Shows the link to the run, and the buttons for the other formats.
@@ -48,7 +63,9 @@ pub fn SharePanel(props: &SharePanelProps) -> Html {
 
     let choice = use_state(|| PICTURE_CHOICES[0]);
     let has_stage = choice.has_stage;
-    let figure = choice.has_figure.then(|| props.player.guided(GuidedPlayer::shown_figure));
+    let figure = choice
+        .has_figure
+        .then(|| props.player.guided(GuidedPlayer::shown_figure));
     let player = props.player.clone();
     let draw = Callback::from(move |()| player.guided(|run| draw_svg(run, has_stage, figure)));
 

@@ -51,8 +51,13 @@ fn presets(config: &ClusterConfig, on_open: Option<&Callback<&'static str>>) -> 
     // Sharding another protocol also uses the store "Sharded Raft", but highlighting that title would be misleading.
     let fits_title =
         config.info().protocols.is_none() || config.protocol.part() == config.with_defaults().protocol.part();
-    let links = StoreLinks { current: fits_title.then_some(config.name()), on_open };
-    let available = PRESETS.iter().filter(|(name, _)| library().catalog().find(name).is_some());
+    let links = StoreLinks {
+        current: fits_title.then_some(config.name()),
+        on_open,
+    };
+    let available = PRESETS
+        .iter()
+        .filter(|(name, _)| library().catalog().find(name).is_some());
     html! {
         <nav class="presets" aria-label="Stores" data-testid="store" data-shown={config.name()}>
             { for available.map(|(name, title)| links.link(name, (*title).into())) }
@@ -89,7 +94,12 @@ impl StoreLinks<'_> {
     fn more_stores(&self) -> Html {
         let mut built_in = Vec::new();
         let mut others = Vec::new();
-        for store in library().catalog().stores().iter().filter(|store| !is_preset(store.name)) {
+        for store in library()
+            .catalog()
+            .stores()
+            .iter()
+            .filter(|store| !is_preset(store.name))
+        {
             if store.opening.is_empty() {
                 others.push(self.link(store.name, store.title.into()));
             } else {
@@ -118,14 +128,23 @@ fn gist(store: &Store) -> &'static str {
 
 /// Renders the Rust type, with a menu for each part.
 fn signature(store_type: &StoreType<'_>, send: &Callback<Command>) -> Html {
-    let choices =
-        |slot| store_type.choices(slot).into_iter().map(|choice| choice_button(choice, send)).collect::<Html>();
+    let choices = |slot| {
+        store_type
+            .choices(slot)
+            .into_iter()
+            .map(|choice| choice_button(choice, send))
+            .collect::<Html>()
+    };
 
     // Sharding wraps the storage in another type: `Sharded<Storage>`.
     let is_sharded = store_type.parts.shards.is_some();
     let wrapper = if is_sharded { "Sharded" } else { "+ shards" };
     let (before_storage, after_storage) = if is_sharded { ("<", ">,") } else { ("", ",") };
-    let shards = if is_sharded { store_type.name(TypeSlot::Shards) } else { String::new() };
+    let shards = if is_sharded {
+        store_type.name(TypeSlot::Shards)
+    } else {
+        String::new()
+    };
 
     let each = if is_sharded { " each" } else { "" };
     let replicas = match store_type.replicas() {
@@ -150,18 +169,33 @@ fn signature(store_type: &StoreType<'_>, send: &Callback<Command>) -> Html {
 
 /// Renders one part of the type as a menu. A name that starts with `+` offers a part that the store doesn't have yet.
 fn part(id: &'static str, caption: &str, name: &str, items: Html, punctuation: &'static str) -> Html {
-    let class = if name.starts_with('+') { "part absent" } else { "part opens" };
+    let class = if name.starts_with('+') {
+        "part absent"
+    } else {
+        "part opens"
+    };
     let label = html! { <><small>{ caption }</small>{ " " }{ name }</> };
     html! { <div>{ menu(id, class, label, items) }{ punctuation }</div> }
 }
 
 /// Renders a menu item. If its part doesn't fit the store, the item shows the reason. Such an item is only marked with
 /// `aria-disabled`, so that it stays focusable and screen readers read the reason out.
-fn choice_button(PartChoice { name, about, is_chosen, store }: PartChoice, send: &Callback<Command>) -> Html {
+fn choice_button(
+    PartChoice {
+        name,
+        about,
+        is_chosen,
+        store,
+    }: PartChoice,
+    send: &Callback<Command>,
+) -> Html {
     let is_refused = store.is_err();
     let (description, onclick) = match store {
         Ok(_) if is_chosen => (about, None),
-        Ok(store) => (about, Some(send.reform(move |_: MouseEvent| Command::Compose(Box::new(store.clone()))))),
+        Ok(store) => (
+            about,
+            Some(send.reform(move |_: MouseEvent| Command::Compose(Box::new(store.clone())))),
+        ),
         Err(why) => (why.to_string(), None),
     };
     html! {

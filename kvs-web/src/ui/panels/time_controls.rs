@@ -50,17 +50,25 @@ pub struct TimeControlsProps {
 /// Shows a row of buttons and the time slider.
 #[component]
 pub fn TimeControls(props: &TimeControlsProps) -> Html {
-    let TimeControlsProps { speed, ref on_action, .. } = *props;
+    let TimeControlsProps {
+        speed, ref on_action, ..
+    } = *props;
     let id = |name: &str| format!("{}{name}", props.id_prefix);
     let on_click = |action: TimeAction| on_action.reform(move |_: MouseEvent| action);
     let on_speed = on_action.reform(|event: Event| {
         let chosen = field_value(&event);
         TimeAction::SetSpeed(Speed::all().find(|speed| speed.label() == chosen).unwrap_or_default())
     });
-    let (icon, word, title) =
-        if props.is_playing { ("❚❚", " Pause", "Pause (Space)") } else { ("▶︎", " Play", "Play (Space)") };
-    let (step_word, step_title) =
-        if props.is_on_path { ("Next", "Next step of the request (→)") } else { ("Step", "One step forward (→)") };
+    let (icon, word, title) = if props.is_playing {
+        ("❚❚", " Pause", "Pause (Space)")
+    } else {
+        ("▶︎", " Play", "Play (Space)")
+    };
+    let (step_word, step_title) = if props.is_on_path {
+        ("Next", "Next step of the request (→)")
+    } else {
+        ("Step", "One step forward (→)")
+    };
 
     html! {
         <section class={classes!("transport", props.is_on_path.then_some("on-path"))} aria-label="Time">
@@ -86,7 +94,12 @@ pub fn TimeControls(props: &TimeControlsProps) -> Html {
 }
 
 fn seek_bar(props: &TimeControlsProps) -> Html {
-    let TimeControlsProps { now, end, ref on_action, .. } = *props;
+    let TimeControlsProps {
+        now,
+        end,
+        ref on_action,
+        ..
+    } = *props;
     let id = |name: &str| format!("{}{name}", props.id_prefix);
     let on_slide = on_action.reform(|event: InputEvent| {
         let us = field_value(&event).parse().unwrap_or_default();
@@ -141,7 +154,13 @@ pub struct IconButtonProps {
 /// A button of the time controls.
 #[component]
 pub fn IconButton(props: &IconButtonProps) -> Html {
-    let IconButtonProps { icon, word, title, disabled, .. } = *props;
+    let IconButtonProps {
+        icon,
+        word,
+        title,
+        disabled,
+        ..
+    } = *props;
     html! {
         <button class="icon" data-testid={&props.id} aria-label={title} {title} {disabled} onclick={&props.onclick}>
             { icon }<span class="word">{ " " }{ word }</span>

@@ -35,8 +35,10 @@ pub fn VerdictLine(props: &VerdictLineProps) -> Html {
     });
 
     props.player.read(|player| {
-        let results =
-            verdicts.as_ref().filter(|verdicts| verdicts.applies_to(player)).map(|verdicts| &verdicts.results);
+        let results = verdicts
+            .as_ref()
+            .filter(|verdicts| verdicts.applies_to(player))
+            .map(|verdicts| &verdicts.results);
         html! {
             <p class="verdict">
                 { summary(results, player) }
@@ -56,7 +58,9 @@ fn summary(results: Option<&CheckResults>, player: &Player) -> Html {
     let line = |class: &'static str, sign: &str, text: &str| {
         html! { <b {class}><span aria-hidden="true">{ sign }</span><span data-testid="breaches">{ text }</span></b> }
     };
-    let Some(results) = results else { return line("", "", "Checking this run…") };
+    let Some(results) = results else {
+        return line("", "", "Checking this run…");
+    };
 
     if let Some(breach) = describe_breach(results, player) {
         line("trouble", "✕ ", &sentence(&breach))
@@ -70,13 +74,18 @@ fn summary(results: Option<&CheckResults>, player: &Player) -> Html {
 }
 
 fn is_linearizable(results: &CheckResults) -> bool {
-    results.get(Guarantee::Linearizability).is_some_and(|result| result.is_claimed && result.holds == Some(true))
+    results
+        .get(Guarantee::Linearizability)
+        .is_some_and(|result| result.is_claimed && result.holds == Some(true))
 }
 
 /// If a fault that the store doesn't tolerate has voided guarantees, names the fault and says how many are affected.
 fn describe_voided(results: &CheckResults, player: &Player) -> Option<String> {
     let claims = given(player.config());
-    let faults: Vec<_> = claims.iter().filter_map(|claim| results.get(claim.guarantee)?.ended_by.first()).collect();
+    let faults: Vec<_> = claims
+        .iter()
+        .filter_map(|claim| results.get(claim.guarantee)?.ended_by.first())
+        .collect();
     // Availability is listed as a guarantee too, but it never counts as voided.
     let has_remaining = faults.len() < claims.len() || availability(player.config()).is_some();
     let which = if has_remaining {

@@ -31,7 +31,10 @@ impl Worker {
     /// Starts a worker, and sends it `job` once it is ready. `on_report` gets its reports, and any later errors.
     pub fn start(job: WorkerJob, on_report: impl Fn(WorkerReport) + 'static) -> Result<Self, WorkerError> {
         let worker = spawn().map_err(|_| WorkerError::Unsupported)?;
-        let sender = Rc::new(JobSender { worker, files_sent: Cell::new(0) });
+        let sender = Rc::new(JobSender {
+            worker,
+            files_sent: Cell::new(0),
+        });
         let on_report = Rc::new(on_report);
 
         let on_message = EventListener::new(&sender.worker, "message", {
@@ -39,7 +42,9 @@ impl Worker {
             let on_report = on_report.clone();
             let mut first_job = Some(job);
             move |event: &Event| {
-                let Some(event) = event.dyn_ref::<MessageEvent>() else { return };
+                let Some(event) = event.dyn_ref::<MessageEvent>() else {
+                    return;
+                };
                 match decode(&event.data()) {
                     Some(WorkerReport::Ready) => {
                         let Some(job) = first_job.take() else { return };
@@ -54,11 +59,20 @@ impl Worker {
         });
         let on_error = EventListener::new(&sender.worker, "error", move |event: &Event| {
             // The event has a message if the program threw an error, but not if the script failed to load.
-            let has_message = event.dyn_ref::<ErrorEvent>().is_some_and(|error| !error.message().is_empty());
-            let error = if has_message { WorkerError::Crashed } else { WorkerError::LoadFailed };
+            let has_message = event
+                .dyn_ref::<ErrorEvent>()
+                .is_some_and(|error| !error.message().is_empty());
+            let error = if has_message {
+                WorkerError::Crashed
+            } else {
+                WorkerError::LoadFailed
+            };
             on_report(error.into());
         });
-        Ok(Self { sender, _listeners: [on_message, on_error] })
+        Ok(Self {
+            sender,
+            _listeners: [on_message, on_error],
+        })
     }
 
     /// Like [`start`](Self::start), for the jobs and reports that `kvs_lesson` defines.
@@ -101,7 +115,9 @@ impl JobSender {
     }
 
     fn post(&self, job: &WorkerJob) -> Result<(), WorkerError> {
-        self.worker.post_message(&encode(job)).map_err(|_| WorkerError::SendFailed)
+        self.worker
+            .post_message(&encode(job))
+            .map_err(|_| WorkerError::SendFailed)
     }
 }
 

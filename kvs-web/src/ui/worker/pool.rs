@@ -43,12 +43,18 @@ impl WorkerPool {
         });
 
         for index in 0..worker_count() {
-            let Some(job) = search.dispatcher.borrow_mut().next_job(Vec::new()) else { break };
+            let Some(job) = search.dispatcher.borrow_mut().next_job(Vec::new()) else {
+                break;
+            };
             let search = search.clone();
             let worker = Worker::start_lesson(job, move |report| search.handle_report(index, report))?;
             workers.borrow_mut().push(worker);
         }
-        Ok(Self { _workers: workers, search, since_ms: elapsed_ms() })
+        Ok(Self {
+            _workers: workers,
+            search,
+            since_ms: elapsed_ms(),
+        })
     }
 
     /// Ends the search early. The workers finish their runs, and then report the verdict on all runs so far.
@@ -93,7 +99,9 @@ impl SharedSearch {
     }
 
     fn report_progress(&self) {
-        let Some(passed) = self.dispatcher.borrow().passed() else { return };
+        let Some(passed) = self.dispatcher.borrow().passed() else {
+            return;
+        };
         let now_ms = elapsed_ms();
         if now_ms - self.last_progress_ms.get() >= REPORT_EVERY_MS {
             self.last_progress_ms.set(now_ms);
@@ -102,7 +110,11 @@ impl SharedSearch {
     }
 }
 
-#[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "clamped to a small positive range")]
+#[expect(
+    clippy::cast_possible_truncation,
+    clippy::cast_sign_loss,
+    reason = "clamped to a small positive range"
+)]
 fn worker_count() -> usize {
     let cores = web_sys::window().map_or(1.0, |window| window.navigator().hardware_concurrency());
     // Leave one core to the main thread.

@@ -32,7 +32,10 @@ fn execute(scope: &DedicatedWorkerGlobalScope, event: &MessageEvent, checker: &m
     let mut last_report_ms = elapsed_ms();
     let mut report = |report: WorkerReport| {
         let now_ms = elapsed_ms();
-        let is_progress = matches!(report, WorkerReport::Lesson(JobReport::Searching(_) | JobReport::Shrinking { .. }));
+        let is_progress = matches!(
+            report,
+            WorkerReport::Lesson(JobReport::Searching(_) | JobReport::Shrinking { .. })
+        );
         if !is_progress || now_ms - last_report_ms >= REPORT_EVERY_MS {
             last_report_ms = now_ms;
             send_report(scope, &report);

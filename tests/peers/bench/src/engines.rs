@@ -33,7 +33,11 @@ pub fn rows() -> Vec<Row> {
     ours.write(&shuffled, BATCH_KEYS);
     theirs.write(&shuffled, BATCH_KEYS);
     let sizes = Figures::Bytes(size(ours.folder.path()), size(theirs.folder.path()));
-    let puts = compare(PUTS, || ours.write(&shuffled[..PUTS], 1), || theirs.write(&shuffled[..PUTS], 1));
+    let puts = compare(
+        PUTS,
+        || ours.write(&shuffled[..PUTS], 1),
+        || theirs.write(&shuffled[..PUTS], 1),
+    );
     let gets = compare(KEYS, || ours.get(&shuffled), || theirs.get(&shuffled));
     let scans = compare(KEYS / (SCAN_KEYS + 1), || ours.scan(&sorted), || theirs.scan(&sorted));
     vec![
@@ -48,14 +52,20 @@ pub fn rows() -> Vec<Row> {
 /// Returns a key of 14 bytes with a value of 100.
 fn entry(number: usize) -> Entry {
     let (key, value) = (format!("key-{number:010}"), format!("{number:0100}"));
-    (Key::new(&key).expect("it is short"), Value::new(&value).expect("it is short"))
+    (
+        Key::new(&key).expect("it is short"),
+        Value::new(&value).expect("it is short"),
+    )
 }
 
 fn size(path: &Path) -> u64 {
     if path.is_file() {
         return path.metadata().expect("the file exists").len();
     }
-    fs::read_dir(path).expect("the folder exists").map(|entry| size(&entry.expect("it is readable").path())).sum()
+    fs::read_dir(path)
+        .expect("the folder exists")
+        .map(|entry| size(&entry.expect("it is readable").path()))
+        .sum()
 }
 
 /// An engine in a folder of its own. The methods measure it.
@@ -68,7 +78,10 @@ impl<E: Engine> Store<E> {
     fn new() -> Self {
         // The system's temporary folder may be in memory.
         let folder = TempDir::new_in(env!("CARGO_TARGET_TMPDIR")).expect("the build's folder is writable");
-        Self { engine: E::create_in(folder.path()), folder }
+        Self {
+            engine: E::create_in(folder.path()),
+            folder,
+        }
     }
 
     fn write(&mut self, entries: &[Entry], batch_keys: usize) -> (f64, ()) {
@@ -103,17 +116,29 @@ impl Engine for Database {
     }
 
     fn write(&mut self, batch: &[Entry]) {
-        let puts = batch.iter().cloned().map(|(key, value)| Change::Put { key, value, expected: ExpectedVersion::Any });
-        self.batch(&Batch { changes: puts.collect() }).expect("the disk works");
+        let puts = batch.iter().cloned().map(|(key, value)| Change::Put {
+            key,
+            value,
+            expected: ExpectedVersion::Any,
+        });
+        self.batch(&Batch {
+            changes: puts.collect(),
+        })
+        .expect("the disk works");
     }
 
     fn has(&self, (key, value): &Entry) -> bool {
-        self.get(key).expect("the disk works").is_some_and(|found| found.value == *value)
+        self.get(key)
+            .expect("the disk works")
+            .is_some_and(|found| found.value == *value)
     }
 
     fn has_range(&self, entries: &[Entry], end: &Key) -> bool {
         let found = self.scan(&KeyRange::new(&entries[0].0, end)).expect("the disk works");
-        found.iter().map(|(_, found)| &found.value).eq(entries.iter().map(|(_, value)| value))
+        found
+            .iter()
+            .map(|(_, found)| &found.value)
+            .eq(entries.iter().map(|(_, value)| value))
     }
 }
 
@@ -133,15 +158,30 @@ impl Engine for redb::Database {
     }
 
     fn has(&self, (key, value): &Entry) -> bool {
-        let table = self.begin_read().expect("the disk works").open_table(TABLE).expect("the table exists");
-        table.get(key.as_str()).expect("the disk works").is_some_and(|found| found.value() == value.as_str())
+        let table = self
+            .begin_read()
+            .expect("the disk works")
+            .open_table(TABLE)
+            .expect("the table exists");
+        table
+            .get(key.as_str())
+            .expect("the disk works")
+            .is_some_and(|found| found.value() == value.as_str())
     }
 
     fn has_range(&self, entries: &[Entry], end: &Key) -> bool {
-        let table = self.begin_read().expect("the disk works").open_table(TABLE).expect("the table exists");
-        let range = table.range(entries[0].0.as_str()..end.as_str()).expect("the disk works");
+        let table = self
+            .begin_read()
+            .expect("the disk works")
+            .open_table(TABLE)
+            .expect("the table exists");
+        let range = table
+            .range(entries[0].0.as_str()..end.as_str())
+            .expect("the disk works");
         let mut found = range.map(|entry| entry.expect("the disk works").1);
-        entries.iter().all(|(_, value)| found.next().is_some_and(|found| found.value() == value.as_str()))
+        entries
+            .iter()
+            .all(|(_, value)| found.next().is_some_and(|found| found.value() == value.as_str()))
             && found.next().is_none()
     }
 }

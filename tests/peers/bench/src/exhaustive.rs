@@ -11,11 +11,18 @@ use crate::table::Row;
 use crate::timing::{compare, processor_time};
 
 const MANAGERS: usize = 7;
-const ALL: SearchLimits = SearchLimits { states: u64::MAX, breadth: usize::MAX };
+const ALL: SearchLimits = SearchLimits {
+    states: u64::MAX,
+    breadth: usize::MAX,
+};
 
 pub fn rows() -> Vec<Row> {
     let figures = compare(1, || processor_time(ours), || processor_time(theirs));
-    vec![Row::new(format!("all states of two-phase commit, {MANAGERS} participants"), "stateright", figures)]
+    vec![Row::new(
+        format!("all states of two-phase commit, {MANAGERS} participants"),
+        "stateright",
+        figures,
+    )]
 }
 
 /// The state of a resource manager.
@@ -64,7 +71,12 @@ impl Action {
 impl Transaction {
     fn new() -> Self {
         let none = [false; MANAGERS];
-        Self { managers: [Manager::Working; MANAGERS], sent: none, received: none, is_committed: None }
+        Self {
+            managers: [Manager::Working; MANAGERS],
+            sent: none,
+            received: none,
+            is_committed: None,
+        }
     }
 
     fn add_actions(&self, actions: &mut Vec<Action>) {
@@ -97,7 +109,11 @@ impl Transaction {
             Action::AbortAlone(manager) => self.managers[manager] = Manager::Aborted,
             Action::ReceiveDecision(manager) => {
                 let is_committed = self.is_committed.expect("it was sent");
-                self.managers[manager] = if is_committed { Manager::Committed } else { Manager::Aborted };
+                self.managers[manager] = if is_committed {
+                    Manager::Committed
+                } else {
+                    Manager::Aborted
+                };
             }
         }
     }
@@ -124,7 +140,9 @@ impl StateSpace for Transaction {
     }
 
     fn is_redundant(last: &Action, action: &Action) -> bool {
-        last.manager().zip(action.manager()).is_some_and(|(last, manager)| manager < last)
+        last.manager()
+            .zip(action.manager())
+            .is_some_and(|(last, manager)| manager < last)
     }
 }
 
@@ -150,13 +168,20 @@ impl Model for Commit {
     }
 
     fn properties(&self) -> Vec<Property<Self>> {
-        vec![Property::always("consistent", |_: &Self, state: &Transaction| state.is_consistent())]
+        vec![Property::always("consistent", |_: &Self, state: &Transaction| {
+            state.is_consistent()
+        })]
     }
 }
 
 /// Returns the number of states.
 fn ours() -> u64 {
-    let searched = search(Transaction::new(), ALL, |state| (!state.is_consistent()).then_some(()), &mut |_| true);
+    let searched = search(
+        Transaction::new(),
+        ALL,
+        |state| (!state.is_consistent()).then_some(()),
+        &mut |_| true,
+    );
     assert!(searched.is_complete && searched.found.is_none());
     searched.states
 }

@@ -14,15 +14,36 @@ const LEVEL: IsolationLevel = IsolationLevel::StrictSerializable;
 
 pub fn rows() -> Vec<Row> {
     vec![
-        Row::new("check 20,000 transactions on lists", "adya", check(Isolation::Serializable, true)),
-        Row::new("find an anomaly in 20,000 transactions", "adya", check(Isolation::SnapshotIsolation, false)),
+        Row::new(
+            "check 20,000 transactions on lists",
+            "adya",
+            check(Isolation::Serializable, true),
+        ),
+        Row::new(
+            "find an anomaly in 20,000 transactions",
+            "adya",
+            check(Isolation::SnapshotIsolation, false),
+        ),
     ]
 }
 
 fn check(isolation: Isolation, holds: bool) -> Figures {
-    let r#gen = GenOpts { kind: Kind::ListAppend, ..GenOpts::default() };
-    let text = sim::run(&SimOpts { isolation, txns: 20_000, processes: 25, r#gen, ..SimOpts::default() });
-    let (verdict, valid) = if holds { (Verdict::Holds, Valid::True) } else { (Verdict::Broken(()), Valid::False) };
+    let r#gen = GenOpts {
+        kind: Kind::ListAppend,
+        ..GenOpts::default()
+    };
+    let text = sim::run(&SimOpts {
+        isolation,
+        txns: 20_000,
+        processes: 25,
+        r#gen,
+        ..SimOpts::default()
+    });
+    let (verdict, valid) = if holds {
+        (Verdict::Holds, Valid::True)
+    } else {
+        (Verdict::Broken(()), Valid::False)
+    };
     compare(
         1,
         || processor_time(|| assert_eq!(ours(&text), verdict)),
@@ -32,12 +53,30 @@ fn check(isolation: Isolation, holds: bool) -> Figures {
 
 fn ours(text: &str) -> Verdict<()> {
     let mut reader = Reader::default();
-    let history = reader.read(text.as_bytes()).and_then(|()| reader.finish()).expect("the text is a history");
-    let options = CheckOptions { level: Some(LEVEL), ..CheckOptions::default() };
-    history.report(&options, Budget::PATIENT, &mut |_| {}).expect("it has only transactions").verdict.map(drop)
+    let history = reader
+        .read(text.as_bytes())
+        .and_then(|()| reader.finish())
+        .expect("the text is a history");
+    let options = CheckOptions {
+        level: Some(LEVEL),
+        ..CheckOptions::default()
+    };
+    history
+        .report(&options, Budget::PATIENT, &mut |_| {})
+        .expect("it has only transactions")
+        .verdict
+        .map(drop)
 }
 
 fn theirs(text: &str) -> Valid {
     let history = History::from_json(text).expect("the text is a history");
-    adya::check(&history, Workload::ListAppend, &Opts { models: vec![LEVEL.name().into()], ..Opts::default() }).valid
+    adya::check(
+        &history,
+        Workload::ListAppend,
+        &Opts {
+            models: vec![LEVEL.name().into()],
+            ..Opts::default()
+        },
+    )
+    .valid
 }

@@ -27,8 +27,20 @@ fn sets() -> Figures {
     let theirs = ELEMENTS.map(|elements| SetUnionBTreeSet::new(elements.collect()));
     compare(
         MERGES,
-        || measure(&ours, |set, other| set.merge(&other), |set| set.0.iter().copied().collect()),
-        || measure(&theirs, |set, other| set.merge(other), |set| set.as_reveal_ref().iter().copied().collect()),
+        || {
+            measure(
+                &ours,
+                |set, other| set.merge(&other),
+                |set| set.0.iter().copied().collect(),
+            )
+        },
+        || {
+            measure(
+                &theirs,
+                |set, other| set.merge(other),
+                |set| set.as_reveal_ref().iter().copied().collect(),
+            )
+        },
     )
 }
 
@@ -36,15 +48,31 @@ fn clocks() -> Figures {
     let ours = ELEMENTS.map(|nodes| {
         let mut clock = VectorClock::default();
         for node in nodes {
-            clock.bump(ReplicaId { node: NodeId(node), incarnation: 0, epoch: 0 });
+            clock.bump(ReplicaId {
+                node: NodeId(node),
+                incarnation: 0,
+                epoch: 0,
+            });
         }
         clock
     });
-    let theirs = ours.each_ref().map(|clock| VClock::from_iter(clock.iter().map(Dot::from)));
+    let theirs = ours
+        .each_ref()
+        .map(|clock| VClock::from_iter(clock.iter().map(Dot::from)));
     compare(
         MERGES,
-        || measure(&ours, |clock, other| clock.merge(&other), |clock| clock.iter().collect()),
-        || measure(&theirs, CvRDT::merge, |clock| clock.iter().map(|dot| (*dot.actor, dot.counter)).collect()),
+        || {
+            measure(
+                &ours,
+                |clock, other| clock.merge(&other),
+                |clock| clock.iter().collect(),
+            )
+        },
+        || {
+            measure(&theirs, CvRDT::merge, |clock| {
+                clock.iter().map(|dot| (*dot.actor, dot.counter)).collect()
+            })
+        },
     )
 }
 

@@ -41,7 +41,10 @@ const GROUPS: [Group; 9] = [
 
 fn main() -> ExitCode {
     // Cargo adds `--bench`.
-    let arguments: Vec<String> = std::env::args().skip(1).filter(|argument| argument != "--bench").collect();
+    let arguments: Vec<String> = std::env::args()
+        .skip(1)
+        .filter(|argument| argument != "--bench")
+        .collect();
     let printed = match arguments.split_first() {
         // The group `cluster` starts this program as its servers.
         Some((first, _)) if first == "serve" => return kvs_cli::main(kvs_core::catalog::built_in()),

@@ -25,9 +25,18 @@ impl Row {
     /// Creates a comparison with a crate, whose version comes from the lock file.
     pub fn new(task: impl Into<String>, peer: &str, figures: Figures) -> Self {
         let name = format!("name = \"{peer}\"");
-        let line = include_str!("../../Cargo.lock").lines().skip_while(|line| *line != name).nth(1);
-        let version = line.and_then(|line| line.split('"').nth(1)).expect("the lock file has the peer");
-        Self { task: task.into(), peer: format!("`{peer}` {version}"), figures }
+        let line = include_str!("../../Cargo.lock")
+            .lines()
+            .skip_while(|line| *line != name)
+            .nth(1);
+        let version = line
+            .and_then(|line| line.split('"').nth(1))
+            .expect("the lock file has the peer");
+        Self {
+            task: task.into(),
+            peer: format!("`{peer}` {version}"),
+            figures,
+        }
     }
 }
 

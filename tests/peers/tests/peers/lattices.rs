@@ -13,7 +13,11 @@ use proptest::collection::{btree_map, btree_set, vec};
 use proptest::prelude::*;
 
 fn replica(node: u32) -> ReplicaId {
-    ReplicaId { node: NodeId(node), incarnation: 0, epoch: 0 }
+    ReplicaId {
+        node: NodeId(node),
+        incarnation: 0,
+        epoch: 0,
+    }
 }
 
 /// Returns states that replicas reach by random operations and merges.

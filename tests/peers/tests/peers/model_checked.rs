@@ -23,7 +23,11 @@ fn both(name: &str, first: &impl Core) -> Verdict {
     let verdict = ours(first);
     let half = Instant::now();
     assert_eq!(verdict, theirs(first), "{name}");
-    println!("{name}: {verdict:?}, ours {:.0?}, theirs {:.0?}", half - began, half.elapsed());
+    println!(
+        "{name}: {verdict:?}, ours {:.0?}, theirs {:.0?}",
+        half - began,
+        half.elapsed()
+    );
     verdict
 }
 
@@ -51,40 +55,79 @@ fn breaks(name: &str, first: &impl Core, expected: &[&str]) {
 
 // ---- Multi-Paxos
 
-const L2: FaultBudget = FaultBudget { elections: [0, 1], duplicates: 0, crashes: 0 };
-const L1: FaultBudget = FaultBudget { elections: [1, 0], duplicates: 0, crashes: 0 };
-const BOTH: FaultBudget = FaultBudget { elections: [1, 1], duplicates: 0, crashes: 0 };
+const L2: FaultBudget = FaultBudget {
+    elections: [0, 1],
+    duplicates: 0,
+    crashes: 0,
+};
+const L1: FaultBudget = FaultBudget {
+    elections: [1, 0],
+    duplicates: 0,
+    crashes: 0,
+};
+const BOTH: FaultBudget = FaultBudget {
+    elections: [1, 1],
+    duplicates: 0,
+    crashes: 0,
+};
 
 fn without(rule: Rule) -> PaxosConfig {
-    PaxosConfig { rules: RuleSet::default().with(rule, false), ..PaxosConfig::default() }
+    PaxosConfig {
+        rules: RuleSet::default().with(rule, false),
+        ..PaxosConfig::default()
+    }
 }
 
 /// A second proposer takes over at any moment, while the first one is working or after it has crashed.
 #[test]
 fn chosen_commands_survive_a_new_leader() {
     let safety = PaxosConfig::default;
-    holds("L2 takes over, votes are lost", &Agreeing::while_l1_leads(safety(), L2).without_votes(), 700);
+    holds(
+        "L2 takes over, votes are lost",
+        &Agreeing::while_l1_leads(safety(), L2).without_votes(),
+        700,
+    );
     holds("L1 is gone", &Agreeing::after_l1_has_crashed(safety(), L2, false), 100);
-    holds("five acceptors, votes are lost", &Agreeing::while_l1_leads_many(2, safety(), L2).without_votes(), 30_000);
-    holds("five acceptors", &Agreeing::while_l1_leads_many(2, safety(), L2).reduced(), 7_000);
+    holds(
+        "five acceptors, votes are lost",
+        &Agreeing::while_l1_leads_many(2, safety(), L2).without_votes(),
+        30_000,
+    );
+    holds(
+        "five acceptors",
+        &Agreeing::while_l1_leads_many(2, safety(), L2).reduced(),
+        7_000,
+    );
 }
 
 /// This model is not reduced.
 #[test]
 fn chosen_commands_survive_delayed_votes() {
-    holds("L2 takes over", &Agreeing::while_l1_leads(PaxosConfig::default(), L2), 100_000);
+    holds(
+        "L2 takes over",
+        &Agreeing::while_l1_leads(PaxosConfig::default(), L2),
+        100_000,
+    );
 }
 
 /// Only one acceptor has received L1's proposal, and L1 has forgotten it in a crash. Then both proposers campaign.
 #[test]
 fn chosen_commands_survive_two_candidates() {
-    holds("both elect", &Agreeing::after_l1_has_crashed(PaxosConfig::default(), BOTH, true).reduced(), 60_000);
+    holds(
+        "both elect",
+        &Agreeing::after_l1_has_crashed(PaxosConfig::default(), BOTH, true).reduced(),
+        60_000,
+    );
 }
 
 /// L1 is preempted, whether it learns of that or not, and campaigns again.
 #[test]
 fn chosen_commands_survive_a_preempted_leader_that_campaigns_again() {
-    holds("L1 leads, and both elect", &Agreeing::while_l1_leads(PaxosConfig::default(), BOTH).reduced(), 150_000);
+    holds(
+        "L1 leads, and both elect",
+        &Agreeing::while_l1_leads(PaxosConfig::default(), BOTH).reduced(),
+        150_000,
+    );
 }
 
 /// Returns all possible sets of chosen commands, each with the decisions that may be announced, and the number of
@@ -104,7 +147,10 @@ fn reduced_models_have_the_same_outcomes() {
     let takes_over = Agreeing::while_l1_leads(PaxosConfig::default(), L2);
     compare_with_reduced("L2 takes over, votes are lost", &takes_over.clone().without_votes());
     compare_with_reduced("L2 takes over", &takes_over);
-    compare_with_reduced("an old vote", &Agreeing::after_l1_has_crashed(PaxosConfig::default(), L1, true));
+    compare_with_reduced(
+        "an old vote",
+        &Agreeing::after_l1_has_crashed(PaxosConfig::default(), L1, true),
+    );
 }
 
 /// The reduction leaves 65,975 of 1,660,241 states.
@@ -126,24 +172,56 @@ fn compare_with_reduced(name: &str, model: &Agreeing) {
 
 #[test]
 fn duplicate_votes_count_once() {
-    let left = FaultBudget { elections: [0, 0], duplicates: 1, crashes: 0 };
-    let unsafe_rules = PaxosConfig { counted: VoteCounting::Messages, ..PaxosConfig::default() };
-    holds("a duplicate", &Agreeing::while_l1_leads(PaxosConfig::default(), left), 30);
-    let taken_over = Agreeing::while_l1_leads(PaxosConfig::default(), FaultBudget { elections: [0, 1], ..left });
+    let left = FaultBudget {
+        elections: [0, 0],
+        duplicates: 1,
+        crashes: 0,
+    };
+    let unsafe_rules = PaxosConfig {
+        counted: VoteCounting::Messages,
+        ..PaxosConfig::default()
+    };
+    holds(
+        "a duplicate",
+        &Agreeing::while_l1_leads(PaxosConfig::default(), left),
+        30,
+    );
+    let taken_over = Agreeing::while_l1_leads(
+        PaxosConfig::default(),
+        FaultBudget {
+            elections: [0, 1],
+            ..left
+        },
+    );
     holds("a duplicate, and L2 takes over", &taken_over.without_votes(), 9_000);
-    breaks("a duplicate counts", &Agreeing::while_l1_leads(unsafe_rules, left), &["decided but not chosen"]);
+    breaks(
+        "a duplicate counts",
+        &Agreeing::while_l1_leads(unsafe_rules, left),
+        &["decided but not chosen"],
+    );
 }
 
 #[test]
 fn votes_count_only_in_their_own_ballot() {
     let unsafe_rules = without(Rule::VotesByBallot);
-    holds("an old vote", &Agreeing::after_l1_has_crashed(PaxosConfig::default(), L1, true), 100);
-    breaks("an old vote counts", &Agreeing::after_l1_has_crashed(unsafe_rules, L1, true), &["decided but not chosen"]);
+    holds(
+        "an old vote",
+        &Agreeing::after_l1_has_crashed(PaxosConfig::default(), L1, true),
+        100,
+    );
+    breaks(
+        "an old vote counts",
+        &Agreeing::after_l1_has_crashed(unsafe_rules, L1, true),
+        &["decided but not chosen"],
+    );
 }
 
 #[test]
 fn new_leader_adopts_the_command_with_the_highest_ballot() {
-    let unsafe_rules = PaxosConfig { adopts: Adopts::Any, ..PaxosConfig::default() };
+    let unsafe_rules = PaxosConfig {
+        adopts: Adopts::Any,
+        ..PaxosConfig::default()
+    };
     both_break(
         "any command is adopted",
         &Agreeing::after_l1_has_crashed(unsafe_rules, BOTH, false),
@@ -154,7 +232,11 @@ fn new_leader_adopts_the_command_with_the_highest_ballot() {
 #[test]
 fn ballots_are_never_reused() {
     let unsafe_rules = without(Rule::BallotJournal);
-    holds("L1 comes back", &Agreeing::after_l1_has_crashed(PaxosConfig::default(), L1, false), 100);
+    holds(
+        "L1 comes back",
+        &Agreeing::after_l1_has_crashed(PaxosConfig::default(), L1, false),
+        100,
+    );
     both_break(
         "a ballot is used twice",
         &Agreeing::after_l1_has_crashed(unsafe_rules, L1, false),
@@ -166,7 +248,11 @@ fn ballots_are_never_reused() {
 fn acceptors_persist_their_votes() {
     let left = FaultBudget { crashes: 1, ..L2 };
     let unsafe_rules = without(Rule::AcceptorJournal);
-    holds("an acceptor crashes", &Agreeing::while_l1_leads(PaxosConfig::default(), left).without_votes(), 1_000);
+    holds(
+        "an acceptor crashes",
+        &Agreeing::while_l1_leads(PaxosConfig::default(), left).without_votes(),
+        1_000,
+    );
     both_break(
         "an acceptor forgets",
         &Agreeing::while_l1_leads(unsafe_rules, left),
@@ -195,9 +281,19 @@ fn replicas_agree_for_any_value_of_the_coin() {
 /// Private coins only delay agreement. Together with random votes, they break it.
 #[test]
 fn private_coins_are_safe_unless_votes_are_random() {
-    let private = RabiaOptions { coin: Coin::Private, ..RabiaOptions::default() };
-    holds("private coins", &Slot::new(private.clone(), [1, 1, 2], &[], PHASES, 0), 100);
-    let random = RabiaOptions { without_majority: WithoutMajority::Random, ..private };
+    let private = RabiaOptions {
+        coin: Coin::Private,
+        ..RabiaOptions::default()
+    };
+    holds(
+        "private coins",
+        &Slot::new(private.clone(), [1, 1, 2], &[], PHASES, 0),
+        100,
+    );
+    let random = RabiaOptions {
+        without_majority: WithoutMajority::Random,
+        ..private
+    };
     breaks(
         "private coins and random votes",
         &Slot::new(random, [1, 1, 2], &[], PHASES, 0),
@@ -207,15 +303,28 @@ fn private_coins_are_safe_unless_votes_are_random() {
 
 #[test]
 fn replicas_must_agree_on_a_request_not_on_a_bit() {
-    let bit = RabiaOptions { agree_on: AgreeOn::Bit, ..RabiaOptions::default() };
-    breaks("only the bit", &Slot::new(bit, [1, 1, 2], &[], PHASES, 0), &["a request that no majority has proposed"]);
+    let bit = RabiaOptions {
+        agree_on: AgreeOn::Bit,
+        ..RabiaOptions::default()
+    };
+    breaks(
+        "only the bit",
+        &Slot::new(bit, [1, 1, 2], &[], PHASES, 0),
+        &["a request that no majority has proposed"],
+    );
 }
 
 #[test]
 fn replicas_persist_their_messages() {
-    holds("a crash", &Slot::new(RabiaOptions::default(), [1, 1, 2], &[true], 1, 1), 100);
-    let forgetful =
-        RabiaOptions { rules: RuleSet::default().with(rabia::Rule::PersistVotes, false), ..RabiaOptions::default() };
+    holds(
+        "a crash",
+        &Slot::new(RabiaOptions::default(), [1, 1, 2], &[true], 1, 1),
+        100,
+    );
+    let forgetful = RabiaOptions {
+        rules: RuleSet::default().with(rabia::Rule::PersistVotes, false),
+        ..RabiaOptions::default()
+    };
     breaks(
         "a crash is forgotten",
         &Slot::new(forgetful, [1, 1, 2], &[true], 2, 1),

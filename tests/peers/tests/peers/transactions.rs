@@ -20,18 +20,42 @@ const DATABASES: [(Isolation, Option<IsolationLevel>); 5] = [
 fn for_each_verdict(kind: Kind, workload: Workload, compare: impl Fn(Verdict<()>, Valid) -> bool) {
     for (isolation, built_for) in DATABASES {
         for (seed, (txns, processes)) in (0..).zip([(30, 5), (60, 3), (300, 5), (2_000, 25)].repeat(4)) {
-            let r#gen = GenOpts { kind, ..GenOpts::default() };
-            let text = sim::run(&SimOpts { isolation, txns, processes, seed, r#gen, ..SimOpts::default() });
+            let r#gen = GenOpts {
+                kind,
+                ..GenOpts::default()
+            };
+            let text = sim::run(&SimOpts {
+                isolation,
+                txns,
+                processes,
+                seed,
+                r#gen,
+                ..SimOpts::default()
+            });
             let mut reader = Reader::default();
-            let ours = reader.read(text.as_bytes()).and_then(|()| reader.finish()).expect("it is a history");
+            let ours = reader
+                .read(text.as_bytes())
+                .and_then(|()| reader.finish())
+                .expect("it is a history");
             let theirs = adya::History::from_json(&text).expect("it is its own");
             for level in &IsolationLevel::ALL[1..] {
-                let options = CheckOptions { level: Some(*level), ..CheckOptions::default() };
-                let report = ours.report(&options, Budget::PATIENT, &mut |_| {}).expect("it has only transactions");
-                let options = Opts { models: vec![level.name().into()], ..Opts::default() };
+                let options = CheckOptions {
+                    level: Some(*level),
+                    ..CheckOptions::default()
+                };
+                let report = ours
+                    .report(&options, Budget::PATIENT, &mut |_| {})
+                    .expect("it has only transactions");
+                let options = Opts {
+                    models: vec![level.name().into()],
+                    ..Opts::default()
+                };
                 let valid = adya::check(&theirs, workload, &options).valid;
                 let case = format!("{isolation:?}, seed {seed}, {}: {valid:?}, but {report}", level.name());
-                assert!(report.verdict == Verdict::Holds || !built_for.is_some_and(|it| it.implies(*level)), "{case}");
+                assert!(
+                    report.verdict == Verdict::Holds || !built_for.is_some_and(|it| it.implies(*level)),
+                    "{case}"
+                );
                 assert!(compare(report.verdict.map(drop), valid), "{case}");
             }
         }
@@ -41,7 +65,10 @@ fn for_each_verdict(kind: Kind, workload: Workload, compare: impl Fn(Verdict<()>
 #[test]
 fn verdicts_on_lists_are_equal() {
     for_each_verdict(Kind::ListAppend, Workload::ListAppend, |ours, theirs| {
-        matches!((ours, theirs), (Verdict::Holds, Valid::True) | (Verdict::Broken(()), Valid::False))
+        matches!(
+            (ours, theirs),
+            (Verdict::Holds, Valid::True) | (Verdict::Broken(()), Valid::False)
+        )
     });
 }
 

@@ -56,15 +56,26 @@ pub struct NoticeNumber {
 
 impl NoticeNumber {
     /// Before the first notice of any incarnation.
-    pub const NONE: Self = Self { incarnation: 0, index: 0 };
+    pub const NONE: Self = Self {
+        incarnation: 0,
+        index: 0,
+    };
 }
 
 impl fmt::Display for Message {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Subscribe { prefix, heard, .. } => {
-                f.write_str(if *heard == NoticeNumber::NONE { "changes" } else { "next change" })?;
-                if prefix.as_str().is_empty() { Ok(()) } else { write!(f, " under {prefix}…") }
+                f.write_str(if *heard == NoticeNumber::NONE {
+                    "changes"
+                } else {
+                    "next change"
+                })?;
+                if prefix.as_str().is_empty() {
+                    Ok(())
+                } else {
+                    write!(f, " under {prefix}…")
+                }
             }
             Self::Unsubscribe { .. } => Ok(()),
             Self::Notify { notice, .. } => notice.fmt(f),

@@ -68,8 +68,23 @@ impl Notifier {
         cx: &mut Context<'_, impl Protocol>,
     ) {
         match message {
-            Message::Subscribe { id, prefix, after, heard } => {
-                self.on_subscribe(SubscribeRequest { client: from, id, prefix, after, heard }, store, cx);
+            Message::Subscribe {
+                id,
+                prefix,
+                after,
+                heard,
+            } => {
+                self.on_subscribe(
+                    SubscribeRequest {
+                        client: from,
+                        id,
+                        prefix,
+                        after,
+                        heard,
+                    },
+                    store,
+                    cx,
+                );
             }
             Message::Unsubscribe { id } => {
                 if let Some(index) = self.position(from, id) {
@@ -82,8 +97,17 @@ impl Notifier {
     }
 
     fn on_subscribe(&mut self, request: SubscribeRequest, store: &mut KVStoreSMR, cx: &mut Context<'_, impl Protocol>) {
-        let SubscribeRequest { client, id, prefix, after, heard } = request;
-        let mut last_sent = NoticeNumber { incarnation: cx.incarnation(), index: 0 };
+        let SubscribeRequest {
+            client,
+            id,
+            prefix,
+            after,
+            heard,
+        } = request;
+        let mut last_sent = NoticeNumber {
+            incarnation: cx.incarnation(),
+            index: 0,
+        };
 
         if let Some(index) = self.position(client, id) {
             let existing = &mut self.0[index];
@@ -100,9 +124,19 @@ impl Notifier {
             self.remove(index, store);
         }
 
-        let Some(subscription) = store.subscribe_to_prefix(prefix.as_str(), after) else { return };
+        let Some(subscription) = store.subscribe_to_prefix(prefix.as_str(), after) else {
+            return;
+        };
         let number = heard.max(last_sent);
-        let mut recipient = Recipient { client, id, prefix, subscription, after, number, unheard: None };
+        let mut recipient = Recipient {
+            client,
+            id,
+            prefix,
+            subscription,
+            after,
+            number,
+            unheard: None,
+        };
         if heard == NoticeNumber::NONE {
             recipient.send(Notice::Subscribed, cx);
         } else if after.is_none()
@@ -116,7 +150,9 @@ impl Notifier {
     }
 
     fn position(&self, client: NodeId, id: u32) -> Option<usize> {
-        self.0.iter().position(|recipient| recipient.client == client && recipient.id == id)
+        self.0
+            .iter()
+            .position(|recipient| recipient.client == client && recipient.id == id)
     }
 
     fn remove(&mut self, index: usize, store: &mut KVStoreSMR) {
@@ -144,7 +180,14 @@ impl Recipient {
         if self.number <= heard {
             self.unheard = None;
         } else if let Some(notice) = self.unheard.clone() {
-            cx.durably().send_common(self.client, Message::Notify { id: self.id, number: self.number, notice });
+            cx.durably().send_common(
+                self.client,
+                Message::Notify {
+                    id: self.id,
+                    number: self.number,
+                    notice,
+                },
+            );
         }
     }
 
@@ -152,6 +195,13 @@ impl Recipient {
         self.number.index = self.number.index.saturating_add(1);
         self.unheard = Some(notice.clone());
         // Wait for the disk: a crash must not undo the change that the notice reports.
-        cx.durably().send_common(self.client, Message::Notify { id: self.id, number: self.number, notice });
+        cx.durably().send_common(
+            self.client,
+            Message::Notify {
+                id: self.id,
+                number: self.number,
+                notice,
+            },
+        );
     }
 }

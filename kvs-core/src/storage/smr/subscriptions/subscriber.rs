@@ -19,7 +19,10 @@ use super::{Message, NoticeNumber};
 
 /// The name of the timer with which a client repeats its subscriptions.
 pub(crate) const RENEW: &str = "Renew";
-const RENEW_TIMER: ClientTimer = ClientTimer::Library { name: RENEW, words: "renews its subscription" };
+const RENEW_TIMER: ClientTimer = ClientTimer::Library {
+    name: RENEW,
+    words: "renews its subscription",
+};
 
 /// The client library that keeps a user's subscriptions.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
@@ -98,9 +101,13 @@ impl Subscriber {
     }
 
     fn on_notify(&mut self, from: NodeId, message: &Message, cx: &mut Context<'_, ClientNode>) {
-        let Message::Notify { id, number, notice } = message else { return };
-        let Some(subscription) =
-            self.subscriptions.iter_mut().find(|subscription| subscription.id == *id && subscription.server == from)
+        let Message::Notify { id, number, notice } = message else {
+            return;
+        };
+        let Some(subscription) = self
+            .subscriptions
+            .iter_mut()
+            .find(|subscription| subscription.id == *id && subscription.server == from)
         else {
             // The replica still has a subscription that this client has dropped, so ask it to stop.
             cx.send(from, Message::Unsubscribe { id: *id }.into());
@@ -113,8 +120,12 @@ impl Subscriber {
         subscription.heard = *number;
         let is_new = subscription.record(notice);
         if is_new {
-            let noticed =
-                NoticeReport { id: *id, server: from, prefix: subscription.prefix.clone(), notice: notice.clone() };
+            let noticed = NoticeReport {
+                id: *id,
+                server: from,
+                prefix: subscription.prefix.clone(),
+                notice: notice.clone(),
+            };
             cx.send(NodeId::OUTSIDE, message::Message::Noticed(Arc::new(noticed)));
         }
         cx.send(from, subscription.subscribe_message().into());
@@ -144,7 +155,12 @@ impl Subscription {
 
     /// Returns the message that starts or renews the subscription, and acknowledges the last notice.
     fn subscribe_message(&self) -> Message {
-        Message::Subscribe { id: self.id, prefix: self.prefix.clone(), after: self.after, heard: self.heard }
+        Message::Subscribe {
+            id: self.id,
+            prefix: self.prefix.clone(),
+            after: self.after,
+            heard: self.heard,
+        }
     }
 
     /// Handles the next notice. Returns false for a change that the client already knows: a replica may send it again

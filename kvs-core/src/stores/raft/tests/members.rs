@@ -11,8 +11,14 @@ use crate::consensus::test_host::{ME, THIRD, YOU, put};
 
 impl Bench {
     fn announce(&mut self, epoch: u32, nodes: &[NodeId]) -> Vec<(NodeId, Message)> {
-        let all = Shard { name: ShardName::whole(), nodes: nodes.into() };
-        let view = ShardView { epoch, shards: [all].into() };
+        let all = Shard {
+            name: ShardName::whole(),
+            nodes: nodes.into(),
+        };
+        let view = ShardView {
+            epoch,
+            shards: [all].into(),
+        };
         self.with(|raft, cx| raft.request_members(&view, cx))
     }
 
@@ -26,8 +32,19 @@ impl Bench {
 
     /// A follower answers the latest round: it stores the log up to `upto`.
     fn acknowledge(&mut self, from: NodeId, upto: u64) -> Vec<(NodeId, Message)> {
-        let round = if let RaftRole::Leader(leadership) = &self.raft.role { leadership.round } else { 1 };
-        self.receive(from, Message::AppendReply { term: self.raft.term, round, result: AppendResult::UpTo(upto) })
+        let round = if let RaftRole::Leader(leadership) = &self.raft.role {
+            leadership.round
+        } else {
+            1
+        };
+        self.receive(
+            from,
+            Message::AppendReply {
+                term: self.raft.term,
+                round,
+                result: AppendResult::UpTo(upto),
+            },
+        )
     }
 }
 
@@ -50,7 +67,11 @@ fn new_servers_start_as_learners() {
     let commit = bench.raft.commit;
     bench.receive(
         THIRD,
-        Message::AppendReply { term: 1, round: 1, result: AppendResult::Refused { term: None, index: 1 } },
+        Message::AppendReply {
+            term: 1,
+            round: 1,
+            result: AppendResult::Refused { term: None, index: 1 },
+        },
     );
     assert_eq!((bench.raft.commit, bench.members()), (commit, [ME, YOU].into()));
     bench.acknowledge_all(YOU);
@@ -92,9 +113,16 @@ fn membership_changes_wait_for_earlier_commits() {
             bench.acknowledge_all(YOU);
             bench.acknowledge_all(YOU);
         }
-        assert_eq!(bench.members(), [ME, YOU], "one server leaves at a time, first the one that has not replied");
+        assert_eq!(
+            bench.members(),
+            [ME, YOU],
+            "one server leaves at a time, first the one that has not replied"
+        );
         bench.acknowledge_all(YOU);
-        assert_eq!((bench.members(), bench.raft.commit), ([ME].into(), bench.raft.log.last().index));
+        assert_eq!(
+            (bench.members(), bench.raft.commit),
+            ([ME].into(), bench.raft.log.last().index)
+        );
     }
     let mut at_once = Bench::new(|options| options.rules = options.rules.with(Rule::OneChangeAtATime, false)).elected();
     at_once.announce(2, &[ME]);
@@ -118,7 +146,10 @@ fn removed_leader_does_not_count_itself_and_steps_down() {
     assert!(bench.raft.leads(), "a removed leader's own copy does not count");
     let sent = bench.acknowledge_all(THIRD);
     assert_eq!((bench.raft.leads(), bench.raft.commit), (false, 2));
-    assert!(matches!(&sent[..], [.., (THIRD, Message::AppendEntries { commit: 2, .. })]), "{sent:?}");
+    assert!(
+        matches!(&sent[..], [.., (THIRD, Message::AppendEntries { commit: 2, .. })]),
+        "{sent:?}"
+    );
     assert_eq!(bench.step(Event::Timer(Timer::Election)), []);
 }
 
@@ -127,13 +158,26 @@ fn removed_leader_does_not_count_itself_and_steps_down() {
 #[test]
 fn uncommitted_membership_applies_until_it_is_deleted() {
     let mut bench = Bench::new(|_| {});
-    let change = Entry { term: 1, command: LogCommand::Members(Members::new(2, [YOU, THIRD])) };
+    let change = Entry {
+        term: 1,
+        command: LogCommand::Members(Members::new(2, [YOU, THIRD])),
+    };
     bench.receive(
         YOU,
-        Message::AppendEntries { term: 1, prev: at(0, 0), entries: [change].into(), commit: 0, round: 1 },
+        Message::AppendEntries {
+            term: 1,
+            prev: at(0, 0),
+            entries: [change].into(),
+            commit: 0,
+            round: 1,
+        },
     );
     assert_eq!(bench.members(), [YOU, THIRD]);
-    assert_eq!(bench.step(Event::Timer(Timer::Election)).len(), 2, "a removed server can still become a candidate");
+    assert_eq!(
+        bench.step(Event::Timer(Timer::Election)).len(),
+        2,
+        "a removed server can still become a candidate"
+    );
     bench.receive(YOU, Message::VoteReply { term: 2, granted: true });
     assert!(!bench.raft.leads(), "a removed server's own vote does not count");
     bench.receive(THIRD, entries(3, at(0, 0), &[3], 0));
@@ -145,10 +189,19 @@ fn uncommitted_membership_applies_until_it_is_deleted() {
 fn followers_of_a_live_leader_ignore_nonmember_candidates() {
     let mut bench = Bench::new(with_one_spare);
     bench.receive(YOU, entries(1, at(0, 0), &[1], 0));
-    let vote_request = Message::RequestVote { term: 7, last: at(9, 9) };
-    assert_eq!((bench.receive(THIRD, vote_request.clone()), bench.raft.term), ([].into(), 1));
+    let vote_request = Message::RequestVote {
+        term: 7,
+        last: at(9, 9),
+    };
+    assert_eq!(
+        (bench.receive(THIRD, vote_request.clone()), bench.raft.term),
+        ([].into(), 1)
+    );
     bench.host.now = Instant::START + bench.raft.options.election_timeout;
-    assert_eq!(bench.receive(THIRD, vote_request), [(THIRD, Message::VoteReply { term: 7, granted: true })]);
+    assert_eq!(
+        bench.receive(THIRD, vote_request),
+        [(THIRD, Message::VoteReply { term: 7, granted: true })]
+    );
 }
 
 /// A spare server never starts an election.

@@ -22,10 +22,16 @@ struct Bench {
 impl Bench {
     /// Creates a server that follows figure 2, without pre-votes.
     fn new(change: impl FnOnce(&mut RaftOptions)) -> Self {
-        let mut options = RaftOptions { pre_vote: false, ..RaftOptions::default() };
+        let mut options = RaftOptions {
+            pre_vote: false,
+            ..RaftOptions::default()
+        };
         change(&mut options);
         let host = TestHost::with_options(&options);
-        let mut bench = Self { raft: Raft::new(Arc::new(options), [ME, YOU, THIRD].into(), ME), host };
+        let mut bench = Self {
+            raft: Raft::new(Arc::new(options), [ME, YOU, THIRD].into(), ME),
+            host,
+        };
         bench.step(Event::Boot);
         bench
     }
@@ -55,7 +61,14 @@ impl Bench {
         self.receive(YOU, Message::VoteReply { term, granted: true });
         assert!(self.raft.leads());
         let (index, round) = (self.raft.log.last().index, 1);
-        self.receive(YOU, Message::AppendReply { term, round, result: AppendResult::UpTo(index) });
+        self.receive(
+            YOU,
+            Message::AppendReply {
+                term,
+                round,
+                result: AppendResult::UpTo(index),
+            },
+        );
         assert_eq!(self.raft.commit, index);
         self
     }
@@ -71,11 +84,23 @@ fn at(term: u64, index: u64) -> Position {
 }
 
 fn noops(terms: &[u64]) -> Arc<[Entry]> {
-    terms.iter().map(|&term| Entry { term, command: LogCommand::Noop }).collect()
+    terms
+        .iter()
+        .map(|&term| Entry {
+            term,
+            command: LogCommand::Noop,
+        })
+        .collect()
 }
 
 fn entries(term: u64, prev: Position, terms: &[u64], commit: u64) -> Message {
-    Message::AppendEntries { term, prev, entries: noops(terms), commit, round: 1 }
+    Message::AppendEntries {
+        term,
+        prev,
+        entries: noops(terms),
+        commit,
+        round: 1,
+    }
 }
 
 fn reply(term: u64, result: AppendResult) -> Vec<(NodeId, Message)> {
@@ -87,8 +112,23 @@ fn reply(term: u64, result: AppendResult) -> Vec<(NodeId, Message)> {
 fn no_vote_in_an_old_term() {
     let mut bench = Bench::new(|_| {});
     bench.receive(YOU, entries(3, at(0, 0), &[], 0));
-    let sent = bench.receive(THIRD, Message::RequestVote { term: 2, last: at(9, 9) });
-    assert_eq!(sent, [(THIRD, Message::VoteReply { term: 3, granted: false })]);
+    let sent = bench.receive(
+        THIRD,
+        Message::RequestVote {
+            term: 2,
+            last: at(9, 9),
+        },
+    );
+    assert_eq!(
+        sent,
+        [(
+            THIRD,
+            Message::VoteReply {
+                term: 3,
+                granted: false
+            }
+        )]
+    );
 }
 
 /// "RequestVote 2. If votedFor is null or candidateId […] grant vote", also after a crash.
@@ -96,18 +136,40 @@ fn no_vote_in_an_old_term() {
 fn one_vote_per_term_even_after_a_crash() {
     for (persist_vote, second) in [(true, false), (false, true)] {
         let mut bench = Bench::new(|options| options.rules = options.rules.with(Rule::KeepVote, persist_vote));
-        let vote_request = Message::RequestVote { term: 1, last: at(0, 0) };
+        let vote_request = Message::RequestVote {
+            term: 1,
+            last: at(0, 0),
+        };
         let vote = Message::VoteReply { term: 1, granted: true };
         assert_eq!(bench.receive(YOU, vote_request.clone()), [(YOU, vote.clone())]);
-        assert_eq!(bench.receive(YOU, vote_request.clone()), [(YOU, vote)], "a retry gets the same reply");
+        assert_eq!(
+            bench.receive(YOU, vote_request.clone()),
+            [(YOU, vote)],
+            "a retry gets the same reply"
+        );
         assert_eq!(
             bench.receive(THIRD, vote_request.clone()),
-            [(THIRD, Message::VoteReply { term: 1, granted: false })]
+            [(
+                THIRD,
+                Message::VoteReply {
+                    term: 1,
+                    granted: false
+                }
+            )]
         );
         bench.raft = Raft::new(bench.raft.options.clone(), bench.raft.servers.clone(), ME);
         bench.step(Event::Boot);
         assert_eq!(bench.raft.term, 1);
-        assert_eq!(bench.receive(THIRD, vote_request), [(THIRD, Message::VoteReply { term: 1, granted: second })]);
+        assert_eq!(
+            bench.receive(THIRD, vote_request),
+            [(
+                THIRD,
+                Message::VoteReply {
+                    term: 1,
+                    granted: second
+                }
+            )]
+        );
     }
 }
 
@@ -127,7 +189,10 @@ fn no_vote_for_an_outdated_log() {
 fn entries_from_a_stale_leader_are_rejected() {
     let mut bench = Bench::new(|_| {});
     bench.receive(THIRD, entries(3, at(0, 0), &[], 0));
-    assert_eq!(bench.receive(YOU, entries(2, at(0, 0), &[2], 0)), reply(3, AppendResult::TermIsOver));
+    assert_eq!(
+        bench.receive(YOU, entries(2, at(0, 0), &[2], 0)),
+        reply(3, AppendResult::TermIsOver)
+    );
     assert!(bench.terms().is_empty());
 }
 
@@ -137,8 +202,13 @@ fn entries_from_a_stale_leader_are_rejected() {
 fn mismatched_entries_are_rejected_with_a_hint() {
     let mut bench = Bench::new(|_| {});
     bench.receive(YOU, entries(2, at(0, 0), &[1, 2, 2], 0));
-    let (beyond, other) =
-        (AppendResult::Refused { term: None, index: 4 }, AppendResult::Refused { term: Some(2), index: 2 });
+    let (beyond, other) = (
+        AppendResult::Refused { term: None, index: 4 },
+        AppendResult::Refused {
+            term: Some(2),
+            index: 2,
+        },
+    );
     assert_eq!(bench.receive(YOU, entries(3, at(3, 7), &[3], 0)), reply(3, beyond));
     assert_eq!(bench.receive(YOU, entries(3, at(3, 3), &[3], 0)), reply(3, other));
     assert_eq!(bench.terms(), [1, 2, 2]);
@@ -150,7 +220,10 @@ fn mismatched_entries_are_rejected_with_a_hint() {
 fn only_conflicting_entries_are_deleted() {
     let mut bench = Bench::new(|_| {});
     bench.receive(YOU, entries(2, at(0, 0), &[1, 2, 2], 0));
-    assert_eq!(bench.receive(YOU, entries(2, at(0, 0), &[1], 0)), reply(2, AppendResult::UpTo(1)));
+    assert_eq!(
+        bench.receive(YOU, entries(2, at(0, 0), &[1], 0)),
+        reply(2, AppendResult::UpTo(1))
+    );
     assert_eq!(bench.terms(), [1, 2, 2], "a delayed message deletes nothing");
     bench.receive(YOU, entries(3, at(1, 1), &[2, 3], 0));
     assert_eq!(bench.terms(), [1, 2, 3]);
@@ -174,9 +247,21 @@ fn only_entries_that_match_the_leader_are_committed() {
 #[test]
 fn leader_steps_down_on_a_higher_term_but_not_on_a_pre_vote() {
     let mut bench = Bench::new(|_| {}).elected();
-    bench.receive(THIRD, Message::PreVote { term: 7, last: at(9, 9) });
+    bench.receive(
+        THIRD,
+        Message::PreVote {
+            term: 7,
+            last: at(9, 9),
+        },
+    );
     assert!(bench.raft.leads());
-    bench.receive(THIRD, Message::VoteReply { term: 7, granted: false });
+    bench.receive(
+        THIRD,
+        Message::VoteReply {
+            term: 7,
+            granted: false,
+        },
+    );
     assert_eq!((bench.raft.leads(), bench.raft.term), (false, 7));
 }
 
@@ -189,9 +274,23 @@ fn earlier_terms_are_committed_with_an_entry_of_the_current_term() {
         bench.receive(THIRD, entries(1, at(0, 0), &[1, 1], 0));
         bench.step(Event::Timer(Timer::Election));
         bench.receive(YOU, Message::VoteReply { term: 2, granted: true });
-        bench.receive(YOU, Message::AppendReply { term: 2, round: 1, result: AppendResult::UpTo(2) });
+        bench.receive(
+            YOU,
+            Message::AppendReply {
+                term: 2,
+                round: 1,
+                result: AppendResult::UpTo(2),
+            },
+        );
         assert_eq!(bench.raft.commit, early);
-        bench.receive(YOU, Message::AppendReply { term: 2, round: 1, result: AppendResult::UpTo(3) });
+        bench.receive(
+            YOU,
+            Message::AppendReply {
+                term: 2,
+                round: 1,
+                result: AppendResult::UpTo(3),
+            },
+        );
         assert_eq!(bench.raft.commit, 3);
     }
 }
@@ -205,8 +304,18 @@ fn waiting_requests_are_batched() {
     assert_eq!(to_you(bench.submit(1, put())), 1);
     assert_eq!([to_you(bench.submit(2, put())), to_you(bench.submit(3, put()))], [0, 0]);
     assert_eq!(bench.submit(3, put()), [], "a retry is not appended again");
-    let sent = bench.receive(YOU, Message::AppendReply { term: 1, round: 1, result: AppendResult::UpTo(2) });
-    assert!(matches!(&sent[..], [(YOU, Message::AppendEntries { entries, .. })] if entries.len() == 2), "{sent:?}");
+    let sent = bench.receive(
+        YOU,
+        Message::AppendReply {
+            term: 1,
+            round: 1,
+            result: AppendResult::UpTo(2),
+        },
+    );
+    assert!(
+        matches!(&sent[..], [(YOU, Message::AppendEntries { entries, .. })] if entries.len() == 2),
+        "{sent:?}"
+    );
     assert_eq!(bench.host.replies.len(), 1);
 }
 
@@ -219,7 +328,14 @@ fn replies_of_earlier_terms_are_ignored() {
         bench.step(Event::Timer(Timer::Election));
         bench.receive(YOU, Message::VoteReply { term: 2, granted: true });
         assert_eq!(bench.terms(), [1, 2]);
-        bench.receive(YOU, Message::AppendReply { term: 1, round: 1, result: AppendResult::UpTo(2) });
+        bench.receive(
+            YOU,
+            Message::AppendReply {
+                term: 1,
+                round: 1,
+                result: AppendResult::UpTo(2),
+            },
+        );
         assert_eq!(bench.raft.commit, commit);
     }
 }
@@ -231,7 +347,11 @@ fn reads_wait_for_a_new_round() {
         Some((_, Message::AppendEntries { round, .. })) => *round,
         other => panic!("{other:?}"),
     };
-    let answer = |round| Message::AppendReply { term: 1, round, result: AppendResult::UpTo(1) };
+    let answer = |round| Message::AppendReply {
+        term: 1,
+        round,
+        result: AppendResult::UpTo(1),
+    };
     for reads_start_round in [true, false] {
         let change = |options: &mut RaftOptions| {
             options.reads = ReadMode::ReadIndex;
@@ -255,7 +375,14 @@ fn rejections_confirm_no_round() {
     let mut bench = Bench::new(|options| options.reads = ReadMode::ReadIndex).elected();
     bench.step(Event::Timer(Timer::Heartbeat));
     bench.submit(1, get());
-    bench.receive(THIRD, Message::AppendReply { term: 1, round: 9, result: AppendResult::TermIsOver });
+    bench.receive(
+        THIRD,
+        Message::AppendReply {
+            term: 1,
+            round: 9,
+            result: AppendResult::TermIsOver,
+        },
+    );
     assert!(bench.host.replies.is_empty());
 }
 
@@ -274,7 +401,14 @@ fn lease_ends_before_another_leader_can_be_elected() {
         bench.host.now = asked;
         bench.step(Event::Timer(Timer::Heartbeat));
         bench.host.now = asked + Span::from_ms(150);
-        bench.receive(YOU, Message::AppendReply { term: 1, round: 2, result: AppendResult::UpTo(1) });
+        bench.receive(
+            YOU,
+            Message::AppendReply {
+                term: 1,
+                round: 2,
+                result: AppendResult::UpTo(1),
+            },
+        );
         bench.host.now = asked + Span::from_us(lease.as_us() - 1);
         bench.submit(1, get());
         assert_eq!(bench.host.replies.len(), 1);
@@ -289,7 +423,18 @@ fn lease_ends_before_another_leader_can_be_elected() {
         let mut follower = Bench::new(|options| options.reads = ReadMode::Lease);
         follower.receive(YOU, entries(1, at(0, 0), &[], 0));
         follower.host.now = Instant::START + Span::from_us(after);
-        assert_eq!(follower.receive(THIRD, Message::RequestVote { term: 2, last: at(9, 9) }).len(), votes);
+        assert_eq!(
+            follower
+                .receive(
+                    THIRD,
+                    Message::RequestVote {
+                        term: 2,
+                        last: at(9, 9)
+                    }
+                )
+                .len(),
+            votes
+        );
     }
 }
 
@@ -297,13 +442,24 @@ fn lease_ends_before_another_leader_can_be_elected() {
 #[test]
 fn snapshot_replaces_only_the_entries_it_covers() {
     let members = || Members::new(1, [ME, YOU, THIRD]);
-    let install =
-        |last| Message::InstallSnapshot { term: 2, last, machine: Arc::default(), members: members(), round: 1 };
+    let install = |last| Message::InstallSnapshot {
+        term: 2,
+        last,
+        machine: Arc::default(),
+        members: members(),
+        round: 1,
+    };
     for (last, kept) in [(at(1, 2), &[2][..]), (at(2, 2), &[]), (at(2, 9), &[])] {
         let mut bench = Bench::new(|_| {});
         bench.receive(YOU, entries(2, at(0, 0), &[1, 1, 2], 0));
-        assert_eq!(bench.receive(YOU, install(last)), reply(2, AppendResult::UpTo(last.index)));
-        assert_eq!((bench.raft.log.base(), &bench.terms()[..], bench.raft.applied), (last, kept, last.index));
+        assert_eq!(
+            bench.receive(YOU, install(last)),
+            reply(2, AppendResult::UpTo(last.index))
+        );
+        assert_eq!(
+            (bench.raft.log.base(), &bench.terms()[..], bench.raft.applied),
+            (last, kept, last.index)
+        );
         assert_eq!(bench.receive(YOU, install(at(1, 1))), reply(2, AppendResult::UpTo(1)));
         assert_eq!(bench.raft.applied, last.index, "an old snapshot has no effect");
     }
@@ -313,9 +469,18 @@ fn snapshot_replaces_only_the_entries_it_covers() {
 fn snapshot_that_cannot_be_decoded_is_ignored() {
     let mut bench = Bench::new(|_| {});
     bench.receive(YOU, entries(2, at(0, 0), &[1, 1, 2], 0));
-    let machine = MachineSnapshot { state: Some(Snapshot::Encoded(Arc::new(vec![9]))), ..MachineSnapshot::default() };
+    let machine = MachineSnapshot {
+        state: Some(Snapshot::Encoded(Arc::new(vec![9]))),
+        ..MachineSnapshot::default()
+    };
     let members = bench.raft.members().clone();
-    let install = Message::InstallSnapshot { term: 2, last: at(2, 9), machine: machine.into(), members, round: 1 };
+    let install = Message::InstallSnapshot {
+        term: 2,
+        last: at(2, 9),
+        machine: machine.into(),
+        members,
+        round: 1,
+    };
     assert_eq!(bench.receive(YOU, install), []);
     assert_eq!((bench.terms(), bench.raft.applied), (vec![1, 1, 2], 0));
 }

@@ -83,7 +83,10 @@ impl CertificateChecks {
 
     pub(super) fn record_delete_request(&mut self, server: NodeId, key: &Key, id: RequestId) {
         let crashes = self.crashes.get(&server).copied().unwrap_or(0);
-        self.requests.entry((server, key.clone())).or_default().insert((id, crashes));
+        self.requests
+            .entry((server, key.clone()))
+            .or_default()
+            .insert((id, crashes));
     }
 
     /// Updates the latest deletion of `key` if its new value is a death certificate.
@@ -92,8 +95,10 @@ impl CertificateChecks {
             && let Some(lww) = new.get::<LastWriteWins>()
             && let Some(certificate) = certificate_of(new)
         {
-            let deletion =
-                LatestDeletion { rank: lww.rank(), expires_at: certificate.activated + retention.lifetime() };
+            let deletion = LatestDeletion {
+                rank: lww.rank(),
+                expires_at: certificate.activated + retention.lifetime(),
+            };
             let latest = self.deleted.entry(key.clone()).or_insert(deletion);
             *latest = deletion.max(*latest);
         }
@@ -110,7 +115,10 @@ impl CertificateChecks {
     ) {
         self.durable.insert(node, disk.last_write());
         for (key, deletion) in &self.deleted {
-            if survivors.iter().any(|(other, server)| retains_certificate(*other, server, key)) {
+            if survivors
+                .iter()
+                .any(|(other, server)| retains_certificate(*other, server, key))
+            {
                 continue;
             }
             let will_recover = self.has_journal
@@ -124,7 +132,9 @@ impl CertificateChecks {
     /// Checks that a server creates no more deletion timestamps than it has received delete requests. A certificate
     /// that got a new timestamp later would also delete the writes made in between.
     pub(super) fn check_timestamp(&mut self, key: &Key, new: &StoredCrdt) -> InvariantResult {
-        let Some(lww) = new.get::<LastWriteWins>() else { return Ok(()) };
+        let Some(lww) = new.get::<LastWriteWins>() else {
+            return Ok(());
+        };
         if certificate_of(new).is_none() || !self.has_dedupe {
             return Ok(());
         }
@@ -143,10 +153,15 @@ impl CertificateChecks {
 
     /// Checks that a certificate that a replica has removed from its store had reached the minimum age.
     pub(super) fn check_expired(&self, key: &Key, certificate: &DeathCertificate, now: Time) -> InvariantResult {
-        let Some(retention) = &self.retention else { return Ok(()) };
+        let Some(retention) = &self.retention else {
+            return Ok(());
+        };
         let age = now.since(certificate.activated);
         check(age >= retention.age, "certificate retention", || {
-            format!("the death certificate of {key} was dropped after {age}, not {}", retention.age)
+            format!(
+                "the death certificate of {key} was dropped after {age}, not {}",
+                retention.age
+            )
         })
     }
 
@@ -160,17 +175,25 @@ impl CertificateChecks {
         store: &LatticeKVSCore,
         now: Time,
     ) -> InvariantResult {
-        let Some(retention) = &self.retention else { return Ok(()) };
-        let Some(dormant) = gossip(server).map(EpidemicGossip::dormant) else { return Ok(()) };
+        let Some(retention) = &self.retention else {
+            return Ok(());
+        };
+        let Some(dormant) = gossip(server).map(EpidemicGossip::dormant) else {
+            return Ok(());
+        };
         if before.store == *store && before.dormant == *dormant {
             return Ok(());
         }
 
         for key in before.dormant.keys().filter(|key| dormant.get(key).is_none()) {
-            let Some(awakened) = store.get(key).and_then(certificate_of) else { continue };
-            check(now.since(awakened.activated) < retention.age, "certificate retention", || {
-                format!("the death certificate of {key} has awakened, but it would expire at once")
-            })?;
+            let Some(awakened) = store.get(key).and_then(certificate_of) else {
+                continue;
+            };
+            check(
+                now.since(awakened.activated) < retention.age,
+                "certificate retention",
+                || format!("the death certificate of {key} has awakened, but it would expire at once"),
+            )?;
         }
 
         let retained = active_certificates(&before.store)
@@ -182,7 +205,10 @@ impl CertificateChecks {
             }
             let age = now.since(certificate.activated);
             check(age >= retention.lifetime(), "certificate retention", || {
-                format!("the dormant death certificate of {key} was dropped after {age}, not {}", retention.lifetime())
+                format!(
+                    "the dormant death certificate of {key} was dropped after {age}, not {}",
+                    retention.lifetime()
+                )
             })?;
         }
         Ok(())
@@ -199,22 +225,29 @@ impl CertificateChecks {
         if !self.has_journal {
             return Ok(());
         }
-        let Some(retention) = &self.retention else { return Ok(()) };
-        let Some(dormant) = gossip(server).map(EpidemicGossip::dormant) else { return Ok(()) };
+        let Some(retention) = &self.retention else {
+            return Ok(());
+        };
+        let Some(dormant) = gossip(server).map(EpidemicGossip::dormant) else {
+            return Ok(());
+        };
         let node = step.node;
 
         if step.has_started {
             self.check_recovered(step, server, store, dormant, now)?;
             self.journaled.retain(|(site, _), _| *site != node);
         } else {
-            self.journaled.retain(|(site, key), _| *site != node || knows_key(store, dormant, key));
+            self.journaled
+                .retain(|(site, key), _| *site != node || knows_key(store, dormant, key));
         }
 
         let write = step.cluster.disk(node).last_write();
         for (key, certificate) in active_certificates(store).chain(dormant_certificates(dormant)) {
             if is_retention_site(certificate, node) {
                 let expires_at = certificate.activated + retention.lifetime();
-                self.journaled.entry((node, key.clone())).or_insert(JournaledCertificate { write, expires_at });
+                self.journaled
+                    .entry((node, key.clone()))
+                    .or_insert(JournaledCertificate { write, expires_at });
             }
         }
         Ok(())
@@ -250,11 +283,16 @@ impl CertificateChecks {
     /// Checks that no deleted value has reappeared while a certificate should prevent it.
     pub(super) fn check_no_resurrection(&self, store: &LatticeKVSCore, now: Time) -> InvariantResult {
         for (key, deletion) in &self.deleted {
-            let is_forgotten = self.forgotten.get(key).is_some_and(|forgotten| *forgotten >= deletion.rank);
+            let is_forgotten = self
+                .forgotten
+                .get(key)
+                .is_some_and(|forgotten| *forgotten >= deletion.rank);
             if is_forgotten || now >= deletion.expires_at {
                 continue;
             }
-            let Some(lww) = store.get(key).and_then(StoredCrdt::get::<LastWriteWins>) else { continue };
+            let Some(lww) = store.get(key).and_then(StoredCrdt::get::<LastWriteWins>) else {
+                continue;
+            };
             if lww.certificate().is_none() && lww.rank() < deletion.rank {
                 let (time, _) = deletion.rank;
                 let what = format!("{key} was deleted at {time}, but an older value has reappeared");
@@ -275,7 +313,10 @@ fn retains_certificate(node: NodeId, server: &Server, key: &Key) -> bool {
 
 /// Whether a replica keeps a death certificate dormant after all others have dropped it.
 fn is_retention_site(certificate: &DeathCertificate, node: NodeId) -> bool {
-    certificate.retained_by.as_deref().is_some_and(|sites| sites.contains(&node))
+    certificate
+        .retained_by
+        .as_deref()
+        .is_some_and(|sites| sites.contains(&node))
 }
 
 /// Whether a replica has a value, an active certificate or a dormant certificate for `key`.
@@ -284,7 +325,9 @@ fn knows_key(store: &LatticeKVSCore, dormant: &Dormant, key: &Key) -> bool {
 }
 
 fn active_certificates(store: &LatticeKVSCore) -> impl Iterator<Item = (&Key, &DeathCertificate)> {
-    store.iter().filter_map(|(key, stored)| Some((key, certificate_of(stored)?)))
+    store
+        .iter()
+        .filter_map(|(key, stored)| Some((key, certificate_of(stored)?)))
 }
 
 fn dormant_certificates(dormant: &Dormant) -> impl Iterator<Item = (&Key, &DeathCertificate)> {

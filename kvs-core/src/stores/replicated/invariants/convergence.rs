@@ -40,9 +40,13 @@ impl GossipInvariants {
     }
 
     fn check_shard(&self, replicas: &[NodeId], cluster: &dyn ClusterView, facts: &RunFacts) -> InvariantResult {
-        let stores: Vec<(NodeId, &LatticeKVSCore)> =
-            replicas.iter().filter_map(|node| Some((*node, lattice_of(cluster.server(*node)?)?))).collect();
-        let Some(&(first_node, first_store)) = stores.first() else { return Ok(()) };
+        let stores: Vec<(NodeId, &LatticeKVSCore)> = replicas
+            .iter()
+            .filter_map(|node| Some((*node, lattice_of(cluster.server(*node)?)?)))
+            .collect();
+        let Some(&(first_node, first_store)) = stores.first() else {
+            return Ok(());
+        };
         self.certificates.check_no_resurrection(first_store, cluster.now())?;
 
         for (node, store) in &stores {
@@ -63,7 +67,10 @@ impl GossipInvariants {
             if let Some(register) = first_store.get(key).and_then(StoredCrdt::get::<Siblings>)
                 && let Some((_, value)) = register.versions().find(|(dot, _)| request.context.covers(*dot))
             {
-                let what = format!("{} was acknowledged, but has not replaced {value}, which it had seen", request.op);
+                let what = format!(
+                    "{} was acknowledged, but has not replaced {value}, which it had seen",
+                    request.op
+                );
                 return violated_at("replica convergence", NodeId(0), what);
             }
             // Look at all replicas: even if they agree that a key is deleted, their death certificates can come from
@@ -87,7 +94,9 @@ impl GossipInvariants {
             return stored.is_some_and(|all| all.get::<SetUnion<Value>>().is_none_or(|set| set.0.contains(argument)));
         }
 
-        let Some(stored) = request.op.written().and_then(|key| store.get(key)) else { return false };
+        let Some(stored) = request.op.written().and_then(|key| store.get(key)) else {
+            return false;
+        };
         if let Some(register) = stored.get::<Siblings>() {
             // The write replaces all siblings that its client had read.
             let has_replaced = register.context().has_seen(&request.context)
@@ -119,7 +128,9 @@ impl GossipInvariants {
         }
 
         versions.any(|version| match version {
-            VersionId::Dot(dot) => stored.get::<Siblings>().is_some_and(|register| register.context().covers(*dot)),
+            VersionId::Dot(dot) => stored
+                .get::<Siblings>()
+                .is_some_and(|register| register.context().covers(*dot)),
             // Once the certificate of a later deletion has expired, an even older value may come back.
             VersionId::Stamp(time, replica) => {
                 let deletion = self.certificates.latest_deletion(key);
@@ -135,9 +146,19 @@ impl GossipInvariants {
 /// Returns the replicas that are up, by their shard in the newest shard map.
 fn replicas_by_shard(cluster: &dyn ClusterView) -> Vec<Vec<NodeId>> {
     let is_replica = |node: &NodeId| cluster.is_up(*node) && cluster.server(*node).is_some();
-    let views = cluster.node_ids().filter_map(|node| Some(sharding(cluster.server(node)?)?.map().view()));
+    let views = cluster
+        .node_ids()
+        .filter_map(|node| Some(sharding(cluster.server(node)?)?.map().view()));
     let replicas: Vec<NodeId> = cluster.node_ids().filter(is_replica).collect();
-    let Some(view) = views.max_by_key(|view| view.epoch) else { return vec![replicas] };
-    let members = |shard: &Shard| replicas.iter().copied().filter(|node| shard.nodes.contains(node)).collect();
+    let Some(view) = views.max_by_key(|view| view.epoch) else {
+        return vec![replicas];
+    };
+    let members = |shard: &Shard| {
+        replicas
+            .iter()
+            .copied()
+            .filter(|node| shard.nodes.contains(node))
+            .collect()
+    };
     view.shards.iter().map(members).collect()
 }

@@ -113,12 +113,17 @@ impl Invariant for GossipInvariants {
             // A step can serve several waiting requests. This write may have replaced what an earlier read of the step
             // returned. If it has a version, it may also have released writes of other keys that were held back.
             let may_change = |key: &Key| Some(key) == request.op.key() || response.seen.versions.is_some();
-            self.reads.retain(|read| read.server != server || !may_change(&read.key));
+            self.reads
+                .retain(|read| read.server != server || !may_change(&read.key));
             self.writes.push((server, response.clone()));
         } else if !self.has_journal
             && let Some(key) = request.op.key()
         {
-            self.reads.push(AnsweredRead { server, key: key.clone(), response: response.clone() });
+            self.reads.push(AnsweredRead {
+                server,
+                key: key.clone(),
+                response: response.clone(),
+            });
         }
         Ok(())
     }
@@ -146,7 +151,12 @@ impl Invariant for GossipInvariants {
         for node in core::mem::take(&mut self.crashed) {
             self.on_crash(node, cluster, facts);
         }
-        for AnsweredRead { server: node, key, response } in core::mem::take(&mut self.reads) {
+        for AnsweredRead {
+            server: node,
+            key,
+            response,
+        } in core::mem::take(&mut self.reads)
+        {
             if let Some(server) = cluster.server(node) {
                 check_read(&key, &response, server).map_err(|violated| violated.at(node))?;
             }
@@ -155,7 +165,9 @@ impl Invariant for GossipInvariants {
             if let Some(request) = facts.requests.get(&response.id)
                 && let Some(created) = &response.seen.versions
             {
-                self.versions.check_dependencies(request, created).map_err(|violated| violated.at(node))?;
+                self.versions
+                    .check_dependencies(request, created)
+                    .map_err(|violated| violated.at(node))?;
             }
         }
         Ok(())
@@ -204,7 +216,8 @@ impl GossipInvariants {
             .filter_map(|other| Some((other, cluster.server(other)?)))
             .collect();
         self.record_lost_writes(&survivors, facts);
-        self.certificates.record_losses(node, self.previous.get(node), cluster.disk(node), &survivors);
+        self.certificates
+            .record_losses(node, self.previous.get(node), cluster.disk(node), &survivors);
     }
 
     /// Checks the keys that a step has changed or removed. `now` is the server's wall clock.
@@ -246,7 +259,10 @@ impl GossipInvariants {
         if let Some(old) = old
             && !is_at_most(old, new)
         {
-            return violated("monotonic state", format!("the new value of {key} has lost a part of the old one"));
+            return violated(
+                "monotonic state",
+                format!("the new value of {key} has lost a part of the old one"),
+            );
         }
 
         self.certificates.check_timestamp(key, new)?;
@@ -271,7 +287,10 @@ fn check_read(key: &Key, response: &Response, server: &Server) -> InvariantResul
     let visibility = server.get().and_then(DirectServer::visibility);
     // A version that is still hidden from other clients may be returned to a client that has already seen it.
     if let Some(visibility) = visibility
-        && visibility.held().iter().any(|(other, stored)| other == key && stored.read() == response.result)
+        && visibility
+            .held()
+            .iter()
+            .any(|(other, stored)| other == key && stored.read() == response.result)
     {
         return Ok(());
     }
@@ -281,13 +300,18 @@ fn check_read(key: &Key, response: &Response, server: &Server) -> InvariantResul
     let context = stored.map(StoredCrdt::context).unwrap_or_default();
     let expected = KVSResponse::GetResult { values, context };
     check(expected == response.result, "reads return written values", || {
-        format!("a read of {key} was answered {}, but the store has {expected}", response.result)
+        format!(
+            "a read of {key} was answered {}, but the store has {expected}",
+            response.result
+        )
     })
 }
 
 /// Checks that newly applied updates came after all their dependencies.
 fn check_causal_delivery(before: Option<&ReplicaState>, server: &Server) -> InvariantResult {
-    let Some(updates) = gossip(server).and_then(EpidemicGossip::updates) else { return Ok(()) };
+    let Some(updates) = gossip(server).and_then(EpidemicGossip::updates) else {
+        return Ok(());
+    };
     let applied_before = before.and_then(|before| before.applied.as_ref());
     for (replica, last) in updates.applied().iter() {
         let first_new = applied_before.map_or(0, |applied| applied.get(replica)) + 1;
@@ -304,8 +328,12 @@ fn check_causal_delivery(before: Option<&ReplicaState>, server: &Server) -> Inva
 
 /// Checks that rumors stay removed until their key changes.
 fn check_rumors(before: Option<&ReplicaState>, server: &Server) -> InvariantResult {
-    let Some(old) = before.and_then(|before| before.rumors.as_ref()) else { return Ok(()) };
-    let Some(new) = gossip(server).map(EpidemicGossip::rumors) else { return Ok(()) };
+    let Some(old) = before.and_then(|before| before.rumors.as_ref()) else {
+        return Ok(());
+    };
+    let Some(new) = gossip(server).map(EpidemicGossip::rumors) else {
+        return Ok(());
+    };
     if old == new {
         return Ok(());
     }

@@ -29,7 +29,9 @@ impl ReplicaState {
             store: store.clone(),
             rumors: gossip.map(|gossip| gossip.rumors().clone()),
             dormant: gossip.map(|gossip| gossip.dormant().clone()).unwrap_or_default(),
-            applied: gossip.and_then(EpidemicGossip::updates).map(|updates| updates.applied().clone()),
+            applied: gossip
+                .and_then(EpidemicGossip::updates)
+                .map(|updates| updates.applied().clone()),
         }
     }
 }
@@ -40,7 +42,9 @@ pub(super) fn gossip(server: &Server) -> Option<&EpidemicGossip> {
 
 /// Returns a server's data, or `None` if the server doesn't store lattice values.
 pub(super) fn lattice_of(server: &Server) -> Option<&LatticeKVSCore> {
-    let StorageRef::Lattice(store) = server.storage() else { return None };
+    let StorageRef::Lattice(store) = server.storage() else {
+        return None;
+    };
     (store as &dyn Any).downcast_ref()
 }
 

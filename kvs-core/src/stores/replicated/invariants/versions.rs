@@ -34,14 +34,20 @@ impl VersionChecks {
     ) -> InvariantResult {
         let versions = versions_in(new);
         for (version, value) in &versions {
-            let known = self.values.entry((key.clone(), version.clone())).or_insert_with(|| value.clone());
+            let known = self
+                .values
+                .entry((key.clone(), version.clone()))
+                .or_insert_with(|| value.clone());
             check(known == value, "unique versions", || {
                 format!("{key}: version {version} means both {known} and {value}")
             })?;
         }
 
         let replaced = self.replaced.entry(node).or_default();
-        if let Some(back) = versions.keys().find(|version| replaced.contains(&(key.clone(), (*version).clone()))) {
+        if let Some(back) = versions
+            .keys()
+            .find(|version| replaced.contains(&(key.clone(), (*version).clone())))
+        {
             return violated(
                 "replaced versions stay gone",
                 format!("{key}: {back} was replaced here, but has reappeared"),
@@ -49,7 +55,10 @@ impl VersionChecks {
         }
 
         let old_versions = old.map(versions_in).unwrap_or_default();
-        for version in old_versions.into_keys().filter(|version| !versions.contains_key(version)) {
+        for version in old_versions
+            .into_keys()
+            .filter(|version| !versions.contains_key(version))
+        {
             replaced.insert((key.clone(), version));
         }
         Ok(())
@@ -57,12 +66,19 @@ impl VersionChecks {
 
     /// Records the dependencies of a [`Causal`] value, and checks that its version is newer than all of them.
     pub(super) fn check_causal_order(&mut self, key: &Key, new: &StoredCrdt) -> InvariantResult {
-        let Some(causal) = new.get::<Causal>() else { return Ok(()) };
-        self.causes.entry((key.clone(), causal.version)).or_insert_with(|| causal.dependencies.clone());
+        let Some(causal) = new.get::<Causal>() else {
+            return Ok(());
+        };
+        self.causes
+            .entry((key.clone(), causal.version))
+            .or_insert_with(|| causal.dependencies.clone());
 
         for (cause, version) in &causal.dependencies.0 {
             check(version.lamport < causal.version.lamport, "causal version order", || {
-                format!("{key}: version {} is not newer than its dependency {cause}", causal.version)
+                format!(
+                    "{key}: version {} is not newer than its dependency {cause}",
+                    causal.version
+                )
             })?;
         }
         Ok(())
@@ -71,9 +87,13 @@ impl VersionChecks {
     /// Checks that the versions that a write has created depend on everything that its client had seen. This includes
     /// deletions, because a client that sees a deletion must also see its causes.
     pub(super) fn check_dependencies(&self, request: &Request, created: &Dependencies) -> InvariantResult {
-        let Some(seen) = request.seen.versions.as_deref() else { return Ok(()) };
+        let Some(seen) = request.seen.versions.as_deref() else {
+            return Ok(());
+        };
         for (key, version) in &created.0 {
-            let Some(causes) = self.causes.get(&(key.clone(), *version)) else { continue };
+            let Some(causes) = self.causes.get(&(key.clone(), *version)) else {
+                continue;
+            };
             let is_missing = |(cause, needed): &(&Key, &CausalVersion)| causes.0.get(*cause) < Some(*needed);
             if let Some((cause, _)) = seen.0.iter().find(is_missing) {
                 let what = format!(
@@ -130,7 +150,10 @@ impl fmt::Display for VersionId {
 /// Returns the versions that a stored value contains.
 fn versions_in(stored: &StoredCrdt) -> SortedMap<VersionId, Value> {
     if let Some(register) = stored.get::<Siblings>() {
-        return register.versions().map(|(dot, value)| (VersionId::Dot(dot), value.clone())).collect();
+        return register
+            .versions()
+            .map(|(dot, value)| (VersionId::Dot(dot), value.clone()))
+            .collect();
     }
     let id = |value: &Value| match (stored.get::<LastWriteWins>(), stored.version()) {
         (Some(lww), _) => VersionId::Stamp(lww.time, lww.replica),

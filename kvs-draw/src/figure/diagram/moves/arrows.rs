@@ -42,12 +42,20 @@ impl Diagram<'_> {
     pub(super) fn draw_deliveries(&self, canvas: &mut Canvas, contents: &MoveContents<'_>) -> Vec<MoveArrow> {
         let mut arrows = Vec::new();
         for flight in contents.deliveries() {
-            let Some(arrival) = flight.ended.filter(|ended| self.shows(*ended)) else { continue };
-            let Some(line) = self.delivery_line(flight, arrival, &contents.signs) else { continue };
+            let Some(arrival) = flight.ended.filter(|ended| self.shows(*ended)) else {
+                continue;
+            };
+            let Some(line) = self.delivery_line(flight, arrival, &contents.signs) else {
+                continue;
+            };
 
             let term = message_term(flight, &contents.states);
             let hue = self.hue_of_person(flight).or(term.map(hue_of_term)).unwrap_or("muted");
-            let is_circled = self.run.options.circle.is_some_and(|circle| circle.is_around(arrival.time, flight.to));
+            let is_circled = self
+                .run
+                .options
+                .circle
+                .is_some_and(|circle| circle.is_around(arrival.time, flight.to));
             let weight = if is_circled { "thick" } else { "firm" };
             if arrival.time == self.now.time && !self.run.options.is_file {
                 // Animate the arrows of the latest move.
@@ -60,7 +68,12 @@ impl Diagram<'_> {
             canvas.avoid(&[line.from, line.to]);
 
             let label = self.delivery_label(flight, arrival, term, contents);
-            arrows.push(MoveArrow { line, hue, label, is_circled });
+            arrows.push(MoveArrow {
+                line,
+                hue,
+                label,
+                is_circled,
+            });
         }
         arrows
     }
@@ -137,21 +150,33 @@ impl Diagram<'_> {
     /// other servers ever arrive. After such a step, the person knows something that the other servers don't.
     pub(super) fn draw_undelivered_updates(&self, canvas: &mut Canvas, events: &Events<'_>) -> Vec<MoveArrow> {
         let mut arrows = Vec::new();
-        for step in events.flights.chunk_by(|one, next| one.from == next.from && one.sent == next.sent) {
+        for step in events
+            .flights
+            .chunk_by(|one, next| one.from == next.from && one.sent == next.sent)
+        {
             let has_reply = step.iter().any(|flight| flight.message.as_response().is_some());
-            let updates: Vec<_> =
-                step.iter().filter(|flight| self.run.config.is_server(flight.to) && flight.to != flight.from).collect();
+            let updates: Vec<_> = step
+                .iter()
+                .filter(|flight| self.run.config.is_server(flight.to) && flight.to != flight.from)
+                .collect();
             if !has_reply || updates.iter().any(|update| update.ended.is_some()) {
                 continue;
             }
             let Some(update) = updates.first() else { continue };
-            let Some(line) = self.undelivered_line(update) else { continue };
+            let Some(line) = self.undelivered_line(update) else {
+                continue;
+            };
 
             canvas.line("stroke dashed muted", &[line.from, line.to]);
             canvas.cross(line.to);
             canvas.reserve(line.to);
             canvas.avoid(&[line.from, line.to]);
-            arrows.push(MoveArrow { line, hue: "muted", label: message_words(update.message), is_circled: false });
+            arrows.push(MoveArrow {
+                line,
+                hue: "muted",
+                label: message_words(update.message),
+                is_circled: false,
+            });
         }
         arrows
     }
@@ -182,7 +207,10 @@ impl Diagram<'_> {
             for anchor in [MIDDLE, END, START] {
                 let spots: Vec<Spot> = LABEL_FRACTIONS
                     .into_iter()
-                    .map(|fraction| Spot { at: arrow.line.at(fraction), anchor })
+                    .map(|fraction| Spot {
+                        at: arrow.line.at(fraction),
+                        anchor,
+                    })
                     .filter(|spot| self.distance_to_nearest_line(spot.at) > LABEL_OFFSET)
                     .collect();
                 if canvas.label_on("plate", &look, text, &spots) {

@@ -33,7 +33,10 @@ pub(super) struct MoveColumns {
 impl MoveColumns {
     pub(super) fn horizontal(run: RunView<'_>, contents: &MoveContents<'_>) -> Self {
         let knots = place_columns(run, contents, HORIZONTAL_SPACING, |sign| sign.kind.half_width());
-        Self { knots, runs_down: false }
+        Self {
+            knots,
+            runs_down: false,
+        }
     }
 
     pub(super) fn vertical(run: RunView<'_>, contents: &MoveContents<'_>) -> Self {
@@ -54,11 +57,21 @@ impl MoveColumns {
     /// Scales the columns to fit on lines of this extent, in a figure of this height.
     pub(super) fn to_axis(&self, run: RunView<'_>, lines: Extent, height: f64) -> Axis {
         let tail = if self.runs_down { VERTICAL_TAIL } else { HORIZONTAL_TAIL };
-        let extent = Extent { end: lines.end - tail, ..lines };
+        let extent = Extent {
+            end: lines.end - tail,
+            ..lines
+        };
 
         let shows_whole_run = run.options.is_file || run.options.cursor.is_some();
-        let overflow = if shows_whole_run { AxisOverflow::Squeeze } else { AxisOverflow::Crop };
-        Axis { runs_down: self.runs_down, ..Axis::logical(&self.knots, run.now(), extent, overflow, height) }
+        let overflow = if shows_whole_run {
+            AxisOverflow::Squeeze
+        } else {
+            AxisOverflow::Crop
+        };
+        Axis {
+            runs_down: self.runs_down,
+            ..Axis::logical(&self.knots, run.now(), extent, overflow, height)
+        }
     }
 }
 
@@ -79,7 +92,10 @@ fn place_columns(
         let is_in_column = |at: Stamp| at >= stamp && stamps.get(index + 1).is_none_or(|next| at < *next);
         let mut radii = Vec::new();
         for node in run.world.node_ids() {
-            let signs = contents.signs.iter().filter(|sign| sign.node == node && is_in_column(sign.at));
+            let signs = contents
+                .signs
+                .iter()
+                .filter(|sign| sign.node == node && is_in_column(sign.at));
             if let Some(most_important) = signs.min_by_key(|sign| &sign.kind) {
                 // Signs keep their size when the axis is squeezed, so leave extra room for that case.
                 radii.push((node, radius_of(most_important) / LOGICAL_SCALE_MIN));
@@ -101,7 +117,10 @@ fn place_columns(
 /// Returns the moments that get a column, in order.
 fn column_stamps(run: RunView<'_>, contents: &MoveContents<'_>) -> Vec<Stamp> {
     let moves = contents.moves.instants.iter().copied();
-    let mut stamps: Vec<Stamp> = moves.filter(|time| affects_a_node(run, *time)).map(Stamp::start_of).collect();
+    let mut stamps: Vec<Stamp> = moves
+        .filter(|time| affects_a_node(run, *time))
+        .map(Stamp::start_of)
+        .collect();
 
     // A message that is sent and delivered within one move gets an extra column for its arrival.
     for flight in contents.deliveries() {
@@ -118,5 +137,13 @@ fn column_stamps(run: RunView<'_>, contents: &MoveContents<'_>) -> Vec<Stamp> {
 /// Whether the move at this time does more than drop or duplicate messages in the network.
 fn affects_a_node(run: RunView<'_>, time: Time) -> bool {
     let mut inputs = run.player.recording().inputs().iter().filter(|(at, _)| at.time == time);
-    inputs.any(|(_, input)| !matches!(input, Input::Message { fate: Fate::Drop | Fate::Duplicate, .. }))
+    inputs.any(|(_, input)| {
+        !matches!(
+            input,
+            Input::Message {
+                fate: Fate::Drop | Fate::Duplicate,
+                ..
+            }
+        )
+    })
 }

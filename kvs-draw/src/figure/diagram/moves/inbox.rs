@@ -78,11 +78,16 @@ struct InboxPage<'a> {
 impl Controls {
     /// Shows the next page of a node's inbox.
     pub(crate) fn turn_page(&mut self, node: NodeId) {
-        self.pages_turned = Some(TurnedPages { node, count: self.pages_turned_at(node) + 1 });
+        self.pages_turned = Some(TurnedPages {
+            node,
+            count: self.pages_turned_at(node) + 1,
+        });
     }
 
     fn pages_turned_at(&self, node: NodeId) -> usize {
-        self.pages_turned.filter(|pages| pages.node == node).map_or(0, |pages| pages.count)
+        self.pages_turned
+            .filter(|pages| pages.node == node)
+            .map_or(0, |pages| pages.count)
     }
 
     fn is_hinted(&self, message: &WaitingMessage) -> bool {
@@ -91,13 +96,26 @@ impl Controls {
 
     fn page(&self, node: NodeId, page_size: usize) -> InboxPage<'_> {
         // The first page gets the hinted message and the newest ones. Superseded and ignored messages come last.
-        let mut all: Vec<_> =
-            self.inbox.iter().enumerate().rev().filter(|(_, message)| message.name.to == node).collect();
+        let mut all: Vec<_> = self
+            .inbox
+            .iter()
+            .enumerate()
+            .rev()
+            .filter(|(_, message)| message.name.to == node)
+            .collect();
         all.sort_by_key(|(_, message)| (!self.is_hinted(message), message.is_ignored, message.is_superseded));
 
-        let mut messages = all.chunks(page_size).cycle().nth(self.pages_turned_at(node)).unwrap_or_default().to_vec();
+        let mut messages = all
+            .chunks(page_size)
+            .cycle()
+            .nth(self.pages_turned_at(node))
+            .unwrap_or_default()
+            .to_vec();
         messages.sort_by_key(|(index, message)| (message.name.from, *index));
-        InboxPage { others: all.len() - messages.len(), messages }
+        InboxPage {
+            others: all.len() - messages.len(),
+            messages,
+        }
     }
 }
 
@@ -113,7 +131,11 @@ struct MessageChip<'a> {
 
 impl Diagram<'_> {
     fn target_height(&self) -> f64 {
-        if self.axis.runs_down { TOUCH_TARGET_HEIGHT } else { MOUSE_TARGET_HEIGHT }
+        if self.axis.runs_down {
+            TOUCH_TARGET_HEIGHT
+        } else {
+            MOUSE_TARGET_HEIGHT
+        }
     }
 
     pub(super) fn draw_inbox(
@@ -131,16 +153,26 @@ impl Diagram<'_> {
         self.draw_inbox_title(canvas, node, &page, area);
 
         for (slot, (index, message)) in page.messages.into_iter().enumerate() {
-            let Some(flight) = events.flights.iter().find(|flight| flight.id == message.id) else { continue };
+            let Some(flight) = events.flights.iter().find(|flight| flight.id == message.id) else {
+                continue;
+            };
             let hue = if message.is_ignored {
                 "muted"
             } else {
-                self.hue_of_person(flight).or(message.term.map(hue_of_term)).unwrap_or_default()
+                self.hue_of_person(flight)
+                    .or(message.term.map(hue_of_term))
+                    .unwrap_or_default()
             };
             let corner = point(area.left + GAP, area.top + TITLE_HEIGHT + slot as f64 * chip_pitch);
             let chip_area = Area::from_corner(corner, area.width() - 2.0 * GAP, self.target_height());
 
-            let chip = MessageChip { index, message, flight, hue, area: chip_area };
+            let chip = MessageChip {
+                index,
+                message,
+                flight,
+                hue,
+                area: chip_area,
+            };
             self.link_chip_to_sender(canvas, controls, &chip, area);
             self.draw_chip(canvas, controls, &chip);
         }
@@ -152,20 +184,43 @@ impl Diagram<'_> {
 
         // Below a vertical line, an inbox is too narrow for both texts.
         if page.others == 0 || !self.axis.runs_down {
-            canvas.text("small muted", point(inbox.left + 2.0 * MARGIN, y), START, &format!("to {name}"));
+            canvas.text(
+                "small muted",
+                point(inbox.left + 2.0 * MARGIN, y),
+                START,
+                &format!("to {name}"),
+            );
         }
         if page.others > 0 {
-            canvas.text("bold now", point(inbox.right - 2.0 * MARGIN, y), END, &format!("{} more ▸", page.others));
-            let title = Area { bottom: inbox.top + TITLE_HEIGHT, ..inbox };
-            canvas.button(title, format!("Show other messages to {name}"), ("data-more", node.index()));
+            canvas.text(
+                "bold now",
+                point(inbox.right - 2.0 * MARGIN, y),
+                END,
+                &format!("{} more ▸", page.others),
+            );
+            let title = Area {
+                bottom: inbox.top + TITLE_HEIGHT,
+                ..inbox
+            };
+            canvas.button(
+                title,
+                format!("Show other messages to {name}"),
+                ("data-more", node.index()),
+            );
         }
     }
 
     /// Draws a dotted line to a chip from the point where its message was sent.
     fn link_chip_to_sender(&self, canvas: &mut Canvas, controls: &Controls, chip: &MessageChip<'_>, inbox: Area) {
-        let Some(start) = self.point_on_line(chip.flight.from, chip.flight.sent) else { return };
+        let Some(start) = self.point_on_line(chip.flight.from, chip.flight.sent) else {
+            return;
+        };
         let center = chip.area.middle();
-        let end = if self.axis.runs_down { point(center.x, inbox.top) } else { point(chip.area.left, center.y) };
+        let end = if self.axis.runs_down {
+            point(center.x, inbox.top)
+        } else {
+            point(chip.area.left, center.y)
+        };
 
         let weight = if controls.is_hinted(chip.message) { "thick" } else { "" };
         let look = format!("stroke dotted {weight} {}", chip.hue);
@@ -173,14 +228,27 @@ impl Diagram<'_> {
     }
 
     fn draw_chip(&self, canvas: &mut Canvas, controls: &Controls, chip: &MessageChip<'_>) {
-        let MessageChip { index, message, hue, area, .. } = *chip;
+        let MessageChip {
+            index,
+            message,
+            hue,
+            area,
+            ..
+        } = *chip;
         if controls.is_hinted(message) {
             canvas.hint_at(area, TARGET_CORNER_RADIUS);
         }
         canvas.rounded(&format!("outline {hue}"), area, TARGET_CORNER_RADIUS);
 
         let has_exchange = !controls.is_locked && message.is_answered && area.width() > WIDTH_WITH_EXCHANGE_MIN;
-        let body = if has_exchange { Area { right: area.right - EXCHANGE_WIDTH, ..area } } else { area };
+        let body = if has_exchange {
+            Area {
+                right: area.right - EXCHANGE_WIDTH,
+                ..area
+            }
+        } else {
+            area
+        };
         self.label_chip(canvas, chip, body);
         if controls.is_locked {
             return;
@@ -189,13 +257,24 @@ impl Diagram<'_> {
         let from = self.run.name(message.name.from);
         let to = self.run.name(message.name.to);
         let term = term_suffix(message);
-        let ignored = if message.is_ignored { ", which would ignore it" } else { "" };
+        let ignored = if message.is_ignored {
+            ", which would ignore it"
+        } else {
+            ""
+        };
         let name = format!("Deliver “{}” from {from}{term} to {to}{ignored}", message.label);
         canvas.button(body, name.clone(), ("data-deliver", index));
         if has_exchange {
-            let exchange = Area { left: body.right, ..area };
+            let exchange = Area {
+                left: body.right,
+                ..area
+            };
             draw_exchange_icon(canvas, exchange, hue);
-            canvas.button(exchange, format!("{name}, and bring the answer back"), ("data-exchange", index));
+            canvas.button(
+                exchange,
+                format!("{name}, and bring the answer back"),
+                ("data-exchange", index),
+            );
         }
     }
 
@@ -209,12 +288,24 @@ impl Diagram<'_> {
         let brief = chip.flight.message.label().brief();
         let choices = [message.label.as_str(), &brief, up_to_first_detail(&brief)];
         let title = first_that_fits("bold", room, &choices, &message.name.kind);
-        canvas.text(&format!("bold {}", chip.hue), point(x, y - CHIP_LINE_OFFSET), START, &title);
+        canvas.text(
+            &format!("bold {}", chip.hue),
+            point(x, y - CHIP_LINE_OFFSET),
+            START,
+            &title,
+        );
 
         let from = self.run.name(message.name.from);
         let term = term_suffix(message);
-        let number = message.term.map(|term| format!(", {}", term.number())).unwrap_or_default();
-        let choices: [&str; 3] = [&format!("from {from}{term}"), &format!("{from}{term}"), &format!("{from}{number}")];
+        let number = message
+            .term
+            .map(|term| format!(", {}", term.number()))
+            .unwrap_or_default();
+        let choices: [&str; 3] = [
+            &format!("from {from}{term}"),
+            &format!("{from}{term}"),
+            &format!("{from}{number}"),
+        ];
         let sender = first_that_fits("small", room, &choices, from);
         canvas.text("small muted", point(x, y + CHIP_LINE_OFFSET), START, &sender);
     }
@@ -228,11 +319,28 @@ impl Diagram<'_> {
         area: Area,
         are_stacked: bool,
     ) {
-        let offers: Vec<_> = controls.offers.iter().enumerate().filter(|(_, offer)| offer.node == Some(node)).collect();
+        let offers: Vec<_> = controls
+            .offers
+            .iter()
+            .enumerate()
+            .filter(|(_, offer)| offer.node == Some(node))
+            .collect();
         let share_of = |length: f64| (length + GAP) / offers.len() as f64 - GAP;
-        let width = if are_stacked { area.width() } else { share_of(area.width()) };
-        let height = if are_stacked { share_of(area.height()).min(self.target_height()) } else { area.height() };
-        let step = if are_stacked { point(0.0, height + GAP) } else { point(width + GAP, 0.0) };
+        let width = if are_stacked {
+            area.width()
+        } else {
+            share_of(area.width())
+        };
+        let height = if are_stacked {
+            share_of(area.height()).min(self.target_height())
+        } else {
+            area.height()
+        };
+        let step = if are_stacked {
+            point(0.0, height + GAP)
+        } else {
+            point(width + GAP, 0.0)
+        };
 
         for (slot, (index, offer)) in offers.into_iter().enumerate() {
             let button = Area::from_corner(point(area.left, area.top) + step * slot as f64, width, height);
@@ -241,7 +349,11 @@ impl Diagram<'_> {
             }
             canvas.rounded("button", button, TARGET_CORNER_RADIUS);
             draw_wrapped_text(canvas, button.middle(), width - BUTTON_TEXT_PADDING, &offer.label);
-            canvas.button(button, format!("{}: {}", self.run.name(node), offer.label), ("data-offer", index));
+            canvas.button(
+                button,
+                format!("{}: {}", self.run.name(node), offer.label),
+                ("data-offer", index),
+            );
         }
     }
 }
@@ -253,7 +365,11 @@ fn term_suffix(message: &WaitingMessage) -> String {
 
 /// Returns the first choice that is at most `room` wide, or else `fallback`, shortened if necessary.
 fn first_that_fits(look: &str, room: f64, choices: &[&str], fallback: &str) -> String {
-    let fitting = choices.iter().copied().chain([fallback]).find(|text| text_width(look, text) <= room);
+    let fitting = choices
+        .iter()
+        .copied()
+        .chain([fallback])
+        .find(|text| text_width(look, text) <= room);
     fitting.map_or_else(|| fitted(look, fallback, room), String::from)
 }
 
@@ -273,6 +389,11 @@ fn draw_wrapped_text(canvas: &mut Canvas, center: Point, width: f64, text: &str)
     let lines = wrapped(text, width / em);
     let first_y = center.y - (lines.len() as f64 - 1.0) * BUTTON_LINE_HEIGHT / 2.0;
     for (index, line) in lines.iter().enumerate() {
-        canvas.text("bold", point(center.x, first_y + index as f64 * BUTTON_LINE_HEIGHT), MIDDLE, line);
+        canvas.text(
+            "bold",
+            point(center.x, first_y + index as f64 * BUTTON_LINE_HEIGHT),
+            MIDDLE,
+            line,
+        );
     }
 }

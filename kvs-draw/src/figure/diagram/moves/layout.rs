@@ -92,7 +92,9 @@ impl MoveLayout {
     }
 
     fn horizontal(run: RunView<'_>, width: f64, contents: &MoveContents<'_>) -> Self {
-        let MoveContents { moves, nodes, servers, .. } = contents;
+        let MoveContents {
+            moves, nodes, servers, ..
+        } = contents;
         let button_placement = if !has_buttons(run, moves) {
             ButtonPlacement::Nowhere
         } else if nodes.len() > LINES_WITH_BUTTONS_BELOW_MAX {
@@ -101,7 +103,11 @@ impl MoveLayout {
             ButtonPlacement::BelowFields
         };
 
-        let fields_width = if width > WIDE_FIGURE_WIDTH { WIDE_CARD_WIDTH } else { cards::WIDTH };
+        let fields_width = if width > WIDE_FIGURE_WIDTH {
+            WIDE_CARD_WIDTH
+        } else {
+            cards::WIDTH
+        };
         let mut card_width = fields_width;
         let mut card_height = cards::height(run, servers, fields_width);
         match button_placement {
@@ -111,35 +117,61 @@ impl MoveLayout {
         }
 
         let room = run.options.height - HEADER_HEIGHT - FOOTER_HEIGHT;
-        let pitch = (room / nodes.len() as f64).max(HORIZONTAL_PITCH_MIN).max(card_height + MARGIN);
+        let pitch = (room / nodes.len() as f64)
+            .max(HORIZONTAL_PITCH_MIN)
+            .max(card_height + MARGIN);
         let first_line = HEADER_HEIGHT + pitch / 2.0;
 
         // Place the card and the inbox from right to left. The lines get the remaining width.
-        let card = Area::around(point(width - CARD_MARGIN - card_width / 2.0, first_line), card_width, card_height);
+        let card = Area::around(
+            point(width - CARD_MARGIN - card_width / 2.0, first_line),
+            card_width,
+            card_height,
+        );
         let inner = card.shrunk(cards::PADDING);
         let buttons = if button_placement == ButtonPlacement::BesideFields {
-            Area { left: card.left + fields_width, ..inner }
+            Area {
+                left: card.left + fields_width,
+                ..inner
+            }
         } else {
-            Area { top: inner.bottom - MOUSE_TARGET_HEIGHT, ..inner }
+            Area {
+                top: inner.bottom - MOUSE_TARGET_HEIGHT,
+                ..inner
+            }
         };
         let inbox_center = point(card.left - MARGIN - inbox::WIDTH / 2.0, first_line);
         let inbox = Area::around(inbox_center, inbox::WIDTH, pitch - MARGIN);
         let leftmost = if moves.controls.is_some() { inbox } else { card };
 
         Self {
-            lines: Extent { start: names_width(run, nodes), end: leftmost.left - HORIZONTAL_END_GAP },
+            lines: Extent {
+                start: names_width(run, nodes),
+                end: leftmost.left - HORIZONTAL_END_GAP,
+            },
             first_line,
             pitch,
-            line_end: LineEnd { inbox, card, buttons, button_placement },
+            line_end: LineEnd {
+                inbox,
+                card,
+                buttons,
+                button_placement,
+            },
             height: HEADER_HEIGHT + pitch * nodes.len() as f64 + FOOTER_HEIGHT,
         }
     }
 
     fn vertical(run: RunView<'_>, width: f64, contents: &MoveContents<'_>, columns: &MoveColumns) -> Self {
-        let MoveContents { moves, nodes, servers, .. } = contents;
+        let MoveContents {
+            moves, nodes, servers, ..
+        } = contents;
         let pitch = width / nodes.len() as f64;
         let has_buttons = has_buttons(run, moves);
-        let button_placement = if has_buttons { ButtonPlacement::BelowFields } else { ButtonPlacement::Nowhere };
+        let button_placement = if has_buttons {
+            ButtonPlacement::BelowFields
+        } else {
+            ButtonPlacement::Nowhere
+        };
 
         let buttons_height = if has_buttons { TOUCH_TARGET_HEIGHT + MARGIN } else { 0.0 };
         let card_height = cards::height(run, servers, pitch - MARGIN) + buttons_height;
@@ -160,14 +192,29 @@ impl MoveLayout {
         };
         let end = preferred_end.max(VERTICAL_END_MIN);
 
-        let inbox = Area::from_corner(point(MARGIN / 2.0, end + VERTICAL_END_GAP), pitch - MARGIN, inbox_height);
+        let inbox = Area::from_corner(
+            point(MARGIN / 2.0, end + VERTICAL_END_GAP),
+            pitch - MARGIN,
+            inbox_height,
+        );
         let card = Area::from_corner(point(inbox.left, inbox.bottom + MARGIN), inbox.width(), card_height);
-        let buttons = Area { top: card.bottom - buttons_height, ..card.shrunk(MARGIN) };
+        let buttons = Area {
+            top: card.bottom - buttons_height,
+            ..card.shrunk(MARGIN)
+        };
         Self {
-            lines: Extent { start: HEADER_HEIGHT, end },
+            lines: Extent {
+                start: HEADER_HEIGHT,
+                end,
+            },
             first_line: pitch / 2.0,
             pitch,
-            line_end: LineEnd { inbox, card, buttons, button_placement },
+            line_end: LineEnd {
+                inbox,
+                card,
+                buttons,
+                button_placement,
+            },
             height: end + height_below_lines,
         }
     }
@@ -180,7 +227,10 @@ impl MoveLayout {
             let pitch = width / line_count;
             let height = room.max(HEADER_HEIGHT + DEBUGGER_SCALE_MIN * columns.length() + 2.0 * VERTICAL_SPACING);
             Self {
-                lines: Extent { start: HEADER_HEIGHT, end: height - 2.0 * MARGIN },
+                lines: Extent {
+                    start: HEADER_HEIGHT,
+                    end: height - 2.0 * MARGIN,
+                },
                 first_line: pitch / 2.0,
                 pitch,
                 line_end: LineEnd::default(),
@@ -191,7 +241,10 @@ impl MoveLayout {
             let room_for_gaps = room - 2.0 * DEBUGGER_LABEL_ROOM - FOOTER_HEIGHT;
             let pitch = (room_for_gaps / gaps.max(1.0)).clamp(DEBUGGER_PITCH_MIN, DEBUGGER_PITCH_MAX);
             Self {
-                lines: Extent { start: names_width(run, &contents.nodes), end: width - MARGIN },
+                lines: Extent {
+                    start: names_width(run, &contents.nodes),
+                    end: width - MARGIN,
+                },
                 first_line: DEBUGGER_LABEL_ROOM,
                 pitch,
                 line_end: LineEnd::default(),
@@ -226,5 +279,9 @@ pub(super) fn legend(run: RunView<'_>, moves: &MoveOptions) -> Option<String> {
 /// Whether any server's card has a button.
 fn has_buttons(run: RunView<'_>, moves: &MoveOptions) -> bool {
     let Some(controls) = &moves.controls else { return false };
-    controls.offers.iter().filter_map(|offer| offer.node).any(|node| run.config.is_server(node))
+    controls
+        .offers
+        .iter()
+        .filter_map(|offer| offer.node)
+        .any(|node| run.config.is_server(node))
 }

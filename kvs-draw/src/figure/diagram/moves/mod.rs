@@ -58,8 +58,11 @@ pub(super) fn draw(run: RunView<'_>, canvas: &mut Canvas, states: &[RecordedStat
 
     let now = run.now();
     let lines_end = layout.lines.end;
-    let now_along =
-        if columns.continue_after(now) { (axis.position(now) + NOW_OFFSET).min(lines_end) } else { lines_end };
+    let now_along = if columns.continue_after(now) {
+        (axis.position(now) + NOW_OFFSET).min(lines_end)
+    } else {
+        lines_end
+    };
     let diagram = Diagram {
         run,
         axis,
@@ -97,20 +100,38 @@ struct MoveContents<'a> {
 impl<'a> MoveContents<'a> {
     fn new(run: RunView<'a>, states: &'a [RecordedState], moves: &'a MoveOptions) -> Self {
         let mut events = Events::collect(run, 0..run.player.whole_trace().len());
-        events.flights.retain(|flight| flight.loss.is_none() && !flight.is_hidden(run));
+        events
+            .flights
+            .retain(|flight| flight.loss.is_none() && !flight.is_hidden(run));
         // A timer without a delay can set another timer within the same move. One sign is enough for all of them.
         events.timers.dedup();
 
         let nodes = nodes_with_lines(run, &events, moves);
         let servers = servers_among(run, &nodes);
 
-        let mut signs: Vec<Sign> = servers.iter().flat_map(|server| state_change_signs(run, *server, states)).collect();
-        signs.extend(events.timers.iter().filter(|timer| servers.contains(&timer.node)).map(timer_sign));
+        let mut signs: Vec<Sign> = servers
+            .iter()
+            .flat_map(|server| state_change_signs(run, *server, states))
+            .collect();
+        signs.extend(
+            events
+                .timers
+                .iter()
+                .filter(|timer| servers.contains(&timer.node))
+                .map(timer_sign),
+        );
         signs.extend(fault_signs(run));
         let without_sender_line = events.flights.iter().filter(|flight| !nodes.contains(&flight.from));
         signs.extend(without_sender_line.filter_map(|flight| request_sign(run, flight)));
 
-        Self { moves, events, states: states.iter().collect(), nodes, servers, signs }
+        Self {
+            moves,
+            events,
+            states: states.iter().collect(),
+            nodes,
+            servers,
+            signs,
+        }
     }
 
     /// Returns the messages that are delivered from one line to another, at any time in the run.
@@ -125,7 +146,10 @@ impl<'a> MoveContents<'a> {
 /// Returns the nodes that get a line: the first person, the servers, and then the other people. Never empty.
 fn nodes_with_lines(run: RunView<'_>, events: &Events<'_>, moves: &MoveOptions) -> Vec<NodeId> {
     let has_request = |person: NodeId| events.bars.iter().any(|bar| bar.operation.client() == person);
-    let mut people = run.config.client_ids().filter(|person| moves.shows_people && has_request(*person));
+    let mut people = run
+        .config
+        .client_ids()
+        .filter(|person| moves.shows_people && has_request(*person));
     let first_person = people.next();
     let servers = run.config.server_ids().filter(|server| !run.hides(*server));
 
@@ -134,8 +158,16 @@ fn nodes_with_lines(run: RunView<'_>, events: &Events<'_>, moves: &MoveOptions) 
 }
 
 fn timer_sign(timer: &TimerEvent) -> Sign {
-    let kind = if timer.is_heartbeat { SignKind::Heartbeat } else { SignKind::Timeout };
-    Sign { at: timer.at, node: timer.node, kind }
+    let kind = if timer.is_heartbeat {
+        SignKind::Heartbeat
+    } else {
+        SignKind::Timeout
+    };
+    Sign {
+        at: timer.at,
+        node: timer.node,
+        kind,
+    }
 }
 
 fn fault_signs(run: RunView<'_>) -> Vec<Sign> {
@@ -150,7 +182,14 @@ fn fault_signs(run: RunView<'_>) -> Vec<Sign> {
             Input::Clock { node, offset_us } => (node, describe_clock(offset_us)),
             _ => continue,
         };
-        signs.push(Sign { at: Stamp { time: at.time, inputs: index + 1 }, node, kind: SignKind::Fault(text) });
+        signs.push(Sign {
+            at: Stamp {
+                time: at.time,
+                inputs: index + 1,
+            },
+            node,
+            kind: SignKind::Fault(text),
+        });
     }
     signs
 }
@@ -164,8 +203,15 @@ fn request_sign(run: RunView<'_>, flight: &TracedFlight<'_>) -> Option<Sign> {
         op if op.is_write() => "writes",
         _ => "reads",
     };
-    let label = TokenLabel { text: format!("{} {verb}", run.name(flight.from)), hue: run.hue_of(flight.from) };
-    Some(Sign { at, node: flight.to, kind: SignKind::Request(label) })
+    let label = TokenLabel {
+        text: format!("{} {verb}", run.name(flight.from)),
+        hue: run.hue_of(flight.from),
+    };
+    Some(Sign {
+        at,
+        node: flight.to,
+        kind: SignKind::Request(label),
+    })
 }
 
 impl Diagram<'_> {
@@ -185,7 +231,14 @@ impl Diagram<'_> {
             let card = shifted(first.card);
             let buttons = shifted(first.buttons);
             let are_stacked = first.button_placement == ButtonPlacement::BesideFields;
-            let fields = if are_stacked { Area { right: buttons.left, ..card } } else { card };
+            let fields = if are_stacked {
+                Area {
+                    right: buttons.left,
+                    ..card
+                }
+            } else {
+                card
+            };
             cards::draw_frame(self.run, canvas, node, card);
             cards::draw_contents(self.run, canvas, node, fields);
             if let Some(controls) = controls {
@@ -202,8 +255,17 @@ impl Diagram<'_> {
         layout: &MoveLayout,
         states: &[RecordedState],
     ) {
-        let MoveContents { moves, events, servers, signs, .. } = contents;
-        let bands: Vec<_> = servers.iter().map(|server| self.draw_bands(canvas, *server, states)).collect();
+        let MoveContents {
+            moves,
+            events,
+            servers,
+            signs,
+            ..
+        } = contents;
+        let bands: Vec<_> = servers
+            .iter()
+            .map(|server| self.draw_bands(canvas, *server, states))
+            .collect();
         let mut arrows = self.draw_deliveries(canvas, contents);
         if moves.controls.is_none() && self.run.options.circle.is_some() {
             arrows.extend(self.draw_undelivered_updates(canvas, events));
@@ -212,8 +274,11 @@ impl Diagram<'_> {
         let circle_center = self.draw_circle(canvas, &events.marks);
         if let Some(cursor) = self.run.options.cursor {
             self.draw_signs(canvas, signs, circle_center);
-            let far_edge =
-                if self.axis.runs_down { canvas.width - HANDLE_RADIUS } else { layout.height - FOOTER_HEIGHT - MARGIN };
+            let far_edge = if self.axis.runs_down {
+                canvas.width - HANDLE_RADIUS
+            } else {
+                layout.height - FOOTER_HEIGHT - MARGIN
+            };
             self.draw_cursor(canvas, cursor, far_edge);
         } else {
             self.draw_signs(canvas, signs, None);

@@ -17,19 +17,31 @@ impl Diagram<'_> {
             if self.nodes.contains(&flight.to) || !self.shows(flight.sent) {
                 continue;
             }
-            let Some(response) = flight.message.as_response() else { continue };
+            let Some(response) = flight.message.as_response() else {
+                continue;
+            };
             let Some(bar) = events.bar(response.id) else { continue };
             // Several servers may reply, but only the reply that ends the operation counts.
             if bar.ended != flight.ended {
                 continue;
             }
-            let Some(on_line) = self.point_on_line(flight.from, flight.sent) else { continue };
+            let Some(on_line) = self.point_on_line(flight.from, flight.sent) else {
+                continue;
+            };
 
             let name = self.run.name(flight.to);
             let OutcomeLabel { tone, text: outcome } = self.outcome(bar);
             let is_read = response.result.values().is_some();
-            let text = if is_read { format!("{name} reads {outcome}") } else { format!("{name}: {outcome}") };
-            let hue = if tone.is_empty() { self.run.hue_of(flight.to) } else { tone };
+            let text = if is_read {
+                format!("{name} reads {outcome}")
+            } else {
+                format!("{name}: {outcome}")
+            };
+            let hue = if tone.is_empty() {
+                self.run.hue_of(flight.to)
+            } else {
+                tone
+            };
             self.draw_remark(canvas, &format!("strong {hue}"), &text, on_line);
         }
     }
@@ -49,7 +61,11 @@ impl Diagram<'_> {
             quoted_step = step;
 
             // Between vertical lines, the quote may end up closer to another server, so it needs its server's name.
-            let speaker = if self.axis.runs_down { format!("{}: ", self.run.name(node)) } else { String::new() };
+            let speaker = if self.axis.runs_down {
+                format!("{}: ", self.run.name(node))
+            } else {
+                String::new()
+            };
             let text = format!("{speaker}“{}”", mark.0);
             if !canvas.has_text(&text)
                 && let Some(on_line) = self.point_on_line(node, at)

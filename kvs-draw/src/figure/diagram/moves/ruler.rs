@@ -56,13 +56,21 @@ impl Diagram<'_> {
     }
 
     fn number_moves(&self, canvas: &mut Canvas, moves: &MoveOptions, moves_made: usize) {
-        let across = if self.axis.runs_down { MARGIN } else { self.slider_track(canvas) };
+        let across = if self.axis.runs_down {
+            MARGIN
+        } else {
+            self.slider_track(canvas)
+        };
         let anchor = if self.axis.runs_down { START } else { MIDDLE };
 
         let is_cropped = self.axis.start() > Stamp::default();
         if is_cropped {
             let at = self.point_at(self.axis.position(self.axis.start()) + MARGIN, across);
-            let text = if self.axis.runs_down { "▴ more" } else { "◂ earlier moves" };
+            let text = if self.axis.runs_down {
+                "▴ more"
+            } else {
+                "◂ earlier moves"
+            };
             canvas.text(TEXT_LOOK, at, anchor, text);
         }
 
@@ -79,17 +87,28 @@ impl Diagram<'_> {
     /// Draws a dashed line halfway between the last move of the setup and the reader's first move.
     fn draw_setup_border(&self, canvas: &mut Canvas, moves: &MoveOptions) {
         let (setup, later) = moves.instants.split_at(moves.setup_moves);
-        let Some(setup_end) = setup.last().copied().map(Stamp::end_of) else { return };
+        let Some(setup_end) = setup.last().copied().map(Stamp::end_of) else {
+            return;
+        };
         if setup_end <= self.axis.start() {
             return;
         }
 
-        let first_move = later.first().map_or(self.now_along, |time| self.axis.position(Stamp::start_of(*time)));
+        let first_move = later
+            .first()
+            .map_or(self.now_along, |time| self.axis.position(Stamp::start_of(*time)));
         let border = f64::midpoint(self.axis.position(setup_end), first_move).min(self.now_along);
-        let line = [self.point_at(border, MARGIN), self.point_at(border, self.slider_track(canvas))];
+        let line = [
+            self.point_at(border, MARGIN),
+            self.point_at(border, self.slider_track(canvas)),
+        ];
         canvas.line("stroke dashed rule", &line);
         if !self.axis.runs_down {
-            canvas.label(TEXT_LOOK, "the setup", &[spot(border - 2.0 * MARGIN, (LINE + MARGIN) / 2.0, END)]);
+            canvas.label(
+                TEXT_LOOK,
+                "the setup",
+                &[spot(border - 2.0 * MARGIN, (LINE + MARGIN) / 2.0, END)],
+            );
         }
     }
 }

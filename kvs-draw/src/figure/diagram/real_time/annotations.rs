@@ -27,7 +27,12 @@ impl Diagram<'_> {
         if let Some(cursor) = self.run.options.cursor {
             self.draw_cursor(canvas, cursor, tick_y - MARGIN);
             let x = self.axis.position(cursor.chosen.stamp());
-            canvas.text("", point(x, label_y), MIDDLE, &format_duration(cursor.chosen.at.as_us()));
+            canvas.text(
+                "",
+                point(x, label_y),
+                MIDDLE,
+                &format_duration(cursor.chosen.at.as_us()),
+            );
         } else if !self.run.options.is_file || self.now.time < self.run.player.horizon() {
             let x = self.now_along;
             canvas.line("stroke now", &[point(x, MARGIN / 2.0), point(x, tick_y)]);
@@ -54,7 +59,10 @@ impl Diagram<'_> {
 
             let is_placed = canvas.label("muted", &time, &[spot(x, label_y, MIDDLE)]);
             if is_placed {
-                canvas.line("stroke rule", &[point(x, tick_y - TICK_HALF_LENGTH), point(x, tick_y + TICK_HALF_LENGTH)]);
+                canvas.line(
+                    "stroke rule",
+                    &[point(x, tick_y - TICK_HALF_LENGTH), point(x, tick_y + TICK_HALF_LENGTH)],
+                );
                 previous_x = x;
             }
         }
@@ -96,7 +104,11 @@ impl Diagram<'_> {
 
     fn place_mark(&self, canvas: &mut Canvas, text: &str, Point { x, y }: Point) {
         // Marks go below their line, except on the first line, where the space above is free of arrows.
-        let offset = if y == self.first_line { -LABEL_OFFSET } else { LABEL_OFFSET };
+        let offset = if y == self.first_line {
+            -LABEL_OFFSET
+        } else {
+            LABEL_OFFSET
+        };
         let spots = [
             spot(x, y + offset, MIDDLE),
             spot(x, y - offset, MIDDLE),

@@ -56,7 +56,9 @@ impl Diagram<'_> {
     ) -> Vec<FlightArrow<'a>> {
         let mut arrows = Vec::new();
         for (index, flight) in flights.iter().enumerate() {
-            let Some(arrow) = self.arrow_for(flight, &flights[..index], changes) else { continue };
+            let Some(arrow) = self.arrow_for(flight, &flights[..index], changes) else {
+                continue;
+            };
             canvas.avoid(&[arrow.line.from, arrow.line.to]);
             if arrow.is_lost {
                 canvas.reserve(arrow.line.to);
@@ -82,7 +84,11 @@ impl Diagram<'_> {
         // If the run has been rewound, future messages are drawn in full, but without revealing their loss.
         let is_future = flight.sent > self.now;
         let ended = flight.ended.filter(|ended| *ended <= self.now || is_future);
-        let loss = if ended.is_some() && !is_future { flight.loss } else { None };
+        let loss = if ended.is_some() && !is_future {
+            flight.loss
+        } else {
+            None
+        };
         let is_late = ended.unwrap_or(self.now).time > flight.due;
 
         let start = point(self.axis.position(flight.sent), from_y);
@@ -107,16 +113,25 @@ impl Diagram<'_> {
             is_lost: loss.is_some(),
             is_late,
             is_held: is_late && ended.is_none(),
-            hue: self.hue_of_person(flight).or_else(|| self.hue_of_new_value(flight, changes)).unwrap_or_default(),
+            hue: self
+                .hue_of_person(flight)
+                .or_else(|| self.hue_of_new_value(flight, changes))
+                .unwrap_or_default(),
         })
     }
 
     /// Returns how far from a node's line its arrows begin and end, so that they touch the edge of any bar or band.
     fn arrow_gap(&self, node: NodeId, at: Stamp, changes: &[&RecordedState]) -> f64 {
-        let has_fault = self.faults_at(at).any(|fault| matches!(fault.target, FaultTarget::Node(hit) if hit == node));
+        let has_fault = self
+            .faults_at(at)
+            .any(|fault| matches!(fault.target, FaultTarget::Node(hit) if hit == node));
         let has_band =
             state_at(changes, node, at).is_some_and(|state| !state.values.is_empty() || has_term_or_field(state));
-        if has_fault || has_band || !self.run.config.is_server(node) { HALF_STRIP } else { 1.0 }
+        if has_fault || has_band || !self.run.config.is_server(node) {
+            HALF_STRIP
+        } else {
+            1.0
+        }
     }
 
     /// Returns where a lost message ends: at a receiver that couldn't take it, at a partition's wall, or on the way.
@@ -124,10 +139,16 @@ impl Diagram<'_> {
         let is_in_between = |y: &f64| (y - from.y) * (y - to.y) < 0.0;
         let wall = match loss {
             LossReason::Down | LossReason::Overload => return to,
-            LossReason::Cut => self.faults_at(sent).flat_map(|fault| self.walls(fault)).find(is_in_between),
+            LossReason::Cut => self
+                .faults_at(sent)
+                .flat_map(|fault| self.walls(fault))
+                .find(is_in_between),
             _ => None,
         };
-        point(to.x.max(from.x + LOST_WIDTH_MIN), wall.unwrap_or(from.towards(to, LOST_FRACTION).y))
+        point(
+            to.x.max(from.x + LOST_WIDTH_MIN),
+            wall.unwrap_or(from.towards(to, LOST_FRACTION).y),
+        )
     }
 
     /// Returns the color of the new value that a message brings to a server, if any.
@@ -136,9 +157,15 @@ impl Diagram<'_> {
             return None;
         }
         let arrival = flight.ended?;
-        let mut newest_first = changes.iter().rev().filter(|state| state.node == flight.to && state.stamp() <= arrival);
+        let mut newest_first = changes
+            .iter()
+            .rev()
+            .filter(|state| state.node == flight.to && state.stamp() <= arrival);
         let values_after = &newest_first.next()?.values;
-        let values_before = newest_first.next().map(|state| state.values.as_slice()).unwrap_or_default();
+        let values_before = newest_first
+            .next()
+            .map(|state| state.values.as_slice())
+            .unwrap_or_default();
 
         let new = values_after.iter().find(|stored| !stored.is_among(values_before))?;
         Some(self.run.hue_of_value(&new.key, &new.value))
@@ -163,7 +190,10 @@ impl Diagram<'_> {
         // left a mark about this message.
         if self.is_roomy_export() {
             for FlightArrow { flight, line, .. } in &arrows {
-                let has_mark = events.marks.iter().any(|mark| Some(mark.at) == flight.ended && mark.node == flight.to);
+                let has_mark = events
+                    .marks
+                    .iter()
+                    .any(|mark| Some(mark.at) == flight.ended && mark.node == flight.to);
                 if !has_mark {
                     canvas.reserve(line.to + point(0.0, HALF_STRIP.copysign(line.to.y - line.from.y)));
                 }
@@ -199,7 +229,10 @@ impl Diagram<'_> {
         for node in self.run.config.server_ids() {
             if node != reply.from
                 && let Some(state) = state_at(changes, node, reply.sent)
-                && state.values.iter().any(|stored| stored.key == key.to_string() && stored.value == value.to_string())
+                && state
+                    .values
+                    .iter()
+                    .any(|stored| stored.key == key.to_string() && stored.value == value.to_string())
             {
                 others.push(self.run.name(node));
             }
@@ -247,22 +280,36 @@ impl Diagram<'_> {
         canvas.set_attribute("data-go", flight.sent.time.as_us());
         canvas.set_attribute("data-id", flight.id.0);
 
-        let title = format!("{} {} → {}", flight.message.kind(), self.run.name(flight.from), self.run.name(flight.to));
+        let title = format!(
+            "{} {} → {}",
+            flight.message.kind(),
+            self.run.name(flight.from),
+            self.run.name(flight.to)
+        );
         canvas.tooltip(flight.message.label().after(&title));
     }
 
     fn label_arrow(&self, canvas: &mut Canvas, arrow: &FlightArrow<'_>, arrow_look: &str) {
         let FlightArrow { flight, earlier, .. } = arrow;
-        let Some(text) = self.arrow_text(canvas, arrow) else { return };
+        let Some(text) = self.arrow_text(canvas, arrow) else {
+            return;
+        };
         let (full_text, look) = if arrow.is_lost {
             (format!("{text}, lost"), "bad")
         } else if arrow.is_late {
-            (format!("{text}, delayed"), if flight.is_duplicate { "bad strong" } else { arrow_look })
+            (
+                format!("{text}, delayed"),
+                if flight.is_duplicate { "bad strong" } else { arrow_look },
+            )
         } else {
             (text.clone(), arrow_look)
         };
         if self.is_roomy_export() {
-            canvas.describe(&format!("{} to {}: {full_text}", self.run.name(flight.from), self.run.name(flight.to)));
+            canvas.describe(&format!(
+                "{} to {}: {full_text}",
+                self.run.name(flight.from),
+                self.run.name(flight.to)
+            ));
         }
 
         // Don't repeat a label, except in an exported file that has plenty of room.
@@ -298,7 +345,12 @@ impl Diagram<'_> {
 
     /// Returns the text for an arrow's label, or None if the arrow should have no label.
     fn arrow_text(&self, canvas: &Canvas, arrow: &FlightArrow<'_>) -> Option<String> {
-        let FlightArrow { flight, earlier, is_lost, .. } = *arrow;
+        let FlightArrow {
+            flight,
+            earlier,
+            is_lost,
+            ..
+        } = *arrow;
         let message = flight.message;
         let is_same = |other: &TracedFlight<'_>| other.from == flight.from && other.message == message;
         if flight.is_duplicate {
@@ -317,7 +369,10 @@ impl Diagram<'_> {
         }
 
         // One label is enough for all messages of a broadcast.
-        if earlier.last().is_some_and(|previous| previous.sent == flight.sent && is_same(previous)) {
+        if earlier
+            .last()
+            .is_some_and(|previous| previous.sent == flight.sent && is_same(previous))
+        {
             return None;
         }
         // Apart from losses, a crowded diagram labels only the first message of each kind, or none if it is narrow.
@@ -327,14 +382,26 @@ impl Diagram<'_> {
         }
 
         let text = message_words(message);
-        Some(if self.run.hides_no_ops() { text.replace(": no-op", "") } else { text })
+        Some(if self.run.hides_no_ops() {
+            text.replace(": no-op", "")
+        } else {
+            text
+        })
     }
 
     /// Returns the spots for an arrow's label, best first.
     fn spots_beside_arrow(&self, FlightArrow { line, is_lost, .. }: &FlightArrow<'_>) -> Vec<Spot> {
         // Only a corner of the label comes close to the arrow, so the two don't overlap at any slope.
-        let rise = if line.to.y > line.from.y { LINE / 2.0 } else { -LINE / 2.0 };
-        let fractions = if *is_lost { LOST_LABEL_FRACTIONS } else { LABEL_FRACTIONS };
+        let rise = if line.to.y > line.from.y {
+            LINE / 2.0
+        } else {
+            -LINE / 2.0
+        };
+        let fractions = if *is_lost {
+            LOST_LABEL_FRACTIONS
+        } else {
+            LABEL_FRACTIONS
+        };
         let mut spots = Vec::new();
         for fraction in fractions {
             let Point { x, y } = line.at(fraction);

@@ -24,12 +24,16 @@ const SHORT_LABEL_WIDTH: f64 = 90.0;
 impl Diagram<'_> {
     /// Returns the faults that are in effect at a moment.
     pub(super) fn faults_at(&self, at: Stamp) -> impl Iterator<Item = &FaultSpan<'_>> {
-        self.faults.iter().filter(move |fault| (fault.from..=fault.until).contains(&at))
+        self.faults
+            .iter()
+            .filter(move |fault| (fault.from..=fault.until).contains(&at))
     }
 
     /// Returns the y coordinates of a partition's walls. Other faults have no walls.
     pub(super) fn walls(&self, fault: &FaultSpan<'_>) -> Vec<f64> {
-        let FaultTarget::Links(links) = fault.target else { return Vec::new() };
+        let FaultTarget::Links(links) = fault.target else {
+            return Vec::new();
+        };
         let cut = links.directions();
 
         let mut walls = Vec::new();
@@ -42,7 +46,9 @@ impl Diagram<'_> {
 
         // If the partition separates no neighboring lines, put one wall below the upper end of a cut link.
         if walls.is_empty()
-            && let Some(y) = cut.iter().find_map(|&(from, to)| Some(self.across(from)?.min(self.across(to)?)))
+            && let Some(y) = cut
+                .iter()
+                .find_map(|&(from, to)| Some(self.across(from)?.min(self.across(to)?)))
         {
             walls.push(y + self.pitch / 2.0);
         }
@@ -61,26 +67,58 @@ impl Diagram<'_> {
     fn draw_node_fault(&self, canvas: &mut Canvas, fault: &FaultSpan<'_>, node: NodeId, extent: Extent) {
         canvas.describe(&format!("{}: {}", self.run.name(node), fault.description));
         let Some(y) = self.across(node) else { return };
-        let Extent { start: left, end: right } = extent;
+        let Extent {
+            start: left,
+            end: right,
+        } = extent;
 
-        let patch = Area { left, right, top: y - PATCH_HALF_THICKNESS, bottom: y + PATCH_HALF_THICKNESS };
+        let patch = Area {
+            left,
+            right,
+            top: y - PATCH_HALF_THICKNESS,
+            bottom: y + PATCH_HALF_THICKNESS,
+        };
         canvas.rounded("paper", patch, 0.0);
-        draw_band(canvas, fault, Area { left, right, ..self.strip(y, left, right).shrunk(-BAND_OVERHANG) });
+        draw_band(
+            canvas,
+            fault,
+            Area {
+                left,
+                right,
+                ..self.strip(y, left, right).shrunk(-BAND_OVERHANG)
+            },
+        );
 
-        let spots = [spot(left + MARGIN, y, START), spot(right - MARGIN, y, END), spot(left, y + LINE, START)];
+        let spots = [
+            spot(left + MARGIN, y, START),
+            spot(right - MARGIN, y, END),
+            spot(left, y + LINE, START),
+        ];
         label_band(canvas, &[&fault.description, fault.first_word()], extent, &spots);
     }
 
     fn draw_partition(&self, canvas: &mut Canvas, fault: &FaultSpan<'_>, extent: Extent) {
         canvas.describe(&fault.description);
-        let Extent { start: left, end: right } = extent;
+        let Extent {
+            start: left,
+            end: right,
+        } = extent;
         let center = f64::midpoint(left, right);
 
         let mut spots = Vec::new();
         for y in self.walls(fault) {
-            let wall = Area { left, right, top: y - WALL_HALF_THICKNESS, bottom: y + WALL_HALF_THICKNESS };
+            let wall = Area {
+                left,
+                right,
+                top: y - WALL_HALF_THICKNESS,
+                bottom: y + WALL_HALF_THICKNESS,
+            };
             draw_band(canvas, fault, wall);
-            spots.extend([spot(right - MARGIN, y, END), spot(center, y, MIDDLE), spot(left + MARGIN, y, START)]);
+            spots.extend([
+                spot(right - MARGIN, y, END),
+                spot(center, y, MIDDLE),
+                spot(left + MARGIN, y, START),
+            ]);
         }
         label_band(canvas, &[&fault.description, "partition"], extent, &spots);
     }

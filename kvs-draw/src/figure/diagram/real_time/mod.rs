@@ -74,7 +74,10 @@ pub(super) fn draw(run: RunView<'_>, canvas: &mut Canvas, states: &[RecordedStat
     diagram.describe_requests(canvas, &events.bars);
     if let CardPlacement::BesideLines { height } = layout.card_placement {
         for &server in &servers {
-            let center = point(canvas.width - 1.0 - cards::WIDTH / 2.0, diagram.across(server).unwrap_or_default());
+            let center = point(
+                canvas.width - 1.0 - cards::WIDTH / 2.0,
+                diagram.across(server).unwrap_or_default(),
+            );
             cards::draw(run, canvas, server, Area::around(center, cards::WIDTH, height));
         }
     }
@@ -156,7 +159,11 @@ impl RealTimeLayout {
             room -= cards::row_height(run, servers, width);
         }
         let gaps = nodes.len().saturating_sub(1) as f64;
-        let pitch_min = if options.is_file { FILE_PITCH_MIN } else { SCREEN_PITCH_MIN };
+        let pitch_min = if options.is_file {
+            FILE_PITCH_MIN
+        } else {
+            SCREEN_PITCH_MIN
+        };
         let pitch = ((room - ROOM_ABOVE_LINES - ROOM_BELOW_LINES) / gaps.max(1.0)).clamp(pitch_min, PITCH_MAX);
 
         let card_height = cards::height(run, servers, cards::WIDTH);
@@ -180,7 +187,10 @@ impl RealTimeLayout {
             }
         }
         Self {
-            lines: Extent { start: names_width(run, nodes), end: width - right_margin },
+            lines: Extent {
+                start: names_width(run, nodes),
+                end: width - right_margin,
+            },
             first_line,
             pitch,
             height: first_line + pitch * gaps + ROOM_BELOW_LINES,
@@ -192,10 +202,24 @@ impl RealTimeLayout {
     /// Returns an axis with a knot wherever something begins or ends.
     fn axis(&self, run: RunView<'_>, events: &Events<'_>, faults: &[FaultSpan<'_>]) -> Axis {
         let horizon = run.player.horizon();
-        let inputs = run.player.recording().inputs().partition_point(|(at, _)| at.time <= horizon);
+        let inputs = run
+            .player
+            .recording()
+            .inputs()
+            .partition_point(|(at, _)| at.time <= horizon);
         let mut stamps = vec![Stamp { time: horizon, inputs }];
-        stamps.extend(events.bars.iter().flat_map(|bar| [bar.called, bar.ended.unwrap_or(bar.called)]));
-        stamps.extend(events.flights.iter().flat_map(|flight| [flight.sent, flight.ended.unwrap_or(flight.sent)]));
+        stamps.extend(
+            events
+                .bars
+                .iter()
+                .flat_map(|bar| [bar.called, bar.ended.unwrap_or(bar.called)]),
+        );
+        stamps.extend(
+            events
+                .flights
+                .iter()
+                .flat_map(|flight| [flight.sent, flight.ended.unwrap_or(flight.sent)]),
+        );
         stamps.extend(faults.iter().map(|fault| fault.from.max(events.since)));
         if let Some(cursor) = run.options.cursor {
             stamps.extend(cursor.stops.iter().map(CursorStop::stamp));
@@ -213,7 +237,10 @@ impl RealTimeLayout {
         };
         stamps.push(events.since);
 
-        let extent = Extent { end: self.lines.end - 2.0 * MARGIN, ..self.lines };
+        let extent = Extent {
+            end: self.lines.end - 2.0 * MARGIN,
+            ..self.lines
+        };
         let mut axis = Axis::real_time(start, stamps, extent, self.height);
         // In the debugger and in a file, the run can't grow any longer, so it may fill the width.
         if run.options.cursor.is_some() {

@@ -57,7 +57,11 @@ pub(super) fn select_events<'a>(run: RunView<'a>, width: f64, changes: &[&Record
     if flights.len() > floor_to_usize(width / PIXELS_TO_KEEP_ANY_REPEATS) {
         drop_repeats(run, flights, RepeatScope::Diagram);
     }
-    keep_around(flights, run.world.now(), floor_to_usize(width / PIXELS_PER_MESSAGE_MIN).max(MESSAGE_LIMIT_MIN));
+    keep_around(
+        flights,
+        run.world.now(),
+        floor_to_usize(width / PIXELS_PER_MESSAGE_MIN).max(MESSAGE_LIMIT_MIN),
+    );
     events
 }
 
@@ -76,10 +80,20 @@ fn trace_window(run: RunView<'_>, request_limit: usize) -> Range<usize> {
     let mut window = current.saturating_sub(ENTRIES_MAX)..trace.len().min(current + ENTRIES_MAX);
     let calls: Vec<usize> = window
         .clone()
-        .filter(|&index| matches!(trace[index].event, TraceEvent::ToOutside { message: Message::Called(_), .. }))
+        .filter(|&index| {
+            matches!(
+                trace[index].event,
+                TraceEvent::ToOutside {
+                    message: Message::Called(_),
+                    ..
+                }
+            )
+        })
         .collect();
     let past_calls = calls.partition_point(|&call| call < current);
-    let calls_end = (past_calls + request_limit / FUTURE_ONE_IN).max(request_limit).min(calls.len());
+    let calls_end = (past_calls + request_limit / FUTURE_ONE_IN)
+        .max(request_limit)
+        .min(calls.len());
     if calls_end > request_limit {
         window.start = calls[calls_end - request_limit];
     }
@@ -101,8 +115,10 @@ fn trace_window(run: RunView<'_>, request_limit: usize) -> Range<usize> {
 fn has_effect(run: RunView<'_>, flight: &TracedFlight<'_>, changes: &[&RecordedState]) -> bool {
     let Some(ended) = flight.ended else { return false };
     let first = changes.partition_point(|state| state.stamp() < ended);
-    let changes_receiver =
-        changes[first..].iter().take_while(|state| state.stamp() == ended).any(|state| state.node == flight.to);
+    let changes_receiver = changes[first..]
+        .iter()
+        .take_while(|state| state.stamp() == ended)
+        .any(|state| state.node == flight.to);
 
     let circled = run.options.cursor.and_then(|cursor| cursor.circled);
     changes_receiver || circled.is_some_and(|stop| stop.stamp() == ended && stop.marked == Some(flight.to))
@@ -151,7 +167,14 @@ fn drop_middle_attempts(flights: &mut Vec<TracedFlight<'_>>) {
         if let Some(request) = flight.message.as_request()
             && !flight.is_duplicate
         {
-            attempts.push((flight.id, AttemptKey { sender: flight.from, id: request.id, op: &request.op }));
+            attempts.push((
+                flight.id,
+                AttemptKey {
+                    sender: flight.from,
+                    id: request.id,
+                    op: &request.op,
+                },
+            ));
         }
         if flight.message.as_response().is_some() {
             response_origins.push((flight.from, Some(flight.sent)));

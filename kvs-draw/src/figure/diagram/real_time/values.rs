@@ -41,12 +41,19 @@ impl Diagram<'_> {
     pub(super) fn draw_values(&self, canvas: &mut Canvas, node: NodeId, changes: &[&RecordedState], since: Stamp) {
         let Some(y) = self.across(node) else { return };
         let progress = self.run.player.progress();
-        let mut states = changes.iter().filter(|state| state.node == node && state.step <= progress).peekable();
+        let mut states = changes
+            .iter()
+            .filter(|state| state.node == node && state.step <= progress)
+            .peekable();
         let mut periods = Vec::new();
         while let Some(state) = states.next() {
             let until = states.peek().map_or(self.now, |next| next.stamp());
             if until >= since {
-                let area = self.strip(y, self.axis.position(state.stamp().max(since)), self.axis.position(until));
+                let area = self.strip(
+                    y,
+                    self.axis.position(state.stamp().max(since)),
+                    self.axis.position(until),
+                );
                 periods.push(StatePeriod { state, area });
             }
         }
@@ -73,13 +80,21 @@ impl Diagram<'_> {
     /// Names each role where it begins, and draws a thick line along the periods in which the server leads.
     fn draw_roles(&self, canvas: &mut Canvas, periods: &[StatePeriod<'_>]) {
         let mut last_label = "";
-        let mut tenures = periods.chunk_by(|one, next| one.state.has_same_role(next.state)).peekable();
+        let mut tenures = periods
+            .chunk_by(|one, next| one.state.has_same_role(next.state))
+            .peekable();
         while let Some(tenure) = tenures.next() {
             let state = tenure[0].state;
-            let area = Area { right: tenure[tenure.len() - 1].area.right, ..tenure[0].area };
+            let area = Area {
+                right: tenure[tenure.len() - 1].area.right,
+                ..tenure[0].area
+            };
             let role = state.role_name();
             if state.is_leader() {
-                canvas.line("stroke thick", &[point(area.left, area.top), point(area.right, area.top)]);
+                canvas.line(
+                    "stroke thick",
+                    &[point(area.left, area.top), point(area.right, area.top)],
+                );
                 label_role(canvas, "strong", &format!("★ {role}"), area);
                 last_label = role;
                 continue;
@@ -98,25 +113,43 @@ impl Diagram<'_> {
 
     fn draw_value_band(&self, canvas: &mut Canvas, ValueBand { values, area }: &ValueBand<'_>) {
         let hue = self.run.hue_of_value(&values[0].key, &values[0].value);
-        let shape = Area { left: area.left, ..area.shrunk(1.0) };
+        let shape = Area {
+            left: area.left,
+            ..area.shrunk(1.0)
+        };
         canvas.rounded("paper", shape, HALF_STRIP / 2.0);
         canvas.rounded(&format!("band {hue}"), shape, HALF_STRIP / 2.0);
 
         // If several values changed in one step, name them all if they fit, and otherwise only the first.
         let all = values.iter().map(|value| value.line()).collect::<Vec<_>>().join(", ");
-        let text = if text_width("strong", &all) + 2.0 * MARGIN < area.width() { all } else { values[0].line() };
-        let font = if text_width("strong", &text) < area.width() { "strong" } else { "" };
+        let text = if text_width("strong", &all) + 2.0 * MARGIN < area.width() {
+            all
+        } else {
+            values[0].line()
+        };
+        let font = if text_width("strong", &text) < area.width() {
+            "strong"
+        } else {
+            ""
+        };
         let look = format!("{hue} {font}");
 
         let x = area.left + LABEL_INDENT;
         let y = area.middle().y;
         let slack = area.width() - text_width(&look, &text) - 2.0 * MARGIN;
         let inside = VALUE_SHIFTS.map(|fraction| spot(x + fraction * slack.clamp(0.0, SHIFT_MAX), y, START));
-        let below = [spot(x, y + LABEL_OFFSET, START), spot(area.right, y + LABEL_OFFSET, END)];
+        let below = [
+            spot(x, y + LABEL_OFFSET, START),
+            spot(area.right, y + LABEL_OFFSET, END),
+        ];
 
         // The label of the latest band may stick out on the right, because no other band follows.
         let fits_inside = slack >= 0.0 || area.right >= self.now_along;
-        let choices: [&[_]; 2] = if fits_inside { [&inside, &below] } else { [&below, &inside] };
+        let choices: [&[_]; 2] = if fits_inside {
+            [&inside, &below]
+        } else {
+            [&below, &inside]
+        };
         for spots in choices {
             if canvas.label(&look, &text, spots) {
                 return;
@@ -139,14 +172,23 @@ fn value_bands<'a>(periods: &[StatePeriod<'a>]) -> Vec<ValueBand<'a>> {
     let mut bands = Vec::new();
     let mut values_before: &[StoredValue] = &[];
     for &StatePeriod { state, area } in periods {
-        let new_values: Vec<&StoredValue> =
-            state.values.iter().filter(|value| !value.is_among(values_before)).collect();
+        let new_values: Vec<&StoredValue> = state
+            .values
+            .iter()
+            .filter(|value| !value.is_among(values_before))
+            .collect();
         if !new_values.is_empty() {
-            bands.push(ValueBand { values: new_values, area });
+            bands.push(ValueBand {
+                values: new_values,
+                area,
+            });
         } else if let Some(remaining) = state.values.first() {
             if state.values.len() < values_before.len() {
                 // A value was removed, and the previous band may have named it. Show a value that remains.
-                bands.push(ValueBand { values: vec![remaining], area });
+                bands.push(ValueBand {
+                    values: vec![remaining],
+                    area,
+                });
             } else if let Some(previous) = bands.last_mut() {
                 previous.area.right = area.right;
             }

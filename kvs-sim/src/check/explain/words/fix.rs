@@ -23,7 +23,9 @@ impl Fix {
 impl Explanation {
     /// Says what to change, if a fix was found.
     pub fn advice(&self) -> Option<String> {
-        let Fix { change, claim_ended_by, .. } = self.fix.as_ref()?;
+        let Fix {
+            change, claim_ended_by, ..
+        } = self.fix.as_ref()?;
         let mut text = match change {
             FixKind::Option(option, value) => {
                 let change = match option.kind {
@@ -40,7 +42,10 @@ impl Explanation {
             None => text += &format!(" Even then, the store doesn't guarantee {guarantee}."),
             Some(ended_by) if ended_by.is_empty() => {}
             Some(ended_by) => {
-                text += &format!(" Even then, {guarantee} is guaranteed only as long as {}.", conditions(ended_by));
+                text += &format!(
+                    " Even then, {guarantee} is guaranteed only as long as {}.",
+                    conditions(ended_by)
+                );
             }
         }
         Some(text)
@@ -84,8 +89,10 @@ impl Explanation {
         match &experiment.result {
             ExperimentResult::Recurs => "the anomaly still happens".into(),
             ExperimentResult::Replies(replies) => {
-                let replies: Vec<String> =
-                    replies.iter().map(|(index, outcome)| self.describe_reply(*index, outcome.as_ref())).collect();
+                let replies: Vec<String> = replies
+                    .iter()
+                    .map(|(index, outcome)| self.describe_reply(*index, outcome.as_ref()))
+                    .collect();
                 match &*replies {
                     [one, other] if one == other => format!("{one} both times"),
                     _ => replies.join(", and "),
@@ -136,7 +143,10 @@ impl Explanation {
             return format!("{client} reads {}", describe_values(key, found));
         }
         if let KVSOperation::MGet(_) = op
-            && let Some(item) = response.items().iter().find(|item| Some(&item.key) == self.contradiction.key())
+            && let Some(item) = response
+                .items()
+                .iter()
+                .find(|item| Some(&item.key) == self.contradiction.key())
         {
             return format!("{client} reads {}", describe_values(&item.key, &item.values));
         }
@@ -158,7 +168,10 @@ impl Explanation {
 fn value_label(option: &OptionSpec, value: OptionValue) -> String {
     match (option.kind, value) {
         (OptionKind::Choice(names), OptionValue::Choice(chosen)) => {
-            let label = names.iter().find(|(name, _)| *name == chosen).map_or(chosen, |(_, label)| label);
+            let label = names
+                .iter()
+                .find(|(name, _)| *name == chosen)
+                .map_or(chosen, |(_, label)| label);
             format!("“{label}”")
         }
         _ => value.to_string(),

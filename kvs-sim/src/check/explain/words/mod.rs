@@ -45,7 +45,9 @@ impl Explanation {
     /// Says whether the store claims the broken guarantee, and under which conditions.
     fn describe_claim(&self) -> String {
         let default_claims = self.config().with_defaults().claims();
-        let is_claimed_by_default = default_claims.iter().any(|claim| claim.guarantee == self.anomaly.guarantee);
+        let is_claimed_by_default = default_claims
+            .iter()
+            .any(|claim| claim.guarantee == self.anomaly.guarantee);
         match &self.claim_ended_by {
             None if is_claimed_by_default => "With these options, the store doesn't guarantee it.".into(),
             None => "This store doesn't guarantee it.".into(),
@@ -69,7 +71,10 @@ impl Explanation {
 
     /// Returns the key that the anomaly is about, if the operation with this index writes it.
     fn anomaly_key_written_by(&self, index: usize) -> Option<&Key> {
-        let key = self.contradiction.key().or(self.operations[self.anomaly.subject].op().key());
+        let key = self
+            .contradiction
+            .key()
+            .or(self.operations[self.anomaly.subject].op().key());
         key.filter(|key| self.operations[index].op().writes(key))
     }
 

@@ -30,7 +30,10 @@ impl Explanation {
             Contradiction::Missed { key, write, known } => self.describe_stale_read(key, *write, *known),
             // These guarantees allow several values, so the number of values is not what is wrong here.
             Contradiction::Siblings(key)
-                if matches!(self.anomaly.guarantee, Guarantee::ReadYourWrites | Guarantee::MonotonicReads) =>
+                if matches!(
+                    self.anomaly.guarantee,
+                    Guarantee::ReadYourWrites | Guarantee::MonotonicReads
+                ) =>
             {
                 format!(
                     "{}, which breaks the guarantee “{}”",
@@ -52,14 +55,21 @@ impl Explanation {
             Contradiction::Lost => {
                 format!("{}, but now it is lost", self.acknowledgment(subject))
             }
-            Contradiction::Diverged { key, replicas: [one, other] } => format!(
+            Contradiction::Diverged {
+                key,
+                replicas: [one, other],
+            } => format!(
                 "{} has {}, but {} has {}, although they had time to converge",
                 self.name(one.server),
                 describe_values(key, &one.values),
                 self.name(other.server),
                 describe_values(key, &other.values)
             ),
-            Contradiction::NotIsolated { phenomenon, description, conflicts } => {
+            Contradiction::NotIsolated {
+                phenomenon,
+                description,
+                conflicts,
+            } => {
                 let heading = match phenomenon {
                     Phenomenon::LostUpdate => "Lost update",
                     Phenomenon::ReadSkew => "Read skew",
@@ -77,7 +87,10 @@ impl Explanation {
                 )
             }
             Contradiction::Unspecified if self.anomaly.operations == [subject] => {
-                format!("{}, which a single copy could not have returned", self.describe_operation(subject))
+                format!(
+                    "{}, which a single copy could not have returned",
+                    self.describe_operation(subject)
+                )
             }
             Contradiction::Unspecified => {
                 format!("No order of the requests explains these replies: {}", self.list_proof())
@@ -116,7 +129,11 @@ impl Explanation {
         let order = self.order_of_writes(key, write, witness);
         match known {
             KnownBy::Acknowledgment => {
-                format!("{}, but {} later {stale_read}{order}", self.acknowledgment(write), self.time_since(write))
+                format!(
+                    "{}, but {} later {stale_read}{order}",
+                    self.acknowledgment(write),
+                    self.time_since(write)
+                )
             }
             KnownBy::Read(read) => format!(
                 "{stale_read}, although {} had read {}{} {} earlier{order}",
@@ -126,7 +143,10 @@ impl Explanation {
                 self.time_since(read)
             ),
             KnownBy::Effect { read, effect } => {
-                format!("{stale_read}, although {}{order}", self.describe_effect(write, read, effect))
+                format!(
+                    "{stale_read}, although {}{order}",
+                    self.describe_effect(write, read, effect)
+                )
             }
         }
     }
@@ -147,7 +167,10 @@ impl Explanation {
         } else {
             format!("{} had read", self.client(read))
         };
-        format!("{reader} {}, which {author} wrote after {cause}", self.describe_write(effect))
+        format!(
+            "{reader} {}, which {author} wrote after {cause}",
+            self.describe_write(effect)
+        )
     }
 
     /// Returns an extra sentence on why the stale value can't simply be newer than the missed `write`. It is empty if
@@ -189,7 +212,9 @@ impl Explanation {
     /// Returns the server that answered an operation, after a preposition. Empty if it is unknown.
     fn answering_server(&self, preposition: &str, index: usize, key: Option<&Key>) -> String {
         let received = self.routes.answer(self.operations[index].id, key);
-        received.map(|received| format!("{preposition} {}", self.name(received.answer.server))).unwrap_or_default()
+        received
+            .map(|received| format!("{preposition} {}", self.name(received.answer.server)))
+            .unwrap_or_default()
     }
 
     /// Returns the time from the reply to an operation until the anomaly.
@@ -214,7 +239,11 @@ impl Explanation {
     fn describe_read(&self, read: usize, key: &Key) -> String {
         let client = self.client(read);
         let found = values_read(&self.operations[read], key).unwrap_or_default();
-        let (verb, preposition) = if found.is_empty() { ("found", " at") } else { ("read", " from") };
+        let (verb, preposition) = if found.is_empty() {
+            ("found", " at")
+        } else {
+            ("read", " from")
+        };
         format!(
             "{client} {verb} {}{}",
             describe_values(key, found),
@@ -223,7 +252,11 @@ impl Explanation {
     }
 
     fn reply(&self, index: usize) -> String {
-        self.operations[index].ended.as_ref().map(|ended| ended.outcome.to_string()).unwrap_or_default()
+        self.operations[index]
+            .ended
+            .as_ref()
+            .map(|ended| ended.outcome.to_string())
+            .unwrap_or_default()
     }
 
     /// Describes a request with its reply. Times are left out for a small run, whose steps already show them.
@@ -241,7 +274,11 @@ impl Explanation {
             Some(ended) => format!("“{}” at {}", ended.outcome, time(ended.at)),
             None => "no reply".into(),
         };
-        format!("{client} sent “{}” at {} and got {reply}", operation.op(), time(operation.called))
+        format!(
+            "{client} sent “{}” at {} and got {reply}",
+            operation.op(),
+            time(operation.called)
+        )
     }
 
     /// Describes a wrong read of a set or a counter.

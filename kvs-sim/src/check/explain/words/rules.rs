@@ -26,7 +26,11 @@ impl Explanation {
 
         let write = self.contradiction.write().unwrap_or(self.anomaly.subject);
         if let Some(missing) = self.path.iter().find(|hop| hop.role == HopRole::Missing) {
-            return Some(format!("{} had not received {}.", self.name(missing.to), self.describe_write(write)));
+            return Some(format!(
+                "{} had not received {}.",
+                self.name(missing.to),
+                self.describe_write(write)
+            ));
         }
         self.conflict_rule(write)
     }
@@ -36,7 +40,11 @@ impl Explanation {
             return None;
         }
 
-        let mut inputs = self.recording.inputs().iter().take_while(|(at, _)| at.time <= self.anomaly.at);
+        let mut inputs = self
+            .recording
+            .inputs()
+            .iter()
+            .take_while(|(at, _)| at.time <= self.anomaly.at);
         inputs.find_map(|(_, input)| match *input {
             Input::Wipe(node) if self.config().timestamp_server() == Some(node) => Some(
                 "Without its disk, the timestamp server counts from 1 again, and gives out old timestamps a second \
@@ -53,7 +61,9 @@ impl Explanation {
         if !self.config().clients_run_transactions() {
             return None;
         }
-        let Contradiction::NotIsolated { phenomenon, .. } = self.contradiction else { return None };
+        let Contradiction::NotIsolated { phenomenon, .. } = self.contradiction else {
+            return None;
+        };
         Some(match (phenomenon, &self.claim_ended_by) {
             (Phenomenon::WriteSkew | Phenomenon::LostUpdate, None) => {
                 "At this isolation level, a transaction can commit even if the values it read have changed."
@@ -67,7 +77,13 @@ impl Explanation {
         let resolution = self.config().conflict_resolution()?;
         let op = self.operations[write].op();
         let key = self.contradiction.key().or(op.key())?;
-        if self.operations.iter().filter(|operation| operation.op().writes(key)).count() < 2 {
+        if self
+            .operations
+            .iter()
+            .filter(|operation| operation.op().writes(key))
+            .count()
+            < 2
+        {
             return None;
         }
 
@@ -80,7 +96,10 @@ impl Explanation {
             }
             (ConflictResolution::Timestamp, ..) => {
                 let rule = "Given two values, a server keeps the one with the later timestamp.";
-                return Some(self.describe_clock(write).map_or_else(|| rule.into(), |clock| format!("{clock} {rule}")));
+                return Some(
+                    self.describe_clock(write)
+                        .map_or_else(|| rule.into(), |clock| format!("{clock} {rule}")),
+                );
             }
             (ConflictResolution::LogicalOrder, ..) if self.config().causality_tracking().is_some() => {
                 "Given two values, a server keeps the one with the higher version."
@@ -102,6 +121,10 @@ impl Explanation {
         let server = request.transit.to;
         let runner = Runner::until(self.recording.clone(), request.at);
         let clock = request.at.shifted(runner.world().clock_offset_us(server));
-        Some(format!("When {} got {}, its clock showed {clock}.", self.name(server), self.describe_write(write)))
+        Some(format!(
+            "When {} got {}, its clock showed {clock}.",
+            self.name(server),
+            self.describe_write(write)
+        ))
     }
 }

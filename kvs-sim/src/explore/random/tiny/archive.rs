@@ -45,7 +45,10 @@ pub(super) struct Archive<S> {
 
 impl<S> Default for Archive<S> {
     fn default() -> Self {
-        Self { entries: Vec::new(), index_by_shape: SortedMap::new() }
+        Self {
+            entries: Vec::new(),
+            index_by_shape: SortedMap::new(),
+        }
     }
 }
 
@@ -58,7 +61,11 @@ impl<S> Archive<S> {
     pub(super) fn visit(&mut self, shape: u64, cost: PathCost, copy_state: impl FnOnce() -> S) {
         let Some(&index) = self.index_by_shape.get(&shape) else {
             self.index_by_shape.insert(shape, self.entries.len());
-            self.entries.push(ArchiveEntry { state: copy_state(), cost, visits: 1 });
+            self.entries.push(ArchiveEntry {
+                state: copy_state(),
+                cost,
+                visits: 1,
+            });
             return;
         };
 

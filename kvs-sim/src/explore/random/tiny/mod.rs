@@ -56,10 +56,22 @@ struct BatchLimits {
 
 impl BatchLimits {
     /// Invariants detect a wrong log without any read, so very few requests can be enough.
-    const SHORT_LOGS: Self = Self { legs: 180, requests: 3, changes_per_server: 7 };
-    const LONG_LOGS: Self = Self { legs: 180, requests: 7, changes_per_server: 13 };
+    const SHORT_LOGS: Self = Self {
+        legs: 180,
+        requests: 3,
+        changes_per_server: 7,
+    };
+    const LONG_LOGS: Self = Self {
+        legs: 180,
+        requests: 7,
+        changes_per_server: 13,
+    };
     /// Stores without logs have far fewer shapes, so they need fewer legs.
-    const WITHOUT_LOGS: Self = Self { legs: 100, requests: 7, changes_per_server: 13 };
+    const WITHOUT_LOGS: Self = Self {
+        legs: 100,
+        requests: 7,
+        changes_per_server: 13,
+    };
 }
 
 impl RandomRuns {
@@ -73,8 +85,15 @@ impl RandomRuns {
             return None;
         }
 
-        let workload = RequestMix { keys: 1, ..self.workload };
-        let settings = Self { style: Some(Style::Mixed), workload, ..self.clone() };
+        let workload = RequestMix {
+            keys: 1,
+            ..self.workload
+        };
+        let settings = Self {
+            style: Some(Style::Mixed),
+            workload,
+            ..self.clone()
+        };
         let batch_number = seed / SEEDS_PER_BATCH;
         let mut observer = ();
         let mut batch = TinyBatch::new(RandomRun::new(&settings, seed, &mut observer), batch_number);
@@ -101,7 +120,10 @@ impl RandomRuns {
 
     /// Simulates the fault phases of some runs that aim at [rounds](Style::Rounds).
     fn batch_of_rounds(&self, seed: u64) -> Option<Counterexample> {
-        let settings = Self { style: Some(Style::Rounds), ..self.clone() };
+        let settings = Self {
+            style: Some(Style::Rounds),
+            ..self.clone()
+        };
         let mut seeds = RunRng::new(seed);
         (0..ROUNDS_BATCH_RUNS).find_map(|_| {
             let mut observer = ();
@@ -219,7 +241,9 @@ impl<'a> TinyBatch<'a> {
     }
 
     fn return_to_rare_state(&mut self) {
-        let Some(saved) = self.archive.draw(&mut self.run.random) else { return };
+        let Some(saved) = self.archive.draw(&mut self.run.random) else {
+            return;
+        };
         self.run.runner = saved.runner.clone();
         self.run.checks = saved.checks.fork(self.run.config);
         self.run.values_drawn = saved.values_drawn;
@@ -260,8 +284,12 @@ impl<'a> TinyBatch<'a> {
 
     /// Draws the list from which a leg picks its moves. A move that is repeated in the list is more likely.
     fn draw_moves(&mut self) -> Vec<TinyMove> {
-        const OPTIONAL_MOVES: [(TinyMove, usize); 4] =
-            [(TinyMove::DeliverLate, 4), (TinyMove::Action, 2), (TinyMove::Reboot, 1), (TinyMove::Isolate, 1)];
+        const OPTIONAL_MOVES: [(TinyMove, usize); 4] = [
+            (TinyMove::DeliverLate, 4),
+            (TinyMove::Action, 2),
+            (TinyMove::Reboot, 1),
+            (TinyMove::Isolate, 1),
+        ];
 
         let mut moves = vec![TinyMove::Request; 4];
         for (kind, weight) in OPTIONAL_MOVES {
@@ -296,14 +324,20 @@ impl<'a> TinyBatch<'a> {
             TinyMove::Request => self.request()?,
             TinyMove::DeliverLate => {
                 if let Some(id) = self.metadata.held.take(self.metadata.active, &mut self.run.random) {
-                    self.act(Input::Message { id, fate: Fate::Deliver })?;
+                    self.act(Input::Message {
+                        id,
+                        fate: Fate::Deliver,
+                    })?;
                 }
             }
             TinyMove::Action => {
                 let node = self.draw_server();
                 let actions = self.run.runner.world().node(node).actions();
                 if let Some(action) = self.run.random.choose(&actions) {
-                    self.act(Input::Fire { node, timer: action.name().into() })?;
+                    self.act(Input::Fire {
+                        node,
+                        timer: action.name().into(),
+                    })?;
                 }
             }
             TinyMove::Reboot => {
@@ -320,7 +354,11 @@ impl<'a> TinyBatch<'a> {
     }
 
     fn heal(&mut self) -> Result<(), Violation> {
-        if self.run.has_cut_links() { self.act(Input::HealAll) } else { Ok(()) }
+        if self.run.has_cut_links() {
+            self.act(Input::HealAll)
+        } else {
+            Ok(())
+        }
     }
 
     /// Heals the current partition, and cuts a new minority off from the other servers.
@@ -381,7 +419,10 @@ impl<'a> TinyBatch<'a> {
             None => self.draw_coordinator(),
         };
         let op = self.draw_operation()?;
-        Some(vec![Input::Call { client, call: Call { op, to }.into() }])
+        Some(vec![Input::Call {
+            client,
+            call: Call { op, to }.into(),
+        }])
     }
 
     /// Usually draws a server that no client waits for, so that two servers compete. `None` lets the router choose.
@@ -393,7 +434,13 @@ impl<'a> TinyBatch<'a> {
 
         let mut free = run.servers.clone();
         for client in &run.clients {
-            if let Some((_, asked)) = run.runner.world().node(*client).as_client().and_then(ClientNode::pending) {
+            if let Some((_, asked)) = run
+                .runner
+                .world()
+                .node(*client)
+                .as_client()
+                .and_then(ClientNode::pending)
+            {
                 free.retain(|server| *server != asked);
             }
         }
@@ -431,12 +478,13 @@ impl<'a> TinyBatch<'a> {
         let has_changed = self.metadata.facts.update(node, &self.run.runner);
         if has_changed {
             self.metadata.cost.changes += 1;
-            self.archive.visit(self.metadata.facts.shape(), self.metadata.cost, || BranchPoint {
-                runner: self.run.runner.clone(),
-                checks: self.run.checks.fork(self.run.config),
-                values_drawn: self.run.values_drawn,
-                metadata: self.metadata.clone(),
-            });
+            self.archive
+                .visit(self.metadata.facts.shape(), self.metadata.cost, || BranchPoint {
+                    runner: self.run.runner.clone(),
+                    checks: self.run.checks.fork(self.run.config),
+                    values_drawn: self.run.values_drawn,
+                    metadata: self.metadata.clone(),
+                });
         }
     }
 }

@@ -29,7 +29,11 @@ impl HeldMessages {
     pub(super) fn take(&mut self, active: NodeId, random: &mut RunRng) -> Option<Sequence> {
         const RECENT: usize = 8;
 
-        let first = if random.one_in(3) { 0 } else { self.0.len().saturating_sub(RECENT) };
+        let first = if random.one_in(3) {
+            0
+        } else {
+            self.0.len().saturating_sub(RECENT)
+        };
         let mut candidates: Vec<&MessageHeader> = self.0[first..].iter().collect();
         if random.one_in(2) && candidates.iter().any(|message| message.to == active) {
             candidates.retain(|message| message.to == active);
@@ -78,7 +82,11 @@ impl Delays {
             majority_seed: random.one_in(2).then(|| random.next_seed()),
             held_peer_percent: random.one_of([0, 0, 15]),
             held_other_percent: if random.one_in(5) { 25 } else { 0 },
-            duplicate_percent: if allowed.contains(Fault::Duplicate) { random.one_of([0, 20]) } else { 0 },
+            duplicate_percent: if allowed.contains(Fault::Duplicate) {
+                random.one_of([0, 20])
+            } else {
+                0
+            },
         };
         if !has_leader {
             return usual;
@@ -115,11 +123,18 @@ impl Delays {
                 continue;
             }
 
-            let percent = if is_between_servers { self.held_peer_percent } else { self.held_other_percent };
+            let percent = if is_between_servers {
+                self.held_peer_percent
+            } else {
+                self.held_other_percent
+            };
             if late.contains(&message.id) || run.random.percent(percent) {
                 held.hold(message, run)?;
             } else if run.random.percent(self.duplicate_percent) {
-                run.act(Input::Message { id: message.id, fate: Fate::Duplicate })?;
+                run.act(Input::Message {
+                    id: message.id,
+                    fate: Fate::Duplicate,
+                })?;
                 held.hold(message, run)?;
             }
         }
@@ -134,9 +149,13 @@ impl Delays {
         random: &mut RunRng,
     ) -> Vec<Sequence> {
         let to_servers = sent.iter().filter(|message| message.is_between_servers(config));
-        let Some(last) = to_servers.clone().next_back() else { return Vec::new() };
-        let mut late: Vec<Sequence> =
-            to_servers.filter(|message| message.kind == last.kind).map(|message| message.id).collect();
+        let Some(last) = to_servers.clone().next_back() else {
+            return Vec::new();
+        };
+        let mut late: Vec<Sequence> = to_servers
+            .filter(|message| message.kind == last.kind)
+            .map(|message| message.id)
+            .collect();
         if late.len() < 2 {
             return Vec::new();
         }

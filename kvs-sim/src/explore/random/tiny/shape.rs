@@ -40,10 +40,14 @@ pub(super) struct ClusterFacts {
 impl ClusterFacts {
     pub(super) fn new(runner: &Runner) -> Self {
         let config = runner.config();
-        let mut rows: Vec<Rc<[StateFact]>> =
-            config.server_ids().map(|node| server_facts(node, runner).into()).collect();
+        let mut rows: Vec<Rc<[StateFact]>> = config
+            .server_ids()
+            .map(|node| server_facts(node, runner).into())
+            .collect();
         rows.push(client_facts(runner.history().operations()).into());
-        let has_logs = config.server_ids().any(|node| runner.world().node(node).status().log.is_some());
+        let has_logs = config
+            .server_ids()
+            .any(|node| runner.world().node(node).status().log.is_some());
         Self { rows, has_logs }
     }
 
@@ -112,7 +116,9 @@ fn rank<T: Ord>(item: &T, all: &[T]) -> u8 {
 }
 
 fn server_facts(node: NodeId, runner: &Runner) -> Vec<StateFact> {
-    let Some(server) = runner.world().node(node).as_server() else { return Vec::new() };
+    let Some(server) = runner.world().node(node).as_server() else {
+        return Vec::new();
+    };
     let mut status = server.status();
     let operations = runner.history().operations();
 
@@ -155,7 +161,9 @@ fn add_log_facts(facts: &mut Vec<StateFact>, log: impl Iterator<Item = LogEntry>
         }
         // A Raft term identifies an entry, but a Paxos ballot doesn't. In that case, the request tells entries apart.
         if !entry.term.is_some_and(Term::identifies_entries) {
-            facts.push(StateFact::Request(operations.iter().position(|operation| entry.has(operation.id))));
+            facts.push(StateFact::Request(
+                operations.iter().position(|operation| entry.has(operation.id)),
+            ));
         }
     }
 }
@@ -174,11 +182,17 @@ fn client_facts(operations: &[Operation]) -> Vec<StateFact> {
             _ => {}
         }
     }
-    vec![StateFact::Request(confirmed), StateFact::Request(read), StateFact::Request(pending)]
+    vec![
+        StateFact::Request(confirmed),
+        StateFact::Request(read),
+        StateFact::Request(pending),
+    ]
 }
 
 /// Returns the index of the put whose value a read has found.
 fn observed_write(response: &KVSResponse, operations: &[Operation]) -> Option<usize> {
     let found = response.values()?.first()?;
-    operations.iter().position(|operation| matches!(operation.op(), KVSOperation::Put(_, value) if value == found))
+    operations
+        .iter()
+        .position(|operation| matches!(operation.op(), KVSOperation::Put(_, value) if value == found))
 }

@@ -62,7 +62,11 @@ fn adapt_example(text: &str, guarantee: Guarantee, config: &ClusterConfig, libra
     let mut steps = Vec::new();
     for passage in &scene.parts[0].passages {
         if let PassageText::Say(text) = &passage.text {
-            steps.push(FoundStep { text: text.clone(), at: passage.to, rule: None });
+            steps.push(FoundStep {
+                text: text.clone(),
+                at: passage.to,
+                rule: None,
+            });
         }
     }
     let outcome = steps.pop()?.text;
@@ -83,7 +87,9 @@ fn adapt_example(text: &str, guarantee: Guarantee, config: &ClusterConfig, libra
 fn is_violated(guarantee: Guarantee, run: &Recording, end: Time) -> bool {
     let mut player = Player::at(run.clone(), end);
     player.finish_seek();
-    let Some(results) = CheckResults::check_if_short(&player, &mut Judge::new(&run.config)) else { return false };
+    let Some(results) = CheckResults::check_if_short(&player, &mut Judge::new(&run.config)) else {
+        return false;
+    };
     results.get(guarantee).is_some_and(|result| result.holds == Some(false))
 }
 
@@ -102,7 +108,9 @@ fn replies(run: &Recording, written_end: Time) -> Option<(Vec<ObservedReply>, Ti
     let mut end = Time::ZERO;
     for operation in runner.history().operations() {
         let ended = operation.ended.as_ref()?;
-        let Outcome::Ok(response) = &ended.outcome else { return None };
+        let Outcome::Ok(response) = &ended.outcome else {
+            return None;
+        };
         if operation.op().is_write() && !response.is_confirmation() {
             return None;
         }

@@ -59,7 +59,13 @@ pub(super) struct RequestForm<'a> {
 
 impl<'a> RequestForm<'a> {
     pub(super) fn new(player: &'a Player, fields: &'a RequestFields, sender: &'a RequestSender) -> Self {
-        Self { player, fields, sender, key: Key::new(&fields.key), value: Value::new(&fields.value) }
+        Self {
+            player,
+            fields,
+            sender,
+            key: Key::new(&fields.key),
+            value: Value::new(&fields.value),
+        }
     }
 
     /// The entered key, if it is valid.
@@ -74,7 +80,11 @@ impl<'a> RequestForm<'a> {
 
     /// Renders the fields and buttons for a single read or write.
     pub(super) fn basic_requests(&self) -> Html {
-        if self.player.config().workload().has_keys() { self.key_value_requests() } else { self.object_requests() }
+        if self.player.config().workload().has_keys() {
+            self.key_value_requests()
+        } else {
+            self.object_requests()
+        }
     }
 
     fn key_value_requests(&self) -> Html {
@@ -102,7 +112,13 @@ impl<'a> RequestForm<'a> {
     }
 
     fn key_value_fields(&self) -> Html {
-        let RequestFields { key, value, version, only_if, .. } = self.fields;
+        let RequestFields {
+            key,
+            value,
+            version,
+            only_if,
+            ..
+        } = self.fields;
         let is_version_invalid = self.version_text().is_some_and(|text| Version::parse(text).is_none());
         html! { <>
             <div class="fields">
@@ -160,12 +176,20 @@ impl<'a> RequestForm<'a> {
     /// The entered version without a leading `v`, or `None` if the field is empty or the store has no versions.
     fn version_text(&self) -> Option<&str> {
         let text = self.fields.version.trim().trim_start_matches('v');
-        if self.supports(OperationKind::ConditionalPut) && !text.is_empty() { Some(text) } else { None }
+        if self.supports(OperationKind::ConditionalPut) && !text.is_empty() {
+            Some(text)
+        } else {
+            None
+        }
     }
 
     fn transaction_buttons(&self) -> Html {
-        let is_open =
-            self.player.world().node(self.sender.client).as_client().is_some_and(ClientNode::is_in_transaction);
+        let is_open = self
+            .player
+            .world()
+            .node(self.sender.client)
+            .as_client()
+            .is_some_and(ClientNode::is_in_transaction);
         let button = |testid, op, label, is_enabled: bool| {
             let onclick = self.sender.on_click_to(KVSOperation::Transaction(op), None);
             html! { <button data-testid={testid} disabled={!is_enabled} {onclick}>{ label }</button> }
@@ -189,8 +213,14 @@ impl<'a> RequestForm<'a> {
     fn object_requests(&self) -> Html {
         let config = self.player.config();
         let is_counter = config.workload().model() == Some(ObjectModel::Counter);
-        let argument = self.value().filter(|value| !is_counter || value.as_str().parse::<i64>().is_ok());
-        let updates = config.workload().object().map(|object| object.updates).unwrap_or_default();
+        let argument = self
+            .value()
+            .filter(|value| !is_counter || value.as_str().parse::<i64>().is_ok());
+        let updates = config
+            .workload()
+            .object()
+            .map(|object| object.updates)
+            .unwrap_or_default();
         let read = KVSOperation::Keyless(Keyless::Read);
         let servers: Vec<NodeId> = config.entry_points().collect();
 
@@ -249,7 +279,10 @@ impl<'a> RequestForm<'a> {
 
         let get = KVSOperation::Get(self.key()?);
         let world = self.player.world();
-        let replicas: Vec<NodeId> = config.server_ids().filter(|&id| world.node(id).as_server().is_some()).collect();
+        let replicas: Vec<NodeId> = config
+            .server_ids()
+            .filter(|&id| world.node(id).as_server().is_some())
+            .collect();
         self.read_buttons(&replicas, &get, "get", "Get from ")
     }
 
@@ -281,5 +314,7 @@ fn length_error(error: &TooLong) -> Html {
 fn parse_multi_get(text: &str) -> Option<KVSOperation> {
     let words = text.split([' ', ',']).filter(|word| !word.is_empty());
     let keys: SortedSet<Key> = words.map(|word| Key::new(word).ok()).collect::<Option<_>>()?;
-    (1..=KVSOperation::KEYS_MAX).contains(&keys.len()).then(|| KVSOperation::MGet(keys.into_iter().collect()))
+    (1..=KVSOperation::KEYS_MAX)
+        .contains(&keys.len())
+        .then(|| KVSOperation::MGet(keys.into_iter().collect()))
 }

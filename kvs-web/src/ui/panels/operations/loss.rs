@@ -15,7 +15,9 @@ const PPM_PER_PERCENT: u32 = 10_000;
 
 /// Renders one slider for requests and one for replies. Empty for stores in which only the network loses messages.
 pub(super) fn loss_sliders(player: &SharedPlayer, send: &Callback<Command>) -> Html {
-    let Some(current) = player.read(|player| player.sim().packet_loss()) else { return html! {} };
+    let Some(current) = player.read(|player| player.sim().packet_loss()) else {
+        return html! {};
+    };
     let set_loss = send.reform(|loss| Command::Input(Input::PacketLoss(loss)));
     let set_requests = set_loss.reform(move |requests| PacketLoss { requests, ..current });
     let set_replies = set_loss.reform(move |replies| PacketLoss { replies, ..current });

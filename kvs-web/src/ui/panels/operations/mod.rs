@@ -41,7 +41,11 @@ pub struct OperationsProps {
 }
 
 /// The load that the "Send random traffic" switch turns on.
-const TRAFFIC: Traffic = Traffic { every: Span::from_ms(250), keys: 3, reads_percent: 50 };
+const TRAFFIC: Traffic = Traffic {
+    every: Span::from_ms(250),
+    keys: 3,
+    reads_percent: 50,
+};
 
 /// Sends requests to the store as one of the clients.
 #[component]
@@ -50,7 +54,13 @@ pub fn Operations(props: &OperationsProps) -> Html {
     let chosen_target = use_state(|| None::<NodeId>);
     let is_full = !props.is_compact;
     // The compact form starts over each time it opens, so it counts the earlier writes to suggest a new value.
-    let fields = use_fields(|| if is_full { 1 } else { 1 + props.player.read(count_writes) });
+    let fields = use_fields(|| {
+        if is_full {
+            1
+        } else {
+            1 + props.player.read(count_writes)
+        }
+    });
 
     props.player.read(|player| {
         // The cluster may have shrunk since the user chose the client and the server.
@@ -58,7 +68,11 @@ pub fn Operations(props: &OperationsProps) -> Html {
         let client_index = (*chosen_client).min(config.clients - 1);
         let target = chosen_target.filter(|target| config.is_server(*target));
 
-        let sender = RequestSender { send: props.send.clone(), client: NodeId(config.servers + client_index), target };
+        let sender = RequestSender {
+            send: props.send.clone(),
+            client: NodeId(config.servers + client_index),
+            target,
+        };
         let form = RequestForm::new(player, &fields, &sender);
         let has_multi_get = config.sharding.is_some() && !config.clients_run_transactions();
         html! {
@@ -108,7 +122,12 @@ fn use_client_index(props: &OperationsProps) -> UseStateHandle<u32> {
 
 fn count_writes(player: &Player) -> usize {
     let is_write = |input: &Input| matches!(input, Input::Call { call, .. } if call.op.written().is_some());
-    player.recording().inputs().iter().filter(|(_, input)| is_write(input)).count()
+    player
+        .recording()
+        .inputs()
+        .iter()
+        .filter(|(_, input)| is_write(input))
+        .count()
 }
 
 fn client_select(player: &Player, client_index: u32, setter: UseStateSetter<u32>) -> Html {
@@ -158,7 +177,10 @@ fn default_target(player: &Player, client_index: u32) -> String {
     }
     match config.routing {
         RoutingOptions::Sticky => {
-            let server = servers.get(client_index as usize % servers.len().max(1)).copied().unwrap_or(NodeId(0));
+            let server = servers
+                .get(client_index as usize % servers.len().max(1))
+                .copied()
+                .unwrap_or(NodeId(0));
             player.names().name(server).to_string() + " (default)"
         }
         RoutingOptions::RoundRobin => "the next one in turn".into(),

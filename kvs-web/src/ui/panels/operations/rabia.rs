@@ -55,7 +55,11 @@ pub fn RabiaRequests(props: &RabiaRequestsProps) -> Html {
     })
 }
 
-fn key_buttons(RabiaRequestsProps { sender, entered_key, .. }: &RabiaRequestsProps) -> Html {
+fn key_buttons(
+    RabiaRequestsProps {
+        sender, entered_key, ..
+    }: &RabiaRequestsProps,
+) -> Html {
     let exists = entered_key.clone().map(KVSOperation::Exists);
     html! {
         <div class="verbs small">
@@ -70,7 +74,12 @@ fn key_buttons(RabiaRequestsProps { sender, entered_key, .. }: &RabiaRequestsPro
 }
 
 fn expiry_form(ttl: &UseStateHandle<String>, props: &RabiaRequestsProps) -> Html {
-    let RabiaRequestsProps { sender, entered_key, entered_value, .. } = props;
+    let RabiaRequestsProps {
+        sender,
+        entered_key,
+        entered_value,
+        ..
+    } = props;
     let span = parse_span(ttl.trim());
     let put_for = match (entered_key, entered_value, span) {
         (Some(key), Some(value), Some(span)) => Some(KVSOperation::PutFor(key.clone(), value.clone(), span)),
@@ -119,10 +128,17 @@ fn subscribe_form(prefix: &UseStateHandle<String>, player: &Player, sender: &Req
     let server = sender.target.unwrap_or(NodeId(client_index % servers.max(1)));
 
     let parsed_prefix = Key::new(prefix.trim());
-    let subscribe = parsed_prefix
-        .clone()
-        .ok()
-        .map(|prefix| send_watch(&sender.send, client, Watch { server, prefix, is_on: true }));
+    let subscribe = parsed_prefix.clone().ok().map(|prefix| {
+        send_watch(
+            &sender.send,
+            client,
+            Watch {
+                server,
+                prefix,
+                is_on: true,
+            },
+        )
+    });
     html! { <>
         <div class="fields several">
             <label>{ "Subscribe to keys that begin with" }
@@ -144,8 +160,12 @@ fn subscribe_form(prefix: &UseStateHandle<String>, player: &Player, sender: &Req
 fn subscriptions(player: &Player, send: &Callback<Command>) -> Html {
     let mut rows = Vec::new();
     for id in player.config().client_ids() {
-        let Some(client) = player.world().node(id).as_client() else { continue };
-        let Some(subscriber) = client.library::<Subscriber>() else { continue };
+        let Some(client) = player.world().node(id).as_client() else {
+            continue;
+        };
+        let Some(subscriber) = client.library::<Subscriber>() else {
+            continue;
+        };
         for subscription in subscriber.subscriptions() {
             rows.push(subscription_row(player, id, subscription, send));
         }
@@ -154,10 +174,24 @@ fn subscriptions(player: &Player, send: &Callback<Command>) -> Html {
 }
 
 fn subscription_row(player: &Player, client: NodeId, subscription: &Subscription, send: &Callback<Command>) -> Html {
-    let Subscription { server, prefix, latest, .. } = subscription;
+    let Subscription {
+        server, prefix, latest, ..
+    } = subscription;
     let names = player.names();
-    let keys = if prefix.as_str().is_empty() { String::from("all keys") } else { format!("{prefix}…") };
-    let stop = send_watch(send, client, Watch { server: *server, prefix: prefix.clone(), is_on: false });
+    let keys = if prefix.as_str().is_empty() {
+        String::from("all keys")
+    } else {
+        format!("{prefix}…")
+    };
+    let stop = send_watch(
+        send,
+        client,
+        Watch {
+            server: *server,
+            prefix: prefix.clone(),
+            is_on: false,
+        },
+    );
     html! {
         <li>
             <span>
@@ -172,7 +206,12 @@ fn subscription_row(player: &Player, client: NodeId, subscription: &Subscription
 /// Returns a click handler that starts or stops a subscription.
 fn send_watch(send: &Callback<Command>, client: NodeId, watch: Watch) -> Callback<MouseEvent> {
     let watch = Arc::new(watch);
-    send.reform(move |_| Command::Input(Input::Watch { client, watch: watch.clone() }))
+    send.reform(move |_| {
+        Command::Input(Input::Watch {
+            client,
+            watch: watch.clone(),
+        })
+    })
 }
 
 #[derive(Debug, thiserror::Error)]

@@ -26,8 +26,15 @@ fn pending_row(player: &Player, id: NodeId) -> Option<Html> {
     };
 
     let names = player.names();
-    let text = format!("{} waits for {}: {}{queue}", names.name(id), names.name(server), request.op);
-    let reasoning = player.last_operation_of(id).and_then(|operation| client_reasoning(player, operation));
+    let text = format!(
+        "{} waits for {}: {}{queue}",
+        names.name(id),
+        names.name(server),
+        request.op
+    );
+    let reasoning = player
+        .last_operation_of(id)
+        .and_then(|operation| client_reasoning(player, operation));
     Some(html! { <li><bdi>{ text }</bdi>{ reasoning }</li> })
 }
 
@@ -52,7 +59,10 @@ fn outcome_row(player: &Player, operation: &Operation) -> Html {
         Outcome::Ok(response) if response.refusal().is_some() => ("unknown", response.to_string()),
         Outcome::Ok(response) => ("ok", response.to_string()),
         Outcome::Maybe => ("unknown", "unknown: it may or may not have happened".into()),
-        Outcome::MaybeClosed => ("unknown", "unknown, but final: it already happened, or never will".into()),
+        Outcome::MaybeClosed => (
+            "unknown",
+            "unknown, but final: it already happened, or never will".into(),
+        ),
         Outcome::Unavailable => ("unknown", "unavailable: no reply in time".into()),
     };
     html! {

@@ -16,7 +16,12 @@ pub struct Banner {
 
 impl Banner {
     pub fn new(kind: BannerKind, headline: &str, remark: &str) -> Self {
-        Self { kind, headline: headline.into(), remark: remark.into(), is_stale: false }
+        Self {
+            kind,
+            headline: headline.into(),
+            remark: remark.into(),
+            is_stale: false,
+        }
     }
 
     /// Returns the banner above the figure of a lattice while there is no verdict to show.
@@ -24,7 +29,11 @@ impl Banner {
         if bench.error().is_some() {
             Self::new(BannerKind::Error, "The code can't run here. See the marked line.", "")
         } else {
-            Self::new(BannerKind::Idle, "The figure updates as you type. Test it to search other runs.", "")
+            Self::new(
+                BannerKind::Idle,
+                "The figure updates as you type. Test it to search other runs.",
+                "",
+            )
         }
     }
 

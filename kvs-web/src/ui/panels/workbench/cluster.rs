@@ -141,7 +141,14 @@ impl Component for LiveCluster {
     }
 
     fn view(&self, ctx: &Context<Self>) -> Html {
-        let LiveClusterProps { mode: Some(mode), clients, .. } = ctx.props() else { return Html::default() };
+        let LiveClusterProps {
+            mode: Some(mode),
+            clients,
+            ..
+        } = ctx.props()
+        else {
+            return Html::default();
+        };
         let (picture, controls) = match mode {
             LiveMode::Stage => (self.stage(ctx), self.statement_form(ctx)),
             LiveMode::Puzzle => (self.diagram(ctx), self.client_controls(ctx)),
@@ -176,7 +183,9 @@ impl LiveCluster {
         #[expect(clippy::cast_possible_truncation, reason = "the player limits the time of a frame")]
         let elapsed_ms = self.frames.begin_frame(now_ms).round() as u32;
         let Some(mode) = props.mode else { return };
-        let Some(canvas) = self.canvas.node.cast::<Element>() else { return };
+        let Some(canvas) = self.canvas.node.cast::<Element>() else {
+            return;
+        };
 
         let width = canvas.client_width().unsigned_abs();
         let height = canvas.client_height().unsigned_abs();
@@ -208,7 +217,15 @@ impl LiveCluster {
     }
 
     /// Paints a frame. Returns true if the texts and buttons around the picture need to be rendered again.
-    fn show_frame(&mut self, ctx: &Context<Self>, LiveFrame { picture, status, verdict }: LiveFrame) -> bool {
+    fn show_frame(
+        &mut self,
+        ctx: &Context<Self>,
+        LiveFrame {
+            picture,
+            status,
+            verdict,
+        }: LiveFrame,
+    ) -> bool {
         self.worker.start_next();
         self.is_waiting = false;
         self.frames.request(ctx.link().callback(Msg::Frame));
@@ -242,7 +259,11 @@ impl LiveCluster {
             return Banner::new(BannerKind::Error, error, "");
         }
         if let Some(failure) = &self.status.failure {
-            let remark = if props.is_current { "" } else { "This run was before your last change." };
+            let remark = if props.is_current {
+                ""
+            } else {
+                "This run was before your last change."
+            };
             return Banner::new(BannerKind::Fails, failure, remark);
         }
 
@@ -255,8 +276,11 @@ impl LiveCluster {
             LiveMode::Puzzle if props.code.scene.is_some() => "You can also fire timers, and reboot servers.",
             LiveMode::Puzzle => "You can also fire a timer early, though your store may not be designed for that.",
         };
-        let remark =
-            if props.is_current { hint } else { "The servers are still running your last version without errors." };
+        let remark = if props.is_current {
+            hint
+        } else {
+            "The servers are still running your last version without errors."
+        };
         Banner::new(BannerKind::Task, task, remark)
     }
 
@@ -266,10 +290,12 @@ impl LiveCluster {
             None => Some(Msg::Click(Click::Stage(part_of(event)?))),
         };
         let onclick = ctx.link().batch_callback(move |event: MouseEvent| click(&event));
-        let onkeydown = ctx.link().batch_callback(move |event: KeyboardEvent| match key_on_stage(&event)? {
-            Gesture::Click(..) => click(&event),
-            _ => None,
-        });
+        let onkeydown = ctx
+            .link()
+            .batch_callback(move |event: KeyboardEvent| match key_on_stage(&event)? {
+                Gesture::Click(..) => click(&event),
+                _ => None,
+            });
 
         html! {
             <div key="stage" class="canvas" data-testid="stage" ref={self.canvas.node.clone()}
@@ -296,7 +322,9 @@ impl LiveCluster {
     fn diagram(&self, ctx: &Context<Self>) -> Html {
         let press =
             |event: &Event| diagram_button(&target(event)?).map(|(name, index)| Click::Board(name.into(), index));
-        let onclick = ctx.link().batch_callback(move |event: MouseEvent| press(&event).map(Msg::Click));
+        let onclick = ctx
+            .link()
+            .batch_callback(move |event: MouseEvent| press(&event).map(Msg::Click));
         let onkeydown = ctx.link().batch_callback(move |event: KeyboardEvent| {
             let click = match event.key().as_str() {
                 "Enter" | " " => press(&event)?,
@@ -332,18 +360,20 @@ impl LiveCluster {
 
     /// Renders each client with the outcome of its last request, and buttons for its next move.
     fn client_controls(&self, ctx: &Context<Self>) -> Html {
-        let rows = (0..).zip(&self.status.clients).map(|(index, ClientControls { name, buttons, outcome })| {
-            let buttons = buttons
-                .iter()
-                .map(|(label, action)| button(label, "board-offer", Some(on_click(ctx, Click::Move(action.clone())))));
-            html! {
-                <span class="board-person" role="group" aria-label={name.clone()}>
-                    <b class={format!("f-{}", hue(index))}>{ name }</b>
-                    <span>{ outcome.clone() }</span>
-                    { for buttons }
-                </span>
-            }
-        });
+        let rows = (0..)
+            .zip(&self.status.clients)
+            .map(|(index, ClientControls { name, buttons, outcome })| {
+                let buttons = buttons.iter().map(|(label, action)| {
+                    button(label, "board-offer", Some(on_click(ctx, Click::Move(action.clone()))))
+                });
+                html! {
+                    <span class="board-person" role="group" aria-label={name.clone()}>
+                        <b class={format!("f-{}", hue(index))}>{ name }</b>
+                        <span>{ outcome.clone() }</span>
+                        { for buttons }
+                    </span>
+                }
+            });
 
         html! { <div class="cluster-controls">{ for rows }</div> }
     }

@@ -17,7 +17,11 @@ const PREVIEW_MAX: usize = 200;
 
 impl WorkbenchPanel {
     pub(super) fn code_pane(&self) -> Html {
-        let rule_list = if self.is_ending() { self.rule_list() } else { Html::default() };
+        let rule_list = if self.is_ending() {
+            self.rule_list()
+        } else {
+            Html::default()
+        };
         let editor = if self.bench.origin() == TextOrigin::Skipped {
             self.skipped_rule()
         } else {
@@ -47,7 +51,11 @@ impl WorkbenchPanel {
 
     fn editor_state(&self) -> EditorState {
         let exercise = self.bench.exercise();
-        let values = if self.shows_values() { self.bench.values() } else { Vec::new() };
+        let values = if self.shows_values() {
+            self.bench.values()
+        } else {
+            Vec::new()
+        };
         EditorState {
             functions: exercise.functions.clone(),
             is_whole: self.is_whole_file,
@@ -113,12 +121,13 @@ impl WorkbenchPanel {
 
     fn code_footer(&self) -> Html {
         let open_drawer = self.drawer;
-        let close_on_escape =
-            self.link.batch_callback(
-                move |event: KeyboardEvent| {
-                    if event.key() == "Escape" { open_drawer.map(Msg::ToggleDrawer) } else { None }
-                },
-            );
+        let close_on_escape = self.link.batch_callback(move |event: KeyboardEvent| {
+            if event.key() == "Escape" {
+                open_drawer.map(Msg::ToggleDrawer)
+            } else {
+                None
+            }
+        });
 
         html! {
             <footer onkeydown={close_on_escape}>
@@ -177,7 +186,11 @@ impl WorkbenchPanel {
     pub(super) fn export_buttons(&self) -> [Html; 2] {
         [
             button("Download", "download-code", Some(self.on_click(|| Msg::Download))),
-            button("Open in the Workshop", "to-workshop", Some(self.on_click(|| Msg::OpenWorkshop))),
+            button(
+                "Open in the Workshop",
+                "to-workshop",
+                Some(self.on_click(|| Msg::OpenWorkshop)),
+            ),
         ]
     }
 
@@ -191,10 +204,17 @@ impl WorkbenchPanel {
 
 /// Returns the beginning of a saved version's code, on a single line.
 fn preview(answer: &Answer) -> String {
-    let single_line = answer.code.split_whitespace().flat_map(|word| word.chars().chain([' ']));
+    let single_line = answer
+        .code
+        .split_whitespace()
+        .flat_map(|word| word.chars().chain([' ']));
     let mut preview: String = single_line.take(PREVIEW_MAX).collect();
     if !answer.patch.is_empty() {
         preview.push_str("// and other lines");
     }
-    if preview.is_empty() { "// nothing".into() } else { preview }
+    if preview.is_empty() {
+        "// nothing".into()
+    } else {
+        preview
+    }
 }

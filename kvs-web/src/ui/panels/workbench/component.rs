@@ -28,11 +28,16 @@ impl Component for WorkbenchView {
     fn create(ctx: &Context<Self>) -> Self {
         let chapter_role = &ctx.props().scene.header.chapter_role;
         if chapter_role.is_some() {
-            ctx.link().send_future(async { Msg::ChapterLoaded(fetch::attacks().await) });
+            ctx.link()
+                .send_future(async { Msg::ChapterLoaded(fetch::attacks().await) });
         }
 
         let ends_chapter = *chapter_role == Some(ChapterRole::All);
-        let state = if ends_chapter { PanelState::Loading } else { PanelState::open_exercise(ctx) };
+        let state = if ends_chapter {
+            PanelState::Loading
+        } else {
+            PanelState::open_exercise(ctx)
+        };
         Self { state }
     }
 
@@ -108,7 +113,9 @@ impl PanelState {
     fn open_exercise(ctx: &Context<WorkbenchView>) -> Self {
         match Workbench::new(&ctx.props().scene) {
             Ok(bench) => Self::Ready(Box::new(WorkbenchPanel::new(bench, ctx))),
-            Err(error) => Self::Failed { reason: error.to_string() },
+            Err(error) => Self::Failed {
+                reason: error.to_string(),
+            },
         }
     }
 
@@ -116,13 +123,16 @@ impl PanelState {
     fn open_ending(scenes: &[String], ctx: &Context<WorkbenchView>) -> Self {
         let scene = &ctx.props().scene;
         let Some(chapter) = Chapter::from_scene(scene, scenes) else {
-            return Self::Failed { reason: "the rules of this chapter can't be loaded".into() };
+            return Self::Failed {
+                reason: "the rules of this chapter can't be loaded".into(),
+            };
         };
 
         let store = scene.config().name();
         let saved_work = SavedWork::new(store, &chapter.rules[chapter.open].name);
-        let attack_titles =
-            schedules_of(store, scenes, library().catalog()).filter_map(|schedule| schedule.header.title).collect();
+        let attack_titles = schedules_of(store, scenes, library().catalog())
+            .filter_map(|schedule| schedule.header.title)
+            .collect();
 
         match Workbench::in_chapter(scene, with_kept_rules(chapter, scene)) {
             Ok(bench) => Self::Ready(Box::new(WorkbenchPanel {
@@ -132,7 +142,9 @@ impl PanelState {
                 tab: WorkbenchTab::Run,
                 ..WorkbenchPanel::new(bench, ctx)
             })),
-            Err(error) => Self::Failed { reason: error.to_string() },
+            Err(error) => Self::Failed {
+                reason: error.to_string(),
+            },
         }
     }
 

@@ -45,7 +45,10 @@ impl CodeTools {
             self.on_event(move |event: MouseEvent| dragged_step(&event, picture.as_ref()?).map(ToolMsg::ShowStep));
 
         // The SVG is safe to insert, because all text in it was escaped when it was drawn.
-        let svg = self.picture.as_ref().map(|picture| Html::from_html_unchecked(picture.svg.clone().into()));
+        let svg = self
+            .picture
+            .as_ref()
+            .map(|picture| Html::from_html_unchecked(picture.svg.clone().into()));
         html! {
             <div class="bench-picture" ref={self.picture_area.clone()} data-testid="run" role="slider" tabindex="0"
                 aria-label="Step of the run" aria-valuemin="0" aria-valuemax={last.to_string()}
@@ -84,7 +87,10 @@ fn dragged_step(event: &MouseEvent, picture: &Picture) -> Option<usize> {
         return None;
     }
 
-    let diagram = event.target_dyn_into::<Element>()?.closest("[data-figure=time]").ok()??;
+    let diagram = event
+        .target_dyn_into::<Element>()?
+        .closest("[data-figure=time]")
+        .ok()??;
     let bounds = diagram.get_bounding_client_rect();
     let x = f64::from(event.client_x()) - bounds.left();
     let y = f64::from(event.client_y()) - bounds.top();

@@ -43,7 +43,12 @@ impl WorkbenchPanel {
 
     /// Goes back to the starting code. The reader's earlier code stays in the list of saved versions.
     pub(super) fn start_over(&mut self) {
-        if self.bench.chapter().open_rule().is_some_and(|rule| rule.answer.is_some()) {
+        if self
+            .bench
+            .chapter()
+            .open_rule()
+            .is_some_and(|rule| rule.answer.is_some())
+        {
             self.keep_rule(None);
         }
         self.replace_code(self.bench.exercise().start.clone(), TextOrigin::Start);
@@ -64,7 +69,10 @@ impl WorkbenchPanel {
 
     /// Returns a URL that opens this workbench with the current code and attack.
     pub(super) fn link_to_answer(&self) -> String {
-        let answer_link = AnswerLink { answer: self.bench.answer(), attack: self.attack.clone() };
+        let answer_link = AnswerLink {
+            answer: self.bench.answer(),
+            attack: self.attack.clone(),
+        };
         answer_link.to_url(&current_url(), &self.scene)
     }
 

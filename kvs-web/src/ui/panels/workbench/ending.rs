@@ -25,7 +25,13 @@ impl WorkbenchPanel {
 
     pub(super) fn ending_tabs(&self) -> [Html; 3] {
         let cluster_tab = |mode, testid, label| {
-            self.tab_button(WorkbenchTab::Cluster(mode), self.tab == WorkbenchTab::Cluster(mode), "", testid, label)
+            self.tab_button(
+                WorkbenchTab::Cluster(mode),
+                self.tab == WorkbenchTab::Cluster(mode),
+                "",
+                testid,
+                label,
+            )
         };
         [
             self.tab_button(
@@ -99,7 +105,11 @@ impl WorkbenchPanel {
     }
 
     fn has_survived_attacks(&self) -> bool {
-        !self.bench.is_stale() && self.bench.test().is_some_and(|test| test.runs_of(TestPhase::Scenes).is_some())
+        !self.bench.is_stale()
+            && self
+                .bench
+                .test()
+                .is_some_and(|test| test.runs_of(TestPhase::Scenes).is_some())
     }
 
     fn ending_banner(&self) -> Banner {
@@ -111,7 +121,11 @@ impl WorkbenchPanel {
         {
             let headline =
                 format!("**Your program survived all {attacks} attacks, and {runs} random runs.** {authors}");
-            Banner::new(BannerKind::Passes, &headline, &format!("Tested: {coverage} That is not a proof."))
+            Banner::new(
+                BannerKind::Passes,
+                &headline,
+                &format!("Tested: {coverage} That is not a proof."),
+            )
         } else if !self.is_busy() {
             Banner::new(
                 BannerKind::Task,
@@ -120,7 +134,11 @@ impl WorkbenchPanel {
             )
         } else if self.has_survived_attacks() {
             let headline = format!("**Your program survived all {attacks} attacks.** {authors}");
-            Banner::new(BannerKind::Won, &headline, "The search keeps running while you read or attack the cluster.")
+            Banner::new(
+                BannerKind::Won,
+                &headline,
+                "The search keeps running while you read or attack the cluster.",
+            )
         } else {
             Banner::new(BannerKind::Testing, "Testing your program…", &authors)
         }

@@ -20,33 +20,52 @@ impl WorkbenchPanel {
     }
 
     pub(super) fn is_lattice_puzzle_won(&self) -> bool {
-        self.bench.session().and_then(LatticeSession::view).is_some_and(|view| view.is_won)
+        self.bench
+            .session()
+            .and_then(LatticeSession::view)
+            .is_some_and(|view| view.is_won)
     }
 
     pub(super) fn lattice_pane(&self, scene: &LatticeScene, session: &LatticeSession, clients: &[String]) -> Html {
         let is_playing = self.tab == WorkbenchTab::Scene;
-        let banner =
-            if is_playing { self.lattice_task_banner(scene, session) } else { self.lattice_verdict_banner(scene) };
+        let banner = if is_playing {
+            self.lattice_task_banner(scene, session)
+        } else {
+            self.lattice_verdict_banner(scene)
+        };
 
         let mut help_buttons = Vec::new();
         if is_playing && scene.goal.is_some() {
             let on_hint = (!self.is_lattice_puzzle_won()).then(|| self.on_click(|| Msg::Help(Help::Hint)));
             help_buttons.push(button("Hint", "scene-hint", on_hint));
-            help_buttons.push(button("Show me", "scene-show", Some(self.on_click(|| Msg::Help(Help::Solution)))));
+            help_buttons.push(button(
+                "Show me",
+                "scene-show",
+                Some(self.on_click(|| Msg::Help(Help::Solution))),
+            ));
         }
 
-        self.tools.lattice_figure(&banner, session, &scene.checks, clients, help_buttons)
+        self.tools
+            .lattice_figure(&banner, session, &scene.checks, clients, help_buttons)
     }
 
     fn lattice_task_banner(&self, scene: &LatticeScene, session: &LatticeSession) -> Banner {
         let is_starting_code = *self.bench.draft() == self.bench.exercise().start;
-        let default_remark = if is_starting_code { "" } else { "The replicas run your version of the code." };
+        let default_remark = if is_starting_code {
+            ""
+        } else {
+            "The replicas run your version of the code."
+        };
         let remark = self.tools.notice.as_deref().unwrap_or(default_remark);
 
         if let Some(goal) = &scene.goal
             && self.is_lattice_puzzle_won()
         {
-            let credit = if session.reader_moved_last() { "You did it." } else { "My solution." };
+            let credit = if session.reader_moved_last() {
+                "You did it."
+            } else {
+                "My solution."
+            };
             // The scene explains why the starting code fails, which may not apply to the reader's code.
             let explanation = if is_starting_code { goal.done.as_str() } else { "" };
             Banner::new(BannerKind::Won, &format!("**{credit}** {explanation}"), remark)
@@ -80,7 +99,11 @@ impl WorkbenchPanel {
 
     /// Returns the result of the last test, unless the code has changed since then.
     fn lattice_verdict(&self) -> Option<&LatticeVerdict> {
-        if self.bench.is_stale() { None } else { self.bench.test()?.lattice_verdict.as_ref() }
+        if self.bench.is_stale() {
+            None
+        } else {
+            self.bench.test()?.lattice_verdict.as_ref()
+        }
     }
 
     /// Renders the checks that the code must pass, each with its result.
@@ -108,7 +131,11 @@ impl WorkbenchPanel {
 /// Describes a test that has passed. `max_updates` is the limit on updates per run in its exhaustive search.
 fn success_banner(verdict: &LatticeVerdict, max_updates: u8) -> Banner {
     // If the merge breaks a lattice law, merging can produce new states forever, so no search covers all runs.
-    let extent = if verdict.is_exhaustive && !verdict.breaks_other_law { "all" } else { "some" };
+    let extent = if verdict.is_exhaustive && !verdict.breaks_other_law {
+        "all"
+    } else {
+        "some"
+    };
     let random_runs = match verdict.random_runs {
         0 => String::new(),
         runs => format!(", and {runs} random runs of a store that gossips"),
@@ -116,6 +143,14 @@ fn success_banner(verdict: &LatticeVerdict, max_updates: u8) -> Banner {
     let remark =
         format!("The test tried {extent} runs with up to {max_updates} updates{random_runs}. That is not a proof.");
 
-    let caveat = if verdict.breaks_other_law { " But it breaks a law that we'll get to later." } else { "" };
-    Banner::new(BannerKind::Passes, &format!("**Your code passes this scene's checks.**{caveat}"), &remark)
+    let caveat = if verdict.breaks_other_law {
+        " But it breaks a law that we'll get to later."
+    } else {
+        ""
+    };
+    Banner::new(
+        BannerKind::Passes,
+        &format!("**Your code passes this scene's checks.**{caveat}"),
+        &remark,
+    )
 }

@@ -30,8 +30,10 @@ impl CodeTools {
         // The SVG is safe to insert, because all text in it was escaped when it was drawn.
         let svg = view.map(|view| Html::from_html_unchecked(view.svg.clone().into()));
         let description = view.map(|view| describe_move(view, banner)).unwrap_or_default();
-        let replica_rows =
-            view.iter().flat_map(|view| &view.replicas).map(|replica| self.replica_row(replica, session, clients));
+        let replica_rows = view
+            .iter()
+            .flat_map(|view| &view.replicas)
+            .map(|replica| self.replica_row(replica, session, clients));
 
         html! { <>
             { banner.view(clients) }
@@ -53,19 +55,25 @@ impl CodeTools {
             }
         }
 
-        let buttons = replica.buttons.iter().map(|ReplicaButton { label, description, action }| {
-            let class = match action {
-                Some(LatticeMove::Update { replica, .. }) => Some(color_class(*replica)),
-                _ => None,
-            };
-            let disabled = action.is_none() || session.is_full();
-            let onclick = action.map(|action| self.on_click(move || ToolMsg::MakeMove(action)));
-            html! {
-                <button title={description.clone()} {disabled} {onclick}>
-                    <span {class}>{ label }</span>
-                </button>
-            }
-        });
+        let buttons = replica.buttons.iter().map(
+            |ReplicaButton {
+                 label,
+                 description,
+                 action,
+             }| {
+                let class = match action {
+                    Some(LatticeMove::Update { replica, .. }) => Some(color_class(*replica)),
+                    _ => None,
+                };
+                let disabled = action.is_none() || session.is_full();
+                let onclick = action.map(|action| self.on_click(move || ToolMsg::MakeMove(action)));
+                html! {
+                    <button title={description.clone()} {disabled} {onclick}>
+                        <span {class}>{ label }</span>
+                    </button>
+                }
+            },
+        );
 
         html! {
             <div role="group" aria-label={replica.name.clone()} data-testid="replica">
@@ -105,13 +113,20 @@ impl CodeTools {
 
 /// Returns the caption of the current move, followed by any violation that the banner doesn't already report.
 fn describe_move(view: &LatticeView, banner: &Banner) -> String {
-    let violation = view.violation.as_deref().filter(|violation| *violation != banner.headline);
+    let violation = view
+        .violation
+        .as_deref()
+        .filter(|violation| *violation != banner.headline);
     format!("{} {}", view.caption, violation.unwrap_or_default())
 }
 
 fn dots_for_client(index: usize, name: &str, count: u32) -> Html {
     let description = format!("{count} of {name}'s updates");
-    let dots = if count > DOTS_MAX { format!("{count}×●") } else { "●".repeat(count as usize) };
+    let dots = if count > DOTS_MAX {
+        format!("{count}×●")
+    } else {
+        "●".repeat(count as usize)
+    };
     html! { <i class={color_class(index)} role="img" aria-label={description}>{ dots }</i> }
 }
 

@@ -51,8 +51,11 @@ impl WorkbenchPanel {
         };
 
         let is_fixing = self.tab != WorkbenchTab::Scene;
-        let is_finished =
-            if self.visible_lattice().is_some() { self.is_lattice_puzzle_won() } else { props.is_finished };
+        let is_finished = if self.visible_lattice().is_some() {
+            self.is_lattice_puzzle_won()
+        } else {
+            props.is_finished
+        };
         let scene_class = if props.attack.is_empty() { "" } else { "done" };
         // Once the reader has finished the scene, highlight the code tab as the next step.
         let code_class = if is_finished && !is_fixing { "primary" } else { "" };
@@ -101,7 +104,9 @@ impl WorkbenchPanel {
     /// Scrolls the workbench back into view, because a phone's keyboard may have pushed it up. If the window is too
     /// short for the whole workbench, the verdict takes priority.
     pub(super) fn scroll_to_verdict(&self) {
-        let Some(root) = self.root.cast::<Element>() else { return };
+        let Some(root) = self.root.cast::<Element>() else {
+            return;
+        };
         focus::scroll_to(&root, ScrollLogicalPosition::Nearest);
         if let Ok(Some(verdict)) = root.query_selector(".bench-verdict") {
             focus::scroll_to(&verdict, ScrollLogicalPosition::Nearest);

@@ -126,7 +126,11 @@ impl WorkbenchPanel {
     fn toggle_drawer(&mut self, drawer: EditorDrawer) {
         // The "More" drawer lists the saved versions, and another browser tab may have added some.
         self.saved_work.load_versions();
-        self.drawer = if self.drawer == Some(drawer) { None } else { Some(drawer) };
+        self.drawer = if self.drawer == Some(drawer) {
+            None
+        } else {
+            Some(drawer)
+        };
     }
 
     fn toggle_whole_file(&mut self) {

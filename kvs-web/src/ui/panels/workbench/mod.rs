@@ -159,11 +159,19 @@ impl WorkbenchPanel {
             listen_on_window(&link, RULE_EVENT, || Msg::RulesChanged),
         ];
 
-        let store = if bench.is_lattice() { None } else { Some(scene.config().name().into()) };
+        let store = if bench.is_lattice() {
+            None
+        } else {
+            Some(scene.config().name().into())
+        };
         Self {
             tools: CodeTools::new(store, link.callback(Msg::Tool)),
             is_loading: scene.header.chapter_role.is_some(),
-            tab: if bench.origin() == TextOrigin::Start { WorkbenchTab::Scene } else { WorkbenchTab::Code },
+            tab: if bench.origin() == TextOrigin::Start {
+                WorkbenchTab::Scene
+            } else {
+                WorkbenchTab::Code
+            },
             link,
             scene,
             playground_url: ctx.props().page.clone(),

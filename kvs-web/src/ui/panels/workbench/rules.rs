@@ -45,7 +45,8 @@ impl WorkbenchPanel {
 
         let Some(old) = self.replace_bench(chapter) else { return };
         if self.should_carry_over_code(&old) {
-            self.bench.replace(self.bench.exercise().with_answer(&old.answer()), old.origin());
+            self.bench
+                .replace(self.bench.exercise().with_answer(&old.answer()), old.origin());
         }
         if self.tab == WorkbenchTab::Scene && self.bench.origin() != TextOrigin::Start {
             self.tab = WorkbenchTab::Code;
@@ -87,7 +88,12 @@ impl WorkbenchPanel {
 
         // Set the workers aside, so that they can continue if the test also applies to the new bench.
         let activity = mem::replace(&mut self.activity, TestActivity::Idle);
-        let Some(old) = self.replace_bench(Chapter { open: index, ..self.bench.chapter().clone() }) else { return };
+        let Some(old) = self.replace_bench(Chapter {
+            open: index,
+            ..self.bench.chapter().clone()
+        }) else {
+            return;
+        };
         self.saved_work = SavedWork::new(self.scene.config().name(), &self.bench.chapter().rules[index].name);
         self.tab = WorkbenchTab::Code;
 
@@ -121,9 +127,14 @@ impl WorkbenchPanel {
     /// Keeps the tested code as the reader's rule if it has passed. Restores the previous answer if the long search
     /// later finds a failure in that code.
     pub(super) fn update_kept_rule(&mut self) {
-        let has_passed =
-            matches!(self.latest_verdict(), Some(TestVerdict::MatchesReference(_) | TestVerdict::Differs(_)));
-        let is_wrong = self.bench.suggestion().is_some_and(|suggestion| !suggestion.answer.is_right);
+        let has_passed = matches!(
+            self.latest_verdict(),
+            Some(TestVerdict::MatchesReference(_) | TestVerdict::Differs(_))
+        );
+        let is_wrong = self
+            .bench
+            .suggestion()
+            .is_some_and(|suggestion| !suggestion.answer.is_right);
         let should_keep = has_passed && !is_wrong && !self.is_unproven();
 
         if should_keep && self.previous_answer.is_none() && self.bench.chapter().open_rule().is_some() {
@@ -173,7 +184,9 @@ impl WorkbenchPanel {
 
     fn describe_rule_status(&self, verdict: &TestVerdict) -> Option<String> {
         let chapter = self.bench.chapter();
-        let Rule { number, topic, answer, .. } = chapter.open_rule()?;
+        let Rule {
+            number, topic, answer, ..
+        } = chapter.open_rule()?;
 
         if let Some(index) = self.bench.blamed_rule() {
             return Some(format!("The mistake is in {}.", chapter.label(index)));
@@ -201,8 +214,14 @@ impl WorkbenchPanel {
     /// Lets the reader keep code that differs from the book's, but hasn't failed.
     fn offer_to_keep(&self) -> Html {
         let advice = match self.bench.chapter().open_rule() {
-            Some(Rule { number, answer: Some(_), .. }) => format!("Keep yours to replace your earlier rule {number}."),
-            Some(Rule { number, answer: None, .. }) => format!("Keep yours to replace the book's rule {number}."),
+            Some(Rule {
+                number,
+                answer: Some(_),
+                ..
+            }) => format!("Keep yours to replace your earlier rule {number}."),
+            Some(Rule {
+                number, answer: None, ..
+            }) => format!("Keep yours to replace the book's rule {number}."),
             None => "Keep yours if you trust it.".into(),
         };
         let text = format!("Different code can still be right. {advice}");
@@ -213,7 +232,8 @@ impl WorkbenchPanel {
     /// Renders a button that returns to this scene's own rule, if another rule is open.
     pub(super) fn back_to_own_rule(&self) -> Option<Html> {
         let Chapter { own, open, .. } = self.bench.chapter();
-        own.filter(|own| own != open).map(|own| self.rule_button("Back to", own))
+        own.filter(|own| own != open)
+            .map(|own| self.rule_button("Back to", own))
     }
 
     fn rule_button(&self, verb: &str, index: usize) -> Html {

@@ -18,14 +18,21 @@ use crate::ui::panels::emphasis::{rich_text, rich_text_with_clients};
 
 impl WorkbenchPanel {
     pub(super) fn test_result(&self, clients: &[String]) -> Html {
-        let has_failed = matches!(self.visible_verdict(), Some(TestVerdict::Fails(_) | TestVerdict::Error(_)));
+        let has_failed = matches!(
+            self.visible_verdict(),
+            Some(TestVerdict::Fails(_) | TestVerdict::Error(_))
+        );
         if self.is_ending() && !has_failed {
             return self.attack_checklist();
         }
 
         let (kind, headline) = self.headline();
         let class = classes!("bench-verdict", self.bench.is_stale().then_some("stale"));
-        let progress = if kind == BannerKind::Fails { None } else { self.search_progress() };
+        let progress = if kind == BannerKind::Fails {
+            None
+        } else {
+            self.search_progress()
+        };
         let shows_checklist = matches!(kind, BannerKind::Testing | BannerKind::Alike);
 
         html! { <>
@@ -56,7 +63,9 @@ impl WorkbenchPanel {
 
     /// Whether the last test ran on something other than the starting code.
     fn has_tested_a_change(&self) -> bool {
-        self.bench.test().is_some_and(|test| test.code.draft != self.bench.exercise().start)
+        self.bench
+            .test()
+            .is_some_and(|test| test.code.draft != self.bench.exercise().start)
     }
 
     fn headline(&self) -> (BannerKind, String) {
@@ -65,9 +74,10 @@ impl WorkbenchPanel {
                 (BannerKind::Testing, "Testing the starting code…".into())
             }
             None if self.is_busy() => (BannerKind::Testing, "Testing your code…".into()),
-            None if self.bench.is_kept() => {
-                (BannerKind::Idle, "Your program has this rule. You can change it, and test it again.".into())
-            }
+            None if self.bench.is_kept() => (
+                BannerKind::Idle,
+                "Your program has this rule. You can change it, and test it again.".into(),
+            ),
             None | Some(TestVerdict::Judged(_)) => (
                 BannerKind::Idle,
                 "Write your rule, and test it. If a run fails, you will see it here, step by step.".into(),
@@ -94,8 +104,15 @@ impl WorkbenchPanel {
             TestActivity::Searching { .. } => "**No failure found so far.** The search is still running.".into(),
             _ => "**No failure found so far.**".into(),
         };
-        let code = if self.has_tested_a_change() { "Your code" } else { "The starting code" };
-        let size = replay.servers.map(|servers| format!(" when there are {servers} servers")).unwrap_or_default();
+        let code = if self.has_tested_a_change() {
+            "Your code"
+        } else {
+            "The starting code"
+        };
+        let size = replay
+            .servers
+            .map(|servers| format!(" when there are {servers} servers"))
+            .unwrap_or_default();
         format!("{search} {code} acts differently from the book's rule{size}.")
     }
 
@@ -137,7 +154,10 @@ impl WorkbenchPanel {
             TestActivity::Searched { runs, coverage } => {
                 (Some(*runs), format!("Tested: {coverage} That is not a proof."))
             }
-            _ => (test.runs_of(TestPhase::Search), "That is not a proof: other steps may differ.".into()),
+            _ => (
+                test.runs_of(TestPhase::Search),
+                "That is not a proof: other steps may differ.".into(),
+            ),
         };
         let can_search = matches!(self.activity, TestActivity::Idle) && !self.bench.is_stale();
 
@@ -160,7 +180,9 @@ impl WorkbenchPanel {
     }
 
     pub(super) fn search_progress(&self) -> Option<Html> {
-        let TestActivity::Searching { passed_runs, .. } = self.activity else { return None };
+        let TestActivity::Searching { passed_runs, .. } = self.activity else {
+            return None;
+        };
         Some(progress_bar(passed_runs, SCENE_SEARCH_RUNS))
     }
 
@@ -187,6 +209,10 @@ fn checklist_item(passed_runs: Option<u32>, label: &str) -> Html {
     let Some(runs) = passed_runs else {
         return html! { <li>{ format!("The {label}") }</li> };
     };
-    let label = if runs == 1 { &label.replacen("runs", "run", 1) } else { label };
+    let label = if runs == 1 {
+        &label.replacen("runs", "run", 1)
+    } else {
+        label
+    };
     html! { <li class="done">{ format!("{runs} {label}") }</li> }
 }

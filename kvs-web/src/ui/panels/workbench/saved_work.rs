@@ -38,7 +38,11 @@ struct CodeVersion {
 
 impl SavedWork {
     pub(super) fn new(store: &str, scene: &str) -> Self {
-        let mut work = Self { key_prefix: key_prefix(store, scene), versions: BTreeMap::new(), current_key: None };
+        let mut work = Self {
+            key_prefix: key_prefix(store, scene),
+            versions: BTreeMap::new(),
+            current_key: None,
+        };
         work.load_versions();
         work
     }
@@ -49,8 +53,12 @@ impl SavedWork {
         let code_prefix = self.key("code/");
 
         for key in Object::keys(&storage).iter() {
-            let Some(key) = key.as_string().filter(|key| key.starts_with(&code_prefix)) else { continue };
-            let Some((edited_ms, answer)) = read_item(&key).and_then(|text| decode_data(&text)) else { continue };
+            let Some(key) = key.as_string().filter(|key| key.starts_with(&code_prefix)) else {
+                continue;
+            };
+            let Some((edited_ms, answer)) = read_item(&key).and_then(|text| decode_data(&text)) else {
+                continue;
+            };
 
             // If the storage is full, our own copy may have later edits than the stored copy.
             let is_newer = self.versions.get(&key).is_none_or(|known| known.edited_ms < edited_ms);
@@ -76,8 +84,9 @@ impl SavedWork {
 
     /// Saves `answer` as the current version. Returns false if the storage is blocked or full.
     pub(super) fn save_edit(&mut self, answer: Answer) -> bool {
-        let key =
-            self.current_key.get_or_insert_with(|| format!("{}code/{:x}", self.key_prefix, Math::random().to_bits()));
+        let key = self
+            .current_key
+            .get_or_insert_with(|| format!("{}code/{:x}", self.key_prefix, Math::random().to_bits()));
         let edited_ms = Date::now();
         let is_saved = write_item(key, &encode_data(&(edited_ms, &answer)));
         self.versions.insert(key.clone(), CodeVersion { edited_ms, answer });

@@ -41,7 +41,11 @@ impl WorkbenchPanel {
     fn has_searched_enough(&self) -> bool {
         matches!(
             self.activity,
-            TestActivity::Searched { .. } | TestActivity::Searching { passed_runs: ENOUGH_RUNS.., .. }
+            TestActivity::Searched { .. }
+                | TestActivity::Searching {
+                    passed_runs: ENOUGH_RUNS..,
+                    ..
+                }
         )
     }
 

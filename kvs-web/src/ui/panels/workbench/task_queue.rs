@@ -30,7 +30,12 @@ pub struct TaskQueue {
 
 impl TaskQueue {
     pub fn new(on_report: Callback<JobReport>) -> Self {
-        Self { worker: None, on_report, deadline: None, waiting: Vec::new() }
+        Self {
+            worker: None,
+            on_report,
+            deadline: None,
+            waiting: Vec::new(),
+        }
     }
 
     pub fn is_busy(&self) -> bool {
@@ -39,7 +44,8 @@ impl TaskQueue {
 
     /// Adds a task. A waiting task of the same kind is dropped, because its result would be out of date.
     pub fn push(&mut self, task: WorkerTask) {
-        self.waiting.retain(|earlier| discriminant(earlier) != discriminant(&task));
+        self.waiting
+            .retain(|earlier| discriminant(earlier) != discriminant(&task));
         self.waiting.push(task);
         if !self.is_busy() {
             self.start_next();
@@ -49,12 +55,19 @@ impl TaskQueue {
     /// Starts the most recently added task, if any is waiting. The queue's owner must call this after each reply.
     pub fn start_next(&mut self) {
         self.deadline = None;
-        let Some(job) = self.waiting.pop().map(Job::Workbench) else { return };
+        let Some(job) = self.waiting.pop().map(Job::Workbench) else {
+            return;
+        };
 
         let on_report = self.on_report.clone();
-        self.deadline = Some(Timeout::new(SILENCE_MS, move || on_report.emit(JobReport::Refused(TOO_SLOW.into()))));
+        self.deadline = Some(Timeout::new(SILENCE_MS, move || {
+            on_report.emit(JobReport::Refused(TOO_SLOW.into()))
+        }));
 
-        let is_sent = self.worker.as_ref().is_some_and(|worker| worker.send(&WorkerJob::Lesson(job.clone())));
+        let is_sent = self
+            .worker
+            .as_ref()
+            .is_some_and(|worker| worker.send(&WorkerJob::Lesson(job.clone())));
         if !is_sent {
             self.start_worker(job);
         }

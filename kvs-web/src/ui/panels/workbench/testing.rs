@@ -44,7 +44,11 @@ pub(super) enum TestActivity {
 impl WorkbenchPanel {
     /// Returns the verdict of the last test, unless it is preliminary and still [hidden](VERDICT_DELAY_MS).
     pub(super) fn visible_verdict(&self) -> Option<&TestVerdict> {
-        if self.verdict_delay.is_some() { None } else { self.latest_verdict() }
+        if self.verdict_delay.is_some() {
+            None
+        } else {
+            self.latest_verdict()
+        }
     }
 
     /// Returns the verdict of the last test, even if the reader can't see it yet.
@@ -80,7 +84,11 @@ impl WorkbenchPanel {
         self.previous_answer = None;
         self.verdict_delay = Some(self.send_after(VERDICT_DELAY_MS, Msg::VerdictDelayElapsed));
 
-        self.tab = if self.is_ending() { WorkbenchTab::Run } else { WorkbenchTab::Code };
+        self.tab = if self.is_ending() {
+            WorkbenchTab::Run
+        } else {
+            WorkbenchTab::Code
+        };
         self.drawer = None;
         self.tools.notice = None;
 
@@ -89,7 +97,12 @@ impl WorkbenchPanel {
             self.start_worker(Vec::new());
         } else {
             let test_number = self.test_count;
-            self.link.send_future(async move { Msg::ScenesFetched { test_number, scenes: fetch::attacks().await } });
+            self.link.send_future(async move {
+                Msg::ScenesFetched {
+                    test_number,
+                    scenes: fetch::attacks().await,
+                }
+            });
         }
 
         // Checking the code also starts the worker that will later draw the test's run.
@@ -109,11 +122,17 @@ impl WorkbenchPanel {
         let task = if self.bench.is_lattice() {
             WorkerTask::Judge(code)
         } else {
-            WorkerTask::Test { code, attack: self.attack.clone(), scenes }
+            WorkerTask::Test {
+                code,
+                attack: self.attack.clone(),
+                scenes,
+            }
         };
 
         let link = self.link.clone();
-        match Worker::start_lesson(Job::Workbench(task), move |report| link.send_message(Msg::TestReport(report))) {
+        match Worker::start_lesson(Job::Workbench(task), move |report| {
+            link.send_message(Msg::TestReport(report))
+        }) {
             Ok(worker) => self.activity = TestActivity::Testing(worker),
             Err(error) => self.abort_test(&error.to_string()),
         }
@@ -130,7 +149,13 @@ impl WorkbenchPanel {
 
         let link = self.link.clone();
         match WorkerPool::search(&job, move |report| link.send_message(Msg::TestReport(report))) {
-            Ok(pool) => self.activity = TestActivity::Searching { _pool: pool, passed_runs: 0, shrinker },
+            Ok(pool) => {
+                self.activity = TestActivity::Searching {
+                    _pool: pool,
+                    passed_runs: 0,
+                    shrinker,
+                }
+            }
             Err(error) => self.abort_test(&error.to_string()),
         }
     }

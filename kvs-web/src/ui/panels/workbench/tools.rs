@@ -88,7 +88,11 @@ impl CodeTools {
         match msg {
             ToolMsg::Editor(EditorEvent::Edit(_) | EditorEvent::Test) => {}
             ToolMsg::Editor(EditorEvent::Complete(before, after)) => {
-                self.tasks.push(WorkerTask::Complete { store: self.store.clone(), before, after });
+                self.tasks.push(WorkerTask::Complete {
+                    store: self.store.clone(),
+                    before,
+                    after,
+                });
             }
             ToolMsg::Editor(EditorEvent::TooLong) => {
                 self.notice = Some("That text is too long for this editor.".into())
@@ -143,7 +147,10 @@ impl CodeTools {
             self.last_draw_task = None;
         }
         if !bench.is_lattice() || bench.is_standalone_file() {
-            self.tasks.push(WorkerTask::Check { store: self.store.clone(), text: bench.draft().text() });
+            self.tasks.push(WorkerTask::Check {
+                store: self.store.clone(),
+                text: bench.draft().text(),
+            });
         }
     }
 
@@ -160,7 +167,9 @@ impl CodeTools {
 
     /// Scrolls a new picture into position, and requests another if the run, the step or the size has changed.
     pub fn refresh_picture(&mut self, bench: &Bench) {
-        let Some(area) = self.picture_area.cast::<Element>() else { return };
+        let Some(area) = self.picture_area.cast::<Element>() else {
+            return;
+        };
         if mem::take(&mut self.is_picture_new) {
             self.scroll_to_step(&area, bench);
         }
@@ -171,7 +180,11 @@ impl CodeTools {
         }
 
         // A lattice's figure comes with the errors and values that the editor shows, so it is needed even while hidden.
-        let needs_picture = if bench.session().is_some() { self.typing_timer.is_none() } else { is_visible };
+        let needs_picture = if bench.session().is_some() {
+            self.typing_timer.is_none()
+        } else {
+            is_visible
+        };
         if needs_picture
             && let Some(task) = bench.draw_task(self.picture_size)
             && self.last_draw_task.as_ref() != Some(&task)
@@ -183,8 +196,17 @@ impl CodeTools {
 
     /// If time runs downward in the picture, scrolls the current step to the middle of `area`.
     fn scroll_to_step(&self, area: &Element, bench: &Bench) {
-        let Some(Picture { runs_down: true, positions, .. }) = &self.picture else { return };
-        let Some(position) = bench.test().and_then(|test| positions.get(test.step)) else { return };
+        let Some(Picture {
+            runs_down: true,
+            positions,
+            ..
+        }) = &self.picture
+        else {
+            return;
+        };
+        let Some(position) = bench.test().and_then(|test| positions.get(test.step)) else {
+            return;
+        };
 
         // The node names cover the top of the area and the cards cover the bottom, so center the step between them.
         let cards = area.query_selector("[data-figure=cards]").ok().flatten();
@@ -259,5 +281,9 @@ pub fn values_caption(bench: &Bench) -> Option<String> {
 
     let test = bench.test()?;
     let step = &test.traced_run()?.steps[test.step];
-    Some(format!("Showing the values at {} {}.", step.server.as_ref()?, step.when))
+    Some(format!(
+        "Showing the values at {} {}.",
+        step.server.as_ref()?,
+        step.when
+    ))
 }

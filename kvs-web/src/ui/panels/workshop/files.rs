@@ -36,8 +36,13 @@ struct LocalStorage;
 
 impl BrowserStorage for LocalStorage {
     fn keys(&self) -> Vec<String> {
-        let Some(storage) = local_storage() else { return Vec::new() };
-        Object::keys(&storage).iter().filter_map(|key| key.as_string()).collect()
+        let Some(storage) = local_storage() else {
+            return Vec::new();
+        };
+        Object::keys(&storage)
+            .iter()
+            .filter_map(|key| key.as_string())
+            .collect()
     }
 
     fn get(&self, key: &str) -> Option<String> {
@@ -103,7 +108,10 @@ impl Workshop {
     }
 
     fn add_file(&mut self, file: WorkshopFile) {
-        self.open_file(OpenFile { file: file.clone(), origin: FileOrigin::Imported });
+        self.open_file(OpenFile {
+            file: file.clone(),
+            origin: FileOrigin::Imported,
+        });
         self.save(file);
     }
 
@@ -165,9 +173,19 @@ impl Workshop {
             add("Your files", saved_file_url(id), &file, &String::from(date));
         }
         for template in templates(library()) {
-            add(template.group, format!("#workshop/{}", template.address()), &template.file, template.title);
+            add(
+                template.group,
+                format!("#workshop/{}", template.address()),
+                &template.file,
+                template.title,
+            );
         }
-        menu("files", "opens", self.open.file.name().into(), items.into_iter().collect())
+        menu(
+            "files",
+            "opens",
+            self.open.file.name().into(),
+            items.into_iter().collect(),
+        )
     }
 
     pub(super) fn file_drawer(&self) -> Html {
@@ -176,7 +194,9 @@ impl Workshop {
 
         let on_command = self.link.callback(Msg::File);
         let on_rename = on_command.reform(|event: Event| FileCommand::Rename(field_value(&event)));
-        let FileInput { onchange: on_import, .. } = FileInput::new(move |chosen| import(&chosen, on_command.clone()));
+        let FileInput {
+            onchange: on_import, ..
+        } = FileInput::new(move |chosen| import(&chosen, on_command.clone()));
 
         let mut buttons = vec![
             self.file_button("Download the file", "download-code", FileCommand::Download),
@@ -204,7 +224,9 @@ impl Workshop {
             html! { <option {value} selected={value == current_lab}>{ label }</option> }
         };
         let lab_options = kvs_lesson::lab::LABS.map(|lab| option(lab.name, &format!("The {} lab", lab.title)));
-        let onchange = self.link.callback(|event: Event| Msg::File(FileCommand::SetLab(field_value(&event))));
+        let onchange = self
+            .link
+            .callback(|event: Event| Msg::File(FileCommand::SetLab(field_value(&event))));
 
         html! {
             <select {onchange} onkeydown={open_list}>
@@ -222,7 +244,9 @@ fn saved_file_url(id: u64) -> String {
 /// Reads a file from the reader's disk in the background, and sends the result to `on_command`.
 fn import(chosen: &web_sys::File, on_command: Callback<FileCommand>) {
     if chosen.size() > IMPORT_BYTES_MAX {
-        on_command.emit(FileCommand::RejectImport("That file is too long for this editor.".into()));
+        on_command.emit(FileCommand::RejectImport(
+            "That file is too long for this editor.".into(),
+        ));
         return;
     }
 

@@ -13,7 +13,9 @@ use crate::ui::panels::workbench::widgets::button;
 impl Workshop {
     pub(super) fn lab_parts(&self, lab: &Lab) -> Html {
         let instructions = book_link(&format!("reference/{}-lab.html", lab.name), "The lab's instructions");
-        let parts = (1..).zip(lab.parts).map(|(number, part)| self.lab_part(lab, number, part));
+        let parts = (1..)
+            .zip(lab.parts)
+            .map(|(number, part)| self.lab_part(lab, number, part));
 
         html! { <>
             { self.verdict_banner() }
@@ -29,7 +31,10 @@ impl Workshop {
         let first_index = lab.tests().take_while(|(part_number, _)| *part_number < number).count();
         let total = part.tests.len();
         let indexes = first_index..first_index + total;
-        let passed = indexes.clone().filter(|&index| self.coverage_if_passed(index).is_some()).count();
+        let passed = indexes
+            .clone()
+            .filter(|&index| self.coverage_if_passed(index).is_some())
+            .count();
         let items = indexes.zip(part.tests).map(|(index, test)| self.test_item(index, test));
 
         // Expand the part that is being tested or has failed. Before any test has run, expand the first part.
@@ -72,7 +77,11 @@ impl Workshop {
     /// Renders what the failed test requires, with a link to the section of the book that explains it.
     pub(super) fn failed_requirement(&self) -> Option<Html> {
         let (_, test) = self.tests.current_test()?.find()?;
-        let text = format!("**Part {} requires:** {} ", self.tests.current_part()?, test.requirement);
+        let text = format!(
+            "**Part {} requires:** {} ",
+            self.tests.current_part()?,
+            test.requirement
+        );
         let link = book_link(test.section, "Read the section");
         Some(html! { <p class="lab-demand" data-testid="demand">{ rich_text(&text) }{ link }</p> })
     }

@@ -97,7 +97,10 @@ impl Component for Workshop {
         let link = ctx.link().clone();
         let open = with_saved_files(|saved| saved.latest());
         let config = naming_config();
-        let clients = config.client_ids().map(|client| Names::new(&config).name(client).into()).collect();
+        let clients = config
+            .client_ids()
+            .map(|client| Names::new(&config).name(client).into())
+            .collect();
 
         let mut workshop = Self {
             bench: Bench::from_file(&open.file.text),
@@ -243,7 +246,9 @@ impl Workshop {
 
     /// Whether the cluster runs the text in the editor.
     fn is_cluster_current(&self) -> bool {
-        self.valid_code.as_ref().is_some_and(|valid| valid.draft == *self.bench.draft())
+        self.valid_code
+            .as_ref()
+            .is_some_and(|valid| valid.draft == *self.bench.draft())
     }
 
     fn on_click(&self, msg: impl Fn() -> Msg + 'static) -> Callback<MouseEvent> {
@@ -270,7 +275,11 @@ impl Workshop {
             tabs.push(button(WorkshopTab::Lattice, "to-lattice", "Lattice"));
         }
         tabs.push(button(WorkshopTab::Cluster(LiveMode::Stage), "to-cluster", "Cluster"));
-        tabs.push(button(WorkshopTab::Cluster(LiveMode::Puzzle), "to-network", "Be the network"));
+        tabs.push(button(
+            WorkshopTab::Cluster(LiveMode::Puzzle),
+            "to-network",
+            "Be the network",
+        ));
         if self.open.file.lab().is_some() {
             tabs.push(button(WorkshopTab::Parts, "to-parts", "Parts"));
         }
@@ -281,9 +290,10 @@ impl Workshop {
     fn code_pane(&self) -> Html {
         let (caption, values) = match (self.tab, &self.cluster_values) {
             (WorkshopTab::Verdict | WorkshopTab::Lattice, _) => (values_caption(&self.bench), self.bench.values()),
-            (WorkshopTab::Cluster(LiveMode::Puzzle), Some((server, values))) if self.is_cluster_current() => {
-                (Some(format!("Showing the values from {server}'s last step.")), values.clone())
-            }
+            (WorkshopTab::Cluster(LiveMode::Puzzle), Some((server, values))) if self.is_cluster_current() => (
+                Some(format!("Showing the values from {server}'s last step.")),
+                values.clone(),
+            ),
             _ => (None, Vec::new()),
         };
         let prompt = caption.map_or_else(|| self.origin_note(), Html::from);
@@ -312,7 +322,9 @@ impl Workshop {
     fn run_pane(&self) -> Html {
         if let Some(session) = self.bench.session() {
             let banner = Banner::for_untested_lattice(&self.bench);
-            return self.tools.lattice_figure(&banner, session, &[], &self.clients, Vec::new());
+            return self
+                .tools
+                .lattice_figure(&banner, session, &[], &self.clients, Vec::new());
         }
 
         match self.tab {

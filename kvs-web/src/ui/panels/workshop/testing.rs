@@ -60,7 +60,10 @@ impl FileTests {
 
     /// Terminates the workers, and discards their results.
     pub(super) fn clear(&mut self) {
-        *self = Self { generation: self.generation + 1, ..Self::default() };
+        *self = Self {
+            generation: self.generation + 1,
+            ..Self::default()
+        };
     }
 
     /// Returns the lab test that is running or has failed.
@@ -82,7 +85,11 @@ impl FileTests {
 impl Workshop {
     /// Starts the tests of a lab, or a single search if `lab_progress` is `None`.
     pub(super) fn start_tests(&mut self, lab_progress: Option<LabProgress>) {
-        self.tab = if lab_progress.is_some() { WorkshopTab::Parts } else { WorkshopTab::Verdict };
+        self.tab = if lab_progress.is_some() {
+            WorkshopTab::Parts
+        } else {
+            WorkshopTab::Verdict
+        };
         self.is_drawer_open = false;
 
         self.tests.clear();
@@ -130,9 +137,16 @@ impl Workshop {
         match WorkerPool::start(dispatcher, self.on_report()) {
             Ok(pool) => {
                 let deadline = self.search_deadline();
-                self.tests.search = Some(RunningSearch { _pool: pool, deadline, passed_runs: 0, total_runs });
+                self.tests.search = Some(RunningSearch {
+                    _pool: pool,
+                    deadline,
+                    passed_runs: 0,
+                    total_runs,
+                });
             }
-            Err(error) => self.tests.finish(TestConclusion::Aborted { reason: error.to_string() }),
+            Err(error) => self.tests.finish(TestConclusion::Aborted {
+                reason: error.to_string(),
+            }),
         }
     }
 
@@ -141,7 +155,9 @@ impl Workshop {
     fn pass_current_test(&mut self, coverage: String) {
         self.tests.search = None;
         let Some(progress) = &mut self.tests.lab_progress else {
-            self.tests.finish(TestConclusion::Passed { coverage: format!("Tested: {coverage}") });
+            self.tests.finish(TestConclusion::Passed {
+                coverage: format!("Tested: {coverage}"),
+            });
             return;
         };
 
@@ -149,7 +165,9 @@ impl Workshop {
         if progress.current_test().is_some() {
             self.start_current_test();
         } else {
-            self.tests.finish(TestConclusion::Passed { coverage: "Each part lists what it tested.".into() });
+            self.tests.finish(TestConclusion::Passed {
+                coverage: "Each part lists what it tested.".into(),
+            });
         }
     }
 
@@ -183,6 +201,8 @@ impl Workshop {
 
     fn search_deadline(&self) -> Timeout {
         let on_report = self.on_report();
-        Timeout::new(SEARCH_SILENCE_MS, move || on_report.emit(JobReport::Refused(TOO_SLOW.into())))
+        Timeout::new(SEARCH_SILENCE_MS, move || {
+            on_report.emit(JobReport::Refused(TOO_SLOW.into()))
+        })
     }
 }

@@ -35,9 +35,11 @@ impl Workshop {
             Some(TestVerdict::Fails(replay)) => {
                 Banner::new(BannerKind::Fails, &replay.headline, &self.failure_remark(replay))
             }
-            Some(TestVerdict::Error(error)) => {
-                Banner::new(BannerKind::Error, &format!("The code has an error on line {}.", error.line), "")
-            }
+            Some(TestVerdict::Error(error)) => Banner::new(
+                BannerKind::Error,
+                &format!("The code has an error on line {}.", error.line),
+                "",
+            ),
             _ => self.status_banner(),
         };
 
@@ -54,8 +56,16 @@ impl Workshop {
             Some(TestConclusion::Aborted { reason }) => Banner::new(BannerKind::Error, &sentence(reason), ""),
             Some(TestConclusion::Passed { coverage }) => {
                 let is_lab = self.open.file.lab().is_some();
-                let headline = if is_lab { "**Your code passes all parts.**" } else { "**No run fails.**" };
-                Banner::new(BannerKind::Passes, headline, &format!("{coverage} That is not a proof."))
+                let headline = if is_lab {
+                    "**Your code passes all parts.**"
+                } else {
+                    "**No run fails.**"
+                };
+                Banner::new(
+                    BannerKind::Passes,
+                    headline,
+                    &format!("{coverage} That is not a proof."),
+                )
             }
             None if self.tests.is_busy() => Banner::new(BannerKind::Testing, "Testing your code…", ""),
             None => Banner::new(BannerKind::Idle, self.invitation_to_test(), ""),
@@ -79,7 +89,9 @@ impl Workshop {
         }
 
         let passed_runs = self.bench.test().and_then(|test| test.runs_of(TestPhase::Search));
-        let mut remark = passed_runs.map(|passed| format!("Random run {}. ", passed + 1)).unwrap_or_default();
+        let mut remark = passed_runs
+            .map(|passed| format!("Random run {}. ", passed + 1))
+            .unwrap_or_default();
 
         // The banner also appears above the list of a lab's tests, where there is no diagram.
         let shows_circle = self.tab == WorkshopTab::Verdict && replay.run.mistake.is_some();
@@ -96,7 +108,11 @@ impl Workshop {
         }
 
         let stop = button("Stop", "stop-tests", Some(self.on_click(|| Msg::StopTests)));
-        let progress = self.tests.search.as_ref().map(|search| progress_bar(search.passed_runs, search.total_runs));
+        let progress = self
+            .tests
+            .search
+            .as_ref()
+            .map(|search| progress_bar(search.passed_runs, search.total_runs));
         Some(html! { <footer>{ stop }{ progress }</footer> })
     }
 }

@@ -47,8 +47,16 @@ struct Found {
 
 pub fn all() -> Vec<Bug> {
     let libraries = [
-        Bug { name: "noraft-0.4.0", hunt: hunt(&v0_4::server()), rule: None },
-        Bug { name: "raft-rs-leases", hunt: hunt(&raft_rs::store().option("confirm-reads", "off")), rule: None },
+        Bug {
+            name: "noraft-0.4.0",
+            hunt: hunt(&v0_4::server()),
+            rule: None,
+        },
+        Bug {
+            name: "raft-rs-leases",
+            hunt: hunt(&raft_rs::store().option("confirm-reads", "off")),
+            rule: None,
+        },
     ];
     libraries.into_iter().chain(missing_rules()).collect()
 }
@@ -63,7 +71,9 @@ fn missing_rules() -> impl Iterator<Item = Bug> {
 
 /// Sums up the missing rules, beside random walks.
 pub fn rows() -> Vec<Row> {
-    hunt(&server()).check(Guarantee::Linearizability).expect("the store passes with all rules");
+    hunt(&server())
+        .check(Guarantee::Linearizability)
+        .expect("the store passes with all rules");
     check_model();
     let (mut ours, mut theirs) = (Vec::new(), Vec::new());
     for bug in missing_rules() {
@@ -75,7 +85,10 @@ pub fn rows() -> Vec<Row> {
     let task = format!("searches that find a missing rule of Raft, of {}", ours.len());
     let found = Figures::Count(ours.iter().flatten().count(), theirs.iter().flatten().count());
     let times = Figures::Seconds(median_time(ours), median_time(theirs));
-    vec![Row::new(task, "stateright", found), Row::new("median time of these searches", "stateright", times)]
+    vec![
+        Row::new(task, "stateright", found),
+        Row::new("median time of these searches", "stateright", times),
+    ]
 }
 
 /// Prints a table with the medians for each bug.
@@ -84,7 +97,11 @@ pub fn print(bugs: Vec<Bug>) {
     println!("| bug, or rule that is off | found by | runs | time | steps | lines | breadth first | random walks |");
     println!("|---|--:|--:|--:|--:|--:|--:|--:|");
     for Bug { name, hunt, rule } in bugs {
-        println!("| `{name}` | {} | {} |", hunt_cells(&hunt), rule.map_or_else(|| "|".into(), stateright_cells));
+        println!(
+            "| `{name}` | {} | {} |",
+            hunt_cells(&hunt),
+            rule.map_or_else(|| "|".into(), stateright_cells)
+        );
     }
 }
 
@@ -104,7 +121,9 @@ fn stateright_cells(rule: usize) -> String {
     let breadth_first = search_model(Some(rule), CheckerBuilder::spawn_bfs);
     let walks = median_time((0..SEARCHES).map(|seed| walk(Some(rule), seed)));
     let times = [breadth_first, walks.is_finite().then_some(walks)];
-    times.map(|seconds| seconds.map_or_else(|| "none".into(), time)).join(" | ")
+    times
+        .map(|seconds| seconds.map_or_else(|| "none".into(), time))
+        .join(" | ")
 }
 
 /// Returns the median time of searches. One that has found nothing counts as endless.
@@ -118,7 +137,12 @@ fn search(hunt: &Hunt, nth: u64) -> Option<Found> {
     let error = result.err()?;
     let failure = error.failure().unwrap_or_else(|| panic!("{error}"));
     let lines = error.to_string().lines().count();
-    Some(Found { runs: failure.seed().0 - first_seed + 1, seconds, steps: failure.inputs(), lines })
+    Some(Found {
+        runs: failure.seed().0 - first_seed + 1,
+        seconds,
+        steps: failure.inputs(),
+        lines,
+    })
 }
 
 fn check_model() {
@@ -134,7 +158,10 @@ fn search_model<C: Checker<RaftModel>>(
     without: Option<usize>,
     spawn: impl FnOnce(CheckerBuilder<RaftModel>) -> C,
 ) -> Option<f64> {
-    let model = RaftModel { without, has_failed: AtomicBool::new(false) };
+    let model = RaftModel {
+        without,
+        has_failed: AtomicBool::new(false),
+    };
     let (seconds, checker) = processor_time(|| spawn(model.checker().target_state_count(STATES_MAX)).join());
     checker.model().has_failed.load(Ordering::Relaxed).then_some(seconds)
 }

@@ -83,7 +83,11 @@ type Position = (u8, usize);
 enum Message {
     AskVote(Position),
     Vote,
-    Append { after: Position, entries: Vec<u8>, committed: usize },
+    Append {
+        after: Position,
+        entries: Vec<u8>,
+        committed: usize,
+    },
     Stored(usize),
     Mismatch(usize),
 }
@@ -117,7 +121,12 @@ impl Model for RaftModel {
                 (Event::Sync(me), server.on_disk != server.saved),
                 (Event::Reboot(me), state.reboots < REBOOTS_MAX),
             ];
-            events.extend(possible.into_iter().filter(|(_, is_possible)| *is_possible).map(|(event, _)| event));
+            events.extend(
+                possible
+                    .into_iter()
+                    .filter(|(_, is_possible)| *is_possible)
+                    .map(|(event, _)| event),
+            );
         }
     }
 
@@ -129,7 +138,12 @@ impl Model for RaftModel {
         | Event::Sync(me)
         | Event::Reboot(me)
         | Event::Deliver(Envelope { to: me, .. })) = event;
-        let mut step = Step { model: self, me, server: &mut state.servers[me], network: &mut state.network };
+        let mut step = Step {
+            model: self,
+            me,
+            server: &mut state.servers[me],
+            network: &mut state.network,
+        };
         match event {
             Event::Timer(_) => step.on_timer(),
             Event::Write(_) => {
@@ -174,7 +188,12 @@ impl RaftModel {
 impl State {
     /// Checks the four standard invariants, after a step of one server.
     fn check(&mut self, me: usize) {
-        let Server { saved: Saved { term, log, .. }, role, committed, .. } = &self.servers[me];
+        let Server {
+            saved: Saved { term, log, .. },
+            role,
+            committed,
+            ..
+        } = &self.servers[me];
         self.is_broken |= log.len() < *committed;
         for (index, entry) in log.iter().take(*committed).enumerate() {
             match self.committed.get(index) {
@@ -205,7 +224,11 @@ impl Step<'_> {
         if !self.model.has(Rule::KeepVote) {
             saved.voted_for = None;
         }
-        *self.server = Server { on_disk: saved.clone(), saved, ..Server::default() };
+        *self.server = Server {
+            on_disk: saved.clone(),
+            saved,
+            ..Server::default()
+        };
     }
 
     fn on_timer(&mut self) {
@@ -227,9 +250,18 @@ impl Step<'_> {
         self.try_commit(self.server.saved.log.len());
     }
 
-    fn on_message(&mut self, Envelope { from, term, message, .. }: Envelope) {
+    fn on_message(
+        &mut self,
+        Envelope {
+            from, term, message, ..
+        }: Envelope,
+    ) {
         let is_reply = matches!(message, Message::Vote | Message::Stored(_) | Message::Mismatch(_));
-        let rule = if is_reply { Rule::IgnoreOldReplies } else { Rule::IgnoreOldTerms };
+        let rule = if is_reply {
+            Rule::IgnoreOldReplies
+        } else {
+            Rule::IgnoreOldTerms
+        };
         if term < self.server.saved.term && self.model.has(rule) {
             return;
         }
@@ -241,7 +273,11 @@ impl Step<'_> {
         match message {
             Message::AskVote(end) => self.on_ask_vote(from, end),
             Message::Vote => self.on_vote(from),
-            Message::Append { after, entries, committed } => self.on_append(from, after, &entries, committed),
+            Message::Append {
+                after,
+                entries,
+                committed,
+            } => self.on_append(from, after, &entries, committed),
             Message::Stored(length) => self.on_stored(from, length.min(self.server.saved.log.len())),
             Message::Mismatch(length) => {
                 if let Role::Leader { guessed, .. } = &mut self.server.role {
@@ -253,8 +289,11 @@ impl Step<'_> {
 
     fn on_ask_vote(&mut self, candidate: usize, theirs: Position) {
         let has_voted = self.server.saved.voted_for.is_some_and(|other| other != candidate);
-        let is_behind =
-            if self.model.has(Rule::CompareLastTerm) { theirs < self.end() } else { theirs.1 < self.end().1 };
+        let is_behind = if self.model.has(Rule::CompareLastTerm) {
+            theirs < self.end()
+        } else {
+            theirs.1 < self.end().1
+        };
         if (has_voted && self.model.has(Rule::VoteOnce)) || (is_behind && self.model.has(Rule::CompareLogs)) {
             return;
         }
@@ -263,19 +302,36 @@ impl Step<'_> {
     }
 
     fn on_vote(&mut self, voter: usize) {
-        let Role::Candidate { votes } = &mut self.server.role else { return };
+        let Role::Candidate { votes } = &mut self.server.role else {
+            return;
+        };
         votes.insert(voter);
         if votes.len() >= MAJORITY || !self.model.has(Rule::MajorityElects) {
-            self.server.role = Role::Leader { guessed: [self.server.saved.log.len(); SERVERS], stored: [0; SERVERS] };
+            self.server.role = Role::Leader {
+                guessed: [self.server.saved.log.len(); SERVERS],
+                stored: [0; SERVERS],
+            };
             self.replicate();
         }
     }
 
     fn replicate(&mut self) {
-        let Role::Leader { guessed, .. } = self.server.role else { return };
+        let Role::Leader { guessed, .. } = self.server.role else {
+            return;
+        };
         for other in self.others() {
-            let (after, entries) = (self.position(guessed[other]), self.server.saved.log[guessed[other]..].to_vec());
-            self.send(other, Message::Append { after, entries, committed: self.server.committed });
+            let (after, entries) = (
+                self.position(guessed[other]),
+                self.server.saved.log[guessed[other]..].to_vec(),
+            );
+            self.send(
+                other,
+                Message::Append {
+                    after,
+                    entries,
+                    committed: self.server.committed,
+                },
+            );
         }
     }
 
@@ -289,7 +345,10 @@ impl Step<'_> {
             return self.send(leader, Message::Mismatch(start - 1));
         }
         let log = &mut self.server.saved.log;
-        let agreed = start + zip(&log[start..], entries).take_while(|(mine, theirs)| mine == theirs).count();
+        let agreed = start
+            + zip(&log[start..], entries)
+                .take_while(|(mine, theirs)| mine == theirs)
+                .count();
         if agreed < end && self.model.has(Rule::DropConflicts) {
             log.truncate(agreed);
         }
@@ -304,14 +363,18 @@ impl Step<'_> {
     }
 
     fn on_stored(&mut self, follower: usize, length: usize) {
-        let Role::Leader { guessed, stored } = &mut self.server.role else { return };
+        let Role::Leader { guessed, stored } = &mut self.server.role else {
+            return;
+        };
         stored[follower] = stored[follower].max(length);
         guessed[follower] = stored[follower];
         self.try_commit(length);
     }
 
     fn try_commit(&mut self, length: usize) {
-        let Role::Leader { stored, .. } = self.server.role else { return };
+        let Role::Leader { stored, .. } = self.server.role else {
+            return;
+        };
         let copies = 1 + self.others().filter(|other| stored[*other] >= length).count();
         let is_safe = copies >= MAJORITY || !self.model.has(Rule::MajorityCommits);
         let is_own = self.position(length).0 == self.server.saved.term || !self.model.has(Rule::OwnTerm);
@@ -321,7 +384,12 @@ impl Step<'_> {
     }
 
     fn send(&mut self, to: usize, message: Message) {
-        self.network.insert(Envelope { from: self.me, to, term: self.server.saved.term, message });
+        self.network.insert(Envelope {
+            from: self.me,
+            to,
+            term: self.server.saved.term,
+            message,
+        });
     }
 
     fn others(&self) -> impl Iterator<Item = usize> + use<> {

@@ -15,7 +15,10 @@ use super::{Caller, Result, SERVERS};
 pub fn version() -> Option<String> {
     let output = Command::new("etcd").arg("--version").output().ok()?;
     // The output begins with "etcd Version: 3.4.23".
-    String::from_utf8_lossy(&output.stdout).split_whitespace().nth(2).map(String::from)
+    String::from_utf8_lossy(&output.stdout)
+        .split_whitespace()
+        .nth(2)
+        .map(String::from)
 }
 
 /// A connection to etcd. It speaks gRPC by hand: both requests have only short text fields.
@@ -76,8 +79,14 @@ impl Caller for Client {
 
     fn get(&mut self, key: &str, expected: &str) -> Result<()> {
         let response = self.call("Range", &[key])?;
-        let has_value = response.windows(expected.len()).any(|bytes| bytes == expected.as_bytes());
-        if has_value { Ok(()) } else { Err(response.escape_ascii().to_string().into()) }
+        let has_value = response
+            .windows(expected.len())
+            .any(|bytes| bytes == expected.as_bytes());
+        if has_value {
+            Ok(())
+        } else {
+            Err(response.escape_ascii().to_string().into())
+        }
     }
 }
 
@@ -96,19 +105,44 @@ impl Drop for Cluster {
 
 impl Cluster {
     pub fn start(data: &Path) -> Result<Self> {
-        let ports = (0..2 * SERVERS).map(|_| TcpListener::bind("127.0.0.1:0")).collect::<io::Result<Vec<_>>>()?;
-        let addresses = ports.iter().map(TcpListener::local_addr).collect::<io::Result<Vec<_>>>()?;
+        let ports = (0..2 * SERVERS)
+            .map(|_| TcpListener::bind("127.0.0.1:0"))
+            .collect::<io::Result<Vec<_>>>()?;
+        let addresses = ports
+            .iter()
+            .map(TcpListener::local_addr)
+            .collect::<io::Result<Vec<_>>>()?;
         drop(ports);
         let (clients, peers) = addresses.split_at(SERVERS);
-        let cluster: Vec<String> =
-            peers.iter().zip(1..).map(|(peer, place)| format!("E{place}=http://{peer}")).collect();
+        let cluster: Vec<String> = peers
+            .iter()
+            .zip(1..)
+            .map(|(peer, place)| format!("E{place}=http://{peer}"))
+            .collect();
         let mut processes = Self(Vec::new());
         for ((client, peer), place) in clients.iter().zip(peers).zip(1..) {
             let (client_url, peer_url) = (format!("http://{client}"), format!("http://{peer}"));
             let process = Command::new("etcd")
-                .args(["--name", &format!("E{place}"), "--initial-cluster", &cluster.join(","), "--log-level", "fatal"])
-                .args(["--listen-client-urls", &client_url, "--advertise-client-urls", &client_url])
-                .args(["--listen-peer-urls", &peer_url, "--initial-advertise-peer-urls", &peer_url])
+                .args([
+                    "--name",
+                    &format!("E{place}"),
+                    "--initial-cluster",
+                    &cluster.join(","),
+                    "--log-level",
+                    "fatal",
+                ])
+                .args([
+                    "--listen-client-urls",
+                    &client_url,
+                    "--advertise-client-urls",
+                    &client_url,
+                ])
+                .args([
+                    "--listen-peer-urls",
+                    &peer_url,
+                    "--initial-advertise-peer-urls",
+                    &peer_url,
+                ])
                 .arg("--data-dir")
                 .arg(data.join(format!("E{place}")))
                 .stdout(Stdio::null())
@@ -137,5 +171,7 @@ fn leads(address: SocketAddr) -> io::Result<bool> {
     let mut stream = TcpStream::connect(address)?;
     stream.set_read_timeout(Some(Duration::from_secs(5)))?;
     stream.write_all(b"GET /metrics HTTP/1.0\r\n\r\n")?;
-    Ok(io::read_to_string(stream)?.lines().any(|line| line == "etcd_server_is_leader 1"))
+    Ok(io::read_to_string(stream)?
+        .lines()
+        .any(|line| line == "etcd_server_is_leader 1"))
 }

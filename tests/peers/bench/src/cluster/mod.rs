@@ -41,7 +41,11 @@ trait Caller: Send {
 pub fn rows() -> Vec<Row> {
     match etcd::version() {
         Some(version) => measure(&format!("etcd {version}")).expect("both clusters start"),
-        None => vec![Row { task: "puts and gets".into(), peer: "etcd".into(), figures: Figures::NotInstalled }],
+        None => vec![Row {
+            task: "puts and gets".into(),
+            peer: "etcd".into(),
+            figures: Figures::NotInstalled,
+        }],
     }
 }
 
@@ -61,8 +65,16 @@ fn measure(peer: &str) -> Result<Vec<Row>> {
     let leader = their_cluster.leader()?;
 
     let no_history: Witness = Arc::new(|_, _| {});
-    let mut ours = connect(&our_cluster.addresses(), None, CLIENTS, &no_history, &kvs_core::catalog::built_in())?;
-    let mut theirs = (0..CLIENTS).map(|_| etcd::Client::connect(leader)).collect::<Result<Vec<_>>>()?;
+    let mut ours = connect(
+        &our_cluster.addresses(),
+        None,
+        CLIENTS,
+        &no_history,
+        &kvs_core::catalog::built_in(),
+    )?;
+    let mut theirs = (0..CLIENTS)
+        .map(|_| etcd::Client::connect(leader))
+        .collect::<Result<Vec<_>>>()?;
     // Our clients find the leader with their first request.
     ours.iter_mut().try_for_each(|client| client.put("first", "1"))?;
 
@@ -77,7 +89,11 @@ fn measure(peer: &str) -> Result<Vec<Row>> {
             || elapsed_time(|| run(&mut ours[..clients], operation)),
             || elapsed_time(|| run(&mut theirs[..clients], operation)),
         );
-        Row { task: task.into(), peer: peer.into(), figures }
+        Row {
+            task: task.into(),
+            peer: peer.into(),
+            figures,
+        }
     });
     Ok(rows.into())
 }

@@ -46,7 +46,10 @@ trait Store {
 
 fn run(mut store: impl Store, clients: u32) {
     for node in (SERVERS..SERVERS + clients).map(NodeId) {
-        store.submit(request(RequestId { client: ClientId { node, session: 0 }, sequence: 1 }));
+        store.submit(request(RequestId {
+            client: ClientId { node, session: 0 },
+            sequence: 1,
+        }));
     }
     for _ in 0..OPERATIONS {
         let Response { id, result, .. } = &*store.next_response();
@@ -55,7 +58,10 @@ fn run(mut store: impl Store, clients: u32) {
             KVSResponse::GetResult { values, .. } if *values == [value(id.sequence - 1)] => {}
             _ => panic!("wrong response to {id:?}: {result}"),
         }
-        store.submit(request(RequestId { sequence: id.sequence + 1, ..*id }));
+        store.submit(request(RequestId {
+            sequence: id.sequence + 1,
+            ..*id
+        }));
     }
 }
 
@@ -65,9 +71,20 @@ fn is_read(id: RequestId) -> bool {
 
 fn request(id: RequestId) -> Request {
     let key = Key::new(&format!("key-{}", id.client.node.0)).expect("it is short");
-    let op = if is_read(id) { KVSOperation::Get(key) } else { KVSOperation::Put(key, value(id.sequence)) };
+    let op = if is_read(id) {
+        KVSOperation::Get(key)
+    } else {
+        KVSOperation::Put(key, value(id.sequence))
+    };
     let (context, seen) = Default::default();
-    Request { id, op, called: Time::ZERO, context, seen, epoch: 0 }
+    Request {
+        id,
+        op,
+        called: Time::ZERO,
+        context,
+        seen,
+        epoch: 0,
+    }
 }
 
 fn value(sequence: u32) -> Value {

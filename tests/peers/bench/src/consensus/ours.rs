@@ -8,7 +8,7 @@ use kvs_process::disk::{Disk, Honesty};
 use kvs_process::message::{Message, Timer};
 use kvs_process::model::{Request, Response};
 use kvs_process::process::{ClockReadings, Effect, Event, Host, NodeId};
-use kvs_process::random::{StreamPurpose, Stream};
+use kvs_process::random::{Stream, StreamPurpose};
 use kvs_process::store::Node;
 
 use super::{SERVERS, SNAPSHOT_EVERY, Store};
@@ -32,14 +32,22 @@ pub struct Cluster {
 impl Cluster {
     pub fn new(clients: u32) -> Self {
         let mut config = catalog::built_in().get("raft").config();
-        let options = [("replicas", SERVERS.into()), ("snapshot-every", SNAPSHOT_EVERY), ("batch", clients.into())];
+        let options = [
+            ("replicas", SERVERS.into()),
+            ("snapshot-every", SNAPSHOT_EVERY),
+            ("batch", clients.into()),
+        ];
         for (name, value) in options {
             config.set(name, &value.to_string()).expect("Raft has this option");
         }
         let servers = config.build().into_iter().take(SERVERS as usize);
         let mut cluster = Self {
             members: servers
-                .map(|node| Member { node, disk: Arc::new(Disk::new(Honesty::Honest)), last_timer: None })
+                .map(|node| Member {
+                    node,
+                    disk: Arc::new(Disk::new(Honesty::Honest)),
+                    last_timer: None,
+                })
                 .collect(),
             envelopes: VecDeque::new(),
             effects: Vec::new(),
@@ -48,7 +56,10 @@ impl Cluster {
         for node in config.server_ids() {
             cluster.step(node, Event::Boot);
         }
-        let election = cluster.members[LEADER.index()].last_timer.take().expect("a follower sets its election timer");
+        let election = cluster.members[LEADER.index()]
+            .last_timer
+            .take()
+            .expect("a follower sets its election timer");
         cluster.step(LEADER, Event::Timer(election));
         while let Some((from, to, message)) = cluster.envelopes.pop_front() {
             cluster.step(to, Event::Receive { from, message });
@@ -57,9 +68,24 @@ impl Cluster {
     }
 
     fn step(&mut self, me: NodeId, event: Event) {
-        let Self { members, envelopes, effects, choices } = self;
+        let Self {
+            members,
+            envelopes,
+            effects,
+            choices,
+        } = self;
         let Member { node, disk, last_timer } = &mut members[me.index()];
-        node.step(event, Host { me, incarnation: 0, clocks: ClockReadings::default(), effects, disk, choices });
+        node.step(
+            event,
+            Host {
+                me,
+                incarnation: 0,
+                clocks: ClockReadings::default(),
+                effects,
+                disk,
+                choices,
+            },
+        );
         // Writes are durable at once.
         let last = disk.last_write();
         if disk.durable() != last {
@@ -77,7 +103,8 @@ impl Cluster {
 
 impl Store for Cluster {
     fn submit(&mut self, request: Request) {
-        self.envelopes.push_back((request.id.client.node, LEADER, Message::Request(Arc::new(request))));
+        self.envelopes
+            .push_back((request.id.client.node, LEADER, Message::Request(Arc::new(request))));
     }
 
     fn next_response(&mut self) -> Arc<Response> {

@@ -35,9 +35,19 @@ impl Cluster {
         let member = |id: &u64| {
             let storage = MemStorage::new_with_conf_state(ConfState::from((ids.clone(), vec![])));
             let (max_size_per_msg, max_inflight_msgs, batch_append) = (1 << 30, 256, clients > 1);
-            let config = Config { id: *id, max_size_per_msg, max_inflight_msgs, batch_append, ..Config::default() };
+            let config = Config {
+                id: *id,
+                max_size_per_msg,
+                max_inflight_msgs,
+                batch_append,
+                ..Config::default()
+            };
             let raft = RawNode::new(&config, storage, &logger).expect("it is a good configuration");
-            Member { raft, machine: Machine::new(MachineState::new(KVSCore::default()), true, None), cut: 0 }
+            Member {
+                raft,
+                machine: Machine::new(MachineState::new(KVSCore::default()), true, None),
+                cut: 0,
+            }
         };
         let mut cluster = Self {
             members: ids.iter().map(member).collect(),
@@ -64,7 +74,10 @@ impl Cluster {
 
     fn deliver(&mut self, message: Message) {
         let to = message.to;
-        self.member(to).raft.step(message).expect("the message is from a member");
+        self.member(to)
+            .raft
+            .step(message)
+            .expect("the message is from a member");
         self.ready(to);
     }
 
@@ -108,7 +121,14 @@ impl Cluster {
             member.cut = last.index - 1;
             // A real server would write the snapshot to disk. Here, it is only created.
             let _snapshot = member.machine.snapshot();
-            member.raft.raft.raft_log.store.wl().compact(member.cut).expect("it is applied");
+            member
+                .raft
+                .raft
+                .raft_log
+                .store
+                .wl()
+                .compact(member.cut)
+                .expect("it is applied");
         }
         if id == LEADER {
             self.responses.extend(answers);

@@ -28,15 +28,23 @@ pub(crate) enum Verdict {
 }
 
 /// Explores all states, the nearest first.
-const ALL: SearchLimits = SearchLimits { states: u64::MAX, breadth: usize::MAX };
+const ALL: SearchLimits = SearchLimits {
+    states: u64::MAX,
+    breadth: usize::MAX,
+};
 
 /// Runs our own search.
 pub(crate) fn ours<C: Core>(first: &C) -> Verdict {
-    let first = Way { core: first.clone(), steps: 0 };
+    let first = Way {
+        core: first.clone(),
+        steps: 0,
+    };
     let searched = search(first, ALL, |way| way.core.broken(), &mut |_| true);
     match searched.found {
         Some((way, what)) => Verdict::Broken { steps: way.steps, what },
-        None => Verdict::Holds { states: searched.states },
+        None => Verdict::Holds {
+            states: searched.states,
+        },
     }
 }
 
@@ -70,7 +78,10 @@ impl<C: Core> StateSpace for Way<C> {
     }
 
     fn after(self, choice: &C::Choice) -> Self {
-        Self { core: self.core.after(choice), steps: self.steps + 1 }
+        Self {
+            core: self.core.after(choice),
+            steps: self.steps + 1,
+        }
     }
 }
 
@@ -78,11 +89,16 @@ impl<C: Core> StateSpace for Way<C> {
 pub(crate) fn theirs<C: Core>(first: &C) -> Verdict {
     let checker = Checked(first.clone()).checker().spawn_bfs().join();
     match checker.discovery("safe") {
-        None => Verdict::Holds { states: checker.unique_state_count() as u64 },
+        None => Verdict::Holds {
+            states: checker.unique_state_count() as u64,
+        },
         Some(path) => {
             let states = path.into_states();
             let last = states.last().and_then(|Here(core)| core.broken());
-            Verdict::Broken { steps: states.len() - 1, what: last.expect("the last state shows it") }
+            Verdict::Broken {
+                steps: states.len() - 1,
+                what: last.expect("the last state shows it"),
+            }
         }
     }
 }
@@ -128,6 +144,8 @@ impl<C: Core> Model for Checked<C> {
     }
 
     fn properties(&self) -> Vec<Property<Self>> {
-        vec![Property::always("safe", |_: &Self, Here(core): &Here<C>| core.broken().is_none())]
+        vec![Property::always("safe", |_: &Self, Here(core): &Here<C>| {
+            core.broken().is_none()
+        })]
     }
 }

@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use kvs_core::stores::rabia::agreement::{Awaited, Parameters, SlotMessage, SlotAgreement, AgreementStep};
+use kvs_core::stores::rabia::agreement::{AgreementStep, Awaited, Parameters, SlotAgreement, SlotMessage};
 use kvs_core::stores::rabia::{Coin, RabiaOptions, Rule, WithoutMajority};
 use kvs_process::model::{ClientId, KVSOperation, Key, Request, RequestId, Value};
 use kvs_process::process::NodeId;
@@ -20,9 +20,25 @@ const REPLICAS: u32 = 3;
 /// Returns a command that differs from others by its client.
 pub(crate) fn command(client: u32) -> LogCommand {
     let op = KVSOperation::Put(Key::new("k").expect("short"), Value::new("v").expect("short"));
-    let id = RequestId { client: ClientId { node: NodeId(client), session: 0 }, sequence: 1 };
+    let id = RequestId {
+        client: ClientId {
+            node: NodeId(client),
+            session: 0,
+        },
+        sequence: 1,
+    };
     let (called, context, seen) = Default::default();
-    LogCommand::Op(Request { id, op, called, context, seen, epoch: 1 }.into())
+    LogCommand::Op(
+        Request {
+            id,
+            op,
+            called,
+            context,
+            seen,
+            epoch: 1,
+        }
+        .into(),
+    )
 }
 
 #[derive(Clone)]
@@ -67,8 +83,16 @@ pub(crate) struct Slot {
 /// A possible next step. If a replica tosses a private coin, `toss` is the result.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Choice {
-    Deliver { to: u32, place: usize, along: Option<usize>, toss: bool },
-    Crash { replica: u32, proposes: u32 },
+    Deliver {
+        to: u32,
+        place: usize,
+        along: Option<usize>,
+        toss: bool,
+    },
+    Crash {
+        replica: u32,
+        proposes: u32,
+    },
 }
 
 /// Orders stages. A message for an earlier stage than the replica's own has no effect.
@@ -95,11 +119,19 @@ impl Slot {
     pub(crate) fn new(options: RabiaOptions, proposed: [u32; 3], coin: &[bool], phases_max: u32, crashes: u8) -> Self {
         let options = Arc::new(options);
         let shows = |slot: &u64| {
-            let rules = Parameters { options: &options, replicas: REPLICAS, slot: *slot };
+            let rules = Parameters {
+                options: &options,
+                replicas: REPLICAS,
+                slot: *slot,
+            };
             (1..).zip(coin).all(|(phase, wanted)| rules.coin(phase) == *wanted)
         };
         let number = (0..).find(shows).expect("some slot has these coin values");
-        let fresh = Replica { agreement: SlotAgreement::default(), said: Vec::new(), decided: None };
+        let fresh = Replica {
+            agreement: SlotAgreement::default(),
+            said: Vec::new(),
+            decided: None,
+        };
         let replicas = vec![fresh; REPLICAS as usize];
         let (envelopes, votes) = (Vec::new(), BTreeMap::new());
         let mut slot = Self {
@@ -125,14 +157,23 @@ impl Slot {
     /// Computes the fingerprint of the state. Earlier messages of a replica matter only if it may crash and have to
     /// restore them.
     fn seal(mut self) -> Self {
-        let rules = Parameters { options: &self.options, replicas: REPLICAS, slot: self.number };
+        let rules = Parameters {
+            options: &self.options,
+            replicas: REPLICAS,
+            slot: self.number,
+        };
         let replica = |replica: &Replica| {
             let said = if self.crashes > 0 {
                 &replica.said[..]
             } else {
                 replica.said.last().map_or(&[][..], std::slice::from_ref)
             };
-            fingerprint_of(&(replica.agreement.stage(), replica.agreement.most_proposed(rules), said, replica.decided))
+            fingerprint_of(&(
+                replica.agreement.stage(),
+                replica.agreement.most_proposed(rules),
+                said,
+                replica.decided,
+            ))
         };
         let replicas: Vec<u128> = self.replicas.iter().map(replica).collect();
         let mut envelopes: Vec<u128> = self.envelopes.iter().map(fingerprint_of).collect();
@@ -152,7 +193,11 @@ impl Slot {
         if let SlotMessage::Proposal(command) = said {
             self.proposed.insert((replica, fingerprint_of(command)));
         }
-        if let SlotMessage::Vote { phase, vote: Some(vote) } = said {
+        if let SlotMessage::Vote {
+            phase,
+            vote: Some(vote),
+        } = said
+        {
             let votes = self.votes.entry(*phase).or_default();
             if !votes.contains(vote) {
                 votes.push(*vote);
@@ -162,7 +207,11 @@ impl Slot {
             }
         }
         let options = self.options.clone();
-        let rules = Parameters { options: &options, replicas: REPLICAS, slot: self.number };
+        let rules = Parameters {
+            options: &options,
+            replicas: REPLICAS,
+            slot: self.number,
+        };
         let speaker = &mut self.replicas[replica as usize];
         speaker.said.push(said.clone());
         speaker.agreement.hear(NodeId(replica), said.clone(), rules);
@@ -172,18 +221,33 @@ impl Slot {
     }
 
     fn envelope(&self, from: u32, to: u32, said: &SlotMessage) -> Envelope {
-        let rules = Parameters { options: &self.options, replicas: REPLICAS, slot: self.number };
+        let rules = Parameters {
+            options: &self.options,
+            replicas: REPLICAS,
+            slot: self.number,
+        };
         let request = match said {
-            SlotMessage::State { value: true, .. } => self.replicas[from as usize].agreement.most_proposed(rules).cloned(),
+            SlotMessage::State { value: true, .. } => {
+                self.replicas[from as usize].agreement.most_proposed(rules).cloned()
+            }
             _ => None,
         };
-        Envelope { from, to, said: said.clone(), request }
+        Envelope {
+            from,
+            to,
+            said: said.clone(),
+            request,
+        }
     }
 
     /// Lets a replica continue as far as it can after a message.
     fn go_on(&mut self, replica: u32, toss: bool) {
         let options = self.options.clone();
-        let rules = Parameters { options: &options, replicas: REPLICAS, slot: self.number };
+        let rules = Parameters {
+            options: &options,
+            replicas: REPLICAS,
+            slot: self.number,
+        };
         loop {
             let agreement = &mut self.replicas[replica as usize].agreement;
             match agreement.turn(rules, &mut || toss) {
@@ -196,7 +260,8 @@ impl Slot {
             }
         }
         let least = order(self.replicas[replica as usize].agreement.stage());
-        self.envelopes.retain(|envelope| envelope.to != replica || order_of(&envelope.said) >= least);
+        self.envelopes
+            .retain(|envelope| envelope.to != replica || order_of(&envelope.said) >= least);
     }
 
     fn decides(&mut self, replica: u32, value: bool, rules: Parameters<'_>) {
@@ -209,8 +274,12 @@ impl Slot {
         if !value {
             return;
         }
-        let Some(own) = self.replicas[replica as usize].agreement.request(NodeId(replica), rules) else {
-            self.broken.get_or_insert("a decision for a request that the replica lacks");
+        let Some(own) = self.replicas[replica as usize]
+            .agreement
+            .request(NodeId(replica), rules)
+        else {
+            self.broken
+                .get_or_insert("a decision for a request that the replica lacks");
             return;
         };
         let own = fingerprint_of(own);
@@ -225,7 +294,11 @@ impl Slot {
     /// Crashes and restarts a replica. The others resend their messages to it.
     fn crash(&mut self, replica: u32, proposes: u32) {
         let options = self.options.clone();
-        let rules = Parameters { options: &options, replicas: REPLICAS, slot: self.number };
+        let rules = Parameters {
+            options: &options,
+            replicas: REPLICAS,
+            slot: self.number,
+        };
         let before = self.replicas[replica as usize].clone();
         self.envelopes.retain(|envelope| envelope.to != replica);
         if options.rules.is_on(Rule::PersistVotes) {
@@ -234,12 +307,19 @@ impl Slot {
             self.replicas[replica as usize] = Replica { agreement, ..before };
         } else {
             let agreement = SlotAgreement::default();
-            self.replicas[replica as usize] = Replica { agreement, said: Vec::new(), decided: None };
+            self.replicas[replica as usize] = Replica {
+                agreement,
+                said: Vec::new(),
+                decided: None,
+            };
             self.say(replica, &SlotMessage::Proposal(command(proposes)));
         }
         let least = order(self.replicas[replica as usize].agreement.stage());
         for other in (0..REPLICAS).filter(|other| *other != replica) {
-            let said = self.replicas[other as usize].said.iter().filter(|said| order_of(said) >= least);
+            let said = self.replicas[other as usize]
+                .said
+                .iter()
+                .filter(|said| order_of(said) >= least);
             let envelopes = said.map(|said| self.envelope(other, replica, said));
             self.envelopes.extend(envelopes.collect::<Vec<_>>());
         }
@@ -260,12 +340,24 @@ impl StateSpace for Slot {
         let is_due = |envelope: &Envelope| {
             order_of(&envelope.said) == order(self.replicas[envelope.to as usize].agreement.stage())
         };
-        let due = self.envelopes.iter().enumerate().filter(|(_, envelope)| is_bounded(envelope) && is_due(envelope));
+        let due = self
+            .envelopes
+            .iter()
+            .enumerate()
+            .filter(|(_, envelope)| is_bounded(envelope) && is_due(envelope));
         let due: Vec<(usize, u32)> = due.map(|(place, envelope)| (place, envelope.to)).collect();
         for (at, (place, to)) in due.iter().enumerate() {
-            let others = due[at + 1..].iter().filter(|(_, other)| other == to).map(|(other, _)| Some(*other));
+            let others = due[at + 1..]
+                .iter()
+                .filter(|(_, other)| other == to)
+                .map(|(other, _)| Some(*other));
             for along in others.chain([None]) {
-                choices.extend(coin.iter().map(|toss| Choice::Deliver { to: *to, place: *place, along, toss: *toss }));
+                choices.extend(coin.iter().map(|toss| Choice::Deliver {
+                    to: *to,
+                    place: *place,
+                    along,
+                    toss: *toss,
+                }));
             }
         }
         if self.crashes > 0 {
@@ -277,10 +369,16 @@ impl StateSpace for Slot {
     fn after(mut self, choice: &Choice) -> Self {
         match *choice {
             Choice::Deliver { to, place, along, toss } => {
-                let rules = Parameters { options: &self.options, replicas: REPLICAS, slot: self.number };
+                let rules = Parameters {
+                    options: &self.options,
+                    replicas: REPLICAS,
+                    slot: self.number,
+                };
                 // Remove the later index first, so that the earlier one stays valid.
                 for place in along.into_iter().chain([place]) {
-                    let Envelope { from, said, request, .. } = self.envelopes.remove(place);
+                    let Envelope {
+                        from, said, request, ..
+                    } = self.envelopes.remove(place);
                     let agreement = &mut self.replicas[to as usize].agreement;
                     agreement.hear(NodeId(from), said, rules);
                     if let Some(request) = request {

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, RwLock};
 
-use kvs_core::stores::paxos::{Acceptor, PaxosNodes, Message, P2a, PaxosConfig, Proposer, Timer};
+use kvs_core::stores::paxos::{Acceptor, Message, P2a, PaxosConfig, PaxosNodes, Proposer, Timer};
 use kvs_process::disk::{CrashFate, Disk, Honesty};
 use kvs_process::message;
 use kvs_process::message::PeerMessage;
@@ -32,12 +32,30 @@ pub(super) struct Member {
 impl Member {
     fn new(part: Server, disk: Arc<Disk>, incarnation: u32) -> Self {
         let (fingerprint, mentions, role, promised) = if let Some(acceptor) = part.get::<Acceptor>() {
-            (fingerprint_of(&remembered(acceptor)), Mentions::default(), "acceptor", acceptor.promised())
+            (
+                fingerprint_of(&remembered(acceptor)),
+                Mentions::default(),
+                "acceptor",
+                acceptor.promised(),
+            )
         } else {
             let state = (part.get::<Proposer>().expect("the model has two roles"), incarnation);
-            (fingerprint_of(&state), mentions(&state), part.status().role.unwrap().name(), Ballot::default())
+            (
+                fingerprint_of(&state),
+                mentions(&state),
+                part.status().role.unwrap().name(),
+                Ballot::default(),
+            )
         };
-        Self { part, disk, incarnation, fingerprint, mentions, role, promised }
+        Self {
+            part,
+            disk,
+            incarnation,
+            fingerprint,
+            mentions,
+            role,
+            promised,
+        }
     }
 }
 
@@ -125,13 +143,26 @@ impl Steps {
     pub(super) fn new(config: PaxosConfig) -> Self {
         let nodes: Vec<NodeId> = (0..config.nodes()).map(NodeId).collect();
         let cluster = Arc::new(PaxosNodes::new(&config, &nodes));
-        let store = ClusterConfig { servers: config.nodes(), ..ClusterConfig::new(config) };
+        let store = ClusterConfig {
+            servers: config.nodes(),
+            ..ClusterConfig::new(config)
+        };
         let fresh = store
             .build()
             .into_iter()
-            .filter_map(|node| if let Node::Server(server) = node { Some(server) } else { None })
+            .filter_map(|node| {
+                if let Node::Server(server) = node {
+                    Some(server)
+                } else {
+                    None
+                }
+            })
             .collect();
-        Self { cluster, fresh, taken: RwLock::default() }
+        Self {
+            cluster,
+            fresh,
+            taken: RwLock::default(),
+        }
     }
 
     /// Boots a node for the first time.
@@ -170,10 +201,19 @@ impl Steps {
             Arc::make_mut(&mut disk).crash(CrashFate::Dropped, &mut First);
             self.boot_from(node, disk, member.incarnation + 1)
         } else {
-            self.take(node, member.part.clone(), member.disk.clone(), member.incarnation, event)
+            self.take(
+                node,
+                member.part.clone(),
+                member.disk.clone(),
+                member.incarnation,
+                event,
+            )
         };
         let step = Arc::new(step);
-        self.taken.write().expect("no thread panicked").insert(key, step.clone());
+        self.taken
+            .write()
+            .expect("no thread panicked")
+            .insert(key, step.clone());
         step
     }
 
@@ -182,7 +222,14 @@ impl Steps {
         let clocks = ClockReadings::default();
         part.step(
             event,
-            Host { me: node, incarnation, clocks, effects: &mut effects, disk: &mut disk, choices: &mut First },
+            Host {
+                me: node,
+                incarnation,
+                clocks,
+                effects: &mut effects,
+                disk: &mut disk,
+                choices: &mut First,
+            },
         );
         // Disks take no time here.
         if disk.durable() != disk.last_write() {
@@ -196,7 +243,10 @@ impl Steps {
             _ => None,
         });
         let sent = sent.collect();
-        Step { member: Arc::new(Member::new(part, disk, incarnation)), sent }
+        Step {
+            member: Arc::new(Member::new(part, disk, incarnation)),
+            sent,
+        }
     }
 
     pub(super) fn is_member(&self, node: NodeId) -> bool {
@@ -208,6 +258,13 @@ impl Steps {
         let proposers = [from, to].map(|end| Some(end).filter(|end| self.cluster.proposers.contains(end)));
         let nameless = fingerprint_of(&(proposers, &message));
         let kind = Kind::of(&message);
-        Envelope { from, to, message, kind, fingerprint, nameless }
+        Envelope {
+            from,
+            to,
+            message,
+            kind,
+            fingerprint,
+            nameless,
+        }
     }
 }

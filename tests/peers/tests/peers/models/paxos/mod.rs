@@ -72,7 +72,12 @@ impl Agreeing {
     pub(crate) fn while_l1_leads_many(f: u32, safety: PaxosConfig, left: FaultBudget) -> Self {
         // With `Adopts::Any`, a new leader adopts the command of the acceptor with the lowest number, so names matter.
         let names_matter = safety.adopts == Adopts::Any;
-        let steps = Arc::new(Steps::new(PaxosConfig { f, replicas: f + 1, proposers: 2, ..safety }));
+        let steps = Arc::new(Steps::new(PaxosConfig {
+            f,
+            replicas: f + 1,
+            proposers: 2,
+            ..safety
+        }));
         let cluster = steps.cluster.clone();
         let mut all = Self {
             steps,
@@ -94,10 +99,19 @@ impl Agreeing {
         // Slot 0 is in the snapshots of all replicas, so acceptors may truncate it.
         let l1 = cluster.proposers[0];
         for replica in cluster.replicas.iter() {
-            all.hear(&all.steps.envelope(*replica, l1, Message::Applied { slot_out: 1, snapshot: 1 }));
+            all.hear(&all.steps.envelope(
+                *replica,
+                l1,
+                Message::Applied {
+                    slot_out: 1,
+                    snapshot: 1,
+                },
+            ));
         }
         all.deliver_all();
-        let LogCommand::Op(request) = super::rabia::command(9) else { unreachable!("one request") };
+        let LogCommand::Op(request) = super::rabia::command(9) else {
+            unreachable!("one request")
+        };
         all.hear(&all.steps.envelope(cluster.proxies[0], l1, Message::Propose { request }));
         all.seal()
     }
@@ -105,10 +119,16 @@ impl Agreeing {
     /// Returns the state in which only A1 has received L1's proposal, and L1 has crashed and restarted. A1's vote is in
     /// flight; without `votes_come_back`, this vote and all later ones are lost.
     pub(crate) fn after_l1_has_crashed(safety: PaxosConfig, left: FaultBudget, votes_come_back: bool) -> Self {
-        let mut all = Self { votes_come_back, ..Self::while_l1_leads(safety, left) };
+        let mut all = Self {
+            votes_come_back,
+            ..Self::while_l1_leads(safety, left)
+        };
         let (l1, a1) = (all.steps.cluster.proposers[0], all.steps.cluster.acceptors[0]);
         let proposals = std::mem::take(&mut all.envelopes);
-        let to_a1 = proposals.into_iter().find(|envelope| envelope.to == a1).expect("it is in flight");
+        let to_a1 = proposals
+            .into_iter()
+            .find(|envelope| envelope.to == a1)
+            .expect("it is in flight");
         all.hear(&to_a1);
         all.happen(l1, &StepEvent::Restarts);
         all.seal()
@@ -116,13 +136,21 @@ impl Agreeing {
 
     /// Returns the same model, in which proposers never receive votes.
     pub(crate) fn without_votes(self) -> Self {
-        Self { votes_come_back: false, ..self }.seal()
+        Self {
+            votes_come_back: false,
+            ..self
+        }
+        .seal()
     }
 
     /// Returns the reduced model, which omits what can no longer affect the outcome. It preserves all outcomes as long
     /// as all rules are on.
     pub(crate) fn reduced(self) -> Self {
-        Self { is_reduced: true, ..self }.seal()
+        Self {
+            is_reduced: true,
+            ..self
+        }
+        .seal()
     }
 
     /// Removes what can no longer affect the outcome.
@@ -165,11 +193,26 @@ impl Agreeing {
         self.reduce();
         let of_proposer =
             |(place, node): (usize, &NodeId)| (!self.is_done(place, *node)).then(|| &self.members[node].mentions);
-        let known: Vec<Option<&Mentions>> = self.steps.cluster.proposers.iter().enumerate().map(of_proposer).collect();
-        let FaultBudget { elections, duplicates, crashes } = self.left;
+        let known: Vec<Option<&Mentions>> = self
+            .steps
+            .cluster
+            .proposers
+            .iter()
+            .enumerate()
+            .map(of_proposer)
+            .collect();
+        let FaultBudget {
+            elections,
+            duplicates,
+            crashes,
+        } = self.left;
         let left = (elections, duplicates, crashes);
         let cluster = &self.steps.cluster;
-        let mut acceptors: Vec<u128> = cluster.acceptors.iter().map(|node| self.all_about(*node, &known)).collect();
+        let mut acceptors: Vec<u128> = cluster
+            .acceptors
+            .iter()
+            .map(|node| self.all_about(*node, &known))
+            .collect();
         let proposers: Vec<u128> = known.iter().map(|known| known.map_or(0, |known| known.rest)).collect();
         if !self.names_matter {
             acceptors.sort_unstable();
@@ -183,9 +226,16 @@ impl Agreeing {
     /// two acceptors, so these fingerprints and the remaining parts cover the whole state.
     fn all_about(&self, acceptor: NodeId, known: &[Option<&Mentions>]) -> u128 {
         let known = known.iter().map(|known| known.map_or(0, |known| known.of(acceptor)));
-        let envelopes = self.envelopes.iter().filter(|envelope| envelope.from == acceptor || envelope.to == acceptor);
+        let envelopes = self
+            .envelopes
+            .iter()
+            .filter(|envelope| envelope.from == acceptor || envelope.to == acceptor);
         let envelopes = envelopes.fold(0_u128, |sum, envelope| sum.wrapping_add(envelope.nameless));
-        of_all(known.chain([self.members[&acceptor].fingerprint, envelopes, self.seen.accepted_by(acceptor)]))
+        of_all(known.chain([
+            self.members[&acceptor].fingerprint,
+            envelopes,
+            self.seen.accepted_by(acceptor),
+        ]))
     }
 
     fn hear(&mut self, envelope: &Envelope) {
@@ -210,7 +260,9 @@ impl Agreeing {
                 _ => !self.steps.is_member(envelope.to),
             };
             if !is_lost {
-                let place = self.envelopes.partition_point(|other| other.fingerprint < envelope.fingerprint);
+                let place = self
+                    .envelopes
+                    .partition_point(|other| other.fingerprint < envelope.fingerprint);
                 self.envelopes.insert(place, envelope.clone());
             }
         }
@@ -253,7 +305,11 @@ impl StateSpace for Agreeing {
             }
         }
         if self.left.duplicates > 0 {
-            choices.extend(self.envelopes.iter().map(|envelope| Choice::Duplicate(envelope.fingerprint)));
+            choices.extend(
+                self.envelopes
+                    .iter()
+                    .map(|envelope| Choice::Duplicate(envelope.fingerprint)),
+            );
         }
         for (node, left) in self.steps.cluster.proposers.iter().zip(self.left.elections) {
             if left > 0 && self.members[node].role == "follower" {

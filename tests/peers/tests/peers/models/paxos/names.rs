@@ -27,8 +27,14 @@ pub(crate) fn mentions(state: &impl Serialize) -> Mentions {
     let mut state = serde_json::to_value(state).expect("plain data");
     let mut found = BTreeMap::new();
     take_out(&mut state, "", &mut found);
-    let of = found.into_iter().map(|(node, said)| (node, fingerprint_of(&said))).collect();
-    Mentions { of, rest: fingerprint_of(&state.to_string()) }
+    let of = found
+        .into_iter()
+        .map(|(node, said)| (node, fingerprint_of(&said)))
+        .collect();
+    Mentions {
+        of,
+        rest: fingerprint_of(&state.to_string()),
+    }
 }
 
 /// For each acceptor: the paths at which the state refers to it, with the values there.

@@ -43,8 +43,18 @@ impl Seen {
                     None => Arc::make_mut(self).proposed.insert((*slot, *ballot), command.clone()),
                 };
             }
-            Message::P2b { promised, ballot, slot, truncated } if promised == ballot && slot >= truncated => {
-                if !Arc::make_mut(self).accepted.entry((*slot, *ballot)).or_default().insert(from) {
+            Message::P2b {
+                promised,
+                ballot,
+                slot,
+                truncated,
+            } if promised == ballot && slot >= truncated => {
+                if !Arc::make_mut(self)
+                    .accepted
+                    .entry((*slot, *ballot))
+                    .or_default()
+                    .insert(from)
+                {
                     return None;
                 }
             }
@@ -64,7 +74,10 @@ impl Seen {
         }
         Arc::make_mut(self).seal();
         let conflicts = self.chosen().any(|(slot, ballot, command)| {
-            let later = self.proposed.range((slot, ballot)..).take_while(|((of, _), _)| *of == slot);
+            let later = self
+                .proposed
+                .range((slot, ballot)..)
+                .take_while(|((of, _), _)| *of == slot);
             later.into_iter().any(|(_, other)| other != command)
         });
         conflicts.then_some("a proposal conflicts with a chosen command")
@@ -81,14 +94,24 @@ impl Seen {
 
     /// Returns the commands that a majority of acceptors has accepted with one ballot.
     fn chosen(&self) -> impl Iterator<Item = (u64, Ballot, &LogCommand)> {
-        let by_majority = self.accepted.iter().filter(|(_, voters)| voters.len() > self.f as usize);
+        let by_majority = self
+            .accepted
+            .iter()
+            .filter(|(_, voters)| voters.len() > self.f as usize);
         by_majority.map(|((slot, ballot), _)| (*slot, *ballot, &self.proposed[&(*slot, *ballot)]))
     }
 
     /// Returns what was chosen, and what was announced as decided.
     pub(super) fn outcome(&self) -> Outcome {
-        let chosen = self.chosen().map(|(slot, ballot, command)| (slot, ballot, command.to_string())).collect();
-        let decided = self.decided.iter().map(|(slot, command)| (*slot, command.to_string())).collect();
+        let chosen = self
+            .chosen()
+            .map(|(slot, ballot, command)| (slot, ballot, command.to_string()))
+            .collect();
+        let decided = self
+            .decided
+            .iter()
+            .map(|(slot, command)| (*slot, command.to_string()))
+            .collect();
         Outcome { chosen, decided }
     }
 }
