@@ -30,7 +30,7 @@ pub struct Leaderless {
     replicas: Vec<NodeId>,
     /// The highest Lamport timestamp in the log.
     lamport: u64,
-    /// How many writes of each replica are in the log.
+    /// The vector clock: how many writes of each replica are in the log.
     clock: VectorClock,
 }
 
@@ -43,7 +43,7 @@ pub struct Write {
     id: RequestId,
     /// The replica that took the write, and its number there.
     dot: Dot,
-    /// That replica's three clocks.
+    /// When that replica took the write: by its wall clock, its Lamport clock, and its vector clock.
     wall_clock: Time,
     lamport: u64,
     clock: VectorClock,
@@ -178,12 +178,13 @@ impl Leaderless {
 }
 
 impl Write {
+    /// Whether this write makes `old` obsolete. The chapter tries four ways to decide, and the best that is on applies.
     fn replaces(&self, old: &Self, cx: &mut Cx<'_>) -> bool {
         if self.key != old.key {
             return false;
         }
         let had_seen = self.author_had_seen(old);
-        // Where the vectors give the right answer, a store without dots must not be blamed.
+        // Asking for a rule that is off marks the step as a mistake, so don't ask for dots if vectors agree with them.
         if had_seen == self.has_later_vector(old) && cx.rule(Rule::VectorClocks, true) {
             return had_seen;
         }
