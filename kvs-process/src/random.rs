@@ -246,8 +246,8 @@ impl Random<'_> {
         items[self.below(count) as usize].clone()
     }
 
-    /// Returns the number of the request that is being made. No other request of the run has it. The requests
-    /// after the last fault count from 1,000,000.
+    /// Returns a number that is different for each request of the run, for example to write distinct values. It can be
+    /// large: the requests at the end of a run, after the last fault, are numbered from 1,000,000.
     pub fn unique(&self) -> u32 {
         self.number
     }

@@ -81,9 +81,9 @@ pub struct ClientNode {
     connection: Connection,
     #[serde(skip_serializing_if = "AnyLibrary::is_plain")]
     library: AnyLibrary,
-    /// The library before its first step. Each session of open traffic gets a copy.
+    /// The library in its initial state. Open traffic runs its requests in nested clients, which start with a copy.
     #[serde(skip)]
-    unused_library: Arc<AnyLibrary>,
+    initial_library: Arc<AnyLibrary>,
     /// The random traffic that the client generates, if any.
     traffic: Option<Traffic>,
     /// The requests of open traffic.
@@ -100,11 +100,11 @@ impl ClientNode {
         )
     }
 
-    fn from_parts(connection: Connection, unused_library: Arc<AnyLibrary>) -> Self {
+    fn from_parts(connection: Connection, initial_library: Arc<AnyLibrary>) -> Self {
         Self {
             connection,
-            library: AnyLibrary::clone(&unused_library),
-            unused_library,
+            library: AnyLibrary::clone(&initial_library),
+            initial_library,
             traffic: None,
             open: None,
         }
@@ -175,20 +175,20 @@ impl ClientNode {
     /// Whether all requests of this client have ended.
     pub fn is_idle(&self) -> bool {
         !self.is_busy()
-            && self.connection.waiting_calls_mut.is_empty()
+            && self.connection.waiting_calls.is_empty()
             && self.open.as_ref().is_none_or(|open| open.is_idle())
     }
 
     /// Returns the number of operations that wait for the current one to end.
     pub fn waiting_count(&self) -> usize {
-        self.connection.waiting_calls_mut.len()
+        self.connection.waiting_calls.len()
     }
 
     fn is_busy(&self) -> bool {
         self.connection.pending.is_some()
     }
 
-    /// Handles one event from the simulator or a real process.
+    /// Handles one event from the simulator or a real process, by creating a [`Context`] for [`Self::step`].
     pub(crate) fn run(&mut self, event: Event, mut host: Host<'_>) {
         let event = match event {
             Event::Boot => Event::Boot,
@@ -199,7 +199,8 @@ impl ClientNode {
             },
         };
 
-        let mut detached = DetachedNode::new(Vec::new());
+        let rules_off = Vec::new();
+        let mut detached = DetachedNode::new(rules_off);
         let mut cx = detached.context(
             host.reborrow(),
             |message, _| message,
@@ -239,7 +240,7 @@ impl ClientNode {
     fn on_message(&mut self, from: NodeId, message: Message, cx: &mut Context<'_, ClientNode>) {
         let connection = &mut self.connection;
         match message {
-            Message::Invoke(call) => connection.waiting_calls_mut.push_back(call),
+            Message::Invoke(call) => connection.waiting_calls.push_back(call),
             Message::Response(response) => self.library.on_response(from, &response, connection, cx),
             Message::Redirect { id, to } => connection.on_redirect(from, id, to, cx),
             Message::Sharding(sharding::Message::WrongShard { id, epoch, hint }) => {
@@ -292,9 +293,7 @@ impl ClientNode {
             return;
         }
         for op in self.library.random_operations(traffic, &mut self.connection, cx) {
-            self.connection
-                .waiting_calls_mut
-                .push_back(Arc::new(Call { op, to: None }));
+            self.connection.waiting_calls.push_back(Arc::new(Call { op, to: None }));
         }
     }
 
@@ -303,9 +302,7 @@ impl ClientNode {
         for number in (1..=keys).filter(|number| (number - 1) % clients.max(1) == index) {
             let value = Value::abridged(&format!("{}.{number}", me.0));
             let op = KVSOperation::Put(numbered_key(number), value);
-            self.connection
-                .waiting_calls_mut
-                .push_back(Arc::new(Call { op, to: None }));
+            self.connection.waiting_calls.push_back(Arc::new(Call { op, to: None }));
         }
     }
 }

@@ -34,15 +34,15 @@ pub(super) struct OpenRequests {
     random: Stream,
     /// The number of puts so far. Values are derived from this counter, so that other traffic doesn't affect them.
     #[serde(skip)]
-    puts: u32,
+    put_count: u32,
     /// The nested clients, by session number.
     sessions: SortedMap<u32, Session>,
     /// The numbers of the sessions that have no request in flight and can be reused.
-    idle: Vec<u32>,
+    idle_sessions: Vec<u32>,
     last_session: u32,
     /// Retry deadlines with their session numbers, earliest first. An entry is stale if it no longer matches the
     /// session's `retry_at`.
-    retries: VecDeque<(Instant, u32)>,
+    retry_deadlines: VecDeque<(Instant, u32)>,
 }
 
 /// A nested client, which runs one request at a time.
@@ -58,30 +58,53 @@ impl OpenRequests {
         Self {
             traffic: None,
             random: Stream::new(seed, StreamPurpose::Requests { client: client.0 }),
-            puts: 0,
+            put_count: 0,
             sessions: SortedMap::new(),
-            idle: Vec::new(),
+            idle_sessions: Vec::new(),
             last_session: ClientId::FIRST_OPEN_SESSION - 1,
-            retries: VecDeque::new(),
+            retry_deadlines: VecDeque::new(),
         }
     }
 
     pub(super) fn is_idle(&self) -> bool {
-        self.idle.len() == self.sessions.len()
+        self.idle_sessions.len() == self.sessions.len()
     }
 
     /// Sets the timer for the next request.
     fn schedule_arrival(&mut self, cx: &mut Context<'_, ClientNode>) {
         if let Some((traffic, clients)) = self.traffic {
+            // All clients together send `rate` requests per second, so each sends that many in `clients` seconds.
             let gap = self.random.gap(Span::from_secs(u64::from(clients)), traffic.rate);
             cx.set_timer(ClientTimer::Arrival, gap);
+        }
+    }
+
+    fn random_operation(
+        &mut self,
+        traffic: OpenTraffic,
+        connection: &mut Connection,
+        me: NodeId,
+    ) -> Option<KVSOperation> {
+        let is_popular = self.random.choose(100) < traffic.popular_percent;
+        let random_key = self.random.choose(traffic.keys) + 1;
+        let is_read = self.random.choose(100) < traffic.reads_percent;
+        let key = if is_popular { HOT_KEY } else { random_key };
+
+        match connection.generate_operation(key, is_read, me)? {
+            // The connection's value depends on the client's other traffic, so use our own counter instead.
+            KVSOperation::Put(key, _) => {
+                self.put_count += 1;
+                let value = Value::abridged(&format!("{}-{}", me.0, self.put_count));
+                Some(KVSOperation::Put(key, value))
+            }
+            op => Some(op),
         }
     }
 
     /// Takes an idle session from the pool and returns its number. If all sessions are busy, creates a new one with the
     /// settings of `template`.
     fn acquire_session(&mut self, template: &Connection, library: &Arc<AnyLibrary>) -> u32 {
-        if let Some(number) = self.idle.pop() {
+        if let Some(number) = self.idle_sessions.pop() {
             return number;
         }
 
@@ -105,13 +128,13 @@ impl OpenRequests {
         for effect in effects {
             match effect {
                 Effect::SetTimer { timer, after } if timer.get() == Some(&ClientTimer::Retry) => {
-                    if self.retries.is_empty() {
+                    if self.retry_deadlines.is_empty() {
                         cx.set_timer(ClientTimer::OpenRetry, after);
                     }
                     // All sessions have the same timeout, so appending keeps the queue sorted.
                     let at = cx.now() + after;
                     session.retry_at = Some(at);
-                    self.retries.push_back((at, number));
+                    self.retry_deadlines.push_back((at, number));
                 }
                 Effect::CancelTimer(timer) if timer.get() == Some(&ClientTimer::Retry) => session.retry_at = None,
                 effect => cx.request(effect),
@@ -120,7 +143,7 @@ impl OpenRequests {
 
         if was_busy && !session.client.is_busy() {
             if session.client.connection.session == number {
-                self.idle.push(number);
+                self.idle_sessions.push(number);
             } else {
                 // The request timed out, and the nested client has moved on to the next session number. Another nested
                 // client may already have that number, so this one can't be reused.
@@ -131,7 +154,7 @@ impl OpenRequests {
 
     /// Retries all requests that are due, and sets the timer for the next deadline.
     pub(super) fn on_retry(&mut self, cx: &mut Context<'_, ClientNode>) {
-        while let Some((at, number)) = self.retries.front().copied() {
+        while let Some((at, number)) = self.retry_deadlines.front().copied() {
             let is_current = self
                 .sessions
                 .get(&number)
@@ -140,7 +163,7 @@ impl OpenRequests {
                 cx.set_timer(ClientTimer::OpenRetry, at.since(cx.now()));
                 return;
             }
-            self.retries.pop_front();
+            self.retry_deadlines.pop_front();
             if is_current {
                 self.step(number, Event::Timer(ClientTimer::Retry), cx);
             }
@@ -169,21 +192,11 @@ impl ClientNode {
     pub(super) fn on_arrival(&mut self, cx: &mut Context<'_, ClientNode>) {
         let Some(open) = &mut self.open else { return };
         let Some((traffic, _)) = open.traffic else { return };
-
-        let is_popular = open.random.choose(100) < traffic.popular_percent;
-        let random_key = open.random.choose(traffic.keys) + 1;
-        let is_read = open.random.choose(100) < traffic.reads_percent;
-        let key = if is_popular { HOT_KEY } else { random_key };
-        let op = self.connection.generate_operation(key, is_read, cx.me());
+        let op = open.random_operation(traffic, &mut self.connection, cx.me());
         open.schedule_arrival(cx);
 
-        let Some(mut op) = op else { return };
-        if let KVSOperation::Put(_, value) = &mut op {
-            open.puts += 1;
-            *value = Value::abridged(&format!("{}-{}", cx.me().0, open.puts));
-        }
-
-        let session = open.acquire_session(&self.connection, &self.unused_library);
+        let Some(op) = op else { return };
+        let session = open.acquire_session(&self.connection, &self.initial_library);
         let message = message::Message::Invoke(Arc::new(Call { op, to: None }));
         open.step(
             session,

@@ -48,11 +48,35 @@ pub fn in_quotes(text: &str) -> String {
     out
 }
 
+/// Applies `change` to the parts of a text that aren't between double quotes. An unclosed quote ends with its line.
+pub fn outside_of_quotes(text: &str, change: impl Fn(&str) -> String) -> String {
+    let mut changed = String::new();
+    let mut is_quoted = false;
+    let mut follows_backslash = false;
+    for part in text.split_inclusive(['"', '\\', '\n']) {
+        if is_quoted {
+            changed += part;
+        } else {
+            changed += &change(part);
+        }
+
+        // A backslash escapes the delimiter that ends this part only if there is nothing between the two.
+        let is_escaped = follows_backslash && part.len() == 1;
+        if part.ends_with('\n') {
+            is_quoted = false;
+        } else if part.ends_with('"') && !is_escaped {
+            is_quoted = !is_quoted;
+        }
+        follows_backslash = part.ends_with('\\') && !is_escaped;
+    }
+    changed
+}
+
 /// Whether a text can be a key or value without quotes.
 fn is_bare(text: &str) -> bool {
     let begins_a_word = |first: char| !first.is_whitespace() && !matches!(first, '#' | '"');
     text.starts_with(begins_a_word)
-        && !PUNCTUATION.iter().any(|sign| text.starts_with(sign))
+        && !PUNCTUATION.iter().any(|token| text.starts_with(token))
         && word_length(text, false) == text.len()
         && !text.contains(is_invisible)
         && !RESERVED.contains(&text)
@@ -60,7 +84,7 @@ fn is_bare(text: &str) -> bool {
 
 /// Returns the length in bytes of the word at the start of `text`.
 ///
-/// A word ends at whitespace, a quotation mark or one of the [`PUNCTUATION`]. Set `ends_at_hash` in statements about
+/// A word ends at whitespace, a quotation mark or [`PUNCTUATION`]. Set `ends_at_hash` in statements about
 /// messages, where a `#` introduces a number instead of being part of the word.
 pub fn word_length(text: &str, ends_at_hash: bool) -> usize {
     for (index, character) in text.char_indices().skip(1) {

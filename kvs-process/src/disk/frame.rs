@@ -159,6 +159,7 @@ pub fn sealed<const WORDS: usize>(
 /// Returns the promise in the seal that these bytes end with, if there is one.
 pub fn last_promise<const WORDS: usize>(tail: &[u8]) -> Option<[u64; WORDS]> {
     let seal = &tail[tail.len().checked_sub(seal_length(WORDS))?..];
+    // The seal's position in its file is unknown, so pass one that any write precedes.
     Some(Seal::read(seal, usize::MAX)?.promise)
 }
 
@@ -206,7 +207,7 @@ pub fn read_log<const WORDS: usize>(file: &[u8]) -> ReadableLog<'_, WORDS> {
             };
         };
         records.push(body);
-        // The seal of a readable record is not needed.
+        // Skip the seal without checking it. The frame's own checksum has shown that the record is intact.
         position += HEADER_BYTES + body.len() + seal_length(WORDS);
     }
 

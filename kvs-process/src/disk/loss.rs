@@ -4,6 +4,9 @@
 //! during a write. So the length and last bytes of each synced file are also stored separately, as a [`SyncedEnd`].
 //! This follows Alagappan et al., *Protocol-Aware Recovery for Consensus-Based Storage*, FAST 2018, section 3.3. A real
 //! server stores these ends in an extra file. A simulated disk needs them only for the files that it damages.
+//!
+//! This module adds the methods of [`Disk`] that cause and report such losses. *Rot* flips a single bit, whereas
+//! [`FileDamage`] destroys the end of a file, or all of it. Both hit the *medium*, the disk's durable storage.
 
 use alloc::borrow::ToOwned;
 use alloc::string::String;
@@ -110,7 +113,7 @@ impl Disk {
         if let Some(content) = self.medium.get(file)
             && index < content.len()
         {
-            self.rotted
+            self.ends_before_rot
                 .entry(file.to_owned())
                 .or_insert(SyncedEnd::from_content(content));
         }
@@ -159,8 +162,9 @@ impl Disk {
         let Some(mut content) = self.medium.remove(&file) else {
             return false;
         };
+        // If a bit has flipped earlier, `content` is no longer what was synced, so prefer the end recorded back then.
         let synced = self
-            .rotted
+            .ends_before_rot
             .remove(&file)
             .unwrap_or_else(|| SyncedEnd::from_content(&content));
         self.losses.entry(file.clone()).or_insert(synced);
@@ -191,7 +195,7 @@ impl Disk {
         if !self.ignores_damage {
             losses.extend(&self.losses);
             // A flipped bit counts as a loss only if it has changed the end of its file.
-            for (file, end) in &self.rotted {
+            for (file, end) in &self.ends_before_rot {
                 if self.read_medium(file).is_some_and(|content| !end.matches(content)) {
                     losses.push((file, end));
                 }
@@ -205,19 +209,19 @@ impl Disk {
         if self.ignores_damage {
             None
         } else {
-            self.losses.get(file).or_else(|| self.rotted.get(file))
+            self.losses.get(file).or_else(|| self.ends_before_rot.get(file))
         }
     }
 
-    /// Keeps the ends of files with flipped bits up to date, after a write has reached the medium.
+    /// Updates the [`SyncedEnd`] that is recorded for a file with flipped bits, after `write` has become durable.
     pub(super) fn update_rotted_ends(&mut self, write: &DiskWrite) {
         if let DiskWrite::Append { file, bytes } = write
-            && let Some(end) = self.rotted.get_mut(file)
+            && let Some(end) = self.ends_before_rot.get_mut(file)
             && let Some(content) = self.medium.get(file)
         {
             *end = SyncedEnd::new(content.len() as u64, bytes);
         }
-        forget_replaced(&mut self.rotted, write);
+        forget_replaced(&mut self.ends_before_rot, write);
     }
 }
 

@@ -116,8 +116,8 @@ pub struct Disk {
     last_write: WriteNumber,
     /// The syncs that still wait for pending writes, each with the number of the last write before it.
     syncs: VecDeque<(WriteNumber, SyncScope)>,
-    /// The newest write that a sync has covered.
-    asked: WriteNumber,
+    /// The newest write that the node has asked to sync. It may not be durable yet.
+    sync_target: WriteNumber,
     honesty: Honesty,
     /// Whether recovery [overlooks damage](Self::ignoring_damage).
     ignores_damage: bool,
@@ -128,7 +128,7 @@ pub struct Disk {
     losses: SortedMap<String, SyncedEnd>,
     /// For each file with flipped bits, how the file would end if no bit had flipped.
     #[serde(skip)]
-    rotted: SortedMap<String, SyncedEnd>,
+    ends_before_rot: SortedMap<String, SyncedEnd>,
 }
 
 impl Disk {
@@ -166,10 +166,10 @@ impl Disk {
         WriteNumber(self.last_write.0 - self.pending.len() as u64)
     }
 
-    /// Returns the newest write that a sync has covered. Later writes become durable only when the disk writes back its
-    /// page cache.
-    pub fn asked(&self) -> WriteNumber {
-        self.asked
+    /// Returns the newest write that the node has asked to sync. Later writes become durable only when the disk writes
+    /// back its page cache.
+    pub fn sync_target(&self) -> WriteNumber {
+        self.sync_target
     }
 
     /// Whether a message that waits for `write` can be sent: the write is durable, or the disk falsely claims so.
@@ -271,6 +271,7 @@ impl Disk {
     }
 
     fn record_sync(&mut self, scope: SyncScope) {
+        // If all writes are durable already, the sync has nothing to wait for.
         if self.pending.is_empty() {
             return;
         }
@@ -278,7 +279,7 @@ impl Disk {
             SyncScope::File(file) => self.newest_content_write(file),
             SyncScope::Directory => self.newest_directory_write(),
         };
-        self.asked = self.asked.max(newest);
+        self.sync_target = self.sync_target.max(newest);
         self.syncs.push_back((self.last_write, scope));
     }
 
@@ -340,6 +341,7 @@ impl Disk {
         }
 
         let durable = self.durable();
+        // Drop the syncs that have now completed.
         while self.syncs.pop_front_if(|(after, _)| *after <= durable).is_some() {}
     }
 
@@ -352,7 +354,7 @@ impl Disk {
             CrashFate::Reordered => {
                 self.medium = self.medium_after_reordering(choices);
                 for write in &self.pending {
-                    loss::forget_replaced(&mut self.rotted, write);
+                    loss::forget_replaced(&mut self.ends_before_rot, write);
                 }
             }
         }
@@ -361,7 +363,7 @@ impl Disk {
         self.pending.clear();
         self.syncs.clear();
         self.last_write = durable;
-        self.asked = self.asked.min(durable);
+        self.sync_target = self.sync_target.min(durable);
         self.page_cache.clone_from(&self.medium);
     }
 

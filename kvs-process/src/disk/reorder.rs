@@ -1,4 +1,4 @@
-//! The result of a crash if writes reach the medium in any order that syncs allow.
+//! What a crash leaves on a [`Disk`] if writes reach the medium (durable storage) in any order that syncs allow.
 //!
 //! Like an inode, a file's content is separate from its name, and the two are written independently. Appended bytes
 //! keep their position, so a lost write before a surviving one leaves a gap of zeros.
@@ -81,6 +81,7 @@ struct PendingSync {
 }
 
 /// The pending writes and syncs of a disk, oldest first.
+#[derive(Default)]
 struct PendingParts<'a> {
     parts: Vec<WritePart<'a>>,
     syncs: Vec<PendingSync>,
@@ -122,79 +123,111 @@ impl Disk {
 
     /// Splits the pending writes into parts, and resolves each file name to the content that it had at the time.
     fn pending_parts(&self) -> PendingParts<'_> {
-        let mut pending = PendingParts {
-            parts: Vec::new(),
-            syncs: Vec::new(),
-        };
-        let mut names = SortedMap::new();
-        let mut lengths = Vec::new();
-        for (name, bytes) in &self.medium {
-            names.insert(name.as_str(), lengths.len());
-            lengths.push(bytes.len());
-        }
-
+        let mut splitter = WriteSplitter::new(&self.medium);
         let mut syncs = self.syncs.iter().peekable();
         for (number, write) in self.numbered_pending() {
-            // Writing to a file that doesn't exist first creates its name, which can be lost separately.
-            if let DiskWrite::Append { file, .. } | DiskWrite::Truncate { file } = write
-                && !names.contains_key(file.as_str())
-            {
-                names.insert(file, lengths.len());
-                pending.parts.push(WritePart::Linked {
-                    name: file,
-                    content: lengths.len(),
-                    old_name: None,
-                });
-                lengths.push(0);
-            }
-
-            match write {
-                DiskWrite::Append { file, bytes } => {
-                    let content = names[file.as_str()];
-                    pending.parts.push(WritePart::Bytes {
-                        content,
-                        position: lengths[content],
-                        bytes,
-                    });
-                    lengths[content] += bytes.len();
-                }
-                DiskWrite::Truncate { file } => {
-                    let content = names[file.as_str()];
-                    pending.parts.push(WritePart::Truncated { content });
-                    lengths[content] = 0;
-                }
-                DiskWrite::Rename { from, to } => {
-                    if let Some(content) = names.remove(from.as_str()) {
-                        names.insert(to, content);
-                        pending.parts.push(WritePart::Linked {
-                            name: to,
-                            content,
-                            old_name: Some(from),
-                        });
-                    }
-                }
-                DiskWrite::Remove { file } => {
-                    if names.remove(file.as_str()).is_some() {
-                        pending.parts.push(WritePart::Unlinked { name: file });
-                    }
-                }
-            }
-
+            splitter.add_write(write);
             while let Some((_, scope)) = syncs.next_if(|(after, _)| *after <= number) {
-                let resolved = match scope {
-                    SyncScope::File(file) => names.get(file.as_str()).copied().map(ResolvedScope::Content),
-                    SyncScope::Directory => Some(ResolvedScope::Names),
+                splitter.add_sync(scope);
+            }
+        }
+        splitter.pending
+    }
+}
+
+/// Builds [`PendingParts`] by following the writes in order, and tracking the files as the node saw them.
+struct WriteSplitter<'a> {
+    pending: PendingParts<'a>,
+    names: SortedMap<&'a str, ContentId>,
+    /// The length of each content in bytes, indexed by [`ContentId`].
+    lengths: Vec<usize>,
+}
+
+impl<'a> WriteSplitter<'a> {
+    fn new(files: &'a FileContents) -> Self {
+        Self {
+            pending: PendingParts::default(),
+            names: content_ids(files),
+            lengths: files.values().map(Vec::len).collect(),
+        }
+    }
+
+    fn add_write(&mut self, write: &'a DiskWrite) {
+        match write {
+            DiskWrite::Append { file, bytes } => {
+                let content = self.open_or_create(file);
+                self.pending.parts.push(WritePart::Bytes {
+                    content,
+                    position: self.lengths[content],
+                    bytes,
+                });
+                self.lengths[content] += bytes.len();
+            }
+            DiskWrite::Truncate { file } => {
+                let content = self.open_or_create(file);
+                self.pending.parts.push(WritePart::Truncated { content });
+                self.lengths[content] = 0;
+            }
+            DiskWrite::Rename { from, to } => {
+                let Some(content) = self.names.remove(from.as_str()) else {
+                    return;
                 };
-                if let Some(scope) = resolved {
-                    pending.syncs.push(PendingSync {
-                        parts_before: pending.parts.len(),
-                        scope,
-                    });
+                self.names.insert(to, content);
+                self.pending.parts.push(WritePart::Linked {
+                    name: to,
+                    content,
+                    old_name: Some(from),
+                });
+            }
+            DiskWrite::Remove { file } => {
+                let removed = self.names.remove(file.as_str());
+                if removed.is_some() {
+                    self.pending.parts.push(WritePart::Unlinked { name: file });
                 }
             }
         }
-        pending
     }
+
+    /// Returns the content of a file. Creating a missing file is a part of its own, because a crash can lose the name
+    /// and keep the bytes, or the reverse.
+    fn open_or_create(&mut self, name: &'a str) -> ContentId {
+        if let Some(&content) = self.names.get(name) {
+            return content;
+        }
+
+        let content = self.lengths.len();
+        self.lengths.push(0);
+        self.names.insert(name, content);
+        self.pending.parts.push(WritePart::Linked {
+            name,
+            content,
+            old_name: None,
+        });
+        content
+    }
+
+    /// Adds a sync after the writes so far. A sync of a missing file covers nothing, and is ignored.
+    fn add_sync(&mut self, scope: &SyncScope) {
+        let resolved = match scope {
+            SyncScope::File(file) => self.names.get(file.as_str()).copied().map(ResolvedScope::Content),
+            SyncScope::Directory => Some(ResolvedScope::Names),
+        };
+        if let Some(scope) = resolved {
+            self.pending.syncs.push(PendingSync {
+                parts_before: self.pending.parts.len(),
+                scope,
+            });
+        }
+    }
+}
+
+/// Numbers the contents of existing files, in the order of their names.
+fn content_ids(files: &FileContents) -> SortedMap<&str, ContentId> {
+    files
+        .keys()
+        .enumerate()
+        .map(|(content, name)| (name.as_str(), content))
+        .collect()
 }
 
 /// The durable files, with their names kept apart from their contents.
@@ -207,11 +240,7 @@ struct Medium<'a> {
 impl<'a> Medium<'a> {
     fn new(files: &'a FileContents) -> Self {
         Self {
-            names: files
-                .keys()
-                .enumerate()
-                .map(|(content, name)| (name.as_str(), content))
-                .collect(),
+            names: content_ids(files),
             contents: files.values().cloned().collect(),
         }
     }

@@ -121,10 +121,10 @@ fn file_syncs_cover_content_and_directory_syncs_cover_names() {
     let mut disk = Disk::new(Honesty::Honest);
     disk.append("log", b"one");
     disk.append("other", b"two");
-    assert_eq!(disk.asked(), WriteNumber(0), "no sync yet");
+    assert_eq!(disk.sync_target(), WriteNumber(0), "no sync yet");
     disk.sync("log");
     assert_eq!(
-        disk.asked(),
+        disk.sync_target(),
         WriteNumber(1),
         "a file sync covers only that file's content"
     );
@@ -132,7 +132,7 @@ fn file_syncs_cover_content_and_directory_syncs_cover_names() {
     disk.append("log", b"three");
     disk.sync_directory();
     assert_eq!(
-        disk.asked(),
+        disk.sync_target(),
         WriteNumber(2),
         "a directory sync covers the second file's name"
     );
@@ -140,21 +140,29 @@ fn file_syncs_cover_content_and_directory_syncs_cover_names() {
     disk.rename("other", "new");
     disk.append("log", b"four");
     disk.sync("new");
-    assert_eq!(disk.asked(), WriteNumber(2), "a rename does not change the content");
+    assert_eq!(
+        disk.sync_target(),
+        WriteNumber(2),
+        "a rename does not change the content"
+    );
     disk.sync_directory();
-    assert_eq!(disk.asked(), WriteNumber(4));
+    assert_eq!(disk.sync_target(), WriteNumber(4));
 
     disk.append("other", b"another file of that name");
     disk.remove("log");
     disk.sync("log");
-    assert_eq!(disk.asked(), WriteNumber(4), "there is no such file");
+    assert_eq!(disk.sync_target(), WriteNumber(4), "there is no such file");
     disk.sync("other");
-    assert_eq!(disk.asked(), WriteNumber(6));
+    assert_eq!(disk.sync_target(), WriteNumber(6));
     disk.sync_directory();
-    assert_eq!(disk.asked(), WriteNumber(7), "a directory sync covers removals, too");
+    assert_eq!(
+        disk.sync_target(),
+        WriteNumber(7),
+        "a directory sync covers removals, too"
+    );
 
     disk.crash(CrashFate::Dropped, &mut Always(0));
-    assert_eq!(disk.asked(), WriteNumber(0));
+    assert_eq!(disk.sync_target(), WriteNumber(0));
 }
 
 #[test]

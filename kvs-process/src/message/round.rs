@@ -32,7 +32,7 @@ pub enum RoundStep {
     Ask {
         /// The question, in a word or two.
         words: String,
-        /// The first slot for which a promise must report the accepted value.
+        /// In phase 1 of Paxos, the voter must report the values that it has accepted from this log slot on.
         first_slot: u64,
     },
     /// Asks a voter to store this value. None stands for a no-op.
@@ -41,9 +41,9 @@ pub enum RoundStep {
     Yes {
         /// The voter's current value, as text. Empty if the vote reports no value.
         has: String,
-        /// The slots for which a promise reports accepted values.
+        /// In a reply to phase 1 of Paxos, the log slots in which the voter has accepted a value.
         slots: Vec<u64>,
-        /// The first slot that the voter has not deleted.
+        /// The first log slot that the voter still stores. It can't report values for earlier slots.
         first_slot: u64,
     },
     /// A rejection, because the voter has promised this higher ballot.

@@ -30,7 +30,7 @@ impl Workload {
         }
     }
 
-    /// Returns the model of the object, if there is an object and it has one.
+    /// Returns the specification that the object's reads are checked against. `None` for a map, or if there is none.
     pub fn model(self) -> Option<ObjectModel> {
         self.object()?.model
     }
@@ -48,7 +48,8 @@ impl Workload {
             return Some(KVSOperation::Keyless(Keyless::Read));
         }
 
-        // The last decimal digit identifies the sender. Drop it, so that each sender cycles through all updates.
+        // The last decimal digit of `number` identifies the client, and the others count its requests. Use only the
+        // count, so that each client cycles through all updates.
         let update = &updates[(number / 10) as usize % updates.len()];
         Some(update.request((update.argument)(number)))
     }

@@ -35,7 +35,7 @@ pub struct OptionSpec {
     pub mark: Option<Mark>,
     /// For a safety rule, the mark that a node records when it applies the rule. The text gives the node's reason.
     pub reason: Option<Mark>,
-    /// The values that a search tries besides the default.
+    /// The values that a search for bugs tries in some of its runs, instead of the default.
     pub varied: &'static [&'static str],
 }
 
@@ -74,11 +74,11 @@ impl fmt::Display for Condition {
 /// What a store must have for an option to apply.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Needs {
-    /// Only the component that declares the option.
+    /// Nothing extra: the option applies to every store that has the component that declares it.
     Component,
     /// Shards that are replica groups, whose servers agree on an order of requests.
     Groups,
-    /// Shards that can hand keys over, but are not replica groups.
+    /// Either no shards, or shards that can hand keys over but are not replica groups.
     NoGroups,
     /// Shards that can hand keys over.
     MovingKeys,
@@ -94,7 +94,7 @@ pub enum Needs {
     MergedValues,
     /// Last-writer-wins values.
     Timestamps,
-    /// Values whose writes are identified by dots.
+    /// Values that give each write a unique ID, called a [dot](crate::model::Dot).
     Dots,
     /// Values that name the versions on which they depend.
     Dependencies,

@@ -128,7 +128,8 @@ pub trait OptionType: Copy {
     fn from_value(value: OptionValue) -> Option<Self>;
 }
 
-macro_rules! setting {
+/// Implements [`OptionType`] for a type that a variant of [`OptionValue`] holds directly.
+macro_rules! impl_option_type {
     ($Type:ty, $Variant:ident, $kind:expr) => {
         impl OptionType for $Type {
             const KIND: OptionKind = $kind;
@@ -148,8 +149,8 @@ macro_rules! setting {
     };
 }
 
-setting!(u32, Count, OptionKind::Count { min: 0, max: u32::MAX });
-setting!(
+impl_option_type!(u32, Count, OptionKind::Count { min: 0, max: u32::MAX });
+impl_option_type!(
     Span,
     Span,
     OptionKind::Span {
@@ -157,8 +158,8 @@ setting!(
         max: Span::from_ms(u32::MAX as u64)
     }
 );
-setting!(Probability, Percent, OptionKind::Percent);
-setting!(bool, Switch, OptionKind::Switch);
+impl_option_type!(Probability, Percent, OptionKind::Percent);
+impl_option_type!(bool, Switch, OptionKind::Switch);
 
 impl OptionType for u64 {
     const KIND: OptionKind = u32::KIND;

@@ -116,6 +116,7 @@ impl<P: Process<M>, M: StateMachine> AnyHosted for Hosted<P, M> {
         };
         let Some(mut step_log) = step_log else {
             self.handle(event, host, rules_off);
+            // A process with a shared disk can only be copied by replay, and it is too late to start recording.
             if self.has_shared_disk() {
                 fail("`shared_disk` can be called only in `boot`".into());
             }

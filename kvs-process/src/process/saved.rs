@@ -36,8 +36,8 @@ impl SavedState {
         let journal = self.journal.insert(Journal::default());
         let recovered = journal.recover(disk).map_err(|damaged| damaged.fault)?;
         self.bytes = recovered.map(|(bytes, _)| bytes);
-        // Write the recovered value again at the end of this step. The newest file may be torn, and it is the only
-        // earlier file that the next checkpoint keeps.
+        // Write the recovered value again at the end of this step. A crash may have torn the newest file, in which case
+        // the value came from an older file, which the journal's next checkpoint deletes.
         self.has_changed = self.bytes.is_some();
         Ok(())
     }

@@ -127,6 +127,7 @@ impl Server {
             }
         }
 
+        // The step may change the values, so discard the cached copy.
         self.cached_values = OnceBox::new();
         self.hosted.step(event, host, &self.rules_off);
     }

@@ -42,7 +42,8 @@ choices! {
 /// Where a client may retry a request that got no reply.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
 pub enum RetryPolicy {
-    /// At the same server, because another one would execute the request again.
+    /// At the same server, because another one would execute the request again. With [`RoutingOptions::Leader`], the
+    /// client still moves on to the next server, to find the leader.
     #[default]
     SameServer,
     /// A read may be retried at any server. A write is retried at the same server, which can recognize the duplicate.
@@ -65,13 +66,13 @@ pub struct ClientRouter {
     /// How this client hashes keys.
     hashed: HashInput,
     map: Arc<ShardMap>,
-    /// The index within a shard of the server that gets the next request, modulo the shard's size. If `sites` is set,
-    /// this is the client's site instead.
+    /// The index within a shard of the server that gets the next request, modulo the shard's size. If `site_count` is
+    /// set, this is the client's site instead.
     next: u32,
     /// The preferred server of each shard, which overrides `next`. Only used if there are several shards.
     #[serde(skip_serializing_if = "SortedMap::is_empty")]
-    kept: SortedMap<ShardName, NodeId>,
-    retries: RetryPolicy,
+    preferred: SortedMap<ShardName, NodeId>,
+    retry_policy: RetryPolicy,
     /// Whether the next request should go to the server that responded last.
     #[serde(skip)]
     follows_responder: bool,
@@ -83,7 +84,7 @@ pub struct ClientRouter {
     proxy: Option<NodeId>,
     /// The number of sites (data centers). Set if the client must stay at its site even when servers join or leave.
     #[serde(skip)]
-    sites: Option<u32>,
+    site_count: Option<u32>,
 }
 
 impl ClientRouter {
@@ -94,19 +95,19 @@ impl ClientRouter {
         hashed: HashInput,
         map: Arc<ShardMap>,
         first: u32,
-        retries: RetryPolicy,
+        retry_policy: RetryPolicy,
     ) -> Self {
         Self {
             options,
             hashed,
             map,
             next: first,
-            kept: SortedMap::new(),
-            retries,
+            preferred: SortedMap::new(),
+            retry_policy,
             follows_responder: true,
             custom: None,
             proxy: None,
-            sites: None,
+            site_count: None,
         }
     }
 
@@ -114,10 +115,10 @@ impl ClientRouter {
         Self { proxy, ..self }
     }
 
-    /// Makes the client stay at its own site, out of `sites` in total.
-    pub(crate) fn pinned_to_site(self, sites: u32) -> Self {
+    /// Makes the client stay at its own site, out of `site_count` in total.
+    pub(crate) fn pinned_to_site(self, site_count: u32) -> Self {
         Self {
-            sites: Some(sites),
+            site_count: Some(site_count),
             ..self
         }
     }
@@ -158,7 +159,7 @@ impl ClientRouter {
         };
         self.map = Arc::new(self.map.with_view(view.into()));
 
-        if self.sites.is_some() {
+        if self.site_count.is_some() {
             // A server's site is its node number, modulo the number of sites.
             self.next = first.0;
         } else if let Some(index) = self.index_in_shard(first) {
@@ -204,10 +205,10 @@ impl ClientRouter {
     /// Returns the server for the next request to a shard; None if there is none.
     pub fn server(&self, shard: usize) -> Option<NodeId> {
         let shard = self.map.view().shards.get(shard)?;
-        if let Some(sites) = self.sites {
-            return shard.server_at(self.next, sites);
+        if let Some(site_count) = self.site_count {
+            return shard.server_at(self.next, site_count);
         }
-        if let Some(preferred) = self.kept.get(&shard.name)
+        if let Some(preferred) = self.preferred.get(&shard.name)
             && shard.nodes.contains(preferred)
         {
             return Some(*preferred);
@@ -229,7 +230,7 @@ impl ClientRouter {
             return;
         };
         if self.map.view().shards.len() > 1 {
-            self.kept.insert(shard.name.clone(), server);
+            self.preferred.insert(shard.name.clone(), server);
         } else if let Some(index) = self.index_in_shard(server) {
             self.next = index;
         }
@@ -237,18 +238,18 @@ impl ClientRouter {
 
     /// Whether the choice of servers is independent of responses and timeouts.
     pub fn has_fixed_targets(&self) -> bool {
-        self.retries == RetryPolicy::SameServer && self.options != RoutingOptions::Leader
+        self.retry_policy == RetryPolicy::SameServer && self.options != RoutingOptions::Leader
     }
 
     /// Returns the server for a retry after `unresponsive` has not replied: the next server if [`RetryPolicy`] allows
     /// it, and otherwise the same server.
     ///
-    /// `is_named` says that the user chose the server explicitly. Only [`RetryPolicy::Anywhere`] overrides that choice.
-    pub fn retry_target(&self, unresponsive: NodeId, is_named: bool, is_write: bool) -> NodeId {
-        let may_change = match self.retries {
+    /// If the user chose the server explicitly, only [`RetryPolicy::Anywhere`] overrides that choice.
+    pub fn retry_target(&self, unresponsive: NodeId, is_chosen_by_user: bool, is_write: bool) -> NodeId {
+        let may_change = match self.retry_policy {
             RetryPolicy::Anywhere => true,
-            RetryPolicy::ReadsAnywhere => !is_write && !is_named,
-            RetryPolicy::SameServer => !is_named && self.options == RoutingOptions::Leader,
+            RetryPolicy::ReadsAnywhere => !is_write && !is_chosen_by_user,
+            RetryPolicy::SameServer => !is_chosen_by_user && self.options == RoutingOptions::Leader,
         };
         if may_change {
             self.successor(unresponsive)
@@ -267,7 +268,7 @@ impl ClientRouter {
     /// Handles a request on which the client has given up. Depending on the retry policy, later requests go to the next
     /// server.
     pub fn on_give_up(&mut self, unresponsive: NodeId) {
-        let moves_on = match self.retries {
+        let moves_on = match self.retry_policy {
             RetryPolicy::ReadsAnywhere => true,
             RetryPolicy::SameServer => self.options == RoutingOptions::Leader,
             // Each retry has already moved on to the next server.
@@ -287,7 +288,7 @@ impl ClientRouter {
     /// Moves on to the next server if the strategy is [`RoutingOptions::RoundRobin`]. Does nothing otherwise.
     pub fn rotate(&mut self) {
         if self.options == RoutingOptions::RoundRobin {
-            self.kept.clear();
+            self.preferred.clear();
             self.next = self.next.wrapping_add(1);
         }
     }

@@ -73,7 +73,7 @@ pub struct ServerStatus<'a> {
     pub waiting: usize,
     /// The number of updates that the server is still passing on, such as rumors or hints.
     pub spreading: usize,
-    /// The server's place among the shards.
+    /// In a sharded store, the server's shard map and the progress of its key handoffs.
     pub shards: Option<ShardStatus<'a>>,
     /// The values that reads are served from, if the server uses a separate copy for reads that may be stale.
     pub read_copy: Option<StorageRef<'a>>,
@@ -230,7 +230,7 @@ impl<'a> FromIterator<(&'a Key, &'a Value)> for ServerValues<'a> {
     }
 }
 
-/// A server's place among the shards, and the work that is left from the last change of the shard map.
+/// A server's shard map, and the keys that it still has to send or receive since that map last changed.
 #[derive(Clone, Copy, Debug)]
 pub struct ShardStatus<'a> {
     /// The shard map that the server uses.

@@ -48,6 +48,7 @@ impl<'a> StorageRef<'a> {
         match op {
             KVSOperation::Get(key) => self.read(key),
             KVSOperation::MGet(keys) => self.read_several(keys),
+            // The storage knows nothing about shards, so use the shard name and the epoch of an unsharded store.
             KVSOperation::GetAll => KVSResponse::All {
                 shard: "all".into(),
                 epoch: 1,
@@ -133,7 +134,7 @@ impl<'a> StorageRef<'a> {
         }
     }
 
-    /// Whether the key is stored. In a lattice store, this includes deleted keys that still have a tombstone.
+    /// Whether the key is stored. If the values are CRDTs, this includes deleted keys that still have a tombstone.
     pub fn contains_key(self, key: &Key) -> bool {
         match self {
             Self::Machine(machine) => machine.value(key).is_some(),
@@ -142,7 +143,7 @@ impl<'a> StorageRef<'a> {
         }
     }
 
-    /// Returns all keys in order. In a lattice store, deleted keys that still have a tombstone are included.
+    /// Returns all keys in order. If the values are CRDTs, deleted keys that still have a tombstone are included.
     pub fn keys(self) -> Vec<Key> {
         match self {
             Self::Machine(machine) => machine.keys(),

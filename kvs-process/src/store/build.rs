@@ -1,4 +1,4 @@
-//! Creates the servers, the clients and the initial shard map of a cluster from its configuration.
+//! The methods of [`ClusterConfig`] that create a cluster's servers, its clients and its initial shard map.
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -26,6 +26,7 @@ impl ClusterConfig {
         }
 
         let map = Arc::new(self.initial_shard_map());
+        // If the protocol is unaware of shards, its servers need a filter that refuses the keys of other shards.
         if self.has_fixed_shards() {
             servers = servers
                 .into_iter()

@@ -144,13 +144,7 @@ impl Catalog {
         self.listed
             .iter()
             .map(|store| nearest_variant(store, config))
-            .filter(|variant| {
-                *variant
-                    == ClusterConfig {
-                        store: variant.store.clone(),
-                        ..config.clone()
-                    }
-            })
+            .filter(|variant| is_equal_except_for_store(variant, config))
             .min_by_key(|variant| variant.changes().count())
     }
 
@@ -174,10 +168,19 @@ impl Catalog {
     }
 }
 
+fn is_equal_except_for_store(one: &ClusterConfig, other: &ClusterConfig) -> bool {
+    let relabeled = ClusterConfig {
+        store: one.store.clone(),
+        ..other.clone()
+    };
+    *one == relabeled
+}
+
 /// Applies the options of `config` to `store`, skipping any that the store rejects. The result may therefore still
 /// differ from `config`.
 fn nearest_variant(store: &Store, config: &ClusterConfig) -> ClusterConfig {
     let mut variant = store.config();
+    // Choose the protocol first, because it determines which other options exist.
     if let Some(choice) = store.protocols {
         let _is_offered = variant.set(choice.option.name, config.protocol.part().name);
     }

@@ -8,7 +8,7 @@ use alloc::vec::Vec;
 
 use serde::{Deserialize, Serialize};
 
-use super::{ClusterConfig, Fault, Names};
+use super::{ClusterConfig, Fault};
 use crate::data::SortedSet;
 use crate::replication::ReadMode;
 
@@ -38,7 +38,7 @@ pub enum Guarantee {
     /// Connected replicas become equal in the end. An acknowledged write is missing then only if another write has
     /// replaced it or a fault has erased it.
     Convergence,
-    /// An acknowledged write is kept until another one replaces it, which may be a concurrent one.
+    /// An acknowledged write is kept until a later or concurrent write replaces it.
     Durability,
     /// Every read of a set or a counter follows the [rule](crate::model::ObjectModel::rule) of its model.
     Replies,
@@ -114,7 +114,8 @@ impl Guarantee {
             return workload.model().is_some();
         }
         if !workload.has_keys() {
-            // If an object has no model to check its replies against, we can only check that its replicas converge.
+            // The store holds a single object, such as a set. If an `ObjectModel` specifies its reads, `Replies` is the
+            // guarantee to check. Otherwise, we can only check that its replicas converge.
             return self == Self::Convergence && workload.model().is_none();
         }
         if config.has_transactions() {
@@ -177,23 +178,39 @@ impl Guarantee {
 
     /// Returns the weaker guarantees that this guarantee implies.
     pub fn implied(self) -> &'static [Self] {
-        /// The guarantees below linearizability, strongest first.
-        const WEAKER: [Guarantee; 8] = [
-            Guarantee::SequentialConsistency,
-            Guarantee::CausalConvergence,
-            Guarantee::CausalMemory,
-            Guarantee::CausalConsistency,
-            Guarantee::ReadYourWrites,
-            Guarantee::MonotonicReads,
-            Guarantee::MonotonicWrites,
-            Guarantee::WritesFollowReads,
-        ];
         match self {
-            Self::Linearizability => &WEAKER,
-            Self::SequentialConsistency => &WEAKER[1..],
-            // Neither of these two implies the other, so both skip ahead to causal consistency.
-            Self::CausalConvergence | Self::CausalMemory => &WEAKER[3..],
-            Self::CausalConsistency => &WEAKER[4..],
+            Self::Linearizability => &[
+                Self::SequentialConsistency,
+                Self::CausalConvergence,
+                Self::CausalMemory,
+                Self::CausalConsistency,
+                Self::ReadYourWrites,
+                Self::MonotonicReads,
+                Self::MonotonicWrites,
+                Self::WritesFollowReads,
+            ],
+            Self::SequentialConsistency => &[
+                Self::CausalConvergence,
+                Self::CausalMemory,
+                Self::CausalConsistency,
+                Self::ReadYourWrites,
+                Self::MonotonicReads,
+                Self::MonotonicWrites,
+                Self::WritesFollowReads,
+            ],
+            Self::CausalConvergence | Self::CausalMemory => &[
+                Self::CausalConsistency,
+                Self::ReadYourWrites,
+                Self::MonotonicReads,
+                Self::MonotonicWrites,
+                Self::WritesFollowReads,
+            ],
+            Self::CausalConsistency => &[
+                Self::ReadYourWrites,
+                Self::MonotonicReads,
+                Self::MonotonicWrites,
+                Self::WritesFollowReads,
+            ],
             Self::StrictSerializability => &[Self::SnapshotIsolation, Self::ReadCommitted],
             Self::SnapshotIsolation => &[Self::ReadCommitted],
             _ => &[],
@@ -248,21 +265,13 @@ impl Claim {
     }
 }
 
-/// The texts that present a store to a newcomer.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Introduction {
-    /// What the store is, in a few sentences.
-    pub summary: String,
-    /// A first experiment to try.
-    pub experiment: Option<String>,
-}
-
 impl ClusterConfig {
     /// Returns all claims of the store, including the weaker guarantees that its stated claims imply.
     ///
     /// Switching off a safety option does not remove a guarantee, so that a run can show how it breaks.
     pub fn claims(&self) -> Vec<Claim> {
         let mut claims = with_implied(self.stated_claims());
+        // A user-defined CRDT or state machine has its own kinds of requests, to which only one guarantee applies.
         if let Some(specification) = &self.custom.specification {
             claims.retain(|claim| claim.guarantee == specification.guarantee);
         }
@@ -287,48 +296,6 @@ impl ClusterConfig {
     pub(super) fn stated_claims(&self) -> Vec<Claim> {
         self.values.claims(self.protocol.claims(self))
     }
-
-    /// Describes what the store guarantees.
-    ///
-    /// Uses the store's handwritten text if that still applies with the current options, and otherwise generates a
-    /// list.
-    pub fn promise(&self) -> String {
-        let info = self.info();
-        let claims = self.strongest_claims();
-        let has_default_claims = claims == self.with_defaults().strongest_claims();
-        if has_default_claims && self.has_default_protocol() && !info.promise.is_empty() {
-            return info.promise.into();
-        }
-        describe_claims(claims)
-    }
-
-    /// Returns a summary of the store, and a first experiment if it has one.
-    pub fn introduction(&self) -> Introduction {
-        let info = self.info();
-        if self.has_default_protocol() {
-            let experiment = Names::new(self).replace_standard(info.try_this);
-            return Introduction {
-                summary: info.summary.into(),
-                experiment: (!experiment.is_empty()).then_some(experiment),
-            };
-        }
-
-        let current = self.protocol.part().label;
-        let default = self.with_defaults().protocol.part().label;
-        Introduction {
-            summary: format!(
-                "{} Here, the shards use “{current}” instead of {default}.",
-                info.summary
-            ),
-            // The experiment was written for the default protocol, and could end differently with this protocol.
-            experiment: None,
-        }
-    }
-
-    /// Whether the servers run the store's default protocol, which its handwritten texts assume.
-    fn has_default_protocol(&self) -> bool {
-        self.info().protocols.is_none() || self.protocol.part() == self.with_defaults().protocol.part()
-    }
 }
 
 /// Appends a claim for each guarantee that `claims` imply. An implied claim is ended by the same faults as its source.
@@ -344,28 +311,4 @@ fn with_implied(mut claims: Vec<Claim>) -> Vec<Claim> {
     }
     claims.extend(implied);
     claims
-}
-
-/// Lists claims in prose. Claims that are ended by the same faults share a sentence, as in "Linearizable, Durable, as
-/// long as no disk is lost."
-fn describe_claims(claims: Vec<Claim>) -> String {
-    if claims.is_empty() {
-        return "With these options, the store guarantees nothing.".into();
-    }
-
-    let mut by_faults: Vec<(SortedSet<Fault>, Vec<&str>)> = Vec::new();
-    for Claim { guarantee, ended_by } in claims {
-        match by_faults.iter_mut().find(|(faults, _)| *faults == ended_by) {
-            Some((_, titles)) => titles.push(guarantee.title()),
-            None => by_faults.push((ended_by, [guarantee.title()].into())),
-        }
-    }
-
-    let mut text = String::from("With these options:");
-    for (faults, titles) in &by_faults {
-        let conditions: Vec<_> = faults.iter().map(|fault| fault.condition()).collect();
-        let conjunction = if conditions.is_empty() { "" } else { ", as long as " };
-        text += &format!(" {}{conjunction}{}.", titles.join(", "), conditions.join(" and "));
-    }
-    text
 }

@@ -1,4 +1,4 @@
-//! Evaluates the [`Condition`]s under which an option has an effect.
+//! The methods of [`ClusterConfig`] that evaluate the [`Condition`]s under which an option has an effect.
 //!
 //! Changing an option that has no effect is an error, because it would mislead the user. Suppose that the safety rule
 //! `leases-bind` could be switched off in a store that doesn't use leases. A search would find no failure, which would
@@ -7,15 +7,22 @@
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 
-use super::options::{Component, OptionEntry};
+use super::config_component::Component;
 use super::{ClusterConfig, OptionError};
 use crate::options::{Condition, OptionSpec, OptionValue};
 
 /// An option that has conditions, and that differs from its default.
-pub(super) struct ConditionalChange {
-    component: &'static Component,
+pub(super) struct ConditionalOverride {
+    component: Component,
     pub(super) option: &'static OptionSpec,
     default: OptionValue,
+}
+
+impl ConditionalOverride {
+    /// Sets the option back to its default.
+    pub(super) fn reset(&self, config: &mut ClusterConfig) {
+        self.component.write(config, self.option.name, self.default);
+    }
 }
 
 impl ClusterConfig {
@@ -26,8 +33,8 @@ impl ClusterConfig {
 
     /// Checks that each option that differs from its default has an effect.
     pub(super) fn validate_effects(&self) -> Result<(), OptionError> {
-        self.conditional_changes(&self.defaults())
-            .try_for_each(|change| self.check_effect(change.option))
+        self.conditional_overrides()
+            .try_for_each(|overridden| self.check_effect(overridden.option))
     }
 
     pub(super) fn check_effect(&self, option: &OptionSpec) -> Result<(), OptionError> {
@@ -40,41 +47,31 @@ impl ClusterConfig {
         }
     }
 
-    /// Returns the options that have conditions, and whose values differ from `defaults`.
-    pub(super) fn conditional_changes(&self, defaults: &Self) -> impl Iterator<Item = ConditionalChange> {
-        self.option_entries().filter_map(
-            |OptionEntry {
-                 component,
-                 option,
-                 value,
-             }| {
-                if option.only_with.is_empty() {
-                    return None;
-                }
-                let default = (component.get)(defaults)?.get(option.name)?;
-                (value != default).then_some(ConditionalChange {
-                    component,
-                    option,
+    /// Returns the options that have conditions, and that differ from their defaults.
+    pub(super) fn conditional_overrides(&self) -> impl Iterator<Item = ConditionalOverride> {
+        let defaults = self.defaults_for_selected_protocol();
+        self.option_entries()
+            .filter(|entry| !entry.option.only_with.is_empty())
+            .filter_map(move |entry| {
+                let default = entry.component.read(&defaults, entry.option.name)?;
+                (entry.value != default).then_some(ConditionalOverride {
+                    component: entry.component,
+                    option: entry.option,
                     default,
                 })
-            },
-        )
+            })
     }
 
-    /// Resets each option in `changes` to its default if the option no longer has an effect.
-    pub(super) fn reset_without_effect(&mut self, changes: &[ConditionalChange]) {
-        for ConditionalChange {
-            component,
-            option,
-            default,
-        } in changes
+    /// Returns the store's default configuration. If the store offers several protocols, uses the defaults of the
+    /// currently selected protocol.
+    fn defaults_for_selected_protocol(&self) -> Self {
+        let mut defaults = self.with_defaults();
+        if let Some(choice) = self.info().protocols
+            && let Some(protocol) = (choice.protocol)(self.protocol.part().name)
         {
-            if !self.has_effect(option)
-                && let Some(options) = (component.get_mut)(self)
-            {
-                options.set(option.name, *default);
-            }
+            defaults.protocol = protocol;
         }
+        defaults
     }
 
     fn first_unmet_condition(&self, option: &OptionSpec) -> Option<Condition> {

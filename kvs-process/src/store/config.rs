@@ -1,7 +1,7 @@
 //! The configuration of a cluster.
 //!
 //! This file defines [`ClusterConfig`], its builders, and the properties that follow from its protocol and its value
-//! type. See `topology` for which node does what, and `options` for getting and setting options by name.
+//! type. See `topology` for which node does what, and `options` and `set_option` for access to options by name.
 
 use alloc::vec::Vec;
 
@@ -100,8 +100,8 @@ impl ClusterConfig {
         } else {
             1
         };
-        // Drop the store's name. Otherwise the server of a single-server shard would be named with that store's letter,
-        // and not `S1` like its shard.
+        // A shard with one server is called `S1`, and that server should have the same name. So detach the
+        // configuration from its store, which may use another letter for its servers.
         Self { store: None, ..self }.sharded(Shards {
             shards,
             replicas,
@@ -144,9 +144,9 @@ impl ClusterConfig {
         self.protocol.membership()
     }
 
-    /// Returns what a search can do with the servers.
+    /// Returns which techniques a search for bugs can use on the servers, such as cloning them.
     pub fn testability(&self) -> Testability {
-        /// A step that merges interpreted values counts as this many steps of compiled code.
+        /// A search has a budget of steps. Interpreted code is slower, so each of its steps counts this many times.
         const INTERPRETED_STEP_COST: u64 = 20;
 
         let mut testability = self.protocol.testability();

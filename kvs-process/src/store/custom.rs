@@ -34,7 +34,7 @@ pub struct CustomParts {
     pub guard: Option<CustomPart<dyn Guard>>,
 }
 
-/// What the summary of a search reports about an interpreted source file.
+/// Facts about a user's source file that ran in the interpreter. They are shown in the summary of a search for bugs.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct FileNotes {
     /// The number of `#[test]` functions in the file that ran and passed.

@@ -101,7 +101,7 @@ impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> ProcessProtocol<P,
         self.capabilities.clone = Some(P::clone);
     }
 
-    /// Lets messages be encoded.
+    /// Lets messages be serialized, which is required to run the servers as real processes.
     pub fn allow_encoding(&mut self)
     where
         P::Message: Data,

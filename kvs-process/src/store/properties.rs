@@ -103,7 +103,7 @@ pub struct Membership {
     pub nodes_without_copies: u32,
     /// How many servers start outside the cluster, and can join later. `None` if the members never change.
     pub spares: Option<u32>,
-    /// Whether an administrator announces the members or their roles.
+    /// Whether the servers accept *views*: messages in which an administrator assigns the members or their roles.
     pub takes_views: bool,
     /// Whether keys can move between shards.
     pub resharding: Resharding,

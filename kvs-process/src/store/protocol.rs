@@ -155,7 +155,7 @@ impl AnyProtocol {
 /// An option that chooses among protocols.
 #[derive(Debug)]
 pub struct ProtocolChoice {
-    /// The option. Its values are the names of the protocols' [parts](StoreProtocol::part).
+    /// The option. Each of its values is the [name](PartNames::name) of a protocol.
     pub option: OptionSpec,
     /// Returns the protocol with this name, with its default options.
     pub protocol: fn(&str) -> Option<AnyProtocol>,

@@ -1,4 +1,4 @@
-//! Which node of a cluster has which role, and which shard it belongs to.
+//! The methods of [`ClusterConfig`] that tell which [`Role`] a node has, and which shard it belongs to.
 //!
 //! Both follow from a node's ID, because nodes are always numbered in this order:
 //!

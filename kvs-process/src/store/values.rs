@@ -38,7 +38,7 @@ pub trait ValueType: Options + Boxable {
         protocol_claims
     }
 
-    /// Whether a value can vanish to make room for others.
+    /// Whether a full store may evict entries to make room for others, as a cache does.
     fn evicts(&self) -> bool {
         false
     }
@@ -96,7 +96,7 @@ pub struct Merging {
 }
 
 impl Merging {
-    /// A merge about which the checks assume nothing.
+    /// Describes a merge whose rules are unknown, as in a user's CRDT.
     pub const UNSTATED: Self = Self {
         resolution: None,
         causality: None,

@@ -31,8 +31,8 @@ use crate::model::{
 use crate::process::{Context, NodeId};
 use crate::routing::ClientRouter;
 
-/// The number of clients up to which generated operations are unique. Clients have consecutive node IDs, so their IDs
-/// differ modulo this number.
+/// A generated operation is numbered `count * CLIENTS_MAX + node % CLIENTS_MAX`. Clients have consecutive node IDs, so
+/// up to this many clients never generate the same number. [`Workload::request`] relies on this being 10.
 const CLIENTS_MAX: u32 = 10;
 
 /// A client's connection to a store: its session, its router, and at most one pending request.
@@ -47,8 +47,9 @@ pub struct Connection {
     last_sequence: u32,
     pub(super) pending: Option<PendingOperation>,
     /// The user's calls that have not begun, oldest first.
-    pub(super) waiting_calls_mut: VecDeque<Arc<Call>>,
-    /// The causal context read for each key.
+    pub(super) waiting_calls: VecDeque<Arc<Call>>,
+    /// For each key, the writes that the client has read. Its next write of the key carries this clock, so that the
+    /// server knows which values the write replaces.
     contexts: SortedMap<Key, VectorClock>,
     /// The versions and updates, of all keys, that the session has seen.
     seen: Seen,
@@ -56,7 +57,7 @@ pub struct Connection {
     #[serde(skip)]
     pub(super) workload: Workload,
     /// A counter that makes the values of random traffic unique.
-    values_invented: u32,
+    generated_count: u32,
 }
 
 impl Connection {
@@ -67,11 +68,11 @@ impl Connection {
             session: 0,
             last_sequence: 0,
             pending: None,
-            waiting_calls_mut: VecDeque::new(),
+            waiting_calls: VecDeque::new(),
             contexts: SortedMap::new(),
             seen: Seen::default(),
             workload,
-            values_invented: 0,
+            generated_count: 0,
         }
     }
 
@@ -82,12 +83,12 @@ impl Connection {
 
     /// Returns the user's calls that have not begun, oldest first.
     pub fn waiting_calls_mut(&mut self) -> &mut VecDeque<Arc<Call>> {
-        &mut self.waiting_calls_mut
+        &mut self.waiting_calls
     }
 
     /// Returns the operations of the calls that have not begun, oldest first.
     pub fn waiting_operations(&self) -> impl Iterator<Item = &KVSOperation> {
-        self.waiting_calls_mut.iter().map(|call| &call.op)
+        self.waiting_calls.iter().map(|call| &call.op)
     }
 
     /// Returns the pending request if it has this ID.
@@ -101,8 +102,8 @@ impl Connection {
     /// An edited run that replays the call then contacts the same server as the original run.
     pub fn call(&self) -> Option<Call> {
         let pending = self.pending.as_ref()?;
-        let fixed_server = match &*pending.asked {
-            [sent] if self.router.has_fixed_targets() => Some(sent.began_at),
+        let fixed_server = match &*pending.in_flight {
+            [sent] if self.router.has_fixed_targets() => Some(sent.initial_server),
             _ => None,
         };
         Some(Call {
@@ -155,11 +156,11 @@ impl Connection {
         library: &mut (impl ClientLibrary + ?Sized),
         cx: &mut Context<'_, ClientNode>,
     ) {
-        let asked = match to {
+        let in_flight = match to {
             Some(server) => vec![SentRequest::new(server, request.clone())],
             None => self.route(&request),
         };
-        for SentRequest { server, request, .. } in &asked {
+        for SentRequest { server, request, .. } in &in_flight {
             library.transmit(*server, request, cx);
         }
 
@@ -167,8 +168,8 @@ impl Connection {
         cx.set_timer(ClientTimer::Retry, self.options.retry_after);
         self.pending = Some(PendingOperation {
             request,
-            asked,
-            answered: SortedMap::new(),
+            in_flight,
+            partial_results: SortedMap::new(),
             retries: 0,
             call,
             redirects: 0,
@@ -191,7 +192,7 @@ impl Connection {
             ..(*pending.request).clone()
         });
         library.transmit(server, &request, cx);
-        pending.asked = vec![SentRequest::new(server, request)];
+        pending.in_flight = vec![SentRequest::new(server, request)];
         cx.set_timer(ClientTimer::Retry, self.options.retry_after);
     }
 
@@ -245,9 +246,9 @@ impl Connection {
     /// Generates a read or a write for random traffic. `key` is the number of a key, such as 2 for `k2`.
     pub(super) fn generate_operation(&mut self, key: u32, is_read: bool, me: NodeId) -> Option<KVSOperation> {
         // A workload that is not a map, such as a counter, generates its own operations from a unique number.
-        let unique_number = (self.values_invented + 1) * CLIENTS_MAX + me.0 % CLIENTS_MAX;
+        let unique_number = (self.generated_count + 1) * CLIENTS_MAX + me.0 % CLIENTS_MAX;
         if let Some(op) = self.workload.request(is_read, unique_number) {
-            self.values_invented += 1;
+            self.generated_count += 1;
             return Some(op);
         }
 
@@ -255,8 +256,8 @@ impl Connection {
         if is_read {
             return Some(KVSOperation::Get(key));
         }
-        self.values_invented += 1;
-        let value = format!("{}.{}", me.0, self.values_invented);
+        self.generated_count += 1;
+        let value = format!("{}.{}", me.0, self.generated_count);
         Some(KVSOperation::Put(key, Value::new(&value).ok()?))
     }
 }

@@ -16,9 +16,9 @@ pub struct PendingOperation {
     /// The original request, before it was split among shards.
     pub request: Arc<Request>,
     /// The requests in flight. There is only one, except that a multi-key read has one per shard.
-    pub(super) asked: Vec<SentRequest>,
+    pub(super) in_flight: Vec<SentRequest>,
     /// The results of a multi-key read so far.
-    pub(super) answered: SortedMap<Key, KeyEntry>,
+    pub(super) partial_results: SortedMap<Key, KeyEntry>,
     pub(super) retries: u32,
     /// The user's call that caused the request.
     #[serde(rename = "is_named", serialize_with = "serialize_has_server")]
@@ -33,12 +33,12 @@ pub struct PendingOperation {
 impl PendingOperation {
     /// Returns the request in flight and the server it was sent to. If several are in flight, returns the first.
     pub fn sent(&self) -> Option<(&Arc<Request>, NodeId)> {
-        self.asked.first().map(|sent| (&sent.request, sent.server))
+        self.in_flight.first().map(|sent| (&sent.request, sent.server))
     }
 
     /// Whether a multi-key read has received a result for each of `keys`.
     pub(super) fn has_results_for(&self, keys: &[Key]) -> bool {
-        keys.iter().all(|key| self.answered.contains_key(key))
+        keys.iter().all(|key| self.partial_results.contains_key(key))
     }
 
     /// Whether the user's call names a server, instead of leaving the choice to the router.
@@ -59,7 +59,7 @@ pub(super) struct SentRequest {
     pub(super) server: NodeId,
     /// The server with which the last attempt began, before any redirects. The next attempt begins with the server
     /// after this one. Otherwise, servers that all redirect to a dead leader could trap the client.
-    pub(super) began_at: NodeId,
+    pub(super) initial_server: NodeId,
     pub(super) request: Arc<Request>,
 }
 
@@ -67,7 +67,7 @@ impl SentRequest {
     pub(super) fn new(server: NodeId, request: Arc<Request>) -> Self {
         Self {
             server,
-            began_at: server,
+            initial_server: server,
             request,
         }
     }

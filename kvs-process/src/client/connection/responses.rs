@@ -1,4 +1,4 @@
-//! Turning responses into the result of the pending request.
+//! The methods of [`Connection`] that turn responses into the result of the pending request.
 //!
 //! Most requests are complete with their first response. A multi-key read gets a response from each shard, and may need
 //! a second round to make the values causally consistent with each other.
@@ -49,12 +49,13 @@ impl Connection {
             return Some(response.result.clone());
         };
 
+        // Take the operation out for a moment, because `read_dependencies` changes it while borrowing `self`.
         let mut pending = self.pending.take()?;
         pending
-            .answered
+            .partial_results
             .extend(items.iter().map(|item| (item.key.clone(), item.clone())));
         pending
-            .asked
+            .in_flight
             .retain(|sent| sent.server != from || !covers_all_keys(items, &sent.request.op));
         if pending.has_results_for(keys) {
             // This discards stale results, so the read may become incomplete again.
@@ -63,7 +64,7 @@ impl Connection {
 
         let result = pending
             .has_results_for(keys)
-            .then(|| KVSResponse::Items(pending.answered.values().cloned().collect()));
+            .then(|| KVSResponse::Items(pending.partial_results.values().cloned().collect()));
         self.pending = Some(pending);
         result
     }
@@ -71,6 +72,7 @@ impl Connection {
     /// Reads a key again if its value is older than a version that another value in the result depends on. The second
     /// read waits for that version. This is the second round of `get_trans` in Lloyd et al. 2011, section 5.
     fn read_dependencies(&self, pending: &mut PendingOperation, cx: &mut Context<'_, ClientNode>) {
+        // With `ReadContext::Nearest`, `seen` has only the versions from the latest response, not from all shards.
         if self.options.read_context != ReadContext::Carried {
             return;
         }
@@ -81,7 +83,7 @@ impl Connection {
                 .is_some_and(|version| entry.version < Some(*version))
         };
         let stale: Vec<Key> = pending
-            .answered
+            .partial_results
             .values()
             .filter(is_stale)
             .map(|entry| entry.key.clone())
@@ -91,21 +93,19 @@ impl Connection {
         }
 
         for key in &stale {
-            pending.answered.remove(key);
+            pending.partial_results.remove(key);
         }
         cx.mark(SECOND_ROUND, stale.len() as u64);
 
         let op = KVSOperation::MGet(stale.into());
         let seen = self.seen.clone();
-        pending.asked = self.route(
-            &Request {
-                op,
-                seen,
-                ..(*pending.request).clone()
-            }
-            .into(),
-        );
-        for SentRequest { server, request, .. } in &pending.asked {
+        let reread = Arc::new(Request {
+            op,
+            seen,
+            ..(*pending.request).clone()
+        });
+        pending.in_flight = self.route(&reread);
+        for SentRequest { server, request, .. } in &pending.in_flight {
             cx.send(*server, Message::Request(request.clone()));
         }
     }

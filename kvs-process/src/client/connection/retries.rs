@@ -1,4 +1,4 @@
-//! Resending a request after a timeout, a redirect, or a refusal by the wrong shard.
+//! How a [`Connection`] resends a request after a timeout, a redirect, or a refusal by the wrong shard.
 //!
 //! The request keeps its ID in all three cases, so that servers can recognize duplicates. Only timeouts count toward
 //! the retry limit. Each case leaves its own [`Mark`] in the event log.
@@ -50,7 +50,7 @@ impl Connection {
         let is_server_chosen_by_user = pending.is_server_chosen_by_user();
         if pending.retries >= self.options.retries {
             cx.mark(GAVE_UP, sequence);
-            if !is_server_chosen_by_user && let Some(sent) = pending.asked.first() {
+            if !is_server_chosen_by_user && let Some(sent) = pending.in_flight.first() {
                 self.router.on_give_up(sent.server);
             }
             return self.pending.take();
@@ -61,18 +61,18 @@ impl Connection {
         pending.reroutes = 0;
         cx.mark(RETRIED, sequence);
 
-        for sent in &mut pending.asked {
+        for sent in &mut pending.in_flight {
             let next = match &sent.request.op {
-                // There is only one timestamp server.
-                KVSOperation::Transaction(TransactionOp::Timestamp) => sent.began_at,
+                // There is only one timestamp server, so the retry has nowhere else to go.
+                KVSOperation::Transaction(TransactionOp::Timestamp) => sent.initial_server,
                 op => self
                     .router
-                    .retry_target(sent.began_at, is_server_chosen_by_user, op.is_write()),
+                    .retry_target(sent.initial_server, is_server_chosen_by_user, op.is_write()),
             };
-            if next != sent.began_at && !is_server_chosen_by_user {
+            if next != sent.initial_server && !is_server_chosen_by_user {
                 self.router.prefer(next);
             }
-            sent.began_at = next;
+            sent.initial_server = next;
             sent.server = next;
             library.transmit(next, &sent.request, cx);
         }
@@ -104,7 +104,7 @@ impl Connection {
         let Some(pending) = self.pending.as_mut().filter(|pending| pending.request.id == id) else {
             return;
         };
-        let Some(sent) = pending.asked.iter_mut().find(|sent| sent.server == from) else {
+        let Some(sent) = pending.in_flight.iter_mut().find(|sent| sent.server == from) else {
             return;
         };
         let Some(to) = to else { return };
@@ -140,10 +140,10 @@ impl Connection {
         // Ignore the refusal if the request is newer than the server's shard map: the server may still become the owner
         // and execute a late copy.
         let is_refused = |sent: &SentRequest| sent.server == from && sent.request.epoch <= epoch;
-        let Some(index) = pending.asked.iter().position(is_refused) else {
+        let Some(index) = pending.in_flight.iter().position(is_refused) else {
             return;
         };
-        let refused = pending.asked[index].clone();
+        let refused = pending.in_flight[index].clone();
 
         let newest_epoch = self.router.map().view().epoch;
         let request = Arc::new(Request {
@@ -165,7 +165,7 @@ impl Connection {
         }
         if let Some(pending) = &mut self.pending {
             pending.reroutes += 1;
-            pending.asked.splice(index..=index, rerouted);
+            pending.in_flight.splice(index..=index, rerouted);
         }
     }
 }

@@ -201,20 +201,24 @@ fn read_generation<S: DeserializeOwned, R: DeserializeOwned, const WORDS: usize>
     let lost_end = disk
         .synced_end(&file)
         .filter(|synced| (log.length as u64) < synced.length);
-    let (fault, promise) = match (log.end, lost_end) {
-        // The file has its full length and ends with a readable promise, which is at least as new as the synced one.
-        (
-            LogEnd::Damaged {
-                position,
-                promise: Some(promise),
-            },
-            Some(synced),
-        ) if found_length >= Some(synced.length) => (unreadable_record(file, position), Some(promise)),
-        (_, Some(synced)) => (synced.fault(&file, found_length), last_promise(&synced.tail)),
-        (LogEnd::Damaged { position, promise }, None) if !disk.ignores_damage() => {
+    let (fault, promise) = if let Some(synced) = lost_end {
+        let has_full_length = found_length >= Some(synced.length);
+        if has_full_length
+            && let LogEnd::Damaged { position, promise } = log.end
+            && promise.is_some()
+        {
+            // The file still ends with a readable promise, which is at least as new as the synced one.
             (unreadable_record(file, position), promise)
+        } else {
+            // The end of the file is gone, so take the promise from the separate copy of its last bytes.
+            (synced.fault(&file, found_length), last_promise(&synced.tail))
         }
-        _ => return Ok(recovered),
+    } else if let LogEnd::Damaged { position, promise } = log.end
+        && !disk.ignores_damage()
+    {
+        (unreadable_record(file, position), promise)
+    } else {
+        return Ok(recovered);
     };
     Err(Box::new(DamagedJournal {
         fault,

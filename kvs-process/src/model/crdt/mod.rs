@@ -82,8 +82,8 @@ pub trait Crdt: Merge + Data + Default {
         None
     }
 
-    /// Returns the clock that a read gets with the [`strings`](Self::strings). The client sends it back with its next
-    /// write of the key, as [`Replica::context`].
+    /// Returns a clock of the writes that this value includes. A read returns it along with the
+    /// [`strings`](Self::strings), and the client sends it back with its next write, as [`Replica::context`].
     fn context(&self) -> VectorClock {
         VectorClock::default()
     }

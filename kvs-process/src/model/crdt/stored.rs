@@ -114,6 +114,7 @@ impl StoredCrdt {
         let current = self.typed().ok_or(KVStoreError::Unsupported)?;
         let new = current.updated(op, replica)?;
 
+        // Only the updates of user-defined types are checked. They arrive as `Custom` operations.
         if matches!(op, KVSOperation::Custom(_))
             && let Some(value) = new.typed()
         {
@@ -125,7 +126,7 @@ impl StoredCrdt {
         Ok(new)
     }
 
-    /// Returns the [panic](AnyCrdt::panic) that has led to the value, if there was one.
+    /// Returns the error message if interpreted code [panicked](AnyCrdt::panic) while computing this value.
     pub fn panic(&self) -> Option<String> {
         self.typed()?.panic()
     }
@@ -144,6 +145,7 @@ impl StoredCrdt {
     fn check_inflation(&self, new: &Self) -> Result<(), Flaw> {
         let states = [ByReading(self.clone()), ByReading(new.clone())];
         let [old, new] = &states;
+        // This law has only two operands, so the third is ignored.
         let Ok(Some(undone)) = Law::Inflation.check([old, new, new], &mut join) else {
             return Ok(());
         };
@@ -159,7 +161,7 @@ impl StoredCrdt {
     /// Checks that a new value survives its encoding.
     fn check_encoding(&self, new: &Self) -> Result<(), Flaw> {
         let bytes = new.to_bytes();
-        let what = match self.decoded(&Self::Encoded(bytes.clone().into())) {
+        let description = match self.decoded(&Self::Encoded(bytes.clone().into())) {
             None => format!("the state can't be decoded: {new:?}"),
             Some(restored) if !restored.is_equivalent(new) => {
                 format!("the state doesn't survive serialization:\n  before: {new:?}\n  after:  {restored:?}")
@@ -173,7 +175,7 @@ impl StoredCrdt {
         };
         Err(Flaw {
             name: "encoding",
-            description: what,
+            description,
         })
     }
 }

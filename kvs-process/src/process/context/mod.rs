@@ -32,6 +32,7 @@ use crate::time::{Instant, Span, Time};
 pub struct Context<'a, P: Protocol<M>, M = KeyValue> {
     host: Host<'a>,
     servers: &'a [NodeId],
+    /// The [`Process::Options`]. Their type is erased, because a [`Protocol`] doesn't declare one.
     options: &'a dyn Any,
     rules_off: &'a [&'static OptionSpec],
     saved: &'a mut SavedState,
@@ -151,8 +152,8 @@ impl<P: Protocol<M>, M> Context<'_, P, M> {
     /// Stores one value of any type on the disk, atomically replacing the previous value. This uses the files of the
     /// default journal, so the server can't also use that journal directly.
     ///
-    /// The write becomes durable after about 2 s, or after 8 ms if a message waits for it. Until then, a crash undoes
-    /// it, so send messages that rely on the write [`durably`](Self::durably).
+    /// With the default disk options, the write becomes durable after about 2 s, or after 8 ms if a message waits for
+    /// it. Until then, a crash undoes it, so send messages that rely on the write [`durably`](Self::durably).
     #[track_caller]
     pub fn save<T: Serialize>(&mut self, state: &T) {
         self.open_saved();
@@ -215,7 +216,7 @@ impl<P: Protocol<M>, M> Context<'_, P, M> {
         }
     }
 
-    /// Checks a safety rule declared with [`rules!`](crate::options!). Returns true if the rule `applies` to the
+    /// Checks a safety rule declared with [`rules!`](crate::rules!). Returns true if the rule `applies` to the
     /// current situation and is switched on. Pass `true` for a rule that always applies.
     ///
     /// If the rule applies but is switched off, its mark is added to the event log, once per step, so that explanations

@@ -26,7 +26,7 @@ impl<P: Protocol<M>, M> SyncContext<P, M> for Context<'_, P, M> {
     fn when_synced(&mut self) -> Context<'_, P, M> {
         // Flush the shared disks first, so that syncs made through them count, too.
         self.saved.write_shared(self.host.disk);
-        self.with_send_when(SendWhen::WhenSynced(self.host.disk.asked()))
+        self.with_send_when(SendWhen::WhenSynced(self.host.disk.sync_target()))
     }
 
     fn sync_then(&mut self, timer: P::Timer) {

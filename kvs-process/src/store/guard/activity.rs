@@ -6,6 +6,7 @@
 use alloc::string::String;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
+use core::mem;
 use core::sync::atomic::Ordering::Relaxed;
 use core::sync::atomic::{AtomicU8, AtomicUsize};
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -65,6 +66,38 @@ impl ThreadActivity {
     /// Returns a number that changes whenever a call begins or ends.
     pub(super) fn progress(&self) -> usize {
         self.progress.load(Relaxed)
+    }
+
+    /// Records the seed of the current run. If it has changed, forgets the latest step, which belongs to another run.
+    pub(super) fn set_seed(&self, seed: Option<u64>) {
+        let previous_seed = mem::replace(&mut self.location().seed, seed);
+        if previous_seed != seed {
+            self.forget_step();
+        }
+    }
+
+    /// Records the step that is about to run, along with its run's seed and node names. Returns the previous step.
+    pub(super) fn replace_step(
+        &self,
+        step: (NodeId, Event),
+        seed: Option<u64>,
+        names: &Arc<Names>,
+    ) -> Option<(NodeId, Event)> {
+        let mut location = self.location();
+        location.seed = seed;
+        // Cloning the `Arc` at each step would make all threads of a search contend for one reference count.
+        let has_same_names = location.names.as_ref().is_some_and(|known| Arc::ptr_eq(known, names));
+        if !has_same_names {
+            location.names = Some(names.clone());
+        }
+        location.step.replace(step)
+    }
+
+    /// Forgets the latest step, so that the report of a later hang doesn't mention it.
+    pub(super) fn forget_step(&self) {
+        // Release the lock before dropping the step, because its message can run a user's `Drop`, which may hang.
+        let step = self.location().step.take();
+        drop(step);
     }
 
     pub(super) fn location(&self) -> MutexGuard<'_, ThreadLocation> {

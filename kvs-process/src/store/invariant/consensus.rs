@@ -74,9 +74,9 @@ struct ServerProgress {
 struct CommittedEntry {
     entry: LogEntry,
     /// The first server that committed the entry.
-    by: NodeId,
+    committer: NodeId,
     /// The earliest term in which any server committed the entry.
-    since: Option<Term>,
+    earliest_term: Option<Term>,
 }
 
 /// A decision that only one server knows about, and that is not on its disk yet.
@@ -148,6 +148,7 @@ impl Invariant for ConsensusInvariants {
     }
 
     fn after_step(&mut self, cluster: &dyn ClusterView, _facts: &RunFacts) -> InvariantResult {
+        // A decision is final once its disk reports it as durable.
         self.unsynced
             .retain(|unsynced| !cluster.disk(unsynced.node).admits(unsynced.write));
         Ok(())
@@ -172,7 +173,8 @@ impl ConsensusInvariants {
         })
     }
 
-    /// Checks the committed entries of a server from index `first_new` on, and the entry just before that index.
+    /// Checks and records the entries that a server has committed in this step, which begin at index `first_new`. Also
+    /// rechecks the entry before them, and remembers the uncommitted entries for the next step.
     fn check_commits(&mut self, step: &ObservedStep<'_>, status: ServerStatus<'_>, first_new: u64) -> InvariantResult {
         let Some(log) = status.log else { return Ok(()) };
         let mut log = log.rev().peekable();
@@ -207,6 +209,7 @@ impl ConsensusInvariants {
 
     /// Counts the uncommitted entries that a server had before this step, and that the end of its log now lacks.
     fn count_dropped(&mut self, step: &ObservedStep<'_>, tail: &[LogEntry], next_to_apply: u64) {
+        // Entries that were lost in a crash don't count.
         if step.has_started {
             return;
         }
@@ -216,6 +219,7 @@ impl ConsensusInvariants {
                 // A missing entry below `next_to_apply` may just have been compacted into a snapshot.
                 Err(_) => old.index >= next_to_apply,
             };
+            // Even if nothing was dropped, the count changes from `None` to 0, as there was an entry to drop.
             let dropped_entries = self.counts.dropped_entries.get_or_insert(0);
             if is_dropped {
                 *dropped_entries += 1;
@@ -231,15 +235,15 @@ impl ConsensusInvariants {
                 entry.index,
                 CommittedEntry {
                     entry,
-                    by: step.node,
-                    since: term,
+                    committer: step.node,
+                    earliest_term: term,
                 },
             );
             self.note_unsynced(step, decision);
             return Ok(());
         };
 
-        first.since = first.since.min(term);
+        first.earliest_term = first.earliest_term.min(term);
         // Once a second server knows about the commit, a crash of the first server can no longer undo it.
         self.unsynced
             .retain(|unsynced| unsynced.decision != decision || unsynced.node == step.node);
@@ -249,7 +253,7 @@ impl ConsensusInvariants {
                 "it commits entry {} ({}), but {} has committed another one there ({})",
                 entry.index,
                 describe(&entry),
-                first.by,
+                first.committer,
                 describe(&first.entry)
             )
         })
@@ -271,6 +275,7 @@ impl ConsensusInvariants {
     /// leader has already applied.
     fn check_leader(&self, node: NodeId, cluster: &dyn ClusterView) -> InvariantResult {
         let status = cluster.node(node).status();
+        // The leader of a Paxos ballot is exempt, because it may learn committed entries after its election.
         let Some(term @ (Term::Election(_) | Term::Ranked(..) | Term::View(_))) = status.term else {
             return Ok(());
         };
@@ -280,14 +285,15 @@ impl ConsensusInvariants {
             .rev()
             .take_while(|entry| entry.index >= status.next_to_apply)
             .collect();
-        for (index, CommittedEntry { entry, by, since }) in self.committed.range(status.next_to_apply..) {
-            let is_from_earlier_term = since.is_some_and(|since| since < term);
+        for (index, committed) in self.committed.range(status.next_to_apply..) {
+            let CommittedEntry { entry, committer, .. } = committed;
+            let is_from_earlier_term = committed.earliest_term.is_some_and(|earliest| earliest < term);
             if is_from_earlier_term && !unapplied.iter().any(|own| own.is_copy_of(entry)) {
-                let what = format!(
-                    "it leads {term} without entry {index} ({}), which {by} has committed",
+                let description = format!(
+                    "it leads {term} without entry {index} ({}), which {committer} has committed",
                     describe(entry)
                 );
-                return violated_at("leader completeness", node, what);
+                return violated_at("leader completeness", node, description);
             }
         }
         Ok(())

@@ -111,18 +111,18 @@ impl InvariantViolation {
 }
 
 /// Reports a violation of the invariant with this name.
-pub fn violated(name: &'static str, what: String) -> InvariantResult {
+pub fn violated(name: &'static str, description: String) -> InvariantResult {
     Err(InvariantViolation {
         name,
         node: None,
-        description: what,
+        description,
         is_user_written: false,
     })
 }
 
 /// Reports a violation at a certain node.
-pub fn violated_at(name: &'static str, node: NodeId, what: String) -> InvariantResult {
-    violated(name, what).map_err(|violated| violated.at(node))
+pub fn violated_at(name: &'static str, node: NodeId, description: String) -> InvariantResult {
+    violated(name, description).map_err(|violation| violation.at(node))
 }
 
 /// Reports a violation unless `holds` is true. Calls `describe` only if there is a violation.

@@ -1,0 +1,108 @@
+//! Assigns *plain names*, which are easier to follow in a story than standard names such as `C1` and `S2`.
+//!
+//! Clients are named after people, servers that store values after cities, and other servers after their roles. A name
+//! that the user has [given](super::GivenNames) to a node takes precedence. [`Names`] decides which name is shown.
+
+use alloc::string::String;
+use alloc::vec::Vec;
+
+use super::shards::shard_letter;
+use super::{ClusterConfig, Names, Role};
+use crate::process::NodeId;
+
+const PEOPLE: [&str; 8] = ["Alice", "Bob", "Carol", "Dave", "Erin", "Frank", "Grace", "Heidi"];
+const CITIES: [&str; 12] = [
+    "Berlin", "Tokyo", "Lima", "Oslo", "Cairo", "Delhi", "Quito", "Perth", "Lagos", "Seoul", "Rome", "Miami",
+];
+
+/// Returns plain names for the nodes without a given name. Omits a node if no name is left for it.
+///
+/// If there aren't enough cities for all servers, only the clients get plain names.
+pub(super) fn assign(config: &ClusterConfig, has_given_name: impl Fn(NodeId) -> bool) -> Vec<(NodeId, String)> {
+    let nodes = || config.server_ids().chain(config.client_ids());
+    let roles: Vec<Role> = nodes().map(|node| config.role(node)).collect();
+    let has_enough_cities = count(Role::Server, &roles) + count(Role::Replica, &roles) <= CITIES.len();
+
+    let mut assigned = Vec::new();
+    let mut displaced = Vec::new();
+    for node in nodes() {
+        if has_given_name(node) || (config.is_server(node) && !has_enough_cities) {
+            continue;
+        }
+        match preferred_name(node, &roles) {
+            Some(name) if config.names.is_taken(&name) => displaced.push(node),
+            Some(name) => assigned.push((node, name)),
+            None => {}
+        }
+    }
+
+    // If the user has given a node's preferred name to another node, it gets the first name that is still free. This is
+    // a second pass, so that it can't take the preferred name of a later node.
+    for node in displaced {
+        let is_free = |name: &str| !config.names.is_taken(name) && assigned.iter().all(|(_, used)| used != name);
+        if let Some(&name) = name_pool(config.role(node)).iter().find(|name| is_free(name)) {
+            assigned.push((node, name.into()));
+        }
+    }
+    assigned
+}
+
+/// Returns the name that follows from a node's position among the nodes with the same role. For example, the second
+/// server is Tokyo, even if the first server has a given name. `roles` is indexed by node ID.
+fn preferred_name(node: NodeId, roles: &[Role]) -> Option<String> {
+    let role = roles[node.index()];
+    let position = count(role, &roles[..node.index()]);
+    let title = match role {
+        Role::Client | Role::Server | Role::Replica => return name_pool(role).get(position).map(|&name| name.into()),
+        Role::ViewService => "Views",
+        Role::TimestampServer => "Clock",
+        Role::Proposer => "Proposer",
+        Role::Acceptor => "Acceptor",
+        Role::Proxy => "Proxy",
+    };
+    if count(role, roles) == 1 {
+        Some(title.into())
+    } else {
+        Some(format!("{title}{}", position + 1))
+    }
+}
+
+/// Returns the names that nodes with this role choose from. Empty if they are named after the role itself.
+fn name_pool(role: Role) -> &'static [&'static str] {
+    match role {
+        Role::Client => &PEOPLE,
+        Role::Server | Role::Replica => &CITIES,
+        Role::ViewService | Role::TimestampServer | Role::Proposer | Role::Acceptor | Role::Proxy => &[],
+    }
+}
+
+fn count(role: Role, roles: &[Role]) -> usize {
+    roles.iter().filter(|other| **other == role).count()
+}
+
+impl ClusterConfig {
+    /// Gives each replica the name of its [site](super::Sites) and its shard: `TokyoB` is shard B's replica in Tokyo.
+    ///
+    /// Does nothing unless the store is sharded, has several sites, and there is a city for each site.
+    pub fn name_by_site(&mut self) {
+        let Some(shards) = &self.sharding else { return };
+        if !(2..=CITIES.len()).contains(&(shards.replicas as usize)) {
+            return;
+        }
+
+        let shard_count = shards.shards + shards.spares;
+        let names = Names::new(self);
+        for shard in 0..shard_count {
+            let replicas: Vec<NodeId> = self
+                .server_ids()
+                .filter(|&server| self.shard_index(server) == Some(shard))
+                .filter(|&server| matches!(self.role(server), Role::Server | Role::Replica))
+                .collect();
+            for (replica, site) in replicas.into_iter().zip(CITIES) {
+                let name = format!("{site}{}", shard_letter(shard));
+                // This fails if the replica already has a given name, which it should keep.
+                let _already_named = self.names.give(names.standard(replica), &name);
+            }
+        }
+    }
+}
