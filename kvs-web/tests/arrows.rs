@@ -18,8 +18,8 @@ fn arrows(schedule: &str) -> Vec<String> {
     let anomalies = violations(player.recording(), outcome.end);
     let arrows: Vec<String> = anomalies
         .iter()
-        .flat_map(|anomaly| AnomalyExplanation::new(&player, anomaly).legs)
-        .map(|(_, words)| words)
+        .flat_map(|anomaly| AnomalyExplanation::new(&player, anomaly).hop_labels)
+        .map(|label| label.text)
         .collect();
     let messages: Vec<String> = (player.trace().iter())
         .filter_map(|entry| match &entry.event {

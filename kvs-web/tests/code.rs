@@ -107,15 +107,15 @@ fn code_follows_a_merge_and_skips_the_gossip_after_it() {
     let ran = code::latest(&run).unwrap();
     assert!(read(ran.line).1.contains("store.merge("), "{:?}", read(ran.line));
     assert!(
-        ran.words.contains("receives") && ran.words.contains("milk") && !ran.is_ahead,
+        ran.description.contains("receives") && ran.description.contains("milk") && !ran.is_upcoming,
         "{}",
-        ran.words
+        ran.description
     );
 
     let _changes = run.apply(Command::Seek(Time::ZERO)).unwrap();
     let _changes = run.apply(Command::Play).unwrap();
     let ran = code::latest(&run).unwrap();
-    assert!(ran.is_ahead);
+    assert!(ran.is_upcoming);
     assert_eq!(read(ran.line).0, "serve");
 }
 

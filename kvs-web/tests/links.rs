@@ -33,7 +33,7 @@ fn open(attributes: &[(&str, &str)]) -> GuidedPlayer {
         },
         crate::library().catalog(),
     );
-    let _changes = run.arrive([Command::StepsBack(start.steps_back)]).unwrap();
+    let _changes = run.begin([Command::StepsBack(start.steps_back)]).unwrap();
     run.player.finish_seek();
     run
 }

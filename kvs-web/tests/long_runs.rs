@@ -232,7 +232,10 @@ fn the_page_says_at_once_what_happened_and_a_worker_adds_why() {
     let (fixed, at) = kvs_lesson::share::decode(&fix.run, crate::library().catalog()).expect("a link");
     assert_eq!(kvs_draw::player::violations(&fixed, at), []);
     assert_eq!((partial.outcome, partial.guarantee), (whole.outcome, whole.guarantee));
-    assert_eq!((&partial.legs, whole.legs[1].0), (&whole.legs, HopRole::Missing));
+    assert_eq!(
+        (&partial.hop_labels, whole.hop_labels[1].role),
+        (&whole.hop_labels, HopRole::Missing)
+    );
 }
 
 #[test]
@@ -242,7 +245,7 @@ fn a_worker_explains_a_long_run() {
     let anomaly = break_guarantee(&mut player);
     let partial = AnomalyExplanation::preliminary(&player, &anomaly);
     assert!(
-        partial.is_partial && partial.is_long && partial.legs.is_empty(),
+        partial.is_partial && partial.is_long && partial.hop_labels.is_empty(),
         "{partial:?}"
     );
     let whole = explained_by_worker(&player, &anomaly);
@@ -251,7 +254,10 @@ fn a_worker_explains_a_long_run() {
             && whole.outcome.contains("C1 found no value for x at R2"),
         "{whole:?}"
     );
-    assert_eq!((whole.legs.len(), whole.is_long, whole.is_partial), (3, true, false));
+    assert_eq!(
+        (whole.hop_labels.len(), whole.is_long, whole.is_partial),
+        (3, true, false)
+    );
 }
 
 #[test]
@@ -292,8 +298,8 @@ fn a_stale_read_is_explained_and_can_be_replayed() {
             && explained.outcome.contains("C1 found no value for x at R2"),
         "{explained:?}"
     );
-    let legs: Vec<&str> = explained.legs.iter().map(|(_, words)| words.as_str()).collect();
-    assert_eq!(legs, ["C1 → R1: request", "R1 → R2: missing", "R2 → C1: answer"]);
+    let hop_labels: Vec<&str> = explained.hop_labels.iter().map(|label| label.text.as_str()).collect();
+    assert_eq!(hop_labels, ["C1 → R1: request", "R1 → R2: missing", "R2 → C1: answer"]);
     // Playing from before the read was sent leads to the same violation.
     let before = player.time_before_violation().expect("an instant");
     apply(&mut player, Command::Seek(before));

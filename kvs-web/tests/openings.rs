@@ -89,7 +89,7 @@ fn each_experiment_of_an_opening_adds_to_the_run() {
             let mut run = open(store.name);
             let inputs = run.player.recording().inputs().len();
             tried.push(experiment.label.clone());
-            let _changes = run.step(GuideStep::RunExperiment(experiment)).unwrap();
+            let _changes = run.handle_event(GuideStep::RunExperiment(experiment)).unwrap();
             assert!(run.player.recording().inputs().len() > inputs, "{tried:?}");
         }
     }

@@ -71,7 +71,7 @@ impl Page {
     fn visit(start: &Start) -> Self {
         let mut run = GuidedPlayer::new(Player::new(start.recording.clone()), library().catalog());
         run.stops_at_anomalies = true;
-        let _changes = run.visit(start).unwrap();
+        let _changes = run.open(start).unwrap();
         Self(run)
     }
 
@@ -352,7 +352,7 @@ fn only_a_broken_guarantee_of_the_store_is_red_and_pauses_the_run() {
             (is_wrong, is_wrong),
             "{store}: {story}"
         );
-        let _changes = page.0.step(GuideStep::ReturnToAnomaly).unwrap();
+        let _changes = page.0.handle_event(GuideStep::ReturnToAnomaly).unwrap();
         assert!(page.0.explanation.is_some(), "{store}: {story}");
     }
 }
@@ -376,7 +376,7 @@ fn show_me_plays_a_run_without_each_guarantee_that_gossip_lacks_and_returns() {
         let Some(JobReport::Found(found)) = last else {
             panic!("{guarantee:?}: {last:?}")
         };
-        let _changes = page.0.step(GuideStep::ShowExample(found)).unwrap();
+        let _changes = page.0.handle_event(GuideStep::ShowExample(found)).unwrap();
         assert!(page.0.player.config().servers > 1, "{guarantee:?}");
         assert_ne!(page.holds(guarantee), Some(false));
         while page.0.player.is_playing() {
@@ -414,7 +414,7 @@ fn each_lack_of_a_preset_has_a_written_run_in_the_same_store() {
             };
             let speaks_of_replicas = found.steps.iter().any(|step| step.text.contains("replica"));
             assert_eq!(speaks_of_replicas, config.sites() > 1, "{store}: {guarantee:?}");
-            let _changes = page.0.step(GuideStep::ShowExample(found)).unwrap();
+            let _changes = page.0.handle_event(GuideStep::ShowExample(found)).unwrap();
             while page.0.player.is_playing() {
                 let _changes = page.0.advance(250.0, || true).unwrap();
             }
@@ -583,11 +583,11 @@ fn paxos_in_three_shards_has_nine_servers() {
 #[test]
 fn a_run_without_messages_rests() {
     let mut page = Page::open("local");
-    assert!(page.0.rest_ms().is_some_and(|ms| ms > 1_000.0));
+    assert!(page.0.idle_ms().is_some_and(|ms| ms > 1_000.0));
     page.apply(Command::Input(
         page.0.stage_options().buttons[ALICE_PUTS].input(&page.0.player),
     ));
-    assert_eq!(page.0.rest_ms(), None);
+    assert_eq!(page.0.idle_ms(), None);
 }
 
 #[test]

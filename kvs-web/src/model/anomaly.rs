@@ -1,4 +1,4 @@
-//! Explains an anomaly, such as a stale read: in sentences, as a path on the stage, and with marks in the figures.
+//! Explains an anomaly, such as a stale read: in sentences, as a path on the stage, and with highlights in the figures.
 //!
 //! The explanation comes in two phases. [`AnomalyExplanation::preliminary`] is fast enough for the main thread, and
 //! only says what is wrong. A worker then calls [`AnomalyExplanation::new`], which replays the run many times to find a
@@ -17,9 +17,9 @@ use kvs_sim::{HistoryEvent, Input, Runner};
 use serde::{Deserialize, Serialize};
 
 /// The longest run that the main thread replays, in events and inputs. Such a replay takes a few milliseconds.
-const MAIN_THREAD_STEPS_MAX: u64 = 10_000;
+const MAIN_THREAD_EVENTS_MAX: u64 = 10_000;
 /// The longest run that a worker explains, in events and inputs. That takes a few seconds.
-const WORKER_STEPS_MAX: u64 = 1_000_000;
+const WORKER_EVENTS_MAX: u64 = 1_000_000;
 
 /// An anomaly, with the sentences that explain it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -40,8 +40,8 @@ pub struct AnomalyExplanation {
     pub fix: Option<RunWithFix>,
     /// The messages that the stage highlights to explain the anomaly.
     pub highlight: Option<AnomalyHighlight>,
-    /// The role and label of each highlighted message.
-    pub legs: Vec<(HopRole, String)>,
+    /// A label for each highlighted message, in order.
+    pub hop_labels: Vec<HopLabel>,
     /// Whether the run is too long for the main thread to replay. The panel then reserves room for the worker's text.
     pub is_long: bool,
     /// Whether a worker still has to complete this explanation.
@@ -61,7 +61,8 @@ impl AnomalyExplanation {
             None => Self::generic(player, anomaly),
         };
         Self {
-            is_partial: player.progress() <= WORKER_STEPS_MAX,
+            // If the run is too long even for a worker, this explanation is final.
+            is_partial: player.progress() <= WORKER_EVENTS_MAX,
             ..summary
         }
     }
@@ -95,19 +96,22 @@ impl AnomalyExplanation {
     /// Says what is wrong and which messages are involved, without the steps or a fix.
     fn summary(player: &Player, anomaly: &Anomaly, explanation: &Explanation) -> Self {
         let name = |node| player.names().name(node);
-        let legs = explanation.path.iter().map(|hop| {
+        let hop_labels = explanation.path.iter().map(|hop| {
             let what = match hop.role {
                 HopRole::Missing => "missing",
                 HopRole::Fine => "request",
                 HopRole::Wrong if anomaly.kind == AnomalyKind::WrongAnswer => "answer",
                 HopRole::Wrong => "“saved”",
             };
-            (hop.role, format!("{} → {}: {what}", name(hop.from), name(hop.to)))
+            HopLabel {
+                role: hop.role,
+                text: format!("{} → {}: {what}", name(hop.from), name(hop.to)),
+            }
         });
         Self {
             outcome: explanation.outcome(),
             guarantee: explanation.guarantee(),
-            legs: legs.collect(),
+            hop_labels: hop_labels.collect(),
             highlight: Some(AnomalyHighlight {
                 legs: explanation.path.clone(),
             }),
@@ -132,11 +136,20 @@ impl AnomalyExplanation {
             small_run: None,
             fix: None,
             highlight: None,
-            legs: Vec::new(),
+            hop_labels: Vec::new(),
             is_long: !is_short(player),
             is_partial: false,
         }
     }
+}
+
+/// The label of a message that the stage highlights.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct HopLabel {
+    /// How the message contributed to the anomaly.
+    pub role: HopRole,
+    /// The sender, the receiver and a word about the message, such as `R1 → R2: missing`.
+    pub text: String,
 }
 
 /// A step of the run that leads to an anomaly.
@@ -144,11 +157,11 @@ impl AnomalyExplanation {
 pub struct ExplainedStep {
     /// Says what happens in this step.
     pub text: String,
-    /// The events that the figures mark.
+    /// The events that the figures highlight.
     pub evidence: Evidence,
 }
 
-/// Events of a run that the figures mark.
+/// Events of a run that the figures highlight.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Evidence {
     /// Operations, as indices into the history.
@@ -160,7 +173,7 @@ pub struct Evidence {
 /// The explained run, repeated with an option or a store that prevents the anomaly.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RunWithFix {
-    /// Names the difference: `With “Journal” on`.
+    /// Says how this run differs from the original, such as `With “Journal” on`.
     pub title: String,
     /// Says what to change.
     pub advice: String,
@@ -200,7 +213,8 @@ fn describe_steps(counterexample: &Counterexample) -> Option<Vec<ExplainedStep>>
     Some(steps)
 }
 
-/// Advances the runner to `progress`. Returns the faults on the way, and the operations that began or ended.
+/// Advances the runner until it has executed `progress` events and inputs in total. Returns the faults on the way, and
+/// the operations that began or ended.
 fn collect_evidence(runner: &mut Runner, progress: u64) -> Evidence {
     let first_event = runner.history().events().len();
     let first_input = runner.inputs().len();
@@ -224,5 +238,5 @@ fn collect_evidence(runner: &mut Runner, progress: u64) -> Evidence {
 
 /// Whether the run can be replayed on the main thread.
 fn is_short(player: &Player) -> bool {
-    player.progress() <= MAIN_THREAD_STEPS_MAX
+    player.progress() <= MAIN_THREAD_EVENTS_MAX
 }

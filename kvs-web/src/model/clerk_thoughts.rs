@@ -18,6 +18,7 @@ use kvs_sim::{Operation, TraceEntry, TraceEvent};
 /// Explains what the client currently knows about an operation. Returns `None` if there is nothing to explain, or if
 /// the store's clients have no clerk.
 pub fn thoughts(player: &Player, operation: &Operation) -> Option<String> {
+    // Only the store with conditional puts has clerks.
     player.config().protocol.downcast_ref::<ConditionalPuts>()?;
     let outcome = operation
         .ended
@@ -63,14 +64,14 @@ fn marks_during(trace: &[TraceEntry], operation: &Operation) -> Vec<Mark> {
     let id = operation.id;
     let client = operation.client();
     let start = trace.partition_point(|entry| entry.time < operation.called);
-    let is_call = |what: &TraceEvent| match what {
+    let is_call = |event: &TraceEvent| match event {
         TraceEvent::ToOutside {
             message: Message::Called(request),
             ..
         } => request.id == id,
         _ => false,
     };
-    let is_return = |what: &TraceEvent| match what {
+    let is_return = |event: &TraceEvent| match event {
         TraceEvent::ToOutside {
             message: Message::Returned(returned),
             ..
@@ -81,9 +82,9 @@ fn marks_during(trace: &[TraceEntry], operation: &Operation) -> Vec<Mark> {
     trace[start..]
         .iter()
         .map(|entry| &entry.event)
-        .skip_while(|what| !is_call(what))
-        .take_while(|what| !is_return(what))
-        .filter_map(|what| match what {
+        .skip_while(|event| !is_call(event))
+        .take_while(|event| !is_return(event))
+        .filter_map(|event| match event {
             TraceEvent::Marked { node, mark, subject } if *node == client && *subject == u64::from(id.sequence) => {
                 Some(*mark)
             }
@@ -111,7 +112,8 @@ fn explain_waiting(op: &KVSOperation, Attempts { tried, sent }: Attempts) -> Opt
     })
 }
 
-/// Explains a mark with which the clerk ended or replaced an operation. Returns `None` for any other mark.
+/// Explains a mark that says why the clerk ended an operation, or went on to overwrite the key. Returns `None` for any
+/// other mark.
 fn explain_mark(op: &KVSOperation, mark: Mark) -> Option<String> {
     let cause = match op {
         KVSOperation::PutIf(_, _, Version::ABSENT) => String::from("the key exists now"),

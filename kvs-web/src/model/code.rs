@@ -30,9 +30,9 @@ pub struct ExecutedLine {
     /// When it ran.
     pub time: Time,
     /// Its effect, in the words of the event log.
-    pub words: String,
+    pub description: String,
     /// Whether the line has not run yet, and was found by simulating ahead.
-    pub is_ahead: bool,
+    pub is_upcoming: bool,
 }
 
 impl ExecutedLine {
@@ -40,12 +40,12 @@ impl ExecutedLine {
         if !entry.line.is_known() {
             return None;
         }
-        let words = describe(entry, player.names())?;
+        let description = describe(entry, player.names())?;
         Some(Self {
             line: entry.line,
             time: entry.time,
-            words,
-            is_ahead: false,
+            description,
+            is_upcoming: false,
         })
     }
 }
@@ -54,7 +54,8 @@ impl ExecutedLine {
 pub fn sending_line(player: &Player, id: Sequence) -> Option<ExecutedLine> {
     let in_flight = player.world().in_flight();
     if let Some((_, _, envelope)) = in_flight.iter().find(|(other, ..)| *other == id) {
-        let what = TraceEvent::Sent {
+        // The envelope records its source line, so rebuild the trace entry instead of searching for it.
+        let event = TraceEvent::Sent {
             id,
             from: envelope.from,
             to: envelope.to,
@@ -64,7 +65,7 @@ pub fn sending_line(player: &Player, id: Sequence) -> Option<ExecutedLine> {
         return ExecutedLine::new(
             &TraceEntry {
                 time: envelope.sent,
-                event: what,
+                event,
                 line: envelope.line,
             },
             player,
@@ -147,7 +148,10 @@ fn first_notable_line(run: &GuidedPlayer) -> Option<ExecutedLine> {
     let mut trace = Trace::default();
     while replay.progress() < LOOKAHEAD_STEPS && replay.step(recording, &mut trace) {
         if let Some(line) = steps(trace.entries()).find_map(|step| notable_line(step, run)) {
-            return Some(ExecutedLine { is_ahead: true, ..line });
+            return Some(ExecutedLine {
+                is_upcoming: true,
+                ..line
+            });
         }
         trace.truncate(0);
     }
@@ -172,15 +176,16 @@ fn notable_line(step: &[TraceEntry], run: &GuidedPlayer) -> Option<ExecutedLine>
     };
     let is_notable = |entry: &&TraceEntry| match &entry.event {
         TraceEvent::Sent { from, to, message, .. } | TraceEvent::Lost { from, to, message, .. } => {
-            let is_new = !message.is_periodic() && routine_from != Some(*to);
-            is_new && is_shown(*from) && !is_hidden(run.player.names().name(*to)) && !is_hidden(&message.kind())
+            let is_routine = message.is_periodic() || routine_from == Some(*to);
+            !is_routine && is_shown(*from) && !is_hidden(run.player.names().name(*to)) && !is_hidden(&message.kind())
         }
         TraceEvent::Marked { node, mark, .. } => is_shown(*node) && !is_plain_mark(run.player.config(), *mark),
         TraceEvent::Delivered { to: node, .. } | TraceEvent::Fired { node, .. } => is_shown(*node),
         _ => false,
     };
 
-    // Marks take precedence: they show a server's decisions, such as skipping a rule that is switched off.
+    // Search the step's marks before its other entries, because a mark shows a decision of the server, such as skipping
+    // a rule that is switched off.
     let marks = step
         .iter()
         .filter(|entry| matches!(entry.event, TraceEvent::Marked { .. }));

@@ -51,7 +51,7 @@ pub enum EmbedError {
         /// The attribute's store.
         in_attribute: String,
     },
-    /// This attribute is given together with `preset`.
+    /// `preset` is combined with the named attribute, although a preset has its own store, options, seed and schedule.
     #[error("`preset` opens a store with its own story, so it can't have `{0}`: remove one of them")]
     WithPreset(&'static str),
     /// An attribute has an invalid value.
@@ -73,7 +73,7 @@ pub enum EmbedError {
     /// The schedule has a syntax error.
     #[error("the schedule has an error: {0}")]
     Parse(#[from] ParseError),
-    /// A file, or a line that names code in it, has a mistake.
+    /// One of the author's files has a mistake, or the scene fails the checks of [`author::check_on_open`].
     #[error(transparent)]
     Author(#[from] Mistake),
     /// The file of the `store` attribute can't be read, for this reason.
@@ -102,10 +102,15 @@ impl EmbedError {
     }
 }
 
-/// Formats the error without its offer of a new run, because an embedded element doesn't fall back to one.
+/// Formats an error in the `run` attribute. The usual message goes on to announce a new run in place of the broken
+/// link. That sentence is cut off here, because an embedded element doesn't fall back to a new run.
 fn describe_link_error(error: &ShareError) -> String {
-    let words = error.to_string();
-    words.split(". Here is a new run").next().unwrap_or_default().to_owned()
+    let message = error.to_string();
+    message
+        .split(". Here is a new run")
+        .next()
+        .unwrap_or_default()
+        .to_owned()
 }
 
 impl Start {
@@ -125,6 +130,7 @@ impl Start {
         } else if attributes.has("preset") {
             open_preset(&attributes, library.catalog())?
         } else if let Some(text) = attributes.get("schedule") {
+            // Load the files that the schedule refers to.
             let text = author::link(text, read, library)?;
             open_schedule(&text, &attributes, library)
                 .map_err(|error| blame_attributes(error, &text, &attributes, library))?
@@ -199,6 +205,7 @@ impl<'a> AttributeValues<'a> {
         }
         start.figure = match self.get("figure") {
             None => start.figure,
+            // `network` asks for the stage alone, without a figure.
             Some("network") => None,
             Some(name) => Some(Figure::named(name).ok_or_else(|| EmbedError::Figure(shorten(name)))?),
         };
@@ -255,28 +262,36 @@ fn open_store(attributes: &AttributeValues<'_>, read: ReadFile<'_>, library: &Li
 fn open_schedule(text: &str, attributes: &AttributeValues<'_>, library: &Library) -> Result<Start, EmbedError> {
     // The store is parsed first, because `options` may add nodes that later statements refer to.
     let config = Schedule::parse(&up_to_store_line(text), library.catalog())?.config;
-    let in_schedule = library.written_name(&config);
-    if let Some(name) = attributes.get("store")
-        && name != in_schedule
-        && (author::is_rust_file(name) || find_store(name, library.catalog())?.name != in_schedule)
-    {
-        return Err(EmbedError::OtherStore {
-            in_schedule,
-            in_attribute: shorten(name),
-        });
+    if let Some(name) = attributes.get("store") {
+        check_same_store(name, &config, library)?;
     }
 
     let mut schedule = Schedule::parse_for(text, &attributes.apply_options(config)?)?;
     if let Some(seed) = attributes.seed()? {
         schedule.seed = seed;
-        if let Some(fixed) = &mut schedule.second_part {
-            fixed.seed = seed;
+        if let Some(second_part) = &mut schedule.second_part {
+            second_part.seed = seed;
         }
     }
 
     let scene = Scene::new(&schedule, library).map_err(|failure| EmbedError::Failed(failure.to_string()))?;
     author::check_on_open(&schedule, &scene, text)?;
     Ok(Start::from_scene(scene.into()))
+}
+
+/// Checks that the `store` attribute names the store that the schedule has chosen.
+fn check_same_store(name: &str, config: &ClusterConfig, library: &Library) -> Result<(), EmbedError> {
+    let in_schedule = library.written_name(config);
+    if name == in_schedule {
+        return Ok(());
+    }
+    if !author::is_rust_file(name) && find_store(name, library.catalog())?.name == in_schedule {
+        return Ok(());
+    }
+    Err(EmbedError::OtherStore {
+        in_schedule,
+        in_attribute: shorten(name),
+    })
 }
 
 /// Turns a schedule's error into [`EmbedError::Unsuitable`] if the schedule works without `options` and `seed`.

@@ -9,7 +9,7 @@ use kvs_process::store::Names;
 use kvs_process::time::Time;
 use serde::Serialize;
 
-use crate::model::content::{Fields, SerdeValue, serialize};
+use crate::model::serde_value::{Fields, SerdeValue, serialize};
 
 /// A node of the tree: one field or element of a state.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -70,8 +70,8 @@ impl Tree {
     }
 }
 
-fn convert(label: String, content: &SerdeValue, names: &Names) -> Tree {
-    match content {
+fn convert(label: String, serialized: &SerdeValue, names: &Names) -> Tree {
+    match serialized {
         SerdeValue::Nothing => Tree::leaf(label, "none"),
         SerdeValue::Bool(yes) => Tree::leaf(label, if *yes { "yes" } else { "no" }),
         SerdeValue::Number(number) => {
@@ -103,7 +103,7 @@ fn convert_fields(label: String, name: String, fields: &Fields, names: &Names) -
     match fields {
         Fields::None => Tree::leaf(label, if name.is_empty() { "none".into() } else { name }),
         Fields::One(value) => {
-            // A newtype shares a node with the value that it wraps.
+            // A newtype gets no level of its own in the tree. Its name, if any, goes in front of the wrapped value.
             let inner = convert(label, value, names);
             let separator = if name.is_empty() || inner.value.is_empty() {
                 ""

@@ -29,7 +29,7 @@ pub enum KeyAction {
     /// Isolate the selected server, or reconnect it.
     Isolate,
     /// Select a server by its index, from 0.
-    Pick(u32),
+    SelectServer(u32),
     /// Clear the selection, and close what is open.
     Escape,
     /// Open the help, or close it.
@@ -84,6 +84,7 @@ pub const BINDINGS: &[Binding] = &[
         "isolate the selected server, or reconnect it",
         &[("i", KeyAction::Isolate)],
     ),
+    // The browser and the stage handle these keys themselves.
     Binding::new(
         "Tab, Enter",
         "move through the picture; cut or heal a link, open a node or a message",
@@ -100,7 +101,7 @@ pub const BINDINGS: &[Binding] = &[
 /// Returns the action of a key, given as the browser's `KeyboardEvent.key`.
 pub fn lookup(key: &str) -> Option<KeyAction> {
     if let Ok(number @ 1..=9) = key.parse() {
-        return Some(KeyAction::Pick(number - 1));
+        return Some(KeyAction::SelectServer(number - 1));
     }
     BINDINGS
         .iter()

@@ -14,7 +14,7 @@ use super::guide::GuidedPlayer;
 pub struct ProblemReport {
     /// The subject, with the scene's title.
     pub title: String,
-    /// Room for the reader's words, followed by everything that is needed to repeat the run.
+    /// A prompt for the reader to describe the problem, followed by everything that is needed to repeat the run.
     pub body: String,
 }
 
@@ -42,7 +42,7 @@ impl ProblemReport {
 /// Returns a link to the run, or its schedule if no playground could open that link.
 fn describe_run(run: &GuidedPlayer, playthrough: &Playthrough, playground: &str) -> String {
     // In a puzzle, the reader's moves are recorded by the diagram, while the player keeps the author's run.
-    let puzzle = playthrough
+    let puzzle_runner = playthrough
         .puzzle_diagram()
         .and_then(RunDiagram::attempt)
         .map(|attempt| attempt.play().runner());
@@ -51,15 +51,15 @@ fn describe_run(run: &GuidedPlayer, playthrough: &Playthrough, playground: &str)
     let scene = playthrough.scene();
     let is_authors_file = scene.library.file(scene.config().name()).is_some();
     if !is_authors_file && !playground.is_empty() {
-        let link = match puzzle {
-            Some(moves) => share::encode(moves.recording(), moves.now()),
+        let link = match puzzle_runner {
+            Some(runner) => share::encode(runner.recording(), runner.now()),
             None => run.link(),
         };
         return format!("Run: {playground}#{link}\n");
     }
 
-    let schedule = match puzzle {
-        Some(moves) => Schedule::from_recording(moves.recording()),
+    let schedule = match puzzle_runner {
+        Some(runner) => Schedule::from_recording(runner.recording()),
         None => run.schedule(None),
     };
     // Replace the store's internal name with the one that its author wrote, so that `kvs run` can open it.

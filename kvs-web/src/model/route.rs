@@ -89,7 +89,7 @@ impl PageRoute {
                     .map_err(|error| RouteError::Scene(error.to_string()))
             }
             Some(("search", link)) => Ok(Start {
-                searches: true,
+                opens_search: true,
                 ..Start::from_link(link, library.catalog())?
             }),
             None if let Some(store) = library.catalog().find(fragment)
@@ -149,7 +149,7 @@ mod tests {
     fn an_address_can_open_the_search() {
         let question = run("search/raft?reads=local");
         assert_eq!(
-            (question.searches, question.recording),
+            (question.opens_search, question.recording),
             (true, run("raft?reads=local").recording)
         );
     }

@@ -25,7 +25,8 @@ pub struct Start {
     pub recording: Recording,
     /// The instant shown first.
     pub at: Time,
-    /// How many events and inputs to step back from the end of `at`, since several can happen at the same instant.
+    /// Several events and inputs can happen at the instant `at`. To open between two of them, the run executes all of
+    /// them, and then steps back this many times.
     pub steps_back: u32,
     /// The scene to play, if any. `recording` is then the scene's first part, as its author wrote it.
     pub scene: Option<Rc<Scene>>,
@@ -40,7 +41,7 @@ pub struct Start {
     /// Whether the code that has just run is shown below the picture.
     pub shows_code: bool,
     /// Whether to open the panels for the options and the search for a counterexample.
-    pub searches: bool,
+    pub opens_search: bool,
     /// Whether an element also shows the menus for choosing and composing a store.
     pub is_zoo: bool,
 }
@@ -57,7 +58,7 @@ impl Start {
             figure: None,
             hidden: Vec::new(),
             shows_code: false,
-            searches: false,
+            opens_search: false,
             is_zoo: false,
         }
     }
@@ -73,7 +74,8 @@ impl Start {
     /// Parses a link made by the Share button. If it ends in [`REPLAY`], the run plays from the beginning in real time.
     pub(crate) fn from_link(link: &str, catalog: &Catalog) -> Result<Self, ShareError> {
         if link.ends_with(REPLAY) {
-            // Remove all repetitions at once. Otherwise, a link with thousands of them would overflow the stack.
+            // The suffix may be repeated. Trim all copies at once, because recursing once for each would let a long
+            // link overflow the stack.
             let start = Self::from_link(link.trim_end_matches(REPLAY), catalog)?;
             return Ok(Self {
                 at: Time::ZERO,

@@ -124,11 +124,11 @@ const PAUSE_MIN_MS: f64 = 2_500.0;
 #[derive(Clone, Debug, Default)]
 pub struct Announcer {
     /// The length of the trace when it was last checked for new entries.
-    announced: usize,
+    entries_seen: usize,
     /// The real time of the last announcement.
     announced_at_ms: Option<f64>,
     /// The text of the last announcement.
-    words: String,
+    text: String,
     /// The store of the run, kept to detect a switch to another store.
     config: Option<ClusterConfig>,
 }
@@ -139,9 +139,9 @@ impl Announcer {
     pub fn say(&mut self, player: &Player, now_ms: f64) -> &str {
         if self.config.as_ref() != Some(player.config()) {
             // A switch of stores replays the run, and that replay shouldn't be read out.
-            let announced = if self.config.is_some() { player.entry_count() } else { 0 };
+            let entries_seen = if self.config.is_some() { player.entry_count() } else { 0 };
             *self = Self {
-                announced,
+                entries_seen,
                 config: Some(player.config().clone()),
                 ..Self::default()
             };
@@ -152,21 +152,21 @@ impl Announcer {
                 .announced_at_ms
                 .is_some_and(|announced_at_ms| now_ms - announced_at_ms < PAUSE_MIN_MS);
         let entry_count = player.entry_count();
-        if is_too_soon || entry_count == self.announced {
-            return &self.words;
+        if is_too_soon || entry_count == self.entries_seen {
+            return &self.text;
         }
 
-        // After a step back, there are fewer entries than announced, so nothing counts as new.
+        // If the user has stepped back, the trace is now shorter than `entries_seen`, and this list is empty.
         let mut sentences: Vec<String> = player
-            .entries_from(self.announced)
+            .entries_from(self.entries_seen)
             .iter()
             .filter(|entry| entry.is_key_event())
             .filter_map(|entry| describe(entry, player.names()))
             .map(|words| sentence(&words))
             .collect();
-        self.announced = entry_count;
+        self.entries_seen = entry_count;
         if sentences.is_empty() {
-            return &self.words;
+            return &self.text;
         }
 
         let left_out = sentences.len().saturating_sub(SENTENCES_MAX);
@@ -174,9 +174,9 @@ impl Announcer {
             sentences.drain(..left_out);
             sentences.insert(0, format!("{left_out} earlier entries."));
         }
-        self.words = sentences.join(" ");
+        self.text = sentences.join(" ");
         self.announced_at_ms = Some(now_ms);
-        &self.words
+        &self.text
     }
 }
 

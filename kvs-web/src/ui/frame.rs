@@ -1,7 +1,7 @@
 //! The animation loop.
 //!
 //! A component asks its [`FrameLoop`] for one frame at a time, so the loop runs only while something is animated. If
-//! the component knows that nothing will move for a while, the loop *rests*: it waits on a timer instead of drawing.
+//! the component knows that nothing will move for a while, the loop *sleeps*: it waits on a timer instead of drawing.
 
 use std::cell::Cell;
 use std::rc::Rc;
@@ -11,18 +11,20 @@ use gloo_timers::callback::Timeout;
 use wasm_bindgen::JsCast;
 use yew::Callback;
 
-/// A rest that is shorter than this many milliseconds isn't worth a timer.
-const REST_MIN_MS: f64 = 40.0;
-/// The longest rest. The displayed clock must keep ticking, and the player advances by at most 250 ms per frame.
-const REST_MAX_MS: f64 = 220.0;
+/// If nothing moves for less than this time, the loop keeps requesting frames, because a timer isn't worth it.
+const SLEEP_MIN_MS: f64 = 40.0;
+/// The longest time for which the loop sleeps, so that the displayed clock keeps ticking. It must stay below 250 ms,
+/// because the player advances by at most that much per frame, and would otherwise fall behind.
+const SLEEP_MAX_MS: f64 = 220.0;
 
 /// A request for a frame. Dropping its handles cancels it.
 enum PendingFrame {
     Frame {
         _handle: AnimationFrame,
     },
-    /// A timer that will request a frame. It doesn't call back directly, because timers also fire in hidden tabs.
-    AfterRest {
+    /// A timer that will request a frame. Timers keep firing in a hidden tab while frames don't, so going through a
+    /// frame suspends the animation there.
+    AfterSleep {
         _timer: Timeout,
         _frame: Rc<Cell<Option<AnimationFrame>>>,
     },
@@ -41,17 +43,18 @@ impl FrameLoop {
     pub fn request(&mut self, on_frame: Callback<f64>) {
         match self.requested {
             Some(PendingFrame::Frame { .. }) => return,
-            // Something has begun to move, and must not jump ahead by the time of the rest.
-            Some(PendingFrame::AfterRest { .. }) => self.last_ms = None,
+            // Something has begun to move while the loop was sleeping. Forget the previous frame, so that the animation
+            // doesn't jump ahead by the time spent asleep.
+            Some(PendingFrame::AfterSleep { .. }) => self.last_ms = None,
             None => {}
         }
         let handle = request_animation_frame(move |now_ms| on_frame.emit(now_ms));
         self.requested = Some(PendingFrame::Frame { _handle: handle });
     }
 
-    /// Like [`request`](Self::request), but skips the frames of the next `rest_ms`, during which nothing will move.
-    pub fn request_after(&mut self, rest_ms: f64, on_frame: Callback<f64>) {
-        if rest_ms < REST_MIN_MS {
+    /// Like [`request`](Self::request), but skips the frames of the next `idle_ms`, during which nothing will move.
+    pub fn request_after(&mut self, idle_ms: f64, on_frame: Callback<f64>) {
+        if idle_ms < SLEEP_MIN_MS {
             return self.request(on_frame);
         }
         if self.requested.is_some() {
@@ -66,8 +69,8 @@ impl FrameLoop {
             clippy::cast_sign_loss,
             reason = "between the two limits"
         )]
-        let timer = Timeout::new(rest_ms.min(REST_MAX_MS) as u32, request);
-        self.requested = Some(PendingFrame::AfterRest {
+        let timer = Timeout::new(idle_ms.min(SLEEP_MAX_MS) as u32, request);
+        self.requested = Some(PendingFrame::AfterSleep {
             _timer: timer,
             _frame: frame,
         });

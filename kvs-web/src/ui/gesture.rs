@@ -31,12 +31,12 @@ pub enum Gesture {
     Focus(StagePart),
 }
 
-/// The device that caused a click.
+/// The device with which the user has activated a part of the stage.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum InputDevice {
     /// A mouse, a pen or a finger.
     Pointer,
-    /// The keyboard. If the click opens a menu, the focus moves into the menu.
+    /// The keyboard. If a key opens a menu, the focus moves into the menu.
     Key,
 }
 
@@ -82,13 +82,14 @@ pub(super) fn part_of(event: &Event) -> Option<StagePart> {
     })
 }
 
-/// Handles a key on the stage: Enter and Space click the focused part, and arrows move the focus among its siblings.
+/// Handles a key on the stage: Enter and Space activate the focused part, and arrows move the focus among its siblings.
 pub(super) fn key_on_stage(event: &KeyboardEvent) -> Option<Gesture> {
     let target = event.target_dyn_into::<Element>()?.closest("[role=button]").ok()??;
     let layer = target.parent_element()?;
     let key = event.key();
 
-    // Left and Right navigate the browser's history with Alt or Command, and step through time outside of scenes.
+    // Leave Left and Right alone where they already have a meaning. With Alt or Command, they navigate the browser's
+    // history, and outside of scenes, they are the shortcuts for stepping through time.
     let is_horizontal = key == "ArrowLeft" || key == "ArrowRight";
     if is_horizontal && (event.alt_key() || event.meta_key() || !is_inside(&target, ".scene")) {
         return None;

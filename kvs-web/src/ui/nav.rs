@@ -4,7 +4,7 @@ use yew::prelude::*;
 
 use crate::model::front::{LINKS, NavLink};
 
-/// Renders the bar. `current` is the title of the link to this part of the site.
+/// Renders the bar. `current` is the title of the link to mark as the current page, or empty to mark none.
 pub(crate) fn nav(current: &str) -> Html {
     let link = |NavLink { title, href, testid }| {
         let current = (title == current).then_some("page");

@@ -26,7 +26,7 @@ pub fn title(measure: Measure) -> &'static str {
     }
 }
 
-/// Returns the measure's name for tests and scripts.
+/// Returns the identifier by which tests and scripts find the measure's chart in the HTML.
 pub fn name(measure: Measure) -> &'static str {
     match measure {
         Measure::Availability => "availability",
@@ -37,13 +37,13 @@ pub fn name(measure: Measure) -> &'static str {
 }
 
 /// Formats a sample with the unit of its measure.
-pub fn format_sample(measure: Measure, point: Option<Sample>) -> String {
-    match (measure, point) {
+pub fn format_sample(measure: Measure, sample: Option<Sample>) -> String {
+    match (measure, sample) {
         (_, None) => "nothing".into(),
-        (Measure::Availability, Some(point)) => format!("{}%", point.value),
+        (Measure::Availability, Some(sample)) => format!("{}%", sample.value),
         (Measure::Staleness, Some(Sample { value: 0, .. })) => "fresh".into(),
-        (Measure::Latency | Measure::Staleness, Some(point)) => format_span(Span::from_us(point.value)),
-        (Measure::Convergence, Some(point)) => point.value.to_string(),
+        (Measure::Latency | Measure::Staleness, Some(sample)) => format_span(Span::from_us(sample.value)),
+        (Measure::Convergence, Some(sample)) => sample.value.to_string(),
     }
 }
 
@@ -53,7 +53,7 @@ pub fn scale(measure: Measure, lanes: &[Lane]) -> u64 {
         .iter()
         .filter_map(Lane::measurements)
         .flat_map(|measurements| measurements.series(measure).iter().flatten())
-        .map(|point| point.value)
+        .map(|sample| sample.value)
         .max()
         .unwrap_or(0);
     match measure {
@@ -74,12 +74,12 @@ fn filled_fraction(measure: Measure, value: u64, scale: u64) -> f64 {
 }
 
 /// Returns a series as an SVG path. Each interval is one unit wide. Intervals without a value are gaps.
-pub fn outline(measure: Measure, points: &[Option<Sample>], scale: u64) -> String {
+pub fn outline(measure: Measure, samples: &[Option<Sample>], scale: u64) -> String {
     let mut path = String::new();
-    for (index, point) in points.iter().enumerate() {
-        let Some(point) = point else { continue };
-        let mut height = filled_fraction(measure, point.value, scale) * (HEIGHT - TOP_MARGIN);
-        if point.value > 0 {
+    for (index, sample) in samples.iter().enumerate() {
+        let Some(sample) = sample else { continue };
+        let mut height = filled_fraction(measure, sample.value, scale) * (HEIGHT - TOP_MARGIN);
+        if sample.value > 0 {
             height = height.max(BAR_HEIGHT_MIN);
         }
         path.push_str(&format!(
@@ -102,7 +102,7 @@ pub fn interval_at(comparison: &Comparison, time: Time) -> usize {
 pub fn seek_target(comparison: &Comparison, lane: usize, measure: Measure, interval: usize) -> Time {
     let measurements = comparison.lanes().get(lane).and_then(Lane::measurements);
     match measurements.and_then(|measurements| *measurements.series(measure).get(interval)?) {
-        Some(point) => point.at,
+        Some(sample) => sample.at,
         None => Time::ZERO + comparison.interval().saturating_mul(interval as u64),
     }
 }

@@ -140,6 +140,7 @@ impl Comparison {
         let Some(lane) = self.lanes.iter_mut().find(|lane| lane.measurements.is_none()) else {
             return false;
         };
+        // Have the player simulate the whole run once, and then return it to the shared time.
         apply(&mut lane.player, Command::Seek(self.horizon));
         apply(&mut lane.player, Command::Seek(self.now));
         lane.measurements = Some(Measurements::from_recording(

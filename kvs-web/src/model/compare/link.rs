@@ -16,12 +16,12 @@ use kvs_sim::explore::{FaultScenario, ScenarioInputs};
 use super::lanes::TITLE_SEPARATOR;
 
 /// The part of a link before the `?`.
-const NAME: &str = "compare";
+const PAGE_NAME: &str = "compare";
 /// The stores that are compared if a link names none.
 const DEFAULT_STORES: [&str; 3] = ["replicated", "primary-backup", "raft"];
 /// The most characters of an invalid parameter that an error message quotes.
 const QUOTED_CHARS_MAX: usize = 30;
-/// Maximum number of servers per store. A small picture has no room for more.
+/// The maximum number of servers per store. The pictures in a comparison are too small to show more.
 const SERVERS_MAX: u32 = 24;
 
 /// The reason why a link is invalid.
@@ -30,9 +30,9 @@ pub enum ComparisonError {
     /// The link is too long.
     #[error("This link is too long. Here is the default comparison instead.")]
     TooLong,
-    /// A part of the link is invalid.
+    /// This parameter is malformed, or is a store's option that comes before the first `store`.
     #[error("The part `{0}` of this link is invalid. Here is the default comparison instead.")]
-    BadPart(String),
+    BadParameter(String),
     /// The fault scenario is unknown.
     #[error("This link names an unknown fault scenario ({0}). Here is the default comparison instead.")]
     UnknownScenario(String),
@@ -111,12 +111,12 @@ impl ComparisonLink {
 
     /// Whether an address fragment is a link to a comparison.
     pub fn is_comparison(fragment: &str) -> bool {
-        fragment.split('?').next() == Some(NAME)
+        fragment.split('?').next() == Some(PAGE_NAME)
     }
 
     /// Returns the address fragment, without `#`.
     pub fn encode(&self) -> String {
-        let mut text = format!("{NAME}?scenario={}&seed={}", self.scenario.name(), self.seed);
+        let mut text = format!("{PAGE_NAME}?scenario={}&seed={}", self.scenario.name(), self.seed);
         let mut add = |name: &str, value: &str| {
             // Writing to a string does not fail.
             let _infallible = write!(text, "&{name}={}", value.replace('%', "%25"));
@@ -158,9 +158,9 @@ impl ComparisonLink {
         let mut link_parameters = DistinctOptions::default();
         let mut store_options = Vec::new();
 
-        for part in query.split('&').filter(|part| !part.is_empty()) {
-            let bad_part = || ComparisonError::BadPart(shorten(part));
-            let (name, value) = part.split_once('=').ok_or_else(bad_part)?;
+        for parameter in query.split('&').filter(|parameter| !parameter.is_empty()) {
+            let bad_parameter = || ComparisonError::BadParameter(shorten(parameter));
+            let (name, value) = parameter.split_once('=').ok_or_else(bad_parameter)?;
             let value = value.replace("%25", "%");
             match name {
                 "scenario" => {
@@ -170,11 +170,11 @@ impl ComparisonLink {
                 }
                 "seed" => {
                     link_parameters.record(name, &value)?;
-                    link.seed = value.parse().map_err(|_| bad_part())?;
+                    link.seed = value.parse().map_err(|_| bad_parameter())?;
                 }
                 "at" => {
                     link_parameters.record(name, &value)?;
-                    link.at = Time::ZERO + parse_span(&value).ok_or_else(bad_part)?;
+                    link.at = Time::ZERO + parse_span(&value).ok_or_else(bad_parameter)?;
                 }
                 "store" => {
                     let store = catalog
@@ -184,8 +184,11 @@ impl ComparisonLink {
                     store_options.push(DistinctOptions::default());
                 }
                 option => {
-                    store_options.last_mut().ok_or_else(bad_part)?.record(option, &value)?;
-                    link.stores.last_mut().ok_or_else(bad_part)?.set(option, &value)?;
+                    store_options
+                        .last_mut()
+                        .ok_or_else(bad_parameter)?
+                        .record(option, &value)?;
+                    link.stores.last_mut().ok_or_else(bad_parameter)?.set(option, &value)?;
                 }
             }
         }
@@ -241,47 +244,46 @@ pub(crate) fn title(config: &ClusterConfig, all: &[ClusterConfig]) -> String {
         .iter()
         .filter(|other| other.name() == config.name() && *other != config)
         .collect();
-    let differs = |option: &OptionSpec, value| {
-        others.iter().any(|other| {
-            other
-                .option(option.name)
-                .is_some_and(|other_value| other_value != value)
-        })
-    };
-    let options: Vec<(&OptionSpec, OptionValue)> = if others.is_empty() {
-        config.changes_since(&config.with_page_options()).collect()
+    let details = if others.is_empty() {
+        let changed: Vec<_> = config.changes_since(&config.with_page_options()).collect();
+        list_options(&changed)
     } else {
-        config
-            .options()
-            .filter(|(option, value)| differs(option, *value))
-            .collect()
+        describe_differences(config, &others)
     };
 
-    let details = match options.as_slice() {
-        // If the stores differ only in this choice, its label is enough.
-        [
-            (
-                OptionSpec {
-                    kind: OptionKind::Choice(labels),
-                    ..
-                },
-                OptionValue::Choice(name),
-            ),
-        ] if !others.is_empty() => labels
-            .iter()
-            .find(|(known, _)| known == name)
-            .map_or(*name, |(_, label)| *label)
-            .to_owned(),
-        options => options
-            .iter()
-            .map(|(option, value)| format!("{}={value}", option.name))
-            .collect::<Vec<_>>()
-            .join(", "),
-    };
     let store = config.info().title;
     if details.is_empty() {
         store.into()
     } else {
         format!("{store}{TITLE_SEPARATOR}{details}")
     }
+}
+
+/// Names the options in which `config` differs from any of the `others`.
+fn describe_differences(config: &ClusterConfig, others: &[&ClusterConfig]) -> String {
+    let mut differences = Vec::new();
+    for (option, value) in config.options() {
+        let mut other_values = others.iter().filter_map(|other| other.option(option.name));
+        if other_values.any(|other_value| other_value != value) {
+            differences.push((option, value));
+        }
+    }
+
+    // If the only difference is a multiple-choice option, the label of the chosen value says enough.
+    if let [(option, OptionValue::Choice(name))] = differences[..]
+        && let OptionKind::Choice(labels) = option.kind
+    {
+        let chosen = labels.iter().find(|(known, _)| *known == name);
+        return chosen.map_or(name, |(_, label)| *label).to_owned();
+    }
+    list_options(&differences)
+}
+
+/// Formats options as in `replicas=5, loss=10%`.
+fn list_options(options: &[(&OptionSpec, OptionValue)]) -> String {
+    let pairs: Vec<_> = options
+        .iter()
+        .map(|(option, value)| format!("{}={value}", option.name))
+        .collect();
+    pairs.join(", ")
 }

@@ -20,7 +20,7 @@ pub enum Rating {
 /// A labeled value in the summary of a run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SummaryRow {
-    /// The name for tests and scripts.
+    /// The identifier by which tests and scripts find the row in the HTML.
     pub name: &'static str,
     /// The name that the reader sees.
     pub label: &'static str,
@@ -131,23 +131,14 @@ fn linearizability_row(judgments: &[Judgment]) -> SummaryRow {
 
 /// Says whether a guarantee held. A violation is rated as bad only if the store still claims the guarantee.
 fn describe_verdict(judgment: &Judgment) -> (String, Rating) {
-    let Judgment {
-        claim,
-        ended_by,
-        verdict,
-        ..
-    } = judgment;
-    let aside = match claim {
-        None => " (not guaranteed)",
-        Some(_) if !ended_by.is_empty() => " (no longer guaranteed)",
-        Some(_) => "",
+    let (aside, rating_if_broken) = match judgment.claim {
+        None => (" (not guaranteed)", Rating::Neutral),
+        Some(_) if !judgment.ended_by.is_empty() => (" (no longer guaranteed)", Rating::Neutral),
+        Some(_) => ("", Rating::Bad),
     };
-    match verdict {
+    match judgment.verdict {
         Verdict::Holds => (format!("✓ yes{aside}"), Rating::Good),
-        Verdict::Broken(_) => (
-            format!("✕ no{aside}"),
-            if aside.is_empty() { Rating::Bad } else { Rating::Neutral },
-        ),
+        Verdict::Broken(_) => (format!("✕ no{aside}"), rating_if_broken),
         Verdict::Undecided(_) => ("… not decided".into(), Rating::Neutral),
     }
 }

@@ -18,7 +18,7 @@ const PICTURE_HEIGHT: f64 = 348.0;
 
 fn first_page() -> String {
     let mut run = GuidedPlayer::from_start(&puzzle(test_library()), test_library().catalog());
-    let _changes = run.arrive([]).expect("it begins");
+    let _changes = run.begin([]).expect("it begins");
     let caption = run
         .playthrough
         .as_ref()

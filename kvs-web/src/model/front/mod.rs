@@ -52,17 +52,17 @@ pub const LINKS: [NavLink; 4] = [
 
 /// The heading of the front page.
 pub const HEADLINE: &str = "Break a distributed database, and see why it broke.";
-/// The schedule of the front-puzzle puzzle.
+/// The schedule of the front page's puzzle.
 pub const PUZZLE: &str = include_str!("../../../../book/src/scenes/front_page.kvs");
 /// The URL that the visitor is offered after finishing the puzzle.
 pub const FIRST_CHAPTER: &str = "book/one-server.html";
 
-/// Whether the catalog has the store that the front-puzzle puzzle needs.
+/// Whether the catalog has the store that the front page's puzzle needs.
 pub fn has_puzzle(catalog: &Catalog) -> bool {
     catalog.find("replicated").is_some()
 }
 
-/// Returns the start of the front-puzzle puzzle.
+/// Returns the start of the front page's puzzle.
 pub fn puzzle(library: &Library) -> Start {
     let start = Start::parse([("schedule", PUZZLE)], library);
     debug_assert!(start.is_ok(), "{start:?}");

@@ -26,16 +26,18 @@ impl GuidedPlayer {
     }
 
     /// Returns the line above the stage: what the picture shows, or else what the reader can do in it.
+    ///
+    /// This takes `&mut self` because a comparison with the previous store first simulates that store up to now.
     pub fn headline(&mut self) -> String {
         if let Some(headline) = self.describe_last_action() {
             return headline;
         }
 
-        let lost = self
+        let lost_write = self
             .previous_store
             .as_mut()
             .and_then(|previous| previous.lost_write(&self.player));
-        let state = lost
+        let state = lost_write
             .or_else(|| moved_keys(&self.player))
             .or_else(|| agreement(&self.player));
         if self.player.world().cuts().next().is_some() {
@@ -84,7 +86,7 @@ impl GuidedPlayer {
             .filter(|example| example.recording == *self.player.recording())
     }
 
-    /// The figure that is shown: the chosen one, or else the store's own.
+    /// Returns the figure to show: the one that the user or the author has chosen, or else the store's default.
     pub fn shown_figure(&self) -> Figure {
         self.figure.unwrap_or_else(|| Figure::default_for(self.player.config()))
     }

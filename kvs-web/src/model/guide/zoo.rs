@@ -1,4 +1,7 @@
-//! The reader's actions in the zoo: switching to another store, and playing prepared experiments and examples.
+//! The methods of [`GuidedPlayer`] for the [zoo](crate::model::zoo), the page where the reader composes a store.
+//!
+//! There, the reader can switch to another store, play an *experiment* (a few statements that the store's [`Opening`]
+//! offers as a button), or watch an [`Example`] (a separate run that violates a guarantee).
 
 use kvs_core::catalog::parts::Composition;
 use kvs_draw::command::Command;
@@ -31,11 +34,13 @@ impl GuidedPlayer {
         }
 
         let run = translate_run(self.player.recording(), &config);
+        // If the translated run matches no opening, keep the old opening's buttons.
         self.opening = Opening::recognize(&run, &self.catalog).or(self.opening.take());
         self.player.apply(Command::Open(Box::new(run), self.player.now()))
     }
 
-    /// Starts comparing the run with the `old` store, if that is the same store or both consist of built-in parts.
+    /// Keeps the `old` store running as the [`PreviousStore`], to show what difference the switch has made. The two are
+    /// only compared if they are the same store with different options, or if both are composed of built-in parts.
     pub(super) fn compare_with(&mut self, old: &ClusterConfig) {
         let new = self.player.config();
         // The old store needs all clients of the current run, and renamed nodes shouldn't count as a difference.

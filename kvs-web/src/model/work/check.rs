@@ -94,7 +94,7 @@ pub struct GuaranteeResult {
     pub why: Option<String>,
     /// Whether the result is undecided only because the checker's budget ran out.
     pub is_out_of_budget: bool,
-    /// The numbers of the operations that prove the violation.
+    /// The operations that prove the violation, as indices into the history.
     pub operations: Vec<u32>,
 }
 
@@ -157,6 +157,7 @@ impl Verdicts {
     /// Ties results to the player's run and its current moment.
     pub fn new(player: &Player, results: CheckResults) -> Self {
         let mut recording = player.recording().clone();
+        // Drop the inputs that are still to come, since the results don't depend on them.
         recording.swap_tail(player.inputs_done(), Vec::new());
         Self {
             recording,
@@ -226,16 +227,20 @@ impl IncrementalChecker {
             time,
             events: job.events,
         };
-        let mut checker = cached
-            .take_if(|checker| checker.try_extend(&recording, until))
-            .unwrap_or_else(|| Self::new(recording));
+        let is_reused = match cached {
+            Some(checker) => checker.try_extend(&recording, until),
+            None => false,
+        };
+        if !is_reused {
+            *cached = None;
+        }
 
-        let results = checker.continue_to(until, job.retries);
-        *cached = Some(checker);
-        Ok(results)
+        let checker = cached.get_or_insert_with(|| Self::new(recording));
+        Ok(checker.continue_to(until, job.retries))
     }
 
-    /// Switches the replay to `recording`. Returns false if its past differs, or if the replay is beyond `until`.
+    /// Tries to continue the replay with `recording`. Returns false, and changes nothing, if that recording differs in
+    /// the part that has already been replayed, or if the replay has already passed `until`.
     fn try_extend(&mut self, recording: &Recording, until: Moment) -> bool {
         self.runner.world().moment() <= until && self.runner.follow(recording)
     }
@@ -252,6 +257,7 @@ impl IncrementalChecker {
             ..Budget::LIVE
         };
         let results = CheckResults::new(self.judge.judge(&run, budget), prefix);
+        // Later operations are never checked, so all further jobs for this run get these results.
         if prefix.is_some() {
             self.final_results = Some(results.clone());
         }

@@ -30,7 +30,7 @@ pub struct LoadCurve {
     pub points: Vec<CurvePoint>,
 }
 
-/// The replies of a store at one rate.
+/// The throughput and the latency that were measured at one request rate.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CurvePoint {
     /// Requests per second.
@@ -81,11 +81,7 @@ pub fn load_curves(stores: &[String], catalog: &Catalog, report: &mut impl FnMut
             Ok((recording, _)) => with_service_times(&recording.config),
             Err(error) => return report(WorkerReport::Refused(error.to_string())),
         };
-        let Some(Capacity {
-            rate,
-            bottleneck: limit,
-        }) = capacity(&config)
-        else {
+        let Some(Capacity { rate, bottleneck }) = capacity(&config) else {
             return report(WorkerReport::Refused(
                 "clients of this store send one request at a time, so they can't overload it".into(),
             ));
@@ -95,7 +91,7 @@ pub fn load_curves(stores: &[String], catalog: &Catalog, report: &mut impl FnMut
         report(WorkerReport::Load(LoadCurve {
             store: index,
             limit: rate,
-            limited_by: limit,
+            limited_by: bottleneck,
             points: points.into(),
         }));
     }

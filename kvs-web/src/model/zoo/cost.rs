@@ -14,6 +14,7 @@ use kvs_sim::{Input, Recording};
 
 use super::opening::Opening;
 use super::translate::translate_request;
+use crate::model::start::DEFAULT_SEED;
 
 /// The name and title of each store whose cost is shown for comparison.
 const COMPARED: [(&str, &str); 6] = [
@@ -37,7 +38,7 @@ pub enum RequestKind {
     Get,
 }
 
-/// The messages on the path of a request.
+/// What a request costs its client, in messages.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RequestCost {
     /// The number of messages that the client waits for.
@@ -60,7 +61,7 @@ impl RequestCost {
         let default_client = default_store.client_ids().next()?;
         let client = config.client_ids().next()?;
 
-        let mut player = Player::new(Recording::new(config.clone(), 1));
+        let mut player = Player::new(Recording::new(config.clone(), DEFAULT_SEED));
         // Measure the second request, because the first may include the client's search for the leader.
         for op in [put("milk"), measured] {
             let _changes = player.apply(Command::Seek(player.now() + PAUSE)).ok()?;
@@ -85,6 +86,8 @@ impl RequestCost {
     /// Counts the messages of a path.
     pub fn from_path(path: &RequestPath) -> Self {
         let has_background_work = path.steps.iter().any(|step| step.urgency == Urgency::Background);
+        // A server that collects a quorum of answers has waited for other replicas, even if the remaining messages
+        // travel in the background.
         let collects_answers = path.steps.iter().any(|step| step.answers.is_some());
         Self {
             messages: path.steps_before_reply().count(),

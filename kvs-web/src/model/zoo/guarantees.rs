@@ -26,7 +26,8 @@ const WELL_KNOWN: [Guarantee; 7] = [
     Guarantee::Durability,
 ];
 
-/// Returns the claims of a store, without those that follow from others. Durability counts only if it survives a crash.
+/// Returns the claims to list for a store. It leaves out claims that follow from stronger ones, and a claim of
+/// durability that a crash would void.
 pub fn given(config: &ClusterConfig) -> Vec<Claim> {
     let mut claims = config.strongest_claims();
     claims.retain(|claim| match claim.guarantee {
@@ -95,19 +96,20 @@ pub fn fine_print(claim: &Claim) -> String {
 
 /// Returns a job that searches for a run in which the store violates `guarantee`.
 pub fn search_against(guarantee: Guarantee, config: &ClusterConfig) -> SearchJob {
-    // If a crash or resharding can erase a write in this store, it breaks all guarantees alike. Such a run would teach
-    // nothing about this guarantee, unless the guarantee is durability.
-    let mut without = Vec::new();
+    // In some stores, a crash or resharding can erase a write, which breaks nearly any guarantee. Such a run would
+    // teach nothing about this particular guarantee, unless it is durability. So exclude these faults if they void one
+    // of the store's claims.
+    let mut excluded_faults = Vec::new();
     if guarantee != Guarantee::Durability {
         let claims = config.claims();
         for fault in [Fault::Crash, Fault::Resharding] {
             if claims.iter().any(|claim| claim.ended_by.contains(&fault)) {
-                without.push(fault);
+                excluded_faults.push(fault);
             }
         }
     }
-    // Clients must stick to the router that the reader has chosen.
-    without.push(Fault::Roaming);
+    // A roaming client would bypass the router that the reader has chosen.
+    excluded_faults.push(Fault::Roaming);
 
     let run = share::encode(&Recording::new(config.clone(), 1), Time::ZERO);
     SearchJob {
@@ -116,7 +118,7 @@ pub fn search_against(guarantee: Guarantee, config: &ClusterConfig) -> SearchJob
         runs: SEARCH_RUNS,
         goal: Some(guarantee),
         checks_invariants: false,
-        excluded_faults: without,
+        excluded_faults,
         scene_requests: Vec::new(),
         code: None,
         lab: None,
@@ -149,7 +151,7 @@ impl Example {
         self.recording.inputs().first().map_or(Time::ZERO, |(at, _)| at.time)
     }
 
-    /// Iterates over the steps that have begun by an instant.
+    /// Returns the captions of the steps that have ended by `now`, followed by that of the step in progress.
     pub fn steps(&self, now: Time) -> impl Iterator<Item = &str> {
         let ended = self
             .found
@@ -173,12 +175,13 @@ impl Example {
         }
     }
 
-    /// Explains why a store that keeps siblings is not causal, although its vector clocks suggest so. Empty otherwise.
+    /// Returns an extra sentence if the example violates causal consistency in a store that keeps concurrent writes as
+    /// siblings. Its vector clocks might lead a reader to expect that guarantee. Returns an empty string otherwise.
     fn siblings_note(&self) -> &'static str {
         let config = &self.recording.config;
-        let stays_with_siblings =
+        let looks_causal =
             config.causality_tracking() == Some(CausalityTracking::Dots) && config.routing == RoutingOptions::Sticky;
-        if stays_with_siblings && self.found.name == Guarantee::CausalConsistency.title() {
+        if looks_causal && self.found.name == Guarantee::CausalConsistency.title() {
             " Each key has its own clock, which doesn't track dependencies on other keys."
         } else {
             ""

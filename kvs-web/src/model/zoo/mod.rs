@@ -54,6 +54,7 @@ pub fn agreement(player: &Player) -> Option<String> {
     let agreed = format!("The replicas agree that `{key}` is {}.", held.join(" and "));
     match held.len() {
         0 => None,
+        // Several values under one key are siblings, unless they are the contents of an object such as a set.
         2.. if object.is_none() => Some(agreed + " They keep concurrent writes as **siblings**."),
         _ => Some(agreed),
     }
@@ -69,20 +70,20 @@ pub fn moved_keys(player: &Player) -> Option<String> {
         return None;
     }
 
-    let keys = Keyspace::new(player)?;
-    let moved: Vec<String> = keys
+    let keyspace = Keyspace::new(player)?;
+    let moved: Vec<String> = keyspace
         .keys
         .iter()
-        .filter(|dot| dot.has_moved)
-        .map(|dot| format!("`{}`", dot.key))
+        .filter(|entry| entry.has_moved)
+        .map(|entry| format!("`{}`", entry.key))
         .collect();
-    let share = format!("**{} of {}**", moved.len(), counted(keys.keys.len(), "key"));
+    let share = format!("**{} of {}**", moved.len(), counted(keyspace.keys.len(), "key"));
     let names = if (1..=NAMED_MAX).contains(&moved.len()) {
         format!(": {}", list(moved))
     } else {
         String::new()
     };
-    let shards = counted(keys.shards.len(), "shard");
+    let shards = counted(keyspace.shards.len(), "shard");
     Some(format!(
         "The store now has {shards}. That moves {share}{names}. The others stay where they are."
     ))

@@ -18,7 +18,8 @@ use kvs_sim::{Input, Recording};
 use super::translate::translate_request;
 use crate::model::start::{DEFAULT_SEED, Start};
 
-/// A button that puts the first item of a list cycles through that list, so that every press changes the value.
+/// The values that put buttons cycle through, so that every press changes the stored value. For example, a button that
+/// the schedule defines as a put of `milk` writes `tea` on its second press.
 const GROCERIES: [[&str; 4]; 2] = [["milk", "tea", "jam", "oats"], ["eggs", "rice", "figs", "nuts"]];
 
 /// Returns the run with which the zoo opens a store: its opening, or a new run if it has none.
@@ -52,14 +53,15 @@ impl Opening {
     /// Plays the opening of a store up to its caption. `None` if the store has none.
     pub fn new(store: &Store, catalog: &Catalog) -> Option<Self> {
         let mut schedule = Schedule::parse(store.opening, catalog).ok()?;
-        let first = schedule
+        let first_caption = schedule
             .lines
             .iter()
             .position(|line| matches!(line.statement, Statement::Say(_)))?;
 
+        // Cut the schedule at its first caption. The rest isn't played, and only supplies the text and the solution.
         let mut captions = Vec::new();
         let mut solution = Vec::new();
-        for line in schedule.lines.split_off(first) {
+        for line in schedule.lines.split_off(first_caption) {
             match line.statement {
                 Statement::Say(caption) => captions.push(caption),
                 Statement::Act(input) => solution.push(input),
@@ -95,13 +97,19 @@ impl Opening {
         writes(run).next()?;
 
         let stores = run.config.store.clone().into_iter().chain([catalog.default_store()]);
-        stores.filter_map(|store| Self::new(&store, catalog)).find(|opening| {
-            let original = &opening.start.recording;
-            let first = writes(original)
-                .next()
-                .map(|(client, op)| translate_request(op, client, &original.config, &run.config));
-            writes(run).any(|(_, op)| Some(op) == first.as_ref())
-        })
+        stores
+            .filter_map(|store| Self::new(&store, catalog))
+            .find(|opening| opening.has_first_write_in(run))
+    }
+
+    /// Whether `run` contains this opening's first write, translated for the run's store.
+    fn has_first_write_in(&self, run: &Recording) -> bool {
+        let original = &self.start.recording;
+        let Some((client, op)) = writes(original).next() else {
+            return false;
+        };
+        let first_write = translate_request(op, client, &original.config, &run.config);
+        writes(run).any(|(_, op)| *op == first_write)
     }
 
     /// Returns the run at the moment at which the reader takes over.
@@ -109,8 +117,10 @@ impl Opening {
         self.start
     }
 
-    /// Returns the caption, unless the reader has changed the run. A caption that asks for several faults stays until
-    /// the reader has injected all of them.
+    /// Returns the caption, or `None` once the reader has changed the run.
+    ///
+    /// A caption may ask for several faults in a row. While the reader is partway through exactly those faults, the
+    /// caption stays, so that the remaining instructions can still be read.
     pub fn caption(&self, run: &Recording) -> Option<&str> {
         let original = &self.start.recording;
         if run.config != original.config || run.seed != original.seed {
@@ -122,8 +132,8 @@ impl Opening {
             .iter()
             .zip(&self.solution)
             .all(|((_, input), wanted)| input == wanted && !matches!(input, Input::Call { .. }));
-        let is_halfway = is_asked_for && added.len() < self.solution.len();
-        (added.is_empty() || is_halfway).then_some(&self.caption)
+        let is_partway = is_asked_for && added.len() < self.solution.len();
+        (added.is_empty() || is_partway).then_some(&self.caption)
     }
 
     /// Whether a run is this opening, without a change.
@@ -166,6 +176,7 @@ impl Opening {
         let mut keys: Vec<_> = buttons.iter().map(|button| button.call.op.key()).collect();
         keys.dedup();
         let key = match &keys[..] {
+            // Requests without a key go to a single object, such as a counter.
             [None] => player.config().workload().object().map(ObjectType::key),
             [only] => only.cloned(),
             _ => None,
@@ -220,7 +231,7 @@ fn next_grocery(op: &KVSOperation, client: NodeId, player: &Player) -> Option<(K
     let done = &player.recording().inputs()[..player.inputs_done()];
     let is_own_put = |input: &Input| match input {
         Input::Call { client: caller, call } => {
-            // The request of a set or a counter has no key.
+            // The put may have been translated into an update of a set or a counter, which has no key.
             *caller == client && call.op.is_write() && call.op.key().is_none_or(|written| written == key)
         }
         _ => false,

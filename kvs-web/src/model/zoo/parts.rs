@@ -80,7 +80,8 @@ pub enum PartError {
     Option(#[from] OptionError),
 }
 
-/// A store as `KVSServer<V, Storage, Router>`.
+/// Views a store's configuration as the Rust type `KVSServer<V, Storage, Router>`, in order to name its parts and to
+/// offer alternatives for each of them.
 #[derive(Clone, Copy, Debug)]
 pub struct StoreType<'a> {
     pub(super) config: &'a ClusterConfig,
@@ -118,64 +119,56 @@ impl<'a> StoreType<'a> {
     /// Returns all choices for a slot, including those that don't fit the other parts.
     pub fn choices(&self, slot: TypeSlot) -> Vec<PartChoice> {
         let mut choices = Vec::new();
-        let mut offer = |name: &str, about: &str, store| {
-            let is_chosen = name == self.name(slot);
-            let store = if is_chosen { Ok(self.config.clone()) } else { store };
-            choices.push(PartChoice {
-                name: name.into(),
-                about: about.into(),
-                is_chosen,
-                store,
-            });
-        };
-
         match slot {
             TypeSlot::Values => {
                 for values in ValueKind::in_menu() {
-                    let MenuEntry {
-                        type_name,
-                        description: about,
-                    } = values.menu();
-                    offer(type_name, about, self.with_values(values));
+                    let MenuEntry { type_name, description } = values.menu();
+                    choices.push(self.choice(slot, type_name, Some(description), self.with_values(values)));
                 }
             }
             TypeSlot::Shards => {
                 for shards in SHARD_COUNTS {
-                    offer(
-                        &shards_name(shards),
-                        "",
-                        self.build(Composition { shards, ..self.parts }),
-                    );
+                    let store = self.build(Composition { shards, ..self.parts });
+                    choices.push(self.choice(slot, &shards_name(shards), None, store));
                 }
             }
             TypeSlot::Storage => {
                 for &backend in BackendKind::ALL {
-                    offer(
-                        backend.menu.type_name,
-                        backend.menu.description,
-                        self.with_backend(backend),
-                    );
+                    let MenuEntry { type_name, description } = backend.menu;
+                    choices.push(self.choice(slot, type_name, Some(description), self.with_backend(backend)));
                 }
             }
             TypeSlot::Replicas if self.config.option("replicas").is_none() => {}
             TypeSlot::Replicas => {
                 for replicas in REPLICA_COUNTS {
-                    offer(replicas, "", self.with_option("replicas", replicas));
+                    choices.push(self.choice(slot, replicas, None, self.with_option("replicas", replicas)));
                 }
             }
             TypeSlot::Router => {
-                let OptionKind::Choice(routers) = RoutingOptions::KIND else {
-                    return choices;
-                };
-                for (name, _) in routers {
-                    let Some(router) = RoutingOptions::from_value(OptionValue::Choice(name)) else {
-                        continue;
-                    };
-                    offer(&format!("{router:?}"), about_router(router), self.with_router(router));
+                for router in all_routers() {
+                    let name = format!("{router:?}");
+                    choices.push(self.choice(slot, &name, Some(describe_router(router)), self.with_router(router)));
                 }
             }
         }
         choices
+    }
+
+    /// Creates a menu entry that leads to `store`. The entry of the current part leaves the store as it is instead.
+    fn choice(
+        &self,
+        slot: TypeSlot,
+        name: &str,
+        description: Option<&str>,
+        store: Result<ClusterConfig, PartError>,
+    ) -> PartChoice {
+        let is_chosen = name == self.name(slot);
+        PartChoice {
+            name: name.into(),
+            about: description.unwrap_or_default().into(),
+            is_chosen,
+            store: if is_chosen { Ok(self.config.clone()) } else { store },
+        }
     }
 
     /// Returns the name of this store's most important part that differs from `other`, if any does.
@@ -254,7 +247,7 @@ impl<'a> StoreType<'a> {
             config = changed;
         }
         if !is_same_store || config.protocol.part() != self.config.protocol.part() {
-            self.carry_over(&mut config);
+            config = self.carry_over(config);
         }
 
         config.validate()?;
@@ -262,11 +255,12 @@ impl<'a> StoreType<'a> {
     }
 
     /// Gives another store the clients, the network, the size and the router of this one, as far as they fit.
-    fn carry_over(&self, other: &mut ClusterConfig) {
+    fn carry_over(&self, mut other: ClusterConfig) -> ClusterConfig {
         other.clients = self.config.clients;
         other.links.clone_from(&self.config.links);
 
-        // Without spare servers, the picture shows exactly the shards that the type names.
+        // Leave out the spare servers that wait to become a new shard, so that the picture shows exactly as many shards
+        // as the menu says.
         let mut wanted = vec![("spares", "0".into())];
         if other.sharding.is_some() {
             // A separate server for each Paxos role in each shard would crowd the picture.
@@ -275,21 +269,37 @@ impl<'a> StoreType<'a> {
         if self.replicas() > 1 {
             wanted.push(("replicas", self.name(TypeSlot::Replicas)));
         }
-        let has_choice = other.option("replicas").is_some() || self.config.routing == RoutingOptions::Proxy;
-        if has_choice && self.config.routing != self.config.with_defaults().routing {
+        // Keep a router that the reader has chosen, if it is the proxy or has replicas to choose among.
+        let router_matters = other.option("replicas").is_some() || self.config.routing == RoutingOptions::Proxy;
+        if router_matters && self.config.routing != self.config.with_defaults().routing {
             wanted.push(("routing", self.config.routing.to_value().to_string()));
         }
 
         // Skip any option that the other store rejects.
         for (option, value) in wanted {
-            if let Ok(changed) = (StoreType { config: other, ..*self }).with_option(option, &value) {
-                *other = changed;
+            let other_type = StoreType {
+                config: &other,
+                ..*self
+            };
+            if let Ok(changed) = other_type.with_option(option, &value) {
+                other = changed;
             }
         }
+        other
     }
 }
 
-fn about_router(router: RoutingOptions) -> &'static str {
+fn all_routers() -> impl Iterator<Item = RoutingOptions> {
+    let choices = match RoutingOptions::KIND {
+        OptionKind::Choice(choices) => choices,
+        _ => &[],
+    };
+    choices
+        .iter()
+        .filter_map(|(name, _)| RoutingOptions::from_value(OptionValue::Choice(name)))
+}
+
+fn describe_router(router: RoutingOptions) -> &'static str {
     match router {
         RoutingOptions::Sticky => "Each client stays with one replica.",
         RoutingOptions::RoundRobin => "Each request goes to the next replica.",

@@ -12,7 +12,8 @@ impl StoreType<'_> {
     /// Returns a program that builds the store, and searches it for a run that breaks one of its guarantees.
     pub fn program(&self) -> String {
         let values = match self.parts.values {
-            // A CRDT with a deliberately broken merge is selected by an option, so start from the first regular CRDT.
+            // The program can only select a CRDT with a deliberately broken merge through an option. So its type names
+            // the first regular CRDT, and `option_calls` adds that option.
             ValueKind::Crdt(crdt) if !crdt.is_lattice => ValueKind::Crdt(CRDTS[0]),
             values => values,
         };
@@ -38,16 +39,16 @@ impl StoreType<'_> {
         } else {
             "values"
         };
-        let values = values.menu().type_name;
-        let without_parameters = values.split_once('<').map_or(values, |(name, _)| name);
+        let values_type = values.menu().type_name;
+        let values_import = values_type.split_once('<').map_or(values_type, |(name, _)| name);
         let router = self.name(TypeSlot::Router);
         format!(
             r#"use kvs_zoo::backend::{backend_imports};
 use kvs_zoo::prelude::*;
 use kvs_zoo::routing::{router};
-use kvs_zoo::{module}::{without_parameters};
+use kvs_zoo::{module}::{values_import};
 
-pub fn store() -> KVSServer<{values}, {backend_type}, {router}> {{
+pub fn store() -> KVSServer<{values_type}, {backend_type}, {router}> {{
     KVSServer::new({backend_value}, {router}){options}
 }}
 

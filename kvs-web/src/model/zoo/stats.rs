@@ -8,7 +8,7 @@ use kvs_sim::Operation;
 /// Only this many requests are counted, from the beginning of the run.
 pub const REQUESTS_MAX: usize = 100;
 
-/// A run as its clients have seen it.
+/// Counts the requests of a run, and how well they were served.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct RequestStats {
     /// The requests that clients have sent.
@@ -95,7 +95,7 @@ fn is_stale(read: &Operation, operations: &[Operation]) -> bool {
         .filter(|write| !precedes(write, last_confirmed))
         .all(|write| match write.op() {
             KVSOperation::Put(_, value) | KVSOperation::PutIf(_, value, _) => !found.contains(value),
-            // A delete or a batch could have produced what the read returned, so give the read the benefit of the doubt.
+            // A delete or a batch might explain what the read returned, so don't count the read as stale.
             _ => false,
         })
 }

@@ -65,7 +65,8 @@ impl PreviousStore {
         player.recording().inputs().len() == self.inputs_at_swap
     }
 
-    /// Returns the previous store's statistics at the player's time, or `None` if it needs more calls to catch up.
+    /// Returns the previous store's statistics at the player's time. Each call simulates at most `STEPS_MAX` steps, and
+    /// returns `None` if that wasn't enough to get there.
     pub fn stats(&mut self, player: &Player) -> Option<RequestStats> {
         if !self.catch_up(player) {
             return None;
@@ -90,6 +91,8 @@ impl PreviousStore {
     /// Describes the latest confirmed write that the current store has lost, but the previous store still has.
     pub fn lost_write(&mut self, player: &Player) -> Option<String> {
         let has_caught_up = self.catch_up(player);
+        // The stored values are only comparable at the same instant. The previous store can lag behind, and it is ahead
+        // if the reader has gone back in time.
         let is_in_sync = has_caught_up && !self.runner.has_step_by(player.now()) && self.runner.now() <= player.now();
         // A write can't be called lost while a server is down, because it may be on that server's disk.
         let are_all_up = player.config().server_ids().all(|server| player.world().is_up(server));
@@ -110,15 +113,17 @@ impl PreviousStore {
             return None;
         };
         let is_confirmed = operation.is_answered() && outcome_by(operation, player.now()).is_some();
-        let kept = values(player.world(), key);
-        let kept_before = values(self.runner.world(), key);
-        // If the previous store lacks the value that won, that value is just a later write that it didn't accept.
-        let has_kept_all = kept_before.contains(value) && kept.iter().all(|winner| kept_before.contains(winner));
-        if !is_confirmed || kept.contains(value) || !has_kept_all {
+        let current_values = stored_values(player.world(), key);
+        let previous_values = stored_values(self.runner.world(), key);
+        // The write only counts as lost if the previous store keeps it next to the values that replaced it here.
+        // Otherwise, it may have been properly overwritten, by a later write that the previous store didn't accept.
+        let previous_has_all =
+            previous_values.contains(value) && current_values.iter().all(|winner| previous_values.contains(winner));
+        if !is_confirmed || current_values.contains(value) || !previous_has_all {
             return None;
         }
 
-        let winners: Vec<String> = kept
+        let winners: Vec<String> = current_values
             .iter()
             .filter_map(|winner| {
                 let write = operations
@@ -169,7 +174,9 @@ impl PreviousStore {
         if self.recording != *player.recording() {
             self.recording = player.recording().clone();
             let run = translate_run(&self.recording, self.config());
-            if !self.runner.follow(&run) {
+            // Continue the simulation if only future inputs have changed. Otherwise, start over.
+            let has_switched = self.runner.follow(&run);
+            if !has_switched {
                 self.runner = Runner::new(run, &mut ());
             }
         }
@@ -219,7 +226,7 @@ fn describe_reply(outcome: Option<&Outcome>) -> String {
 }
 
 /// Returns the values that any server has under a key.
-fn values(world: &World, key: &Key) -> Vec<Value> {
+fn stored_values(world: &World, key: &Key) -> Vec<Value> {
     let mut values = Vec::new();
     for server in world.node_ids().filter_map(|node| world.node(node).as_server()) {
         values.extend_from_slice(server.read(key).values().unwrap_or_default());

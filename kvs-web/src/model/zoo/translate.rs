@@ -13,9 +13,10 @@ use kvs_sim::{Input, Links, Recording, Sim};
 
 /// The key that a request gets when it comes from a store without keys, such as a counter.
 const KEY: &str = "cart";
-/// The value that each client writes instead of incrementing a counter.
+/// The values that replace increments when a run moves from a counter to another store, indexed by client.
 const ITEMS: [&str; 4] = ["milk", "eggs", "tea", "rice"];
-/// A view service stands at the third site, away from the first two clients.
+/// The site of the view service, which appoints the primary in a primary-backup store. It is the third site, away from
+/// the first two clients.
 const VIEW_SERVICE_SITE: usize = 2;
 
 /// Translates a run for the store `config`. Leaves out the inputs that are impossible there.
@@ -26,6 +27,7 @@ pub fn translate_run(run: &Recording, config: &ClusterConfig) -> Recording {
         new: positions(config),
     };
     let counterpart = |node| nodes.counterpart(node);
+    // A cut that puts every server on some side must also cover the additional nodes of the new store.
     let is_partition = |sides: &[Vec<NodeId>]| {
         old.server_ids()
             .all(|server| sides.iter().any(|side| side.contains(&server)))
@@ -85,7 +87,8 @@ pub(super) fn translate_request(
         return KVSOperation::Put(Key::abridged(KEY), value);
     };
 
-    // Only a set can take the value itself. Other objects get an argument that depends on the client's number.
+    // The new store holds one object, such as a set or a counter, so the put becomes that object's first kind of
+    // update. A set can add the value itself. Other objects get an argument that depends on the client's number.
     let update = &object.updates[0];
     let number = client.0 - from.servers + 1;
     update.request(match object.model {
@@ -144,7 +147,7 @@ impl NodeMapping {
 }
 
 /// The position of a node, in terms that mean the same in all stores.
-#[derive(Clone, Copy, PartialEq, Eq)]
+#[derive(Clone, Copy)]
 struct NodePosition {
     node: NodeId,
     role: Role,
@@ -157,13 +160,7 @@ impl NodePosition {
     fn same_among(self, others: &[Self]) -> Option<NodeId> {
         others
             .iter()
-            .find(|other| {
-                **other
-                    == Self {
-                        node: other.node,
-                        ..self
-                    }
-            })
+            .find(|other| other.role == self.role && other.shard == self.shard && other.site == self.site)
             .map(|other| other.node)
     }
 
@@ -179,7 +176,8 @@ impl NodePosition {
 
 /// Returns the positions of all nodes, in the order of their IDs.
 fn positions(config: &ClusterConfig) -> Vec<NodePosition> {
-    // Shards of a single server are treated as one group, which spreads them over the sites.
+    // A node's site is its index among the nodes with the same role and shard. If each shard has only one server, that
+    // would put all servers at the first site, so they all count as shard 0 instead.
     let has_replicated_shards = config.shard_size().is_some_and(|size| size > 1);
     let mut positions: Vec<NodePosition> = Vec::new();
     for node in config.server_ids().chain(config.client_ids()) {

@@ -1,4 +1,5 @@
-//! Synchronizes the run and the page's address: the address sets how a run starts, and is updated when the run changes.
+//! The methods of [`App`] that keep its run and the page's address in sync. The address says how a run starts, and is
+//! updated when the run changes.
 
 use std::rc::Rc;
 
@@ -41,12 +42,12 @@ impl Default for PageVisit {
 impl App {
     /// Loads the run that a new address names.
     pub(super) fn load_visit(&mut self, ctx: &Context<Self>, visit: &PageVisit) {
-        self.change_run(ctx, |run| run.visit(&visit.start));
+        self.change_run(ctx, |run| run.open(&visit.start));
         self.notice.clone_from(&visit.error);
         if self.has_scene() {
             self.drawers.clear();
         }
-        if visit.start.searches {
+        if visit.start.opens_search {
             self.drawers = Drawer::FOR_SEARCH.to_vec();
         }
     }

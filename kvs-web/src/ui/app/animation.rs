@@ -1,12 +1,13 @@
-//! Advances the run in each animation frame.
+//! The methods with which the [`App`] advances its run in each animation frame.
 //!
 //! A frame has three jobs: to simulate, to paint the stage, and to render the panels. To keep frames short, the
-//! simulation gets a time budget, and only some frames render panels, [a few at a time](super::panel_cache).
+//! simulation gets a time budget, and only some frames render panels. Such a frame renders just one *batch* of them,
+//! and the [batches take turns](super::panel_cache).
 
 use kvs_draw::player::{Changes, CommandError, Player};
 use yew::Context;
 
-use super::panel_cache::{PanelGroup, TURNS};
+use super::panel_cache::{BATCHES, PanelGroup};
 use super::{App, Msg, report_changes};
 use crate::model::guide::GuidedPlayer;
 use crate::ui::frame::elapsed_ms;
@@ -43,18 +44,22 @@ impl App {
             self.frames.stop();
             return;
         }
-        let rest_ms = self.player.guided_mut(GuidedPlayer::rest_ms).unwrap_or_default();
-        self.frames.request_after(rest_ms, ctx.link().callback(Msg::Frame));
+        let idle_ms = self.player.guided_mut(GuidedPlayer::idle_ms).unwrap_or_default();
+        self.frames.request_after(idle_ms, ctx.link().callback(Msg::Frame));
     }
 
     /// Handles the frame with the timestamp `now_ms`. Returns whether the app must render again.
     pub(super) fn handle_frame(&mut self, ctx: &Context<Self>, now_ms: f64) -> bool {
-        let is_new_turn = now_ms - self.panels_drawn_ms >= self.turn_length_ms();
-        if is_new_turn {
-            self.panels.next_turn();
+        let renders_batch = now_ms - self.panels_rendered_ms >= self.batch_interval_ms();
+        if renders_batch {
+            self.panels.next_batch();
         }
 
-        let budget_ms = if is_new_turn { BUDGET_WITH_PANELS_MS } else { BUDGET_MS };
+        let budget_ms = if renders_batch {
+            BUDGET_WITH_PANELS_MS
+        } else {
+            BUDGET_MS
+        };
         let changes = match self.simulate(now_ms, budget_ms) {
             Ok(changes) => changes,
             Err(error) => {
@@ -70,7 +75,8 @@ impl App {
             return false;
         }
 
-        // A paused run gets no more frames, so no panel can wait for its turn.
+        // A paused run gets no more frames in which the other batches could catch up, so render all panels now. Do the
+        // same if playback has started or changed its speed.
         let has_paused = !self.player.read(Player::is_playing);
         if has_paused || changes.playback {
             self.invalidate_all();
@@ -82,8 +88,9 @@ impl App {
         }
 
         if changes.any() {
-            // A figure is drawn in one frame and shown in the next, so that neither frame takes long.
-            if is_new_turn && self.panels.is_due(PanelGroup::Figure) {
+            // Computing the figure's SVG and putting it into the document are done in consecutive frames, so that
+            // neither frame takes long.
+            if renders_batch && self.panels.is_due(PanelGroup::Figure) {
                 self.prepare_figure();
             } else {
                 self.show_figure();
@@ -92,7 +99,7 @@ impl App {
             report_changes(ctx, changes);
         }
 
-        let needs_render = is_new_turn || has_paused;
+        let needs_render = renders_batch || has_paused;
         if needs_render {
             self.refresh_panels(now_ms);
         }
@@ -100,10 +107,10 @@ impl App {
     }
 
     /// Returns the minimum time between two frames that render panels.
-    fn turn_length_ms(&self) -> f64 {
+    fn batch_interval_ms(&self) -> f64 {
         let is_fast = self.player.read(|player| player.speed().factor() > 1.0);
-        let round_ms = if is_fast { FAST_PANELS_EVERY_MS } else { PANELS_EVERY_MS };
-        round_ms / f64::from(TURNS)
+        let panel_interval_ms = if is_fast { FAST_PANELS_EVERY_MS } else { PANELS_EVERY_MS };
+        panel_interval_ms / f64::from(BATCHES)
     }
 
     /// Advances the run by the time since the previous frame, but stops computing after `budget_ms` of real time.
@@ -115,9 +122,10 @@ impl App {
             .guided_mut(|run| run.advance(advance_ms, || elapsed_ms() < deadline_ms))
     }
 
+    /// Marks the player as changed, so that the panels that are due render again. Also keeps the memory in check.
     fn refresh_panels(&mut self, now_ms: f64) {
-        self.panels_drawn_ms = now_ms;
-        // Check the memory once in each round of turns.
+        self.panels_rendered_ms = now_ms;
+        // The memory needn't be checked with every batch, so only do it with the batch that has the time controls.
         if self.panels.is_due(PanelGroup::Time) {
             let warning = self.player.write(|player| self.memory.check(player));
             if let Some(warning) = warning {

@@ -10,11 +10,10 @@ use kvs_draw::player::Player;
 use kvs_draw::stage::AnomalyHighlight;
 use kvs_lesson::share;
 use kvs_sim::check::Anomaly;
-use kvs_sim::check::explain::HopRole;
 use web_sys::{Element, ScrollLogicalPosition};
 use yew::prelude::*;
 
-use crate::model::anomaly::{AnomalyExplanation, Evidence, ExplainedStep, RunWithFix};
+use crate::model::anomaly::{AnomalyExplanation, Evidence, ExplainedStep, HopLabel, RunWithFix};
 use crate::model::guide::GuideStep;
 use crate::model::work::{ExplainJob, WorkerJob};
 use crate::ui::compare::fix_dialog::FixDialog;
@@ -36,8 +35,8 @@ pub(super) fn load_stop_setting() -> bool {
 pub(super) struct AnomalyCardProps {
     pub(super) player: SharedPlayer,
     pub(super) send: Callback<Command>,
-    pub(super) on_step: Callback<GuideStep>,
-    /// Marks the evidence of a step in the figures.
+    pub(super) on_event: Callback<GuideStep>,
+    /// Called when the user points at a step of the explanation, with the events that the figures should highlight.
     pub(super) on_point: Callback<Evidence>,
     /// Whether the run is embedded in a chapter, where the card can't link to other runs.
     pub(super) is_embedded: bool,
@@ -49,12 +48,12 @@ pub(super) struct AnomalyCardProps {
 #[component]
 pub(super) fn AnomalyCard(props: &AnomalyCardProps) -> Html {
     let explanation = props.player.guided(|run| run.explanation.clone());
-    use_explanation_worker(&props.player, explanation.clone(), &props.on_step);
+    use_explanation_worker(&props.player, explanation.clone(), &props.on_event);
     let (fix_dialog, on_compare) = use_fix_dialog(explanation.as_ref(), props);
     let explanation = explanation.as_deref();
 
     // Don't scroll a chapter before the reader has done anything.
-    let may_scroll = !props.is_embedded || !props.player.guided(|run| run.is_explained_on_arrival);
+    let may_scroll = !props.is_embedded || !props.player.guided(|run| run.opened_at_anomaly);
     let card = use_scroll_into_view(explanation, may_scroll);
 
     let is_shown = explanation.is_some();
@@ -65,8 +64,9 @@ pub(super) fn AnomalyCard(props: &AnomalyCardProps) -> Html {
             role={is_shown.then_some("region")} aria-label={is_shown.then_some("A guarantee broke")}>
             <div role="status" class="headline">{ headline }</div>
             if let Some(explanation) = explanation {
-                if explanation.is_long || !explanation.legs.is_empty() {
-                    <ol class="way">{ for (1..).zip(&explanation.legs).map(hop) }</ol>
+                // A long run's labels come later, from the worker. The empty list reserves room for them.
+                if explanation.is_long || !explanation.hop_labels.is_empty() {
+                    { hop_list(&explanation.hop_labels) }
                 }
                 { buttons(explanation, props, &on_compare) }
                 { reasons(explanation, props) }
@@ -82,27 +82,27 @@ pub(super) fn AnomalyCard(props: &AnomalyCardProps) -> Html {
 fn use_explanation_worker(
     player: &SharedPlayer,
     explanation: Option<Rc<AnomalyExplanation>>,
-    on_step: &Callback<GuideStep>,
+    on_event: &Callback<GuideStep>,
 ) {
     let worker = use_mut_ref(|| None::<Worker>);
     let player = player.clone();
-    let on_step = on_step.clone();
+    let on_event = on_event.clone();
     use_effect_with(explanation, move |explanation| {
         // This drops the worker of the previous explanation, which terminates it.
         *worker.borrow_mut() = match explanation {
-            Some(explanation) if explanation.is_partial => start_worker(&player, &explanation.anomaly, &on_step),
+            Some(explanation) if explanation.is_partial => start_worker(&player, &explanation.anomaly, &on_event),
             _ => None,
         };
     });
 }
 
-fn start_worker(player: &SharedPlayer, anomaly: &Anomaly, on_step: &Callback<GuideStep>) -> Option<Worker> {
+fn start_worker(player: &SharedPlayer, anomaly: &Anomaly, on_event: &Callback<GuideStep>) -> Option<Worker> {
     let job = WorkerJob::Explain(player.read(|player| ExplainJob::new(player, anomaly)));
-    let on_report = on_step.reform(GuideStep::Explained);
+    let on_report = on_event.reform(GuideStep::Explained);
     match Worker::start(job, move |report| on_report.emit(report)) {
         Ok(worker) => Some(worker),
         Err(error) => {
-            on_step.emit(GuideStep::Explained(error.into()));
+            on_event.emit(GuideStep::Explained(error.into()));
             None
         }
     }
@@ -142,30 +142,35 @@ fn use_fix_dialog(
 fn use_scroll_into_view(explanation: Option<&AnomalyExplanation>, may_scroll: bool) -> NodeRef {
     let card = use_node_ref();
     let card_ref = card.clone();
-    use_effect_with(
-        explanation.map(|explanation| explanation.anomaly.clone()),
-        move |anomaly| {
-            let find = |selector: &str| card_ref.cast::<Element>()?.query_selector(selector).ok()?;
-            if anomaly.is_some()
-                && may_scroll
-                && let Some(buttons) = find(".verbs")
-            {
-                let is_above = find(".headline").is_some_and(|line| line.get_bounding_client_rect().top() < 0.0);
-                let block = if is_above {
-                    ScrollLogicalPosition::End
-                } else {
-                    ScrollLogicalPosition::Nearest
-                };
-                scroll_to(&buttons, block);
-            }
-        },
-    );
+    let anomaly = explanation.map(|explanation| explanation.anomaly.clone());
+    use_effect_with(anomaly, move |anomaly| {
+        if anomaly.is_some() && may_scroll {
+            scroll_to_buttons(&card_ref);
+        }
+    });
     card
 }
 
-/// Renders the label of a message that is highlighted on the stage.
-fn hop((number, (role, label)): (u32, &(HopRole, String))) -> Html {
-    html! { <li class={AnomalyHighlight::class(*role)} data-number={number.to_string()}>{ label }</li> }
+fn scroll_to_buttons(card: &NodeRef) {
+    let find = |selector: &str| card.cast::<Element>()?.query_selector(selector).ok()?;
+    let Some(buttons) = find(".verbs") else { return };
+
+    // If the user has scrolled past the headline, put the buttons at the bottom of the viewport to reveal it.
+    let is_past_headline = find(".headline").is_some_and(|line| line.get_bounding_client_rect().top() < 0.0);
+    let position = if is_past_headline {
+        ScrollLogicalPosition::End
+    } else {
+        ScrollLogicalPosition::Nearest
+    };
+    scroll_to(&buttons, position);
+}
+
+/// Renders a numbered list of the messages that are highlighted on the stage.
+fn hop_list(labels: &[HopLabel]) -> Html {
+    let items = (1_u32..).zip(labels).map(|(number, HopLabel { role, text })| {
+        html! { <li class={AnomalyHighlight::class(*role)} data-number={number.to_string()}>{ text }</li> }
+    });
+    html! { <ol class="way">{ for items }</ol> }
 }
 
 /// Renders how the anomaly came about, and what prevents it.
@@ -189,7 +194,7 @@ fn reasons(explanation: &AnomalyExplanation, props: &AnomalyCardProps) -> Html {
     }
 }
 
-/// Renders a step. While it is hovered or focused, the figures mark its evidence.
+/// Renders a step. While it is hovered or focused, the figures highlight its evidence.
 fn step_row(step: &ExplainedStep, on_point: &Callback<Evidence>) -> Html {
     let evidence = step.evidence.clone();
     let enter = on_point.reform(move |()| evidence.clone());
@@ -233,7 +238,7 @@ fn buttons(
             <button data-testid={has_fix.then_some("compare-fix")} disabled={!has_fix} onclick={compare}>
                 { "Compare with the fix" }
             </button>
-            { stop_switch(stops, &props.on_step) }
+            { stop_switch(stops, &props.on_event) }
         </div>
     }
 }
@@ -247,8 +252,8 @@ fn send_and_refocus(send: &Callback<Command>, command: Command) -> Callback<Mous
 }
 
 /// Renders the switch that sets whether runs stop when a guarantee breaks.
-pub(super) fn stop_switch(stops: bool, on_step: &Callback<GuideStep>) -> Html {
-    let onclick = on_step.reform(move |_: MouseEvent| {
+pub(super) fn stop_switch(stops: bool, on_event: &Callback<GuideStep>) -> Html {
+    let onclick = on_event.reform(move |_: MouseEvent| {
         save_setting(STOP_SETTING, !stops);
         GuideStep::StopAtAnomalies(!stops)
     });

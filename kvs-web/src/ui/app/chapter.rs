@@ -1,5 +1,5 @@
-//! The layout of a plain run, without a scene, that is embedded in a chapter. It has to fit in a column of text, so
-//! the larger panels are collapsed.
+//! The layout that the [`App`] uses for a plain run, without a scene, that is embedded in a chapter. It has to fit in a
+//! column of text, so the larger panels are collapsed.
 
 use kvs_draw::command::Command;
 use kvs_draw::player::Player;
@@ -38,14 +38,14 @@ impl App {
                 } else {
                     { self.panels.render(PanelGroup::Messages, || self.message_list(ctx)) }
                 }
-                { self.transport(ctx) }
+                { self.playback_controls(ctx) }
                 <Disclosure summary="Requests">
                     <Operations player={self.player.clone()} {send} selected={self.selection} />
                 </Disclosure>
                 <Disclosure summary="Guarantees">
                     { self.verdict(ctx) }
                     <Guarantees player={self.player.clone()} verdicts={self.verdicts.clone()} {on_point}>
-                        { self.stops_switch(ctx) }
+                        { self.stop_setting(ctx) }
                     </Guarantees>
                 </Disclosure>
                 { self.panels.render(PanelGroup::PlaygroundLink, || self.playground_link(embedding)) }

@@ -1,4 +1,5 @@
-//! The code beside the picture: the function that has sent the selected message, or that has just run.
+//! The methods of [`App`] that render the code viewer. It shows the function of the store that has sent the selected
+//! message, or that has just run. [`code`] chooses the line.
 
 use kvs_draw::Selection;
 use kvs_lesson::library::AuthorFile;
@@ -72,9 +73,9 @@ impl App {
 }
 
 fn describe(executed: &ExecutedLine) -> String {
-    if executed.is_ahead {
-        format!("This code runs next: {}", executed.words)
+    if executed.is_upcoming {
+        format!("This code runs next: {}", executed.description)
     } else {
-        format!("This code ran at {}: {}", clock(executed.time), executed.words)
+        format!("This code ran at {}: {}", clock(executed.time), executed.description)
     }
 }

@@ -1,5 +1,5 @@
-//! Drawers: the optional panels beside the stage, and the buttons that open them. Several drawers can be open at once,
-//! with the newest on top.
+//! Drawers are the optional panels beside the stage. Several can be open at once, with the newest on top. This module
+//! has the methods with which the [`App`] opens and renders them.
 
 use yew::prelude::*;
 
@@ -23,7 +23,7 @@ pub enum Drawer {
     Servers,
     /// The messages in flight, and the event log.
     Events,
-    /// The code that has just run. It opens in place of a picture.
+    /// The code that has just run.
     Code,
     /// The search for a run that breaks a guarantee.
     Search,
@@ -103,7 +103,7 @@ impl App {
     }
 
     /// Renders the button that opens a drawer.
-    pub(super) fn opener(&self, ctx: &Context<Self>, drawer: Drawer) -> Html {
+    pub(super) fn drawer_button(&self, ctx: &Context<Self>, drawer: Drawer) -> Html {
         let testid = format!("open-{}", drawer.name());
         let is_open = self.drawers.contains(&drawer);
         let onclick = ctx.link().callback(move |_: MouseEvent| Msg::ToggleDrawer(drawer));
@@ -115,7 +115,7 @@ impl App {
     }
 
     /// Renders the buttons beside the time controls.
-    pub(super) fn openers(&self, ctx: &Context<Self>) -> Html {
+    pub(super) fn drawer_buttons(&self, ctx: &Context<Self>) -> Html {
         use Drawer::{Code, Events, Guarantees, Help, Load, Requests, Schedule, Search, Servers, Share};
         let comparison = self.panels.render(PanelGroup::Comparison, || {
             let link = self
@@ -126,19 +126,19 @@ impl App {
             }
         });
         let in_menu = [Servers, Requests, Events, Code, Guarantees, Load, Schedule, Help];
-        let menu_items = html! { <>{ for in_menu.map(|drawer| self.opener(ctx, drawer)) }{ comparison }</> };
+        let menu_items = html! { <>{ for in_menu.map(|drawer| self.drawer_button(ctx, drawer)) }{ comparison }</> };
 
         html! {
             <div class="openers" role="group" aria-label="Panels">
-                { for [Search, Share].map(|drawer| self.opener(ctx, drawer)) }
+                { for [Search, Share].map(|drawer| self.drawer_button(ctx, drawer)) }
                 { menu("more", "opener opens", "Tools".into(), menu_items) }
             </div>
         }
     }
 
     /// Renders the open drawers, the newest first.
-    pub(super) fn open_drawers(&self, ctx: &Context<Self>) -> Html {
-        // The layouts place the code viewer themselves.
+    pub(super) fn drawer_stack(&self, ctx: &Context<Self>) -> Html {
+        // The code viewer opens like a drawer, but isn't part of this stack. Each layout renders it with `App::code`.
         self.drawers
             .iter()
             .filter(|&&drawer| drawer != Drawer::Code)
@@ -176,7 +176,7 @@ impl App {
                 let verdicts = self.verdicts.clone();
                 html! {
                     <guarantees::Guarantees {player} {verdicts} {on_point} shows_summary=true>
-                        { self.stops_switch(ctx) }
+                        { self.stop_setting(ctx) }
                     </guarantees::Guarantees>
                 }
             }
@@ -188,7 +188,7 @@ impl App {
                 html! {
                     <section class="panel">
                         <h2>{ "Search for a failure" }</h2>
-                        <search::SearchPanel {player} {send} on_step={ctx.link().callback(Msg::Step)} />
+                        <search::SearchPanel {player} {send} on_step={ctx.link().callback(Msg::Guide)} />
                     </section>
                 }
             }

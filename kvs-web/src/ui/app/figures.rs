@@ -1,7 +1,8 @@
-//! The figure: a second picture of the run beside the stage, such as a timeline or the hash ring.
+//! The [`App`]'s figure: a second picture of the run beside the stage, such as a timeline or the hash ring.
 //!
-//! Figures are interactive. Clicking or dragging along a time axis seeks, clicking an arrow selects its message, and
-//! dragging a spare server onto the ring adds its shard. [`FigurePointer`] turns these pointer events into messages.
+//! Figures are interactive. Clicking or dragging along a time axis seeks, and clicking an arrow selects its message. A
+//! *spare* server, which holds no keys yet, can be dragged onto the ring to add its shard. [`FigurePointer`] turns
+//! these pointer events into [`Msg`]s for the app.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -28,6 +29,13 @@ use crate::ui::panels::{field_value, open_list};
 
 /// A pressed pointer that moves farther than this is dragging, not clicking.
 const DRAG_THRESHOLD_PX: i32 = 4;
+
+/// The SVG attribute with the time of a message, an operation or a fault, in microseconds.
+const TIME_ATTRIBUTE: &str = "data-go";
+/// The SVG attribute with the ID of a message.
+const MESSAGE_ATTRIBUTE: &str = "data-id";
+/// The SVG attribute with an operation's index in the history.
+const OPERATION_ATTRIBUTE: &str = "data-operation";
 
 impl App {
     /// Renders the frame of the figure. Where the user can choose the store, it also has a menu of figures.
@@ -59,7 +67,7 @@ impl App {
 
         let onchange = ctx
             .link()
-            .callback(|event: Event| Msg::Figure(Figure::named(&field_value(&event))));
+            .callback(|event: Event| Msg::ShowFigure(Figure::named(&field_value(&event))));
         html! {
             <header>
                 <select class="title" aria-label="Figure" data-testid="choose-figure" onkeydown={open_list} {onchange}>
@@ -100,6 +108,8 @@ pub(super) struct FigureCanvas {
 }
 
 impl FigureCanvas {
+    /// Draws the next picture with `evidence` highlighted. Also hands its time axis to the pointer, which needs the
+    /// axis to turn positions into times.
     fn prepare(&mut self, run: &GuidedPlayer, evidence: &Evidence) {
         self.canvas.prepare(|width, height| {
             let mut pointer = self.pointer.borrow_mut();
@@ -118,10 +128,10 @@ impl FigureCanvas {
             }
 
             for operation in &evidence.operations {
-                highlight(&mut drawing.root, "data-operation", &operation.to_string());
+                highlight(&mut drawing.root, OPERATION_ATTRIBUTE, &operation.to_string());
             }
             for instant in &evidence.instants {
-                highlight(&mut drawing.root, "data-go", &instant.as_us().to_string());
+                highlight(&mut drawing.root, TIME_ATTRIBUTE, &instant.as_us().to_string());
             }
             drawing.root
         });
@@ -254,8 +264,8 @@ fn spare_server_at(event: &PointerEvent) -> Option<NodeId> {
 fn clicked_part(event: &MouseEvent) -> Option<(Time, Selection)> {
     let target = event.target_dyn_into::<Element>()?.closest("[data-go]").ok()??;
     let number = |name: &str| target.get_attribute(name)?.parse::<u64>().ok();
-    let selection = number("data-id").map_or(Selection::Nothing, |id| Selection::Message(Sequence(id)));
-    Some((Time::from_us(number("data-go")?), selection))
+    let selection = number(MESSAGE_ATTRIBUTE).map_or(Selection::Nothing, |id| Selection::Message(Sequence(id)));
+    Some((Time::from_us(number(TIME_ATTRIBUTE)?), selection))
 }
 
 /// Sets `data-pointed` on every element of the tree whose `attribute` has the value `wanted`.
@@ -268,7 +278,7 @@ fn highlight(element: &mut markup::Element, attribute: &str, wanted: &str) {
         // Faults are looked up by their time, so skip any message or operation that happens to have the same time.
         let is_other_kind = attributes
             .iter()
-            .any(|(name, _)| name != attribute && (name == "data-id" || name == "data-operation"));
+            .any(|(name, _)| name != attribute && (name == MESSAGE_ATTRIBUTE || name == OPERATION_ATTRIBUTE));
         let marker = ("data-pointed".into(), String::new());
         if !is_other_kind && !attributes.contains(&marker) {
             attributes.push(marker);

@@ -1,4 +1,5 @@
-//! Keyboard shortcuts: when they apply, and what they do. [`crate::model::keymap`] maps the keys to actions.
+//! The methods of [`App`] for keyboard shortcuts: when they apply, and what they do. [`crate::model::keymap`] maps the
+//! keys to actions.
 
 use kvs_draw::Selection;
 use kvs_draw::command::Command;
@@ -15,10 +16,14 @@ use crate::ui::panels::popover;
 impl App {
     /// Whether a shortcut currently applies. If it doesn't, its key is left to the browser.
     pub(super) fn accepts_key(&self, action: KeyAction) -> bool {
-        // A scene has no time controls and no drawers.
+        // A scene has no time controls and no drawers, so only these shortcuts work in it.
         let is_for_scene = matches!(
             action,
-            KeyAction::TogglePlay | KeyAction::Pick(_) | KeyAction::Crash | KeyAction::Isolate | KeyAction::Escape
+            KeyAction::TogglePlay
+                | KeyAction::SelectServer(_)
+                | KeyAction::Crash
+                | KeyAction::Isolate
+                | KeyAction::Escape
         );
         if self.has_scene() && !is_for_scene {
             return false;
@@ -35,7 +40,7 @@ impl App {
     /// Executes a shortcut. Returns whether the app must render again.
     pub(super) fn handle_key(&mut self, ctx: &Context<Self>, action: KeyAction) -> bool {
         match action {
-            KeyAction::Pick(index) => {
+            KeyAction::SelectServer(index) => {
                 if index < self.player.read(|player| player.config().servers) {
                     self.select(Selection::Node(NodeId(index)));
                 }

@@ -18,9 +18,9 @@ pub(super) fn listeners(ctx: &Context<App>) -> Vec<EventListener> {
         return Vec::new();
     };
 
-    let mut listeners = vec![forward(ctx, &window, "resize", || Msg::Resized)];
+    let mut listeners = vec![forward(ctx, &window, "resize", || Msg::DisplayChanged)];
     if let Some(query) = reduced_motion_query() {
-        listeners.push(forward(ctx, &query, "change", || Msg::Resized));
+        listeners.push(forward(ctx, &query, "change", || Msg::DisplayChanged));
     }
     if let Some(document) = document() {
         listeners.push(forward(ctx, &document, "visibilitychange", || Msg::VisibilityChanged));

@@ -2,7 +2,8 @@
 
 use kvs_draw::player::Player;
 
-/// Threshold in MB above which past states are dropped. The browser needs more memory than that for the page itself.
+/// The size of the WebAssembly memory above which past states are first dropped. The browser's own memory for the page
+/// comes on top of this.
 const INITIAL_THRESHOLD_MB: usize = 128;
 /// How much the memory may grow in MB before past states are dropped again.
 const GROWTH_MB: usize = 8;

@@ -26,7 +26,7 @@ pub enum Msg {
     /// Apply a command.
     Command(Command),
     /// Pass a user's action or a worker's report on to the [`GuidedPlayer`].
-    Step(GuideStep),
+    Guide(GuideStep),
     /// An animation frame has arrived, with this timestamp in milliseconds.
     Frame(f64),
     /// Select a node, link or message.
@@ -36,14 +36,14 @@ pub enum Msg {
     /// Add the shard that this spare server belongs to.
     AddShard(NodeId),
     /// Bring a pane of the scene to the front.
-    Pane(Pane),
+    ShowPane(Pane),
     /// Draw the pictures again.
     Redraw,
     /// A script changed the player.
-    Changed(Changes),
-    /// Highlight something in the picture that the text refers to.
+    ChangedByScript(Changes),
+    /// Highlight the node, link or messages that the text of the embedding page refers to.
     Highlight(Highlight),
-    /// Whether the run is scrolled into view.
+    /// The app has been scrolled into the viewport (`true`) or out of it (`false`).
     InSight(bool),
     /// Highlight operations in the timeline, by their positions in the history.
     ShowOperations(Vec<usize>),
@@ -54,15 +54,15 @@ pub enum Msg {
     /// Open a drawer, or close it if it is open.
     ToggleDrawer(Drawer),
     /// Show this figure beside the stage. `None` hides the figure.
-    Figure(Option<Figure>),
+    ShowFigure(Option<Figure>),
     /// Show this tab beside the stage.
-    Tab(SideTab),
+    ShowTab(SideTab),
     /// The guarantees have been judged.
     Judged(Rc<Verdicts>),
-    /// The workbench reports whether the reader has solved its hole, or has asked for the answer.
+    /// The workbench reports whether its coding exercise is solved, and if so, by the reader's code or by the author's.
     Solved(Option<Success>),
     /// The window was resized, or the user's preference for reduced motion changed.
-    Resized,
+    DisplayChanged,
     /// The tab was hidden or shown again.
     VisibilityChanged,
     /// Show a notice. `None` dismisses the current notice.
@@ -74,11 +74,11 @@ impl App {
     pub(super) fn handle_message(&mut self, ctx: &Context<Self>, msg: Msg) -> bool {
         match msg {
             Msg::Command(command) => self.apply_command(ctx, command),
-            Msg::Step(step) => self.apply_step(ctx, step),
+            Msg::Guide(event) => self.handle_guide_event(ctx, event),
             Msg::Select(selection) => self.select(selection),
             Msg::AddShard(server) => self.add_shard(ctx, server),
             Msg::Redraw => {}
-            Msg::Changed(changes) => {
+            Msg::ChangedByScript(changes) => {
                 self.player.guided_mut(|run| run.on_external_change(changes));
                 self.notice = None;
                 self.after_change(ctx, changes);
@@ -93,14 +93,14 @@ impl App {
                     self.apply_command(ctx, Command::Pause);
                 }
             }
-            Msg::Figure(figure) => self.set_figure(ctx, figure),
-            Msg::Tab(tab) => {
+            Msg::ShowFigure(figure) => self.set_figure(ctx, figure),
+            Msg::ShowTab(tab) => {
                 self.tab = Some(tab);
                 let figure = (tab == SideTab::Figures).then(|| self.player.guided(GuidedPlayer::shown_figure));
                 self.set_figure(ctx, figure);
             }
             Msg::Judged(verdicts) => self.verdicts = Some(verdicts),
-            Msg::Resized => self
+            Msg::DisplayChanged => self
                 .player
                 .guided_mut(|run| run.reduces_motion = prefers_reduced_motion()),
             Msg::Notice(notice) => self.notice = notice,
@@ -109,7 +109,7 @@ impl App {
             Msg::Frame(now_ms) => return self.handle_frame(ctx, now_ms),
             Msg::Gesture(gesture) => return self.handle_gesture(ctx, gesture),
             Msg::Key(action) => return self.handle_key(ctx, action),
-            Msg::Pane(pane) => {
+            Msg::ShowPane(pane) => {
                 let previous = self.pane.replace(pane);
                 return previous != Some(pane);
             }
@@ -136,14 +136,14 @@ impl App {
         true
     }
 
-    fn apply_step(&mut self, ctx: &Context<Self>, step: GuideStep) {
-        match step {
+    fn handle_guide_event(&mut self, ctx: &Context<Self>, event: GuideStep) {
+        match event {
             GuideStep::ShowExample(_) | GuideStep::RunExperiment(_) => self.bring_into_view(".stage"),
             // Forget the reader's choice of pane, so that the result of the search comes to the front.
             GuideStep::Searched(JobReport::Found(_)) => self.pane = None,
             _ => {}
         }
-        self.change_run(ctx, |run| run.step(step));
+        self.change_run(ctx, |run| run.handle_event(event));
     }
 
     fn add_shard(&mut self, ctx: &Context<Self>, server: NodeId) {

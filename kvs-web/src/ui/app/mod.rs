@@ -9,8 +9,9 @@
 //! - `stage`, `figures`, `code`, `drawers` and `anomaly_card` render the parts that the layouts share.
 //! - `address` and `solved` keep the browser and the embedding page informed.
 //!
-//! Hooks for tests and scripts: `[data-node=Lima]`, `[data-link=Tokyo-Lima]`, `[data-message="17"]` in the picture;
-//! `[data-guarantee=…]` has `data-verdict`; controls and panels have a `data-testid`.
+//! Tests and scripts can rely on these selectors: `[data-node=Lima]`, `[data-link=Tokyo-Lima]` and
+//! `[data-message="17"]` on the stage, `[data-guarantee]` with its `data-verdict`, and the `data-testid` of each
+//! control and panel.
 
 mod address;
 mod animation;
@@ -138,7 +139,7 @@ pub struct App {
     needs_paint: bool,
     frames: FrameLoop,
     /// The timestamp of the last frame that rendered panels.
-    panels_drawn_ms: f64,
+    panels_rendered_ms: f64,
     panels: PanelCache,
     /// The pending update of the URL.
     address_timer: Option<Timeout>,
@@ -146,7 +147,8 @@ pub struct App {
     is_in_sight: bool,
     /// The element to show and focus after the next render, as a selector.
     next_focus: Option<&'static str>,
-    /// Who has solved the scene. It is remembered so that each solution is reported only once.
+    /// Whether the reader has solved the scene or has been shown the author's solution. This is remembered so that the
+    /// embedding page is told only once.
     solved_by: Option<Success>,
     memory: MemoryMonitor,
     _listeners: Vec<EventListener>,
@@ -162,7 +164,7 @@ impl Component for App {
         let mut drawers = Vec::new();
         if let AppLocation::Page(visit) = location {
             notice = visit.error.clone();
-            if visit.start.searches {
+            if visit.start.opens_search {
                 drawers = Drawer::FOR_SEARCH.to_vec();
             }
         }
@@ -180,7 +182,7 @@ impl Component for App {
             figure: FigureCanvas::default(),
             needs_paint: true,
             frames: FrameLoop::default(),
-            panels_drawn_ms: 0.0,
+            panels_rendered_ms: 0.0,
             panels: PanelCache::default(),
             address_timer: None,
             is_in_sight: true,
@@ -192,7 +194,8 @@ impl Component for App {
     }
 
     fn update(&mut self, ctx: &Context<Self>, msg: Msg) -> bool {
-        // Frames and verdicts arrive all the time while the run plays, so they only update the panels that are due.
+        // Frames and verdicts arrive all the time while the run plays. Rendering every panel for each of them would be
+        // too slow, so they leave the panel cache valid. Any other message invalidates it.
         let is_periodic = match msg {
             Msg::Frame(_) => true,
             Msg::Judged(_) => self.is_moving(),
@@ -232,7 +235,7 @@ impl Component for App {
             }
             AppLocation::Page(_) => self.page(ctx),
         };
-        self.panels.rendered();
+        self.panels.finish_render();
         html
     }
 
@@ -244,14 +247,7 @@ impl Component for App {
 
         if self.needs_paint {
             self.needs_paint = false;
-            let size = self.stage.canvas.size();
-            self.prepare_figure();
-            self.paint_stage();
-            self.show_figure();
-            // On a phone, the height of a scene's stage depends on the servers and buttons in it.
-            if self.has_scene() && self.stage.canvas.size() != size {
-                ctx.link().send_message(Msg::Redraw);
-            }
+            self.paint_pictures(ctx);
         }
 
         if let Some(selector) = self.next_focus.take()
@@ -260,7 +256,7 @@ impl Component for App {
             focus::scroll_to(&element, ScrollLogicalPosition::Nearest);
             focus::focus_on(&element);
         }
-        self.report_scene(ctx);
+        self.report_if_solved(ctx);
     }
 }
 
@@ -273,6 +269,20 @@ impl App {
     fn invalidate_all(&mut self) {
         self.panels.invalidate_all();
         self.needs_paint = true;
+    }
+
+    /// Paints the stage and the figure.
+    fn paint_pictures(&mut self, ctx: &Context<Self>) {
+        let size = self.stage.canvas.size();
+        self.prepare_figure();
+        self.paint_stage();
+        self.show_figure();
+
+        // On a phone, the height of a scene's stage depends on the servers and buttons in it. So painting can resize
+        // the stage, which then has to be painted again at its new size.
+        if self.has_scene() && self.stage.canvas.size() != size {
+            ctx.link().send_message(Msg::Redraw);
+        }
     }
 
     fn apply_command(&mut self, ctx: &Context<Self>, command: Command) {
@@ -315,7 +325,7 @@ impl App {
         if changes.recording || (changes.any() && !is_playing) {
             self.sync_address(ctx);
         }
-        // During a long seek, panels don't show the moments in between.
+        // `touch` makes the panels render again. Wait with that until a long seek has reached its destination.
         if !self.player.read(Player::is_seeking) {
             self.player.touch();
         }
@@ -360,8 +370,8 @@ fn start_player(location: &AppLocation) -> SharedPlayer {
         run.stops_at_anomalies = load_stop_setting();
         // A new player accepts any run, so there is no error to show.
         let _changes = match location {
-            AppLocation::Chapter(_) | AppLocation::Front => run.arrive([]),
-            AppLocation::Page(visit) => run.visit(&visit.start),
+            AppLocation::Chapter(_) | AppLocation::Front => run.begin([]),
+            AppLocation::Page(visit) => run.open(&visit.start),
         };
         run.player.set_step_limit(STEP_LIMIT);
     });

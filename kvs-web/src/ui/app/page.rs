@@ -1,4 +1,4 @@
-//! The layouts of a run on the playground's own page and on the front page.
+//! The layouts that the [`App`] uses on the playground's own page and on the front page.
 
 use yew::prelude::*;
 
@@ -15,23 +15,23 @@ impl App {
     /// controls. The side column has explanations, drawers and tabs.
     pub(super) fn page(&self, ctx: &Context<Self>) -> Html {
         html! {
-            <div class={classes!("page", "lab", self.allowed_class())}>
+            <div class={classes!("page", "lab", self.allowed_anomaly_class())}>
                 { nav("Zoo") }
                 { self.notice_bar(ctx) }
                 <main>
                     <div class="about">
                         { self.type_bar(ctx) }
                         <div class="about-openers">
-                            { self.opener(ctx, Drawer::Embed) }
-                            { self.opener(ctx, Drawer::Options) }
+                            { self.drawer_button(ctx, Drawer::Embed) }
+                            { self.drawer_button(ctx, Drawer::Options) }
                         </div>
                     </div>
                     { self.stage(ctx) }
-                    { self.verdict_line(ctx) }
-                    <div class="controls">{ self.transport(ctx) }{ self.openers(ctx) }</div>
+                    { self.verdict_and_experiments(ctx) }
+                    <div class="controls">{ self.playback_controls(ctx) }{ self.drawer_buttons(ctx) }</div>
                     <div class="side">
                         { self.anomaly_card(ctx) }
-                        { self.open_drawers(ctx) }
+                        { self.drawer_stack(ctx) }
                         { self.code(ctx) }
                         { self.tabs(ctx) }
                     </div>
@@ -55,7 +55,7 @@ impl App {
         self.panels.render(PanelGroup::Verdict, || {
             let on_why = ctx
                 .link()
-                .callback(|_: MouseEvent| Msg::Step(GuideStep::ReturnToAnomaly));
+                .callback(|_: MouseEvent| Msg::Guide(GuideStep::ReturnToAnomaly));
             let on_verdicts = ctx.link().callback(Msg::Judged);
             html! { <VerdictLine player={self.player.clone()} {on_verdicts} {on_why} /> }
         })
@@ -63,10 +63,10 @@ impl App {
 
     /// Renders the switch "Stop when a guarantee breaks". It is left out while an anomaly is explained, because the
     /// explanation has the same switch.
-    pub(super) fn stops_switch(&self, ctx: &Context<Self>) -> Html {
+    pub(super) fn stop_setting(&self, ctx: &Context<Self>) -> Html {
         self.player.guided(|run| match run.explanation.as_ref() {
             Some(_) => Html::default(),
-            None => stop_switch(run.stops_at_anomalies, &ctx.link().callback(Msg::Step)),
+            None => stop_switch(run.stops_at_anomalies, &ctx.link().callback(Msg::Guide)),
         })
     }
 }

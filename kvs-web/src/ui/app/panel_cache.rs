@@ -1,7 +1,8 @@
 //! Spreads the rendering of panels over several frames.
 //!
-//! Rendering all panels at once would make the animation stutter. So while the run plays, groups of panels take turns:
-//! a group renders when its turn comes, and otherwise reuses its cached HTML. After a user's action, all groups render.
+//! Rendering all panels at once would make the animation stutter. So the [groups of panels](PanelGroup) are divided
+//! into [`BATCHES`] *batches*, which take turns while the run plays. A frame renders at most one batch, and the other
+//! groups reuse their cached HTML. After a user's action, all groups render.
 
 use std::cell::{Cell, RefCell};
 
@@ -38,16 +39,17 @@ pub(super) enum PanelGroup {
     Comparison,
 }
 
-/// The number of turns in a round. Each group renders once per round, except for the groups that contain links.
-pub(super) const TURNS: u32 = 4;
+/// The number of batches that take turns.
+pub(super) const BATCHES: u32 = 4;
 
-/// The number of turns between two updates of a link. Links are slow to compute, since they can encode a whole run.
-const LINK_EVERY: u32 = 8 * TURNS;
+/// Groups that contain a link belong to no batch, and only render once per this many batches. Links are slow to
+/// compute, since they can encode a whole run.
+const BATCHES_PER_LINK_UPDATE: u32 = 8 * BATCHES;
 
-/// The panels as they were last rendered, and whose turn it is.
+/// The HTML of each group as it was last rendered. It uses cells because Yew's `view` only gets `&self`.
 #[derive(Default)]
 pub(super) struct PanelCache {
-    turn: u32,
+    batches_started: u32,
     /// Whether the cached HTML may be reused. If not, the next render updates all groups.
     is_valid: Cell<bool>,
     cached: RefCell<Vec<(PanelGroup, Html)>>,
@@ -75,20 +77,20 @@ impl PanelCache {
             return true;
         }
 
-        let turn_in_round = match group {
+        let batch = match group {
             PanelGroup::Drawer(Drawer::Share | Drawer::Embed) | PanelGroup::PlaygroundLink | PanelGroup::Comparison => {
-                return self.turn.is_multiple_of(LINK_EVERY);
+                return self.batches_started.is_multiple_of(BATCHES_PER_LINK_UPDATE);
             }
             PanelGroup::Time | PanelGroup::Messages | PanelGroup::Drawer(Drawer::Events) => 0,
             PanelGroup::Figure | PanelGroup::Shards | PanelGroup::Overview => 1,
             PanelGroup::Verdict | PanelGroup::Experiments | PanelGroup::Drawer(_) => 2,
             PanelGroup::Request | PanelGroup::Caption => 3,
         };
-        self.turn % TURNS == turn_in_round
+        self.batches_started % BATCHES == batch
     }
 
-    pub(super) fn next_turn(&mut self) {
-        self.turn = self.turn.wrapping_add(1);
+    pub(super) fn next_batch(&mut self) {
+        self.batches_started = self.batches_started.wrapping_add(1);
     }
 
     /// Makes the next render update all groups.
@@ -96,8 +98,8 @@ impl PanelCache {
         self.is_valid.set(false);
     }
 
-    /// Records that a render has finished, so that the groups take turns again.
-    pub(super) fn rendered(&self) {
+    /// Records that the cache is up to date, so that the next render only updates the groups that are due.
+    pub(super) fn finish_render(&self) {
         self.is_valid.set(true);
     }
 }

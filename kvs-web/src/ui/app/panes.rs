@@ -28,7 +28,7 @@ pub(super) fn tabs(ctx: &Context<App>, playthrough: &Playthrough, panes: &[Pane]
         };
         html! {
             <button aria-pressed={(pane == front).to_string()} data-pane={name(pane)}
-                onclick={ctx.link().callback(move |_: MouseEvent| Msg::Pane(pane))}>{ label }</button>
+                onclick={ctx.link().callback(move |_: MouseEvent| Msg::ShowPane(pane))}>{ label }</button>
         }
     };
     html! {

@@ -1,8 +1,10 @@
-//! The layout of a scene: a run that an author has scripted, with captions, questions and tasks for the reader.
+//! The layout that the [`App`] uses for a scene: a run that an author has scripted, with captions, questions and tasks
+//! for the reader. The reader's progress through the scene is its [`Playthrough`].
 //!
-//! A scene is rendered in two layers. Its *body* is usually the stage between two texts, but can also be a puzzle or
-//! an ordering game. If the scene is about code, the body is wrapped in a workbench, where the reader edits the code,
-//! or put beside a listing, where the reader switches safety rules off.
+//! A scene is rendered in two layers. Its *body* is usually the stage between two texts. It can also be a puzzle, or a
+//! *game* in which the reader puts the operations of a history in order. If the scene is about code, the body is
+//! wrapped in a workbench, where the reader edits the code. Or it is put beside a listing for an
+//! [*experiment*](RuleExperiment), in which the reader switches safety rules off.
 
 use kvs_lesson::playthrough::{Pane, PassageState, Playthrough, RuleExperiment, RunDiagram, SceneStep};
 use kvs_lesson::puzzle::Turn;
@@ -56,7 +58,7 @@ impl<'a> SceneView<'a> {
             .collect();
         let panes = playthrough.panes(run.figure, run.shows_code);
         let front_pane = playthrough.front_pane(&panes, app.pane);
-        let on_step = ctx.link().callback(|step| Msg::Step(GuideStep::Scene(step)));
+        let on_step = ctx.link().callback(|step| Msg::Guide(GuideStep::Scene(step)));
         Self {
             app,
             ctx,
@@ -124,6 +126,7 @@ impl<'a> SceneView<'a> {
     }
 
     fn puzzle(&self, diagram: &RunDiagram) -> Html {
+        // A scene is locked while it shows a puzzle, but the reader may still change its settings.
         let settings = SceneControls {
             disabled: false,
             ..self.controls()
@@ -246,10 +249,11 @@ impl<'a> SceneView<'a> {
     /// Renders the listing with its switches, and the search for a run that fails without the disabled rules.
     fn listing_and_search(&self, experiment: &RuleExperiment) -> Html {
         let link = self.ctx.link();
-        let on_step = link.callback(|step| Msg::Step(GuideStep::Scene(SceneStep::Experiment(step))));
-        let on_report = link.callback(|report| Msg::Step(GuideStep::Searched(report)));
+        let on_step = link.callback(|step| Msg::Guide(GuideStep::Scene(SceneStep::Experiment(step))));
+        let on_report = link.callback(|report| Msg::Guide(GuideStep::Searched(report)));
 
-        // Beside a diagram, mark the line where a disabled rule would have acted. Otherwise, mark the current line.
+        // If the scene shows the diagram of a failure or a puzzle, highlight the line of the listing at which a
+        // disabled rule would have acted. Otherwise, highlight the line that has just run.
         let failure = experiment.failure().map(|(_, diagram)| diagram);
         let marked_line = match failure.or(self.playthrough.puzzle_diagram()) {
             Some(diagram) => diagram.missing_rule(),
@@ -271,12 +275,13 @@ impl<'a> SceneView<'a> {
             on_step,
             ..
         } = self;
-        let head = playthrough.text_above();
-        let back_label = if head.is_other_ending {
+        let current_text = playthrough.text_above();
+        let back_label = if current_text.is_other_ending {
             "◀ From the start"
         } else {
             "◀ Without the fix"
         };
+        // A scene can begin with games. Once the reader is past them, a link leads back.
         let has_left_games = playthrough.game().is_none() && !playthrough.scene().games.is_empty();
         let has_workbench = playthrough.scene().header.has_workbench();
         let can_take_over = playthrough.puzzle_diagram().is_none() && !has_workbench && app.authors_file().is_none();
@@ -284,7 +289,7 @@ impl<'a> SceneView<'a> {
 
         html! {
             <p class="scene-links">
-                if head.is_second_part {
+                if current_text.is_second_part {
                     <button class="quiet" data-testid="scene-back" onclick={on_step.reform(|_| SceneStep::Back)}>
                         { back_label }
                     </button>

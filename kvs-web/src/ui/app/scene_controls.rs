@@ -127,13 +127,13 @@ impl SceneControls<'_> {
             let state = ControlState {
                 position: self.playthrough.control_position(index, player),
                 disabled: self.disabled,
-                on_move: self.on_step.reform(move |position| SceneStep::SetControl {
+                on_pick: self.on_step.reform(move |position| SceneStep::SetControl {
                     control: index,
                     position,
                 }),
             };
             settings.push(match control {
-                Control::Setting(setting) => state.option_control(setting, player),
+                Control::Setting(control) => state.option_control(control, player),
                 Control::Slider(slider) => state.number_slider(slider, player),
             });
         }
@@ -147,30 +147,31 @@ struct ControlState {
     position: Option<usize>,
     disabled: bool,
     /// Called with the index of the value that the reader picks.
-    on_move: Callback<usize>,
+    on_pick: Callback<usize>,
 }
 
 impl ControlState {
     /// Renders the kind of control that suits an option of the store.
-    fn option_control(&self, setting: &OptionControl, player: &Player) -> Html {
-        if setting.is_range {
-            return self.slider(setting.option, &setting.label, &setting.values);
+    fn option_control(&self, control: &OptionControl, player: &Player) -> Html {
+        if control.is_range {
+            return self.slider(control.option, &control.label, &control.values);
         }
 
         let option = player
             .config()
             .options()
-            .find(|(option, _)| option.name == setting.option);
+            .find(|(option, _)| option.name == control.option);
         match option.map(|(option, _)| option.kind) {
-            Some(OptionKind::Switch) => self.switch(setting),
-            Some(OptionKind::Choice(labels)) => self.choice(setting, labels),
-            _ => self.choice(setting, &[]),
+            Some(OptionKind::Switch) => self.switch(control),
+            Some(OptionKind::Choice(labels)) => self.choice(control, labels),
+            _ => self.choice(control, &[]),
         }
     }
 
     fn number_slider(&self, slider: &Slider, player: &Player) -> Html {
         let mut numbers: Vec<String> = slider.positions.iter().map(|(number, _)| number.to_string()).collect();
-        // The reader can also turn a clock on the stage, to any offset, so a clock's slider shows the actual value.
+        // A slider may set a server's clock offset. The reader can also drag that clock on the stage, to an offset
+        // between the slider's positions, so label the current position with the actual offset.
         if let Some(position) = self.position
             && let Some(offset) = slider_clock_offset(slider, player)
         {
@@ -180,10 +181,10 @@ impl ControlState {
     }
 
     fn slider(&self, name: &'static str, label: &str, values: &[String]) -> Html {
-        let on_move = self.on_move.clone();
+        let on_pick = self.on_pick.clone();
         let oninput = move |event: InputEvent| {
             if let Ok(position) = field_value(&event).parse() {
-                on_move.emit(position);
+                on_pick.emit(position);
             }
         };
         let shown = self.position.map_or("–", |position| &values[position]).to_owned();
@@ -198,37 +199,37 @@ impl ControlState {
         }
     }
 
-    fn switch(&self, setting: &OptionControl) -> Html {
-        let is_on = self.position.is_some_and(|position| setting.values[position] == "on");
+    fn switch(&self, control: &OptionControl) -> Html {
+        let is_on = self.position.is_some_and(|position| control.values[position] == "on");
         let other_position = if self.position == Some(0) { 1 } else { 0 };
-        let onclick = self.on_move.reform(move |_: MouseEvent| other_position);
+        let onclick = self.on_pick.reform(move |_: MouseEvent| other_position);
         html! {
             <button class="switch" role="switch" aria-checked={is_on.to_string()}
-                data-testid={format!("scene-{}", setting.option)} disabled={self.disabled} {onclick}>
-                <i aria-hidden="true"></i>{ &setting.label }
+                data-testid={format!("scene-{}", control.option)} disabled={self.disabled} {onclick}>
+                <i aria-hidden="true"></i>{ &control.label }
             </button>
         }
     }
 
     /// Renders a button for each value. `labels` maps values to their labels; any other value is its own label.
-    fn choice(&self, setting: &OptionControl, labels: &[(&str, &str)]) -> Html {
-        let buttons = setting.values.iter().enumerate().map(|(position, value)| {
+    fn choice(&self, control: &OptionControl, labels: &[(&str, &str)]) -> Html {
+        let buttons = control.values.iter().enumerate().map(|(position, value)| {
             let label = labels
                 .iter()
                 .find(|(name, _)| name == value)
                 .map_or(value.as_str(), |(_, label)| label);
             let is_chosen = self.position == Some(position);
-            let onclick = self.on_move.reform(move |_: MouseEvent| position);
+            let onclick = self.on_pick.reform(move |_: MouseEvent| position);
             html! {
                 <button aria-pressed={is_chosen.to_string()} data-value={value.clone()} disabled={self.disabled}
                     {onclick}>{ label }</button>
             }
         });
 
-        let testid = format!("scene-{}", setting.option);
+        let testid = format!("scene-{}", control.option);
         html! {
-            <div class="scene-choice" role="group" aria-label={setting.label.clone()} data-testid={testid}>
-                <span aria-hidden="true">{ &setting.label }</span>
+            <div class="scene-choice" role="group" aria-label={control.label.clone()} data-testid={testid}>
+                <span aria-hidden="true">{ &control.label }</span>
                 { for buttons }
             </div>
         }

@@ -1,4 +1,4 @@
-//! Notifies the embedding page when a scene has been solved.
+//! The methods with which the [`App`] notifies the embedding page that a scene has been solved.
 //!
 //! The app dispatches a DOM event on its root element, and `embed/kvs-zoo.js` forwards it. The event's `detail` says
 //! whether the reader found the solution, or asked to see the author's.
@@ -13,9 +13,9 @@ use super::App;
 const EVENT: &str = "kvs-zoo:solved";
 
 impl App {
-    /// Checks whether the scene has been solved. A scene with a workbench is skipped, since the workbench sends
-    /// [`Msg::Solved`](super::Msg::Solved) itself.
-    pub(super) fn report_scene(&mut self, ctx: &Context<Self>) {
+    /// Notifies the page if the scene has just been solved. A scene with a workbench is skipped, since the workbench
+    /// sends [`Msg::Solved`](super::Msg::Solved) itself.
+    pub(super) fn report_if_solved(&mut self, ctx: &Context<Self>) {
         let should_report = self.player.guided(|run| {
             run.playthrough
                 .as_ref()

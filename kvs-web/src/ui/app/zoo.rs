@@ -1,7 +1,7 @@
 //! The zoo: the view in which the reader chooses a store and experiments with it freely.
 //!
-//! This module has the zoo's compact layout for chapters, and the parts which that layout shares with the
-//! [full page](super::page): the bar with the store's type, the caption, the experiments and the tabs.
+//! These methods of [`App`] render the zoo's compact layout for chapters, and the parts which that layout shares with
+//! the [full page](super::page): the bar with the store's type, the caption, the experiments and the tabs.
 
 use kvs_core::storage::smr::KVStoreSMR;
 use kvs_draw::Selection;
@@ -35,21 +35,22 @@ impl App {
     /// Renders the compact layout, for a zoo that is embedded in a chapter.
     pub(super) fn zoo_in_chapter(&self, ctx: &Context<Self>) -> Html {
         html! {
-            <div class={classes!("page", "compact", "zoo", self.allowed_class())} data-testid="embedded">
+            <div class={classes!("page", "compact", "zoo", self.allowed_anomaly_class())} data-testid="embedded">
                 { self.notice_bar(ctx) }
                 <div class="about">{ self.type_bar(ctx) }</div>
                 { self.stage(ctx) }
-                { self.transport(ctx) }
-                { self.verdict_line(ctx) }
+                { self.playback_controls(ctx) }
+                { self.verdict_and_experiments(ctx) }
                 { self.anomaly_card(ctx) }
-                { self.open_drawers(ctx) }
+                { self.drawer_stack(ctx) }
                 <div class="side">{ self.tabs(ctx) }</div>
             </div>
         }
     }
 
-    /// Returns the CSS class that shows an anomaly in gray instead of red, if the store's guarantees allow it.
-    pub(super) fn allowed_class(&self) -> Option<&'static str> {
+    /// Returns a CSS class if the anomaly that is being explained breaks none of the guarantees that the store claims.
+    /// The class shows the anomaly in gray instead of red.
+    pub(super) fn allowed_anomaly_class(&self) -> Option<&'static str> {
         self.player
             .guided(|run| run.explanation.is_some() && run.player.anomaly().is_none())
             .then_some("allowed")
@@ -60,12 +61,12 @@ impl App {
         let config = self.player.read(|player| player.config().clone());
         // An embedded zoo must not change the chapter's URL, so it opens stores through a callback instead of links.
         let is_embedded = ctx.props().embedding().is_some();
-        let on_open = is_embedded.then(|| ctx.link().callback(|name| Msg::Step(GuideStep::OpenStore(name))));
+        let on_open = is_embedded.then(|| ctx.link().callback(|name| Msg::Guide(GuideStep::OpenStore(name))));
         html! { <TypeBar {config} send={ctx.link().callback(Msg::Command)} {on_open} /> }
     }
 
     /// Renders the playback controls.
-    pub(super) fn transport(&self, ctx: &Context<Self>) -> Html {
+    pub(super) fn playback_controls(&self, ctx: &Context<Self>) -> Html {
         self.panels.render(PanelGroup::Time, || {
             html! { <RunControls player={self.player.clone()} send={ctx.link().callback(Msg::Command)} /> }
         })
@@ -74,7 +75,7 @@ impl App {
     /// Renders the line above the picture.
     pub(super) fn caption(&self, ctx: &Context<Self>) -> Html {
         self.panels.render(PanelGroup::Caption, || {
-            let words = if self.is_inspecting() {
+            let text = if self.is_inspecting() {
                 "Click a server to look inside. To cause a fault, use the server's menu.".into()
             } else {
                 self.player.guided_mut(GuidedPlayer::headline)
@@ -84,7 +85,7 @@ impl App {
                 .callback(|_: MouseEvent| Msg::Command(Command::RestoreReplaced));
             html! {
                 <div class="note">
-                    <p data-testid="caption">{ rich_text(&words) }</p>
+                    <p data-testid="caption">{ rich_text(&text) }</p>
                     if self.player.guided(|run| run.example().is_some()) {
                         <button data-testid="leave-example" {onclick}>{ "Back to your run" }</button>
                     }
@@ -94,7 +95,7 @@ impl App {
     }
 
     /// Renders the line below the picture: the verdict, and the experiments that this store has.
-    pub(super) fn verdict_line(&self, ctx: &Context<Self>) -> Html {
+    pub(super) fn verdict_and_experiments(&self, ctx: &Context<Self>) -> Html {
         let experiments = self.panels.render(PanelGroup::Experiments, || self.experiments(ctx));
         html! {
             <div class="verdict-line">
@@ -104,6 +105,7 @@ impl App {
         }
     }
 
+    /// Renders the buttons for things to try with this store, such as adding a shard.
     fn experiments(&self, ctx: &Context<Self>) -> Html {
         let mut buttons = Vec::new();
         if let Some(spare) = self.player.read(first_spare) {
@@ -115,7 +117,7 @@ impl App {
             let label = experiment.label.clone();
             let onclick = ctx
                 .link()
-                .callback(move |_: MouseEvent| Msg::Step(GuideStep::RunExperiment(experiment.clone())));
+                .callback(move |_: MouseEvent| Msg::Guide(GuideStep::RunExperiment(experiment.clone())));
             buttons.push(html! { <button data-testid="experiment" {onclick}>{ label }</button> });
         }
 
@@ -153,18 +155,18 @@ impl App {
         let button = |tab: SideTab, testid: &'static str, title: &'static str| {
             html! {
                 <button aria-pressed={(shown == tab).to_string()} data-testid={testid}
-                    onclick={ctx.link().callback(move |_: MouseEvent| Msg::Tab(tab))}>{ title }</button>
+                    onclick={ctx.link().callback(move |_: MouseEvent| Msg::ShowTab(tab))}>{ title }</button>
             }
         };
 
-        let on_step = ctx.link().callback(Msg::Step);
+        let on_event = ctx.link().callback(Msg::Guide);
         let contents = match shown {
             SideTab::Request => self.panels.render(PanelGroup::Request, || {
                 let send = ctx.link().callback(Msg::Command);
-                html! { <RequestPanel player={self.player.clone()} {send} {on_step} /> }
+                html! { <RequestPanel player={self.player.clone()} {send} on_step={on_event} /> }
             }),
             SideTab::Guarantees => self.panels.render(PanelGroup::Overview, || {
-                html! { <Overview player={self.player.clone()} verdicts={self.verdicts.clone()} {on_step} /> }
+                html! { <Overview player={self.player.clone()} verdicts={self.verdicts.clone()} on_step={on_event} /> }
             }),
             SideTab::Figures => self.figure_frame(ctx),
         };

@@ -53,62 +53,63 @@ impl Chart<'_> {
         };
 
         let samples = measurements.series(measure);
-        let length = samples.len().max(1);
+        let intervals = samples.len().max(1);
         let current = interval_at(self.comparison, self.comparison.now());
-        let shown = self.pointed.unwrap_or(current).min(length - 1);
+        let shown = self.pointed.unwrap_or(current).min(intervals - 1);
         let shown_time = format_span(self.comparison.interval().saturating_mul(shown as u64));
         let sample = samples.get(shown).copied().flatten();
         let value = format_sample(measure, sample);
 
-        let on_pick = self.seek_to_interval(measure, index, length);
+        let on_pick = self.seek_to_interval(measure, index, intervals);
         let onclick = Callback::from({
             let on_pick = on_pick.clone();
             move |event: MouseEvent| {
-                if let Some(interval) = interval_under_pointer(&event, length) {
+                if let Some(interval) = interval_under_pointer(&event, intervals) {
                     on_pick.emit(interval);
                 }
             }
         });
         let onmousemove = self
             .on_point
-            .reform(move |event: MouseEvent| interval_under_pointer(&event, length));
+            .reform(move |event: MouseEvent| interval_under_pointer(&event, intervals));
         let onmouseleave = self.on_point.reform(|_: MouseEvent| None);
         let onblur = self.on_point.reform(|_: FocusEvent| None);
-        let onkeydown = self.on_key(shown, length, on_pick);
+        let onkeydown = self.on_key(shown, intervals, on_pick);
 
         html! {
             <div class="lane-strip">
                 <span class="of" title={lane.title().to_owned()}>{ lane.name().to_owned() }</span>
                 <div class="series" role="slider" tabindex="0"
                     aria-label={format!("{}: {}", title(measure), lane.title())} aria-valuemin="0"
-                    aria-valuemax={(length - 1).to_string()} aria-valuenow={shown.to_string()}
+                    aria-valuemax={(intervals - 1).to_string()} aria-valuenow={shown.to_string()}
                     aria-valuetext={format!("{shown_time}: {value}")}
                     title="Click to go there" data-strip={index.to_string()} {onclick} {onmousemove} {onmouseleave}
                     {onblur} {onkeydown}>
-                    { self.plot(outline(measure, samples, scale), length) }
+                    { self.plot(outline(measure, samples, scale), intervals) }
                 </div>
                 <output class="says" aria-live="off">{ if sample.is_some() { value } else { "–".into() } }</output>
             </div>
         }
     }
 
-    /// Draws an SVG path over `length` intervals, with lines at the highlighted interval and at the current time.
-    fn plot(&self, path: String, length: usize) -> Html {
+    /// Draws an SVG path that is `intervals` units wide, with lines at the highlighted interval and at the current
+    /// time.
+    fn plot(&self, path: String, intervals: usize) -> Html {
         let progress = self.comparison.now().as_us() as f64 / self.comparison.horizon().as_us().max(1) as f64;
         let pointed_center = self.pointed.map(|interval| interval as f64 + 0.5);
         html! {
-            <svg viewBox={format!("0 0 {length} {HEIGHT}")} preserveAspectRatio="none" aria-hidden="true">
+            <svg viewBox={format!("0 0 {intervals} {HEIGHT}")} preserveAspectRatio="none" aria-hidden="true">
                 <path d={path} />
                 if let Some(x) = pointed_center { { vertical_line("pointed", x) } }
-                { vertical_line("now", progress * length as f64) }
+                { vertical_line("now", progress * intervals as f64) }
             </svg>
         }
     }
 
     /// Returns a callback that takes an interval, and seeks to the event that was measured in it.
-    fn seek_to_interval(&self, measure: Measure, lane: usize, length: usize) -> Callback<usize> {
+    fn seek_to_interval(&self, measure: Measure, lane: usize, intervals: usize) -> Callback<usize> {
         // The callback can't borrow the comparison, so look up all times in advance.
-        let targets: Vec<Time> = (0..length)
+        let targets: Vec<Time> = (0..intervals)
             .map(|interval| seek_target(self.comparison, lane, measure, interval))
             .collect();
         self.on_seek
@@ -116,14 +117,14 @@ impl Chart<'_> {
     }
 
     /// Returns the key handler of a strip whose slider is at the interval `shown`.
-    fn on_key(&self, shown: usize, length: usize, on_pick: Callback<usize>) -> Callback<KeyboardEvent> {
+    fn on_key(&self, shown: usize, intervals: usize, on_pick: Callback<usize>) -> Callback<KeyboardEvent> {
         let on_point = self.on_point.clone();
         Callback::from(move |event: KeyboardEvent| {
             match event.key().as_str() {
-                "ArrowRight" => on_point.emit(Some((shown + 1).min(length - 1))),
+                "ArrowRight" => on_point.emit(Some((shown + 1).min(intervals - 1))),
                 "ArrowLeft" => on_point.emit(Some(shown.saturating_sub(1))),
                 "Home" => on_point.emit(Some(0)),
-                "End" => on_point.emit(Some(length - 1)),
+                "End" => on_point.emit(Some(intervals - 1)),
                 "Enter" | " " => on_pick.emit(shown),
                 _ => return,
             }
@@ -138,7 +139,7 @@ fn vertical_line(class: &'static str, x: f64) -> Html {
     html! { <line {class} x1={x.clone()} x2={x} y1="0" y2={HEIGHT.to_string()} /> }
 }
 
-fn interval_under_pointer(event: &MouseEvent, length: usize) -> Option<usize> {
+fn interval_under_pointer(event: &MouseEvent, intervals: usize) -> Option<usize> {
     // Measures the SVG, because the strip around it is a little wider.
     let svg = event
         .target_dyn_into::<web_sys::Element>()?
@@ -151,6 +152,6 @@ fn interval_under_pointer(event: &MouseEvent, length: usize) -> Option<usize> {
         clippy::cast_sign_loss,
         reason = "clamped to the length of a series"
     )]
-    let interval = (fraction * length as f64).clamp(0.0, length as f64 - 1.0) as usize;
+    let interval = (fraction * intervals as f64).clamp(0.0, intervals as f64 - 1.0) as usize;
     Some(interval)
 }

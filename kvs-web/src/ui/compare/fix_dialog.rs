@@ -88,7 +88,7 @@ pub fn FixDialog(props: &FixDialogProps) -> Html {
                     </div>
                 </dl>
             </div>
-            <ComparisonView {comparison} divergence={explanation.anomaly.at} {on_change} may_open={props.may_open} />
+            <ComparisonView {comparison} failure={explanation.anomaly.at} {on_change} may_open={props.may_open} />
         </dialog>
     }
 }

@@ -50,7 +50,7 @@ pub enum Msg {
     /// Remove a store, by its position.
     Remove(usize),
     /// The current time has changed.
-    Moved,
+    TimeChanged,
     /// Dismiss the notice.
     Dismiss,
 }
@@ -74,8 +74,8 @@ impl Component for ComparisonPage {
         let link = (*ctx.props().link).clone();
         let notice = ctx.props().error.clone();
         let comparison = start_comparison(&link);
-        // Plays faster than a single run: the scenario is long, and its overall course matters more than single
-        // messages.
+        // Start just below real time, which is faster than the default speed. The scenario is long, and its overall
+        // course matters more than single messages.
         comparison.write(|comparison| comparison.set_speed(Speed::REAL_TIME.slower()));
         Self {
             comparison,
@@ -108,7 +108,7 @@ impl Component for ComparisonPage {
                 link.stores.remove(index);
             }
             Msg::Remove(_) => return false,
-            Msg::Moved => {
+            Msg::TimeChanged => {
                 self.link = link;
                 self.sync_address();
                 return false;
@@ -129,7 +129,7 @@ impl Component for ComparisonPage {
         let can_remove = self.link.stores.len() > ComparisonLink::STORES_MIN;
         let on_remove = can_remove.then(|| ctx.link().callback(Msg::Remove));
         let on_reseed = ctx.link().callback(|_: MouseEvent| Msg::Reseed);
-        let on_change = ctx.link().callback(|()| Msg::Moved);
+        let on_change = ctx.link().callback(|()| Msg::TimeChanged);
         let periods = self.link.scenario_inputs().periods().to_vec();
 
         html! {

@@ -65,7 +65,7 @@ pub struct ComparisonViewProps {
     pub periods: Vec<FaultPeriod>,
     /// When a guarantee broke in one of the runs, to mark it on the time bar.
     #[prop_or_default]
-    pub divergence: Option<Time>,
+    pub failure: Option<Time>,
     /// Whether a run can be opened on its own page, which navigates away from the comparison.
     #[prop_or_default]
     pub may_open: bool,
@@ -98,7 +98,7 @@ pub struct ComparisonView {
     pictures: Vec<LanePicture>,
     frames: FrameLoop,
     /// The timestamp of the last frame that caused a render.
-    drawn_ms: f64,
+    rendered_ms: f64,
     /// The interval of the charts that the user points at.
     pointed: Option<usize>,
     /// The timer that sends [`Msg::ComputeNext`].
@@ -118,7 +118,7 @@ impl Component for ComparisonView {
         Self {
             pictures: (0..lanes).map(|_| LanePicture::default()).collect(),
             frames: FrameLoop::default(),
-            drawn_ms: 0.0,
+            rendered_ms: 0.0,
             pointed: None,
             compute_timer: None,
             error: None,
@@ -172,21 +172,7 @@ impl Component for ComparisonView {
                 on_point: ctx.link().callback(Msg::Point),
                 on_seek: ctx.link().callback(|time| Msg::Time(TimeAction::Seek(time))),
             };
-            let lanes = comparison
-                .lanes()
-                .iter()
-                .zip(&self.pictures)
-                .enumerate()
-                .map(|(index, (lane, picture))| {
-                    let on_open = props
-                        .may_open
-                        .then(|| ctx.link().callback(move |_: MouseEvent| Msg::Open(index)));
-                    let on_remove = props
-                        .on_remove
-                        .as_ref()
-                        .map(|on_remove| on_remove.reform(move |_: MouseEvent| index));
-                    card(lane, picture, comparison.now(), LaneActions { on_open, on_remove })
-                });
+            let lanes = self.lane_cards(ctx, comparison);
 
             html! {
                 <div class="compare" tabindex="-1" {onkeydown} data-testid="compare"
@@ -199,7 +185,7 @@ impl Component for ComparisonView {
                     </section>
                     <TimeControls now={comparison.now()} end={comparison.horizon()} speed={comparison.speed()}
                         is_playing={comparison.is_playing()} can_step_back={comparison.now() > Time::ZERO}
-                        failure={props.divergence} id_prefix="all-" on_action={ctx.link().callback(Msg::Time)} />
+                        failure={props.failure} id_prefix="all-" on_action={ctx.link().callback(Msg::Time)} />
                 </div>
             }
         })
@@ -217,13 +203,18 @@ impl Component for ComparisonView {
 }
 
 impl ComparisonView {
+    fn lane_cards(&self, ctx: &Context<Self>, comparison: &Comparison) -> impl Iterator<Item = Html> {
+        let lanes = comparison.lanes().iter().zip(&self.pictures).enumerate();
+        lanes.map(|(index, (lane, picture))| card(lane, picture, comparison.now(), lane_actions(ctx, index)))
+    }
+
     /// Schedules the computation of the next run. One at a time, so that the page can render in between.
     fn schedule_next_run(&mut self, ctx: &Context<Self>) {
         let link = ctx.link().clone();
         self.compute_timer = Some(Timeout::new(0, move || link.send_message(Msg::ComputeNext)));
     }
 
-    /// Requests a frame while the runs play. Reports the change when they are paused.
+    /// Requests the next frame if the runs are playing. If they are paused, tells the parent through `on_change`.
     fn update_animation(&mut self, ctx: &Context<Self>) {
         if ctx.props().comparison.read(Comparison::is_playing) {
             self.frames.request(ctx.link().callback(Msg::Frame));
@@ -243,9 +234,9 @@ impl ComparisonView {
         let is_playing = ctx.props().comparison.read(Comparison::is_playing);
         self.update_animation(ctx);
 
-        let needs_render = !is_playing || now_ms - self.drawn_ms >= PANELS_EVERY_MS;
+        let needs_render = !is_playing || now_ms - self.rendered_ms >= PANELS_EVERY_MS;
         if needs_render {
-            self.drawn_ms = now_ms;
+            self.rendered_ms = now_ms;
             self.frames.wait_for_render();
         } else if has_moved {
             self.paint(ctx);
@@ -261,6 +252,16 @@ impl ComparisonView {
         if let Err(error) = painted {
             self.error = Some(format!("A picture cannot be drawn: {error:?}."));
         }
+    }
+}
+
+fn lane_actions(ctx: &Context<ComparisonView>, index: usize) -> LaneActions {
+    let ComparisonViewProps {
+        may_open, on_remove, ..
+    } = ctx.props();
+    LaneActions {
+        on_open: may_open.then(|| ctx.link().callback(move |_| Msg::Open(index))),
+        on_remove: on_remove.as_ref().map(|on_remove| on_remove.reform(move |_| index)),
     }
 }
 

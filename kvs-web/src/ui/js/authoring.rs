@@ -7,8 +7,9 @@ use wasm_bindgen::prelude::*;
 use super::convert::{read_file, to_js};
 use crate::ui::library;
 
-/// The number of random runs that a correct suggestion must pass, as in `kvs scenes`.
-const RUNS: u32 = 200;
+/// A coding exercise can suggest answers. Those that are meant to be correct must pass this many random runs, as in the
+/// command `kvs scenes`.
+const SUGGESTION_RUNS: u32 = 200;
 
 /// A [`Mistake`], as scripts get it.
 #[derive(Serialize)]
@@ -60,7 +61,7 @@ fn review_scene(schedule: &str, files: &JsValue, attacks: Option<Vec<String>>) -
 
     let Some(scenes) = attacks else { return Ok(Vec::new()) };
     Ok(review.try_suggestions(SearchEffort {
-        runs: RUNS,
+        runs: SUGGESTION_RUNS,
         scenes: &scenes,
     }))
 }

@@ -1,14 +1,16 @@
 //! The playground's JavaScript API: create, change, read and observe a run, with or without a picture of it.
 //!
 //! Most of the API is the class [`Run`], and [`authoring`] adds functions for authors' tools. `view` defines the plain
-//! objects that scripts receive, and `convert` carries values across the boundary. The doc comments of exported items
-//! end up in the package's TypeScript declarations, together with `types.d.ts`.
+//! objects that scripts receive, `pictures` draws SVG images for them, and `convert` carries values across the
+//! boundary. The doc comments of exported items end up in the package's TypeScript declarations, together with
+//! `types.d.ts`.
 //!
 //! Times are milliseconds of simulated time. Errors are thrown as an `Error` with a one-sentence message and leave the
 //! run unchanged.
 
 pub mod authoring;
 mod convert;
+mod pictures;
 mod run;
 mod view;
 

@@ -8,17 +8,15 @@ use std::rc::{Rc, Weak};
 
 use js_sys::{Function, Object};
 use kvs_draw::command::Command;
-use kvs_draw::figure::{FigureOptions, to_svg};
 use kvs_draw::player::{Changes, CommandError, Player, statements};
-use kvs_draw::stage;
-use kvs_lesson::puzzle::Attempt;
-use kvs_lesson::scene::{Moments, Still};
+use kvs_lesson::scene::Moments;
 use kvs_process::time::Time;
 use wasm_bindgen::prelude::*;
 use web_sys::Element;
 use yew::Callback;
 
 use super::convert::{US_PER_MS, js_error, parse_start, to_js, to_ms};
+use super::pictures::{self, check_size};
 use super::view;
 use crate::model::embed::with_options;
 use crate::model::first_picture::first_picture;
@@ -32,8 +30,6 @@ use crate::ui::shared_player::SharedPlayer;
 
 /// The latest instant that a script may seek to: one day.
 const SEEK_MAX_MS: f64 = 24.0 * 3_600_000.0;
-/// The allowed width and height of a picture, in pixels.
-const PICTURE_SIZES: std::ops::RangeInclusive<f64> = 100.0..=10_000.0;
 
 /// A run of a store.
 #[wasm_bindgen]
@@ -73,7 +69,7 @@ impl Run {
             reported: Cell::new(0),
         };
         let run = Self { inner: Rc::new(inner) };
-        run.begin(start)?;
+        run.open(start)?;
         Ok(run)
     }
 
@@ -82,7 +78,7 @@ impl Run {
         &self,
         #[wasm_bindgen(unchecked_optional_param_type = "Start")] start: Option<Object>,
     ) -> Result<(), JsError> {
-        self.begin(parse_start(start.as_ref())?)
+        self.open(parse_start(start.as_ref())?)
     }
 
     // ---- commands
@@ -234,43 +230,17 @@ impl Run {
     /// solution.
     pub fn svg(&self, width: f64, height: f64) -> Result<String, JsError> {
         check_size(width, height)?;
-        Ok(self.inner.player.guided(|run| {
-            if let Some(playthrough) = &run.playthrough {
-                if let Some(puzzle) = playthrough.scene().puzzle.clone() {
-                    return Attempt::solved(puzzle).board().draw_still(width, height).into_svg();
-                }
-            } else if let Some(figure) = run.figure {
-                // Outside of a scene, the figure takes the place of the stage.
-                let options = FigureOptions {
-                    hidden: run.hidden(),
-                    ..FigureOptions::new(width, height)
-                };
-                return to_svg(figure, &run.player, &options);
-            }
-            stage::to_svg(&run.player, &run.stage_options(), width, height)
-        }))
+        Ok(self.inner.player.guided(|run| pictures::current(run, width, height)))
     }
 
     /// A scene's second picture as an SVG image: its solved ordering game, or its figure. Undefined if it has neither.
     #[wasm_bindgen(js_name = figureSvg)]
     pub fn figure_svg(&self, width: f64, height: f64) -> Result<Option<String>, JsError> {
         check_size(width, height)?;
-        Ok(self.inner.player.guided(|run| {
-            let scene = run.playthrough.as_ref()?.scene();
-            if let Some(game) = scene.solved_game(width) {
-                return Some(game.into_svg());
-            }
-            if scene.puzzle.is_some() {
-                return None;
-            }
-
-            let options = FigureOptions {
-                hidden: run.hidden(),
-                card: &scene.header.card,
-                ..FigureOptions::new(width, height)
-            };
-            Some(to_svg(run.figure?, &run.player, &options))
-        }))
+        Ok(self
+            .inner
+            .player
+            .guided(|run| pictures::scene_figure(run, width, height)))
     }
 
     /// A scene's first picture, as SVG that relies on the styles of `<kvs-zoo>`. Undefined if the run is not a scene.
@@ -298,21 +268,7 @@ impl Run {
             Some("end") => Moments::End,
             Some(_) => return Err(js_error("the moments of a story are `steps` or `end`")),
         };
-        Ok(self.inner.player.guided(|run| {
-            let scene = run.playthrough.as_ref()?.scene();
-            let pictures = if moments == Moments::End {
-                scene.pictures()
-            } else {
-                vec![scene.main_picture()]
-            };
-            Some(
-                Still {
-                    width,
-                    ..Still::new(&pictures)
-                }
-                .draw_scene(scene, &scene.parts[0], moments),
-            )
-        }))
+        Ok(self.inner.player.guided(|run| pictures::story(run, width, moments)))
     }
 
     // ---- listeners
@@ -370,15 +326,15 @@ impl Run {
 
     /// Reports that the element's size has changed.
     pub fn resized(&self) {
-        self.inner.send(Msg::Resized);
+        self.inner.send(Msg::DisplayChanged);
     }
 
     /// Loads the recording of `start`, and seeks to the instant that `start` specifies.
-    fn begin(&self, start: Start) -> Result<(), JsError> {
+    fn open(&self, start: Start) -> Result<(), JsError> {
         if start.is_zoo {
             return self.change(|run| {
                 run.reduces_motion = prefers_reduced_motion();
-                let changes = run.visit(&start)?;
+                let changes = run.open(&start)?;
                 run.player.finish_seek();
                 Ok(changes)
             });
@@ -398,14 +354,17 @@ impl Run {
         self.apply(Command::StepsBack(steps_back))?;
         self.apply(Command::SetSpeed(speed))?;
 
-        // Until it is mounted, a scene stays at the end of the author's run.
+        // A scene only goes back to its beginning once it is mounted. Until then, it stays at the end of the author's
+        // run, which is what a script then reads or draws.
         match scene {
-            Some(_) if self.inner.app.borrow().is_some() => self.change(|run| run.arrive([])),
+            Some(_) if self.inner.is_mounted() => self.change(|run| run.begin([])),
             None if autoplay => self.play(),
             _ => Ok(()),
         }
     }
 
+    /// Applies a command directly to the player. Unlike [`GuidedPlayer::apply`], this doesn't start the clock after an
+    /// action.
     fn apply(&self, command: Command) -> Result<(), JsError> {
         self.change(|run| {
             let changes = run.player.apply(command)?;
@@ -418,11 +377,13 @@ impl Run {
         })
     }
 
+    /// Changes the run, and notifies the mounted app and the listeners.
     fn change(&self, change: impl FnOnce(&mut GuidedPlayer) -> Result<Changes, CommandError>) -> Result<(), JsError> {
         let changes = self.inner.player.guided_mut(change).map_err(js_error)?;
         // A mounted app notifies the listeners itself, through its `on_change` callback.
-        let is_mounted = self.inner.send(Msg::Changed(changes));
-        if !is_mounted {
+        if self.inner.is_mounted() {
+            self.inner.send(Msg::ChangedByScript(changes));
+        } else {
             self.inner.notify_listeners(changes);
         }
         Ok(())
@@ -434,19 +395,22 @@ impl Inner {
         self.player.read(look)
     }
 
-    /// Sends a message to the mounted app. Returns false if there is none.
-    fn send(&self, msg: Msg) -> bool {
-        let app = self.app.borrow();
-        if let Some(MountedApp { app, .. }) = &*app {
+    fn is_mounted(&self) -> bool {
+        self.app.borrow().is_some()
+    }
+
+    /// Sends a message to the mounted app, if there is one.
+    fn send(&self, msg: Msg) {
+        if let Some(MountedApp { app, .. }) = &*self.app.borrow() {
             app.send_message(msg);
         }
-        app.is_some()
     }
 
     fn notify_listeners(&self, changes: Changes) {
         // When another run is loaded, its existing trace is not reported as new events.
-        let reported = if changes.run { usize::MAX } else { self.reported.get() };
-        self.reported.set(self.read(Player::entry_count));
+        let entry_count = self.read(Player::entry_count);
+        let reported = if changes.run { entry_count } else { self.reported.get() };
+        self.reported.set(entry_count);
 
         // Copy the list, because a listener may subscribe or unsubscribe while it is being called.
         let listeners = self.listeners.borrow().clone();
@@ -467,11 +431,4 @@ impl Inner {
             }
         }
     }
-}
-
-fn check_size(width: f64, height: f64) -> Result<(), JsError> {
-    if PICTURE_SIZES.contains(&width) && PICTURE_SIZES.contains(&height) {
-        return Ok(());
-    }
-    Err(js_error("a picture must be 100 to 10000 pixels wide and high"))
 }

@@ -225,7 +225,7 @@ pub(super) fn change(player: &Player, changes: Changes, reported: usize) -> JsCh
         playback,
         recording,
         run,
-        violation: broken,
+        violation,
     } = changes;
     let happened = if time { entries(player, reported) } else { Vec::new() };
     JsChange {
@@ -234,7 +234,7 @@ pub(super) fn change(player: &Player, changes: Changes, reported: usize) -> JsCh
         playback,
         recording,
         run,
-        broken,
+        broken: violation,
         is_playing: player.is_playing(),
         happened,
     }

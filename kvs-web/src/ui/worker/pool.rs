@@ -43,6 +43,7 @@ impl WorkerPool {
         });
 
         for index in 0..worker_count() {
+            // A new worker has no results to hand in yet.
             let Some(job) = search.dispatcher.borrow_mut().next_job(Vec::new()) else {
                 break;
             };

@@ -44,7 +44,8 @@ fn adapt_example(text: &str, guarantee: Guarantee, config: &ClusterConfig, libra
     let scene = Scene::new(&Schedule::parse(text, library.catalog()).ok()?, library).ok()?;
     let (original, original_end) = scene.first_run();
 
-    // The captions may mention replicas, shards, and any of the inputs.
+    // The captions may mention replicas, shards, or any request or fault. So the store must have the same shape as the
+    // example's, and the translation must not have dropped any input.
     let run = translate_run(original, config);
     let replication_fits = (original.config.sites() > 1) == (config.sites() > 1);
     let sharding_fits = original.config.sharding.is_none() || config.sharding.is_some();
@@ -69,6 +70,7 @@ fn adapt_example(text: &str, guarantee: Guarantee, config: &ClusterConfig, libra
             });
         }
     }
+    // The last caption is not a step, but says what is wrong.
     let outcome = steps.pop()?.text;
     Some(FoundRun {
         run: share::encode(&run, end),

@@ -41,6 +41,17 @@ pub(crate) enum Fields {
     Named(Vec<(&'static str, SerdeValue)>),
 }
 
+impl Fields {
+    /// Pairs the values with their names. `names` is empty for a tuple struct or a tuple variant.
+    fn new(names: Vec<&'static str>, values: Vec<SerdeValue>) -> Self {
+        if names.is_empty() {
+            Self::Unnamed(values)
+        } else {
+            Self::Named(names.into_iter().zip(values).collect())
+        }
+    }
+}
+
 /// Serializes a value. `None` if its `Serialize` implementation returns an error, which derived ones don't.
 pub(crate) fn serialize(value: &impl Serialize) -> Option<SerdeValue> {
     let mut stack = Stack::default();
@@ -62,33 +73,41 @@ struct Stack {
     reason = "the methods of `Serializer` return these results directly"
 )]
 impl Stack {
-    fn add(&mut self, content: SerdeValue) -> Result<(), Unserializable> {
-        self.values.push(content);
+    fn push(&mut self, value: SerdeValue) -> Result<(), Unserializable> {
+        self.values.push(value);
         Ok(())
     }
 
-    /// Wraps the top value in a newtype struct or variant.
-    fn wrap(&mut self, kind: CompoundKind, name: &'static str) -> Result<(), Unserializable> {
-        let fields = self
-            .values
+    /// Wraps the top value in a newtype struct.
+    fn wrap_in_struct(&mut self, name: &'static str) -> Result<(), Unserializable> {
+        let fields = self.pop_as_only_field();
+        self.push(SerdeValue::Struct { name, fields })
+    }
+
+    /// Wraps the top value in a newtype variant.
+    fn wrap_in_variant(&mut self, name: &'static str) -> Result<(), Unserializable> {
+        let fields = self.pop_as_only_field();
+        self.push(SerdeValue::Variant { name, fields })
+    }
+
+    fn pop_as_only_field(&mut self) -> Fields {
+        self.values
             .pop()
-            .map_or(Fields::None, |content| Fields::One(content.into()));
-        self.add(kind.with_fields(name, fields))
+            .map_or(Fields::None, |value| Fields::One(value.into()))
     }
 
     /// Begins a compound value. Everything that is pushed until [`Self::finish`] becomes a part of it.
-    fn begin(&mut self, kind: CompoundKind, name: &'static str) -> Result<&mut Self, Unserializable> {
+    fn begin(&mut self, kind: CompoundKind) -> Result<&mut Self, Unserializable> {
         self.open.push(Compound {
             first_part: self.values.len(),
             kind,
-            name,
             field_names: Vec::new(),
         });
         Ok(self)
     }
 
-    /// Names the next part.
-    fn name(&mut self, name: &'static str) {
+    /// Records the name of the field that is about to be serialized.
+    fn name_next_field(&mut self, name: &'static str) {
         if let Some(open) = self.open.last_mut() {
             open.field_names.push(name);
         }
@@ -99,14 +118,13 @@ impl Stack {
         let Some(Compound {
             first_part,
             kind,
-            name,
             field_names,
         }) = self.open.pop()
         else {
             return Ok(());
         };
         let mut parts = self.values.split_off(first_part);
-        self.add(match kind {
+        self.push(match kind {
             CompoundKind::List => SerdeValue::List(parts),
             CompoundKind::Map => {
                 // Keys and values alternate on the stack.
@@ -119,14 +137,14 @@ impl Stack {
                 entries.reverse();
                 SerdeValue::Map(entries)
             }
-            CompoundKind::Struct | CompoundKind::Variant => {
-                let fields = if field_names.is_empty() {
-                    Fields::Unnamed(parts)
-                } else {
-                    Fields::Named(field_names.into_iter().zip(parts).collect())
-                };
-                kind.with_fields(name, fields)
-            }
+            CompoundKind::Struct(name) => SerdeValue::Struct {
+                name,
+                fields: Fields::new(field_names, parts),
+            },
+            CompoundKind::Variant(name) => SerdeValue::Variant {
+                name,
+                fields: Fields::new(field_names, parts),
+            },
         })
     }
 }
@@ -143,22 +161,12 @@ impl Error for Unserializable {
 }
 
 /// The kind of value that is built from its parts when all of them are on the stack.
-#[derive(Clone, Copy, PartialEq)]
+#[derive(Clone, Copy)]
 enum CompoundKind {
     List,
     Map,
-    Struct,
-    Variant,
-}
-
-impl CompoundKind {
-    fn with_fields(self, name: &'static str, fields: Fields) -> SerdeValue {
-        if self == Self::Variant {
-            SerdeValue::Variant { name, fields }
-        } else {
-            SerdeValue::Struct { name, fields }
-        }
-    }
+    Struct(&'static str),
+    Variant(&'static str),
 }
 
 /// A compound value whose parts are being serialized.
@@ -166,17 +174,15 @@ struct Compound {
     /// The index of its first part in [`Stack::values`].
     first_part: usize,
     kind: CompoundKind,
-    /// The name of the struct or variant.
-    name: &'static str,
     /// The names of the fields, if they have any.
     field_names: Vec<&'static str>,
 }
 
 /// Implements the methods that only convert a value and add it to the stack.
-macro_rules! add {
-    ($($method:ident($value:ident: $type:ty) => $content:expr;)*) => {
+macro_rules! primitives {
+    ($($method:ident($value:ident: $type:ty) => $converted:expr;)*) => {
         $(fn $method(self, $value: $type) -> Result<(), Unserializable> {
-            self.add($content)
+            self.push($converted)
         })*
     };
 }
@@ -192,7 +198,7 @@ impl Serializer for &mut Stack {
     type SerializeStruct = Self;
     type SerializeStructVariant = Self;
 
-    add! {
+    primitives! {
         serialize_bool(value: bool) => SerdeValue::Bool(value);
         serialize_i8(value: i8) => SerdeValue::Number(value.into());
         serialize_i16(value: i16) => SerdeValue::Number(value.into());
@@ -211,11 +217,11 @@ impl Serializer for &mut Stack {
     }
 
     fn serialize_none(self) -> Result<(), Unserializable> {
-        self.add(SerdeValue::Nothing)
+        self.push(SerdeValue::Nothing)
     }
 
     fn serialize_unit(self) -> Result<(), Unserializable> {
-        self.add(SerdeValue::Nothing)
+        self.push(SerdeValue::Nothing)
     }
 
     fn serialize_some<T: Serialize + ?Sized>(self, value: &T) -> Result<(), Unserializable> {
@@ -223,7 +229,7 @@ impl Serializer for &mut Stack {
     }
 
     fn serialize_unit_variant(self, _: &'static str, _: u32, name: &'static str) -> Result<(), Unserializable> {
-        self.add(SerdeValue::Variant {
+        self.push(SerdeValue::Variant {
             name,
             fields: Fields::None,
         })
@@ -235,7 +241,7 @@ impl Serializer for &mut Stack {
         value: &T,
     ) -> Result<(), Unserializable> {
         value.serialize(&mut *self)?;
-        self.wrap(CompoundKind::Struct, name)
+        self.wrap_in_struct(name)
     }
 
     fn serialize_newtype_variant<T: Serialize + ?Sized>(
@@ -246,19 +252,19 @@ impl Serializer for &mut Stack {
         value: &T,
     ) -> Result<(), Unserializable> {
         value.serialize(&mut *self)?;
-        self.wrap(CompoundKind::Variant, name)
+        self.wrap_in_variant(name)
     }
 
     fn serialize_seq(self, _: Option<usize>) -> Result<Self, Unserializable> {
-        self.begin(CompoundKind::List, "")
+        self.begin(CompoundKind::List)
     }
 
     fn serialize_tuple(self, _: usize) -> Result<Self, Unserializable> {
-        self.begin(CompoundKind::List, "")
+        self.begin(CompoundKind::List)
     }
 
     fn serialize_tuple_struct(self, name: &'static str, _: usize) -> Result<Self, Unserializable> {
-        self.begin(CompoundKind::Struct, name)
+        self.begin(CompoundKind::Struct(name))
     }
 
     fn serialize_tuple_variant(
@@ -268,15 +274,15 @@ impl Serializer for &mut Stack {
         name: &'static str,
         _: usize,
     ) -> Result<Self, Unserializable> {
-        self.begin(CompoundKind::Variant, name)
+        self.begin(CompoundKind::Variant(name))
     }
 
     fn serialize_map(self, _: Option<usize>) -> Result<Self, Unserializable> {
-        self.begin(CompoundKind::Map, "")
+        self.begin(CompoundKind::Map)
     }
 
     fn serialize_struct(self, name: &'static str, _: usize) -> Result<Self, Unserializable> {
-        self.begin(CompoundKind::Struct, name)
+        self.begin(CompoundKind::Struct(name))
     }
 
     fn serialize_struct_variant(
@@ -286,7 +292,7 @@ impl Serializer for &mut Stack {
         name: &'static str,
         _: usize,
     ) -> Result<Self, Unserializable> {
-        self.begin(CompoundKind::Variant, name)
+        self.begin(CompoundKind::Variant(name))
     }
 }
 
@@ -322,7 +328,7 @@ macro_rules! named_parts {
                 name: &'static str,
                 value: &T,
             ) -> Result<(), Unserializable> {
-                self.name(name);
+                self.name_next_field(name);
                 value.serialize(&mut **self)
             }
 

@@ -1,0 +1,139 @@
+//! The methods with which a [`GuidedPlayer`] opens the run that a [`Start`] describes.
+//!
+//! Opening has two phases: [`configure`](GuidedPlayer::configure) adopts the scene and the display settings, and
+//! [`begin`](GuidedPlayer::begin) takes the player to the first moment to show. [`open`](GuidedPlayer::open) does both.
+//! An embedded scene goes through them separately, because it doesn't begin until it is mounted in a page.
+
+use kvs_draw::command::Command;
+use kvs_draw::player::{Changes, CommandError, Criterion, Player};
+use kvs_draw::stage::StageOptions;
+use kvs_lesson::playthrough::Playthrough;
+use kvs_process::store::Catalog;
+use kvs_process::time::{Span, Time};
+use kvs_sim::path::PathEnd;
+
+use super::GuidedPlayer;
+use crate::model::start::Start;
+use crate::model::zoo::opening::Opening;
+
+/// How long a new run is simulated before and after its first write: long enough for an election, and for gossip.
+const WARM_UP: Span = Span::from_secs(3);
+
+impl GuidedPlayer {
+    /// Creates a player at the instant of `start`. A scene doesn't begin until [`begin`](Self::begin) is called.
+    pub fn from_start(start: &Start, catalog: &Catalog) -> Self {
+        let mut run = Self::new(Player::at(start.recording.clone(), start.at), catalog);
+        run.configure(start);
+        run
+    }
+
+    /// Takes over the scene and the display settings of `start`, without loading its recording.
+    pub fn configure(&mut self, start: &Start) {
+        self.playthrough = start.scene.clone().map(Playthrough::new);
+        self.opening = if self.playthrough.is_none() {
+            Opening::recognize(&start.recording, &self.catalog)
+        } else {
+            None
+        };
+        self.is_zoo = false;
+        // A scene's author decides what the reader looks at, so the user's wish to see each request message by message
+        // only applies outside of scenes.
+        self.player
+            .set_follows_requests(self.wants_to_follow_requests && self.playthrough.is_none());
+        self.hidden.clone_from(&start.hidden);
+        self.figure = start.figure;
+        self.shows_code = start.shows_code;
+    }
+
+    /// Replaces the current run with `start`. A run without a scene gets the menus for composing a store, and is judged
+    /// only by the guarantees that its store claims.
+    pub fn open(&mut self, start: &Start) -> Result<Changes, CommandError> {
+        let old_config = self.player.config().clone();
+        self.configure(start);
+        let is_free_play = self.playthrough.is_none();
+        self.is_zoo = is_free_play;
+        let criterion = if is_free_play {
+            Criterion::OwnGuarantees
+        } else {
+            Criterion::SingleCopy
+        };
+        self.player.set_criterion(criterion);
+
+        let commands = [
+            Command::Load(Box::new(start.recording.clone()), start.at),
+            Command::StepsBack(start.steps_back),
+            Command::SetSpeed(start.speed),
+        ];
+        let play = (start.autoplay && !self.reduces_motion).then_some(Command::Play);
+        let mut changes = self.begin(commands.into_iter().chain(play))?;
+        self.compare_with(&old_config);
+        self.follow_pending_request(start.at);
+
+        let is_empty = start.at == Time::ZERO && self.player.recording().inputs().is_empty();
+        if is_empty && is_free_play {
+            changes = changes.and(self.warm_up()?);
+        }
+        Ok(changes)
+    }
+
+    /// Begins the scene, if there is one. Otherwise executes `commands`, which take the player to its starting moment.
+    pub fn begin(&mut self, commands: impl IntoIterator<Item = Command>) -> Result<Changes, CommandError> {
+        if let Some(playthrough) = &mut self.playthrough {
+            self.explanation = None;
+            self.player.set_pauses_at_violations(false);
+            return playthrough.begin(&mut self.player);
+        }
+
+        let changes = self.apply_all(commands)?;
+        self.is_seeking_start = true;
+        self.update_explanation();
+        Ok(changes)
+    }
+
+    /// Shows the last request message by message, but only if its client is still waiting at the instant `at`.
+    fn follow_pending_request(&mut self, at: Time) {
+        let path = self.player.follow_last_call(at);
+        let is_pending = path.is_some_and(|path| match path.ending {
+            PathEnd::Reply(end) | PathEnd::Timeout(end) => at < end,
+            PathEnd::Pending => true,
+        });
+        if !is_pending {
+            self.player.stop_following();
+        }
+    }
+
+    /// Gives an empty run something to show: writes a value, and starts playing.
+    pub fn warm_up(&mut self) -> Result<Changes, CommandError> {
+        let changes = self.write_first_value()?;
+        if self.reduces_motion {
+            return Ok(changes);
+        }
+        Ok(changes.and(self.apply(Command::Play)?))
+    }
+
+    /// Lets the servers elect a leader, writes a value with the stage's request buttons, and lets that value spread.
+    fn write_first_value(&mut self) -> Result<Changes, CommandError> {
+        let buttons = StageOptions::for_free_play(&self.player).buttons;
+        let Some(first) = buttons.first() else {
+            return Ok(Changes::default());
+        };
+        let changes = self.player.apply(Command::Seek(Time::ZERO + WARM_UP))?;
+        self.player.finish_seek();
+
+        // The first button makes a write by itself, but a transaction takes all of the first client's buttons.
+        let presses = if self.player.config().servers_run_transactions() {
+            buttons.len()
+        } else {
+            1
+        };
+        let client_buttons = buttons.iter().filter(|button| button.client == first.client);
+        for button in client_buttons.take(presses) {
+            let _changes = self.player.apply(Command::Input(button.input(&self.player)))?;
+        }
+
+        // The reader didn't send this request, so don't show it message by message.
+        self.player.stop_following();
+        let _changes = self.player.apply(Command::Seek(self.player.now() + WARM_UP))?;
+        Ok(changes)
+    }
+}

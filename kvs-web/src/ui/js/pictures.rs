@@ -1,0 +1,70 @@
+//! Draws the standalone SVG images that scripts get from a [`Run`](super::Run). All sizes are in pixels.
+
+use kvs_draw::figure::{FigureOptions, to_svg};
+use kvs_draw::stage;
+use kvs_lesson::puzzle::Attempt;
+use kvs_lesson::scene::{Moments, Still};
+use wasm_bindgen::JsError;
+
+use super::convert::js_error;
+use crate::model::guide::GuidedPlayer;
+
+/// The allowed width and height of a picture, in pixels.
+const PICTURE_SIZES: std::ops::RangeInclusive<f64> = 100.0..=10_000.0;
+
+pub(super) fn check_size(width: f64, height: f64) -> Result<(), JsError> {
+    if PICTURE_SIZES.contains(&width) && PICTURE_SIZES.contains(&height) {
+        return Ok(());
+    }
+    Err(js_error("a picture must be 100 to 10000 pixels wide and high"))
+}
+
+/// Draws the main picture of the run at its current moment. A puzzle is drawn with its solution.
+pub(super) fn current(run: &GuidedPlayer, width: f64, height: f64) -> String {
+    if let Some(playthrough) = &run.playthrough {
+        if let Some(puzzle) = playthrough.scene().puzzle.clone() {
+            return Attempt::solved(puzzle).board().draw_still(width, height).into_svg();
+        }
+    } else if let Some(figure) = run.figure {
+        // Outside of a scene, the figure takes the place of the stage.
+        let options = FigureOptions {
+            hidden: run.hidden(),
+            ..FigureOptions::new(width, height)
+        };
+        return to_svg(figure, &run.player, &options);
+    }
+    stage::to_svg(&run.player, &run.stage_options(), width, height)
+}
+
+/// Draws a scene's second picture: its solved ordering game, or else its figure, unless the scene is a puzzle.
+pub(super) fn scene_figure(run: &GuidedPlayer, width: f64, height: f64) -> Option<String> {
+    let scene = run.playthrough.as_ref()?.scene();
+    if let Some(game) = scene.solved_game(width) {
+        return Some(game.into_svg());
+    }
+    if scene.puzzle.is_some() {
+        return None;
+    }
+
+    let options = FigureOptions {
+        hidden: run.hidden(),
+        card: &scene.header.card,
+        ..FigureOptions::new(width, height)
+    };
+    Some(to_svg(run.figure?, &run.player, &options))
+}
+
+/// Draws the given moments of the run that a scene's author wrote. Returns `None` if the run is not a scene.
+pub(super) fn story(run: &GuidedPlayer, width: f64, moments: Moments) -> Option<String> {
+    let scene = run.playthrough.as_ref()?.scene();
+    let pictures = if moments == Moments::End {
+        scene.pictures()
+    } else {
+        vec![scene.main_picture()]
+    };
+    let still = Still {
+        width,
+        ..Still::new(&pictures)
+    };
+    Some(still.draw_scene(scene, &scene.parts[0], moments))
+}
