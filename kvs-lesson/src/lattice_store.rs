@@ -5,6 +5,10 @@
 //!
 //! A compiled CRDT reports a failure by panicking, but a panic can't be caught in the browser. So an interpreted value
 //! stores its error instead, and the run's checks find it there.
+//!
+//! A scene can add [`LatticeCheck`]s, two of which are implemented here. One is about the lattice's *answer*, the
+//! result of its `answer` method: once a replica has given an answer, it must never change or retract it. The other
+//! calls a *check method* of the lattice, which tests whether a state is right for the updates that have led to it.
 
 use std::any::Any;
 use std::fmt;
@@ -29,19 +33,19 @@ use crate::lattice_history::{UpdateHistory, latest_updates};
 /// The name of the [`Flaw`] that is reported when a replica takes back an answer that was supposed to be final.
 pub(crate) const RETRACTION: &str = "no retraction";
 /// The name of the [`Flaw`] that is reported when one of a scene's [check methods](LatticeCheck::Method) fails.
-pub(crate) const COMPLAINT: &str = "the scene's check";
+pub(crate) const CHECK_METHOD: &str = "the scene's check";
 
 /// The code of a lattice, and the checks that its scene adds.
 pub(crate) struct LatticeType {
     code: Arc<Lattice>,
     checks: Vec<LatticeCheck>,
-    /// Whether any state checked so far has given an [answer](Lattice::answer).
     has_seen_answered: AtomicBool,
-    /// Whether any state checked so far has given no answer.
     has_seen_unanswered: AtomicBool,
 }
 
 impl LatticeType {
+    /// Combines a lattice's code with the checks of its scene.
+    ///
     /// If `checks` contains a [`LatticeCheck::Method`], the store must have at most three replicas, and they must never
     /// crash. The [`UpdateHistory`] relies on both.
     pub(crate) fn new(code: Arc<Lattice>, checks: Vec<LatticeCheck>) -> Arc<Self> {
@@ -94,9 +98,14 @@ impl LatticeType {
             .collect()
     }
 
-    /// Whether any run has reached a state with an answer or, if `has_answer` is false, a state without one.
-    pub(crate) fn has_seen_state(&self, has_answer: bool) -> bool {
-        self.seen_flag(has_answer).load(Ordering::Relaxed)
+    /// Whether any state checked so far has given an [answer](Lattice::answer).
+    pub(crate) fn has_seen_answered(&self) -> bool {
+        self.has_seen_answered.load(Ordering::Relaxed)
+    }
+
+    /// Whether any state checked so far has given no answer.
+    pub(crate) fn has_seen_unanswered(&self) -> bool {
+        self.has_seen_unanswered.load(Ordering::Relaxed)
     }
 
     /// Whether the code has reached a limit of the interpreter, as with an endless loop.
@@ -104,12 +113,13 @@ impl LatticeType {
         self.code.limit_error().is_some()
     }
 
-    fn seen_flag(&self, has_answer: bool) -> &AtomicBool {
-        if has_answer {
-            &self.has_seen_answered
-        } else {
-            &self.has_seen_unanswered
-        }
+    /// Records whether a state has an answer, because [`LatticeCheck::Nontrivial`] requires states of both kinds.
+    fn record_answer(&self, answer: Option<&str>) {
+        let has_seen = match answer {
+            Some(_) => &self.has_seen_answered,
+            None => &self.has_seen_unanswered,
+        };
+        has_seen.store(true, Ordering::Relaxed);
     }
 
     /// Returns the request that applies the update with this index. All requests use the same key.
@@ -144,7 +154,7 @@ fn update_index(write: &CustomOp) -> Option<usize> {
 struct InterpretedValue {
     lattice: Arc<LatticeType>,
     state: LatticeValue,
-    /// Stays empty unless the scene has a check method, since nothing else needs it.
+    /// The updates that have led to `state`. Only check methods need them, so this is empty if the scene has none.
     history: UpdateHistory,
     /// The state before the last update or merge.
     before: Option<LatticeValue>,
@@ -183,7 +193,8 @@ impl InterpretedValue {
         self.error.is_some() || self.flaw.is_some()
     }
 
-    /// Runs an update or a merge. Returns the new value, and whether the state or the history has changed.
+    /// Runs an update or a merge. Returns the new value, and whether it differs from the old one: in its state, in its
+    /// history, or by having an error.
     fn apply(&self, operation: LatticeOp<&LatticeValue>, history: UpdateHistory) -> (StoredCrdt, bool) {
         match self.lattice.code.apply(operation) {
             Ok((state, has_changed)) => {
@@ -194,14 +205,13 @@ impl InterpretedValue {
                 };
                 (new.into_stored(), has_changed)
             }
-            Err(error) => (
-                Self {
+            Err(error) => {
+                let failed = Self {
                     error: Some(error),
                     ..self.clone()
-                }
-                .into_stored(),
-                true,
-            ),
+                };
+                (failed.into_stored(), true)
+            }
         }
     }
 
@@ -215,34 +225,33 @@ impl InterpretedValue {
             }));
         }
 
-        if checks.contains(&LatticeCheck::Monotonic)
-            && let Some(what) = self.describe_retraction()?
-        {
-            return Ok(Some(Flaw {
-                name: RETRACTION,
-                description: what,
-            }));
+        if checks.contains(&LatticeCheck::Monotonic) {
+            let answer = code.answer(&self.state)?;
+            self.lattice.record_answer(answer.as_deref());
+            if let Some(description) = self.describe_retraction(answer)? {
+                return Ok(Some(Flaw {
+                    name: RETRACTION,
+                    description,
+                }));
+            }
         }
 
         for method in self.lattice.check_methods() {
             let all: Vec<usize> = self.history.events().map(|event| event.update).collect();
             let latest = latest_updates(self.history.events());
-            if let Some(words) = code.run_check(method, &self.state, &all, &latest)? {
+            if let Some(message) = code.run_check(method, &self.state, &all, &latest)? {
                 return Ok(Some(Flaw {
-                    name: COMPLAINT,
-                    description: format!("it {words}"),
+                    name: CHECK_METHOD,
+                    description: format!("it {message}"),
                 }));
             }
         }
         Ok(None)
     }
 
-    /// If the last update or merge has changed or withdrawn the replica's answer, describes how.
-    fn describe_retraction(&self) -> Result<Option<String>, Error> {
+    /// If the replica gave an answer other than `new` before the last update or merge, describes the change.
+    fn describe_retraction(&self, new: Option<String>) -> Result<Option<String>, Error> {
         let code = &self.lattice.code;
-        let new = code.answer(&self.state)?;
-        self.lattice.seen_flag(new.is_some()).store(true, Ordering::Relaxed);
-
         let Some(before) = &self.before else { return Ok(None) };
         let Some(old) = code.answer(before)? else {
             return Ok(None);
@@ -319,7 +328,8 @@ impl AnyCrdt for InterpretedValue {
     }
 
     fn failing(&self, flaw: Flaw) -> StoredCrdt {
-        // Checking the contract involves a merge, so the real cause may be an error in `merge`. Repeat it to find out.
+        // The caller has tested an update by merging the new state into the old one. If `merge` itself hit a run-time
+        // error, that error is the real cause of `flaw`, so repeat the merge to find out.
         let merged = self
             .before
             .as_ref()

@@ -26,7 +26,8 @@ pub struct Library {
     files: Arc<Mutex<Vec<&'static AuthorFile>>>,
 }
 
-/// The finished programs of a book, which the Workshop offers.
+/// Callbacks that provide a book's finished programs, such as its complete Raft, for the reader to open in the
+/// Workshop.
 #[derive(Clone, Copy)]
 pub struct Programs {
     /// Returns all programs.
@@ -64,8 +65,9 @@ pub(crate) enum AuthorFileKind {
     Text,
     /// The source code of a store.
     Store,
-    /// A variant of the store named `original`. Its servers run `text`, in which an exercise's starting code replaces
-    /// the solution. It shares the listing of the original, so that a reader's code fits both.
+    /// A copy of the store named `original` that has the bug which an exercise asks the reader to fix. Its servers run
+    /// `text`, in which the exercise's starting code replaces the solution. The editor still works on the original's
+    /// source file.
     Variant { original: String, text: String },
 }
 

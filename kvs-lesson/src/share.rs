@@ -88,7 +88,7 @@ pub enum ShareError {
 /// The parts of a link that say how its run is shown.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Presentation {
-    /// `back=2`: the run is shown this many events and inputs before the end of its instant.
+    /// `back=2`: several events and inputs can happen at the link's time. The run stops this many before the last.
     pub steps_back: u32,
     /// `figure=logs`: the chosen figure.
     pub figure: Option<Figure>,
@@ -213,6 +213,8 @@ impl LinkParts {
         };
 
         let mut has_checksum = false;
+        // No part may be given twice. The store's options are also collected separately, to check below that none of
+        // them has reset another.
         let mut all_parts = DistinctOptions::default();
         let mut store_options = DistinctOptions::default();
         for part in query.split('&').filter(|part| !part.is_empty()) {
@@ -223,6 +225,7 @@ impl LinkParts {
                 "v" if value != VERSION => {
                     return Err(ShareError::Version(value.chars().take(QUOTED_VERSION_MAX).collect()));
                 }
+                // `Presentation::decode` reads the last three.
                 "v" | "back" | "figure" | "hide" => {}
                 "seed" => link.recording.seed = value.parse().map_err(|_| ShareError::BadPart("seed"))?,
                 "at" => link.at = Time::ZERO + parse_span(&value).ok_or(ShareError::BadPart("at"))?,

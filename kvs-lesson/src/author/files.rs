@@ -98,8 +98,8 @@ fn link_store(scene: &str, read: ReadFile<'_>, library: &Library) -> Result<Stri
     let store = load_store(reference.path, &file.text, library)?;
     let linked = reference.replace_path(store.name, scene);
 
-    // Avoid parsing if possible. The scene may use nodes that exist only with the options of the HTML element that
-    // embeds it, and those options aren't known here.
+    // Parse the scene only if it has a hole, because parsing could wrongly fail here: the HTML element that embeds the
+    // scene may set options that add nodes, and the scene may refer to those nodes.
     if !has_keyword("hole", scene) {
         return Ok(linked);
     }

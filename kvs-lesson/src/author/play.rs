@@ -1,4 +1,4 @@
-//! Checks that a scene plays to its end, and that a reader can win its tasks.
+//! The part of a [`Review`] that checks that a scene plays to its end, and that a reader can win its tasks.
 //!
 //! A task has goals, and is followed by the statements of the author's solution. Each task is played three times, by
 //! separate [`SimulatedReader`]s. The first presses "Show me", and must see the goals met. The second does nothing, and

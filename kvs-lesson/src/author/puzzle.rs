@@ -1,4 +1,4 @@
-//! Checks that a reader can win a scene's puzzle.
+//! The part of a [`Review`] that checks that a reader can win a scene's puzzle.
 //!
 //! In a puzzle, the reader tries to break a store one move at a time. A [`SimulatedReader`] must win it twice: once by
 //! following the hints, and once by making the moves of the author's solution. If the scene has a setting that fixes

@@ -67,8 +67,8 @@ impl SimulatedReader {
     }
 
     /// Uses one of the scene's controls, such as the "Next" button or a slider.
-    pub fn step(&mut self, step: SceneStep) -> Result<(), CommandError> {
-        self.playthrough.step(step, &mut self.player).map(drop)
+    pub fn step(&mut self, action: SceneStep) -> Result<(), CommandError> {
+        self.playthrough.step(action, &mut self.player).map(drop)
     }
 
     /// Interacts with the picture of the cluster, for example to crash a server or cut a link.

@@ -39,7 +39,7 @@ fn follow_next(reader: &mut SimulatedReader, lines: &[Line]) -> Result<usize, Pl
         Statement::Ask { .. } | Statement::Note { .. } | Statement::Highlight(_) => {}
         Statement::Run(span) => wait_for_span(reader, *span)?,
         Statement::Settle => wait_for_expectation(reader, &Statement::ExpectAgree(true))?,
-        // A request can have an expectation, too, but it has to be sent first.
+        // A request may name the reply that it expects, but it needs a click, so it must not reach the next arm.
         Statement::Call { .. } => return click_slowly(reader, lines),
         statement if statement.has_expectation() => wait_for_expectation(reader, statement)?,
         _ => return click_slowly(reader, lines),
@@ -104,8 +104,8 @@ fn click(reader: &mut SimulatedReader, lines: &[Line]) -> Result<usize, PlayErro
     }
 
     let statement = &lines[0].statement;
-    if let Some(step) = find_control_change(&scene, statement) {
-        reader.step(step).map_err(PlayError::ClickRefused)?;
+    if let Some(action) = find_control_change(&scene, statement) {
+        reader.step(action).map_err(PlayError::ClickRefused)?;
     } else {
         let input = stage_input(reader, statement)?;
         reader.act(input).map_err(PlayError::ClickRefused)?;

@@ -27,7 +27,7 @@ use crate::lab::setup::TestSetup;
 
 /// How long the servers may take to elect a leader or serve a request. This is more than thirty election timeouts.
 pub(crate) const PROGRESS_TIMEOUT: Span = Span::from_secs(20);
-/// A client has only one request pending at a time, and scripts leave several requests unanswered.
+/// The number of clients. Scripts leave several requests unanswered, and each of those ties up a client.
 const CLIENTS: u32 = 8;
 /// The limit on the events and inputs in a run. Correct servers need a few thousand.
 const STEPS_MAX: u64 = 50_000;
@@ -200,17 +200,18 @@ impl TestRun {
         self.deliver(requests_to(server))
     }
 
+    /// Counts the matching messages in flight.
     pub(crate) fn count(&self, filter: MessageFilter) -> usize {
         self.in_flight(filter).count()
     }
 
     /// Duplicates the oldest matching message. The copy becomes the newest message in flight.
     pub(crate) fn duplicate_oldest(&mut self, filter: MessageFilter) -> ScriptResult {
-        self.decide_oldest(filter, Fate::Duplicate)
+        self.apply_to_oldest(filter, Fate::Duplicate)
     }
 
     pub(crate) fn deliver_oldest(&mut self, filter: MessageFilter) -> ScriptResult {
-        self.decide_oldest(filter, Fate::Deliver)?;
+        self.apply_to_oldest(filter, Fate::Deliver)?;
         self.end_step()
     }
 
@@ -231,9 +232,10 @@ impl TestRun {
         Ok(())
     }
 
+    /// Drops all matching messages in flight.
     pub(crate) fn lose(&mut self, filter: MessageFilter) -> ScriptResult {
         for _ in 0..self.count(filter) {
-            self.decide_oldest(filter, Fate::Drop)?;
+            self.apply_to_oldest(filter, Fate::Drop)?;
         }
         Ok(())
     }
@@ -243,7 +245,7 @@ impl TestRun {
         self.run_for(STEP_DURATION)
     }
 
-    fn decide_oldest(&mut self, filter: MessageFilter, fate: Fate) -> ScriptResult {
+    fn apply_to_oldest(&mut self, filter: MessageFilter, fate: Fate) -> ScriptResult {
         let Some(id) = self.in_flight(filter).next() else {
             return Err(self.fail("a message that the test needs is no longer in flight".into()));
         };
@@ -263,6 +265,7 @@ impl TestRun {
 
 /// Steps that switch the run to automatic mode, which releases any messages that the script has left in flight.
 impl TestRun {
+    /// Like [`Self::run_for`], but switches to automatic mode first.
     pub(crate) fn wait(&mut self, span: Span) -> ScriptResult {
         if self.is_manual {
             self.is_manual = false;

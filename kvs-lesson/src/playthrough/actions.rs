@@ -1,9 +1,13 @@
-//! Handles what a reader does in a scene.
+//! The methods of [`Playthrough`] that handle what a reader does in a scene.
 //!
 //! The scene's own buttons and controls produce a [`SceneStep`]. The stage and the keyboard produce a [`Command`] for
 //! the player, which is passed on only if the current passage allows it. Both return [`Changes`], from which the
 //! playground knows what to redraw. `Changes` has no flag for the scene's own texts and panels, so a change to them is
 //! reported as [`Changes::PLAYBACK`].
+//!
+//! Some actions only apply to certain scenes: those with a [puzzle](crate::puzzle), with [ordering
+//! games](kvs_draw::order), or with an [experiment](super::RuleExperiment), in which the reader switches off the
+//! store's safety rules.
 
 use kvs_draw::command::Command;
 use kvs_draw::order::OrderMove;
@@ -24,7 +28,8 @@ pub enum SceneStep {
     Next,
     /// Goes back to the first part.
     Back,
-    /// Restarts the current part. Keeps the settings that the reader has chosen for a task, and a listing's switches.
+    /// Restarts the current part. Keeps the settings that the reader has chosen for a task, and the safety rules that
+    /// the reader has switched.
     Again,
     /// Plays the author's solution of the task.
     ShowMe,
@@ -50,18 +55,18 @@ pub enum SceneStep {
 }
 
 impl Playthrough {
-    /// Carries out a step. Does nothing if the scene doesn't currently offer it.
-    pub fn step(&mut self, step: SceneStep, player: &mut Player) -> Result<Changes, CommandError> {
+    /// Carries out an action. Does nothing if the scene doesn't currently offer it.
+    pub fn step(&mut self, action: SceneStep, player: &mut Player) -> Result<Changes, CommandError> {
         if self.puzzle.is_some() {
-            return match step {
-                SceneStep::Experiment(step) => self.step_experiment(step, player),
+            return match action {
+                SceneStep::Experiment(action) => self.act_in_experiment(action, player),
                 SceneStep::Turn(turn) => Ok(self.take_turn(turn)),
                 SceneStep::SetControl { control, position } => self.change_puzzle_setting(control, position, player),
                 _ => Ok(Changes::default()),
             };
         }
 
-        match step {
+        match action {
             SceneStep::Next => self.go_to_next(player),
             SceneStep::Back => self.restart(0, FIRST_PASSAGE, player),
             SceneStep::Again => self.start_again(player),
@@ -71,7 +76,7 @@ impl Playthrough {
             SceneStep::SetControl { control, position } if !self.is_locked() => {
                 self.move_control(control, position, player)
             }
-            SceneStep::Experiment(step) => self.step_experiment(step, player),
+            SceneStep::Experiment(action) => self.act_in_experiment(action, player),
             SceneStep::Games => self.open_game(0, player),
             SceneStep::Order(order_move) => {
                 if let Some(active) = &mut self.active_game {
@@ -92,7 +97,8 @@ impl Playthrough {
         match command {
             Command::Play | Command::Pause | Command::TogglePlay if may_play => player.apply(command),
             Command::ShowStep(_) if !self.is_locked() => {
-                // The run pauses after the request's last step, so no later frame would check the goals.
+                // The reader is stepping along the path of a request. The player pauses at the end of that path, so
+                // check the goals now instead of waiting for another frame.
                 let changes = player.apply(command)?;
                 Ok(changes.and(self.check_task(player)))
             }
@@ -105,8 +111,8 @@ impl Playthrough {
         }
     }
 
-    /// Catches up after a script has changed the player directly. If the run now differs from the author's, the change
-    /// counts as the reader's action, and the reader gets control.
+    /// Updates the playthrough after other code has changed the player without going through [`Self::apply`]. If the
+    /// run now differs from the author's, the change counts as the reader's action, and the reader gets control.
     pub fn sync_with_player(&mut self, changes: Changes, player: &Player) {
         // Until a question or a task has played, the player still has the recording of the previous passage.
         let passages = &self.current_part().passages[self.passage - 1..=self.passage];
@@ -131,6 +137,7 @@ impl Playthrough {
         }
     }
 
+    /// Notes that the reader has changed the run. If the run was replaced, earlier checks of the goals no longer apply.
     fn record_action(&mut self, changes: Changes) {
         self.has_begun = true;
         self.has_acted = true;
@@ -159,6 +166,7 @@ impl Playthrough {
         if let Some(experiment) = &self.experiment
             && experiment.config() != self.scene.config()
         {
+            // Keep the reader's switches. Replaying leaves the player at the end of the run, so rewind it afterward.
             let changes = self.replay_with(experiment.config().clone(), player)?;
             let start = self.scene.parts[0].passages[FIRST_PASSAGE].from;
             let rewound = player.apply(Command::Seek(start))?;
@@ -246,18 +254,18 @@ impl Playthrough {
 
         // The listing may have a switch for the same rule, which must stay in sync.
         if matches!(value.as_str(), "on" | "off") {
-            return self.step_experiment(ExperimentStep::Switch(setting.option, value == "on"), player);
+            return self.act_in_experiment(ExperimentStep::Switch(setting.option, value == "on"), player);
         }
         Ok(Changes::PLAYBACK)
     }
 
-    /// Passes a step on to the experiment, and replays the scene if the step has switched a rule.
-    fn step_experiment(&mut self, step: ExperimentStep, player: &mut Player) -> Result<Changes, CommandError> {
+    /// Passes an action on to the experiment, and replays the scene if it has switched a rule.
+    fn act_in_experiment(&mut self, action: ExperimentStep, player: &mut Player) -> Result<Changes, CommandError> {
         let Some(experiment) = &mut self.experiment else {
             return Ok(Changes::PLAYBACK);
         };
         let old_config = experiment.config().clone();
-        experiment.step(step)?;
+        experiment.step(action)?;
         let new_config = experiment.config().clone();
         if new_config == old_config {
             Ok(Changes::PLAYBACK)
@@ -273,6 +281,7 @@ impl Playthrough {
             return Ok(Changes::PLAYBACK);
         }
 
+        // Load the author's whole run, and go to its end. `Compose` then replays it with the new configuration.
         let restarted = self.restart(0, self.scene.parts[0].last_index(), player)?;
         let ended = self.end_passage(player)?;
 

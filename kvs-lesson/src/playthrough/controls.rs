@@ -1,4 +1,4 @@
-//! The buttons, settings and sliders that a scene's header declares.
+//! The methods of [`Playthrough`] for the buttons, settings and sliders that a scene's header declares.
 //!
 //! A setting changes an option of the store, and so replays the whole run. A button or a slider executes schedule
 //! statements at the current moment of the run.
@@ -124,7 +124,8 @@ fn to_command(statements: &[Statement], player: &Player) -> Result<Command, Comm
 ///
 /// Returns `None` if the slider doesn't set a clock.
 pub fn slider_clock_offset(slider: &Slider, player: &Player) -> Option<f64> {
-    // Any position other than zero reveals the scale: `number` units are `offset_us` microseconds.
+    // Work out the slider's unit from any position with a nonzero label: that position is labeled `number`, and sets
+    // the clock's offset to `offset_us`.
     let (number, statement) = slider.positions.iter().find(|(number, _)| *number != 0)?;
     let Statement::Act(Input::Clock { node, offset_us }) = statement else {
         return None;

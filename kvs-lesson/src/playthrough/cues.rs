@@ -1,4 +1,4 @@
-//! Decides which of the author's notes and highlights are visible.
+//! The methods of [`Playthrough`] that decide which of the author's notes and highlights are visible.
 //!
 //! Each is a [`Cue`] that takes effect at some time in a passage. Notes and highlights describe the author's run, so
 //! they disappear as soon as the reader changes it.

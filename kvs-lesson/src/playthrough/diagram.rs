@@ -170,6 +170,7 @@ impl RunDiagram {
     fn describe_culprit(&self, culprit: &Culprit) -> String {
         let place = self.step_name(culprit.step);
         if self.attempt().is_some_and(Attempt::is_repelled) {
+            // The reader has fixed the store, so describe what it now does in the step that used to go wrong.
             return format!("**Now, in {place}:** {}", self.captions()[culprit.step]);
         }
         let Some(action) = &culprit.action else {

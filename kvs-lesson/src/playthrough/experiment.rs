@@ -48,10 +48,8 @@ pub enum SearchState {
 /// The rules that the reader has switched, and the search for a run that fails as a result.
 pub struct RuleExperiment {
     scene: Rc<Scene>,
-    /// The store's configuration, with the reader's switches applied.
     config: ClusterConfig,
     job: Option<Rc<SearchJob>>,
-    /// The state of the latest search. Switching a rule resets it to `None`.
     search_state: Option<SearchState>,
     failure: Option<(FoundRun, RunDiagram)>,
 }
@@ -105,9 +103,9 @@ impl RuleExperiment {
         self.failure.as_ref()
     }
 
-    /// Carries out a step. If the [configuration](Self::config) changes, the caller must replay the scene's own run.
-    pub(super) fn step(&mut self, step: ExperimentStep) -> Result<(), OptionError> {
-        match step {
+    /// Carries out an action. If the [configuration](Self::config) changes, the caller must replay the scene's own run.
+    pub(super) fn step(&mut self, action: ExperimentStep) -> Result<(), OptionError> {
+        match action {
             ExperimentStep::Switch(rule, is_on) => self.switch(rule, is_on)?,
             ExperimentStep::Search => {
                 self.job = Some(SearchJob::for_scene(&self.scene, &self.config, None).into());

@@ -1,4 +1,4 @@
-//! Checks whether the reader has completed a task.
+//! Checks whether the reader has completed the task of a [`Playthrough`].
 //!
 //! A task's goals are expectations that must all hold at the same moment. They are checked on every frame, so a
 //! [`GoalChecker`] works incrementally: it reads only the new entries of the trace, and caches the verdicts of
@@ -27,7 +27,8 @@ impl Playthrough {
         if self.state != PassageState::ReadersTurn || player.is_seeking() || is_settled {
             return Changes::default();
         }
-        // The success message would give away the remaining steps of the request that the reader is following.
+        // If the stage is showing the path of a request step by step, wait for the last step. The success message would
+        // give away how the request ends.
         if path::has_steps_left(player) {
             return Changes::default();
         }
@@ -36,6 +37,7 @@ impl Playthrough {
             return Changes::default();
         };
 
+        // The check below may revoke an earlier success. Remember it, so that the result isn't worded as a failure.
         self.was_won |= self.success.is_some();
         self.must_recheck_goals = false;
 
@@ -65,7 +67,7 @@ impl Playthrough {
 pub struct GoalChecker {
     observed: Observations,
     /// How many trace entries have been added to `observed`.
-    entries: usize,
+    entries_read: usize,
     judge: Option<Judge>,
     /// For each guarantee that was checked recently, whether it holds. `None` means that the check was undecided.
     verdicts: Vec<(Guarantee, Option<bool>)>,
@@ -79,13 +81,13 @@ impl GoalChecker {
     /// Returns a goal that doesn't currently hold, or `None` if all of them do.
     pub fn unmet_goal<'a>(&mut self, goals: &'a [Statement], player: &Player) -> Option<&'a Statement> {
         // Start over if the run has been rewound.
-        if player.entry_count() < self.entries {
+        if player.entry_count() < self.entries_read {
             *self = Self::default();
         }
-        for entry in player.entries_from(self.entries) {
+        for entry in player.entries_from(self.entries_read) {
             self.observed.add(entry);
         }
-        self.entries = player.entry_count();
+        self.entries_read = player.entry_count();
 
         let state = RunState {
             config: player.config(),
@@ -98,7 +100,7 @@ impl GoalChecker {
             return Some(goal);
         }
 
-        // Guarantees take longest to check, so they come last.
+        // `RunState::check` doesn't judge guarantees. They take longest to check, so they come last.
         goals.iter().find(|goal| match goal {
             Statement::ExpectVerdict { guarantee, holds } => self.verdict(*guarantee, player) != Some(*holds),
             _ => false,

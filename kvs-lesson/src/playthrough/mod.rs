@@ -1,15 +1,19 @@
 //! A reader's progress through a scene.
 //!
-//! A [`Scene`] holds the author's runs, divided into passages that each begin with a caption, a question or a task. A
-//! [`Playthrough`] tracks which passage the reader has reached, and drives a [`Player`] to match. While the author's
-//! statements play, the stage is locked. At a task, or at the end of a part, the reader takes control of the run.
+//! A [`Scene`] has one or two *parts*, each of which is a run by the author. A part is divided into passages that each
+//! begin with a caption, a question or a task. A [`Playthrough`] tracks which passage the reader has reached, and
+//! drives a [`Player`] to match. While the author's statements play, the stage is locked. At a task, or at the end of a
+//! part, the reader takes control of the run.
+//!
+//! A scene may show a puzzle in place of the stage, or begin with [*ordering games*](OrderGame), in which the reader
+//! puts the clients' operations in order.
 //!
 //! This file has the state and the basic queries. The submodules do the rest:
 //!
 //! - `actions` and `controls` handle the reader's input, and `playback` advances the run on each animation frame. They
 //!   use `passages` to move through the scene.
 //! - `goals` checks the task, `miss` explains why it isn't done yet, and `solved` judges the scene as a whole.
-//! - `texts`, `cues`, `panes` and `path` decide what the playground shows.
+//! - `texts`, `cues`, `panes`, `path` and `guidance` decide what the playground shows.
 //! - `diagram` presents a puzzle or a failing run, and `experiment` lets the reader switch off a store's safety rules.
 
 mod actions;
@@ -18,6 +22,7 @@ mod cues;
 mod diagram;
 mod experiment;
 mod goals;
+mod guidance;
 mod miss;
 mod panes;
 mod passages;
@@ -34,9 +39,7 @@ pub use diagram::RunDiagram;
 pub use experiment::{ExperimentStep, RuleExperiment, SearchState};
 pub use goals::GoalChecker;
 use kvs_draw::order::OrderGame;
-use kvs_draw::player::Player;
 use kvs_sim::moves::Move;
-use kvs_sim::{Input, Links};
 pub use panes::Pane;
 pub use texts::{TextAbove, TextBelow, reserved_texts_above, reserved_texts_below};
 
@@ -48,12 +51,14 @@ pub struct Playthrough {
     scene: Rc<Scene>,
     /// The index of the current part in the scene.
     part: usize,
-    /// The index of the current passage in its part. Never 0, which is the setup.
+    /// The index of the current passage in its part. Never 0, because passage 0 only sets the run up, and isn't shown.
     passage: usize,
     state: PassageState,
+    /// Whether the scene has started to play. Until then, it shows the end of the author's first run.
     has_begun: bool,
     /// The index of the reader's answer to the question of this passage.
     chosen_answer: Option<usize>,
+    /// Who has completed the task, or `None` if it is still open.
     success: Option<Success>,
     /// A sentence that explains why the reader's actions haven't completed the task.
     miss: Option<String>,
@@ -153,7 +158,8 @@ impl Playthrough {
         &self.scene
     }
 
-    /// The state of the current passage. A puzzle counts as waiting while it shows a caption of its setup.
+    /// The state of the current passage. While a puzzle is still explaining its starting position, the reader has to
+    /// press "Next", so the state is [`Waiting`](PassageState::Waiting).
     pub fn state(&self) -> PassageState {
         let is_in_puzzle_setup = self.attempt().is_some_and(|attempt| attempt.caption().is_some());
         if is_in_puzzle_setup {
@@ -217,73 +223,6 @@ impl Playthrough {
     /// Whether the reader has reached the end of the last part, with no task left open.
     pub fn is_finished(&self) -> bool {
         !self.has_next() && (self.state == PassageState::End || self.success.is_some())
-    }
-
-    /// Whether the run is paused at the start of a task, waiting for the reader's first action.
-    pub fn waits_for_action(&self, player: &Player) -> bool {
-        let is_at_start = player.now() == self.current_passage().from;
-        self.is_task_open() && !self.has_acted && is_at_start && !player.is_playing()
-    }
-
-    /// Whether the reader hasn't acted on the task yet, although the author's solution has acted by this time.
-    pub fn needs_action_first(&self, player: &Player) -> bool {
-        if !self.is_task_open() || self.has_acted {
-            return false;
-        }
-        let first_input = self.current_passage().recording.inputs().get(player.inputs_done());
-        first_input.is_some_and(|(moment, _)| moment.time <= player.now())
-    }
-
-    /// Whether this part still has an unanswered question. If so, explaining an anomaly could give the answer away.
-    pub fn has_unanswered_question(&self) -> bool {
-        let part = self.current_part();
-        let has_answered = self.chosen_answer.is_some();
-
-        let first_unanswered = if has_answered { self.passage + 1 } else { self.passage };
-        if part.passages[first_unanswered..]
-            .iter()
-            .any(|passage| matches!(passage.text, PassageText::Ask(_)))
-        {
-            return true;
-        }
-
-        let has_answered_last_question = has_answered && self.is_at_task();
-        part.last_question.is_some() && !has_answered_last_question
-    }
-
-    /// Whether the book's caption for this scene can be shown. That caption describes how the author's first run ends,
-    /// so it would give away an open task or question, and could contradict any other run.
-    pub fn may_show_book_caption(&self) -> bool {
-        let shows_author_run = match self.attempt() {
-            Some(attempt) => attempt.is_won(),
-            None => self.part == 0 && !self.has_acted,
-        };
-        let is_solved = !self.has_task() || self.success == Some(Success::Author);
-        shows_author_run && is_solved && self.active_game.is_none() && !self.has_unanswered_question()
-    }
-
-    /// Whether the reader has yet to draw a partition: the author's solution splits the cluster, but no link is cut.
-    pub fn awaits_partition(&self, player: &Player) -> bool {
-        if !self.is_task_open() || player.world().cuts().next().is_some() {
-            return false;
-        }
-
-        let Passage { recording, from, .. } = self.current_passage();
-        let splits_cluster = |input: &Input| {
-            let Input::Cut(Links::Between(sides)) = input else {
-                return false;
-            };
-            let nodes = sides.concat();
-            recording.config.server_ids().all(|server| nodes.contains(&server))
-        };
-        recording
-            .inputs()
-            .iter()
-            .any(|(moment, input)| moment.time >= *from && splits_cluster(input))
-    }
-
-    fn is_task_open(&self) -> bool {
-        self.state == PassageState::ReadersTurn && self.success.is_none()
     }
 
     fn is_at_task(&self) -> bool {

@@ -1,4 +1,4 @@
-//! Decides which panes a scene has, and which of them is in front.
+//! The methods of [`Playthrough`] that decide which panes a scene has, and which of them is in front.
 //!
 //! A phone has room for only one pane at a time, and shows tabs for the others. Unless the reader picks a tab, the
 //! scene brings forward the pane that currently matters most.
@@ -32,6 +32,7 @@ impl Playthrough {
             }
             return panes;
         }
+        // A workbench, a puzzle and an ordering game each have a layout of their own.
         if self.scene.header.listing.is_some() || self.puzzle.is_some() || self.active_game.is_some() {
             return Vec::new();
         }
@@ -85,7 +86,8 @@ impl Playthrough {
             return false;
         }
 
-        // The space-time diagram sums up the messages that have crossed the stage, so it waits until the end.
+        // Any other figure is in front from the start. But the space-time diagram only sums up the messages that cross
+        // the stage, so it comes forward once the run has ended.
         figure != Figure::Time || self.state == PassageState::End
     }
 }

@@ -1,4 +1,4 @@
-//! Moves a playthrough from one passage to the next, and keeps the player in step.
+//! The methods of [`Playthrough`] that move from one [`Passage`] to the next, and keep the [`Player`] in sync.
 //!
 //! A passage is entered, played and ended. A caption plays as soon as it is entered. A question first waits for the
 //! reader's answer, and a task plays only if the reader asks for the solution. When a passage ends, the scene enters
@@ -46,7 +46,8 @@ impl Playthrough {
         Ok(changes.and(self.play_passage(player)?))
     }
 
-    /// Starts a part at the given passage. Discards the reader's progress, except in the game and the experiment.
+    /// Starts one of the scene's parts at the given passage. Discards the reader's progress, except for the current
+    /// ordering game and the experiment with the safety rules.
     pub(super) fn restart(
         &mut self,
         part: usize,

@@ -1,4 +1,4 @@
-//! Advances a scene's run on each animation frame.
+//! The methods of [`Playthrough`] that advance a scene's run on each animation frame.
 //!
 //! The author's passages play at a precomputed [`Pace`](crate::scene::Pace). Once the reader is in control, the run
 //! plays at the player's speed, unless the scene sets a fixed one. For readers who prefer reduced motion, nothing is
@@ -11,7 +11,7 @@ use kvs_process::time::Span;
 use super::{PassageState, Playthrough, path};
 use crate::scene::Passage;
 
-/// How much simulated time a jump skips if nothing happens.
+/// With reduced motion, how much simulated time [`Playthrough::jump`] waits for something to happen.
 const JUMP_WAIT: Span = Span::from_secs(1);
 /// The most instants that one jump simulates. A run under load is never quiet, so the jump might otherwise not end.
 const JUMP_INSTANTS_MAX: u32 = 2_000;
@@ -28,6 +28,7 @@ impl Playthrough {
         player: &mut Player,
         has_time: &mut dyn FnMut() -> bool,
     ) -> Result<Changes, CommandError> {
+        // An ordering game or a puzzle is shown in place of the stage, so there is nothing to animate.
         if self.active_game.is_some() || self.puzzle.is_some() {
             return player.apply(Command::Pause);
         }
@@ -82,6 +83,7 @@ impl Playthrough {
     /// Advances the author's run by one frame, but not beyond the end of the passage.
     fn play_author_frame(&self, elapsed_ms: f64, player: &mut Player, has_time: &mut dyn FnMut() -> bool) -> Changes {
         let Passage { plays_from, to, .. } = *self.current_passage();
+        // While the stage shows the path of a request step by step, the player sets the speed.
         let span = if path::has_steps_left(player) {
             player.simulated_time(elapsed_ms).min(to.since(player.now()))
         } else {

@@ -33,7 +33,8 @@ impl Playthrough {
         }
     }
 
-    /// A wrong answer counts as solved by the author, because the scene then reveals the right one.
+    /// Returns who has solved the scene's last question. A wrong answer gives the credit to the author, because the
+    /// scene then reveals the right one.
     fn last_question_solved_by(&self) -> Option<Success> {
         let below = self.text_below();
         let question = self.last_question()?;

@@ -9,7 +9,7 @@ use crate::scene::{FIRST_PASSAGE, PassageText, Question, Scene};
 /// The text above the stage.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub struct TextAbove<'a> {
-    /// Whether the scene is in its second part.
+    /// Whether the reader has reached the scene's second run, which shows a fix or an alternative ending.
     pub is_second_part: bool,
     /// Whether the second part shows an alternative ending rather than a fix.
     pub is_other_ending: bool,

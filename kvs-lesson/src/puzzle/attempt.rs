@@ -20,7 +20,7 @@ use super::{Hint, Puzzle};
 /// start to fire by themselves.
 const MOVES_MAX: usize = 200;
 
-/// Something that a reader does in a puzzle.
+/// Something that a reader does in a puzzle: making a move, or using one of the controls around the picture.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Turn {
     /// Goes on to the next caption of the setup, to the task, or to the next move of the ending.
@@ -53,8 +53,9 @@ pub struct Attempt {
     play: Play,
     /// How many moves of `play` belong to the setup.
     setup_len: usize,
-    /// The number of moves of `play` before its ending.
-    before_ending: usize,
+    /// The index in `play` of the ending's first move, or the length of `play` if it has no ending.
+    ending_start: usize,
+    /// Whether the ending is being shown, move by move.
     is_ending: bool,
     story: Story,
     is_won: bool,
@@ -65,13 +66,13 @@ pub struct Attempt {
     hint: Option<Hint>,
     /// Where the store went wrong when these moves last won. It is kept when the configuration changes, so that the
     /// reader can see what a fixed store does at the same point.
-    weak_point: Option<WeakPoint>,
+    culprit_move: Option<CulpritMove>,
 }
 
 /// The move in which the store goes wrong.
 #[derive(Clone)]
-struct WeakPoint {
-    /// Unlike the index in `culprit`, the ID stays valid when a replay leaves out some moves.
+struct CulpritMove {
+    /// Identifies the move. `culprit` also has its index, but that shifts if a replay leaves out impossible moves.
     move_id: u32,
     culprit: Culprit,
 }
@@ -80,6 +81,7 @@ impl Attempt {
     /// Begins a puzzle at the first caption of its setup.
     pub fn new(puzzle: Rc<Puzzle>) -> Self {
         let play = puzzle.start(&puzzle.config);
+        // Start with an empty run, to which `replay` adds the setup.
         let mut attempt = Self {
             story: Story::from_moves(&play, 0),
             shown: play.clone(),
@@ -87,12 +89,12 @@ impl Attempt {
             puzzle,
             moves: Vec::new(),
             setup_len: 0,
-            before_ending: 0,
+            ending_start: 0,
             is_ending: false,
             is_won: false,
             captions_read: 0,
             hint: None,
-            weak_point: None,
+            culprit_move: None,
         };
         attempt.replay(&attempt.puzzle.config.clone());
         attempt
@@ -127,7 +129,7 @@ impl Attempt {
 
     /// Returns the number of the reader's moves in the run.
     pub fn moves_made(&self) -> usize {
-        self.before_ending - self.setup_len
+        self.ending_start - self.setup_len
     }
 
     /// Whether the ending is being shown, move by move. [`Turn::Next`] shows the next one.
@@ -160,13 +162,13 @@ impl Attempt {
 
     /// Whether the reader's moves won with an earlier configuration, but don't win with the current one.
     pub fn is_repelled(&self) -> bool {
-        !self.is_won && self.weak_point.is_some()
+        !self.is_won && self.culprit_move.is_some()
     }
 
     /// Returns the step in which the store goes wrong in a winning run. If the attack is [repelled](Self::is_repelled),
     /// returns the step that went wrong with the earlier configuration.
     pub fn culprit(&self) -> Option<Culprit> {
-        let WeakPoint { move_id, culprit } = self.weak_point.as_ref()?;
+        let CulpritMove { move_id, culprit } = self.culprit_move.as_ref()?;
         let step = self.play.moves().position(|made| made.id == *move_id)?;
         Some(Culprit {
             step,
@@ -187,7 +189,7 @@ impl Attempt {
     /// Whether the reader can make a move at the moment that is shown.
     pub fn can_move(&self) -> bool {
         let shown = self.shown.moves().len();
-        let is_over = self.is_won && shown >= self.before_ending;
+        let is_over = self.is_won && shown >= self.ending_start;
         self.caption().is_none() && (self.setup_len..MOVES_MAX).contains(&shown) && !is_over
     }
 
@@ -218,7 +220,8 @@ impl Attempt {
         }
     }
 
-    /// Replays the reader's moves with another configuration, for example with a safety rule switched on.
+    /// Replays the reader's moves with another configuration, for example with a safety rule switched on. Skips any
+    /// captions of the setup that the reader hasn't seen yet.
     pub fn replay_with(&mut self, config: &ClusterConfig) {
         self.captions_read = self.puzzle.captions.len();
         self.replay(config);
@@ -242,7 +245,7 @@ impl Attempt {
             }
             Turn::Exchange(name) => self.exchange(name),
             Turn::Undo(count) => {
-                let kept = shown.min(self.before_ending).saturating_sub(count);
+                let kept = shown.min(self.ending_start).saturating_sub(count);
                 let moves = self.shown.moves().take(kept).skip(self.setup_len).cloned().collect();
                 self.replace_moves(moves);
             }
@@ -252,7 +255,7 @@ impl Attempt {
         }
     }
 
-    /// Delivers a message and then its reply, unless the message already decides the puzzle.
+    /// Delivers a message and then its reply. The reply is left out if the first delivery is enough to win.
     fn exchange(&mut self, name: MessageName) {
         let Some(mut next) = self.try_move(MoveInput::Message(Fate::Deliver, name)) else {
             return;
@@ -279,13 +282,13 @@ impl Attempt {
     fn adopt(&mut self, next: &Play) {
         self.replace_moves(next.moves().skip(self.setup_len).cloned().collect());
         if self.is_won {
-            self.show_ending(self.before_ending);
+            self.show_ending(self.ending_start);
         }
     }
 
     fn replace_moves(&mut self, moves: Vec<Move>) {
         self.moves = moves;
-        self.weak_point = None;
+        self.culprit_move = None;
         let config = self.play.runner().config().clone();
         self.replay_with(&config);
     }
@@ -295,32 +298,41 @@ impl Attempt {
         let start = self.puzzle.start(config).after(&self.puzzle.setup);
         self.setup_len = start.moves().len();
         let play = start.after(&self.moves);
-        self.before_ending = play.moves().len();
+        self.ending_start = play.moves().len();
         self.play = self.puzzle.with_ending(&play).unwrap_or(play);
 
-        self.story = Story::from_moves(&self.play, self.setup_len);
         self.is_won = self.puzzle.is_won(&self.play);
+        self.story = self.build_story();
         if self.is_won {
-            // A story only checks the guarantees that the store claims. If the goal was to break another guarantee, the
-            // story must be told that the run fails.
-            let goals = &self.puzzle.task.goals;
-            let breaks_guarantee = goals
-                .iter()
-                .any(|goal| matches!(goal, Statement::ExpectVerdict { holds: false, .. }));
-            if self.story.culprit.is_none() && breaks_guarantee {
-                self.story = Story::from_checked_moves(&self.play, self.setup_len, Some(self.play.runner().now()));
-            }
-            self.weak_point = self.find_weak_point();
+            self.culprit_move = self.find_culprit_move();
         }
         self.show_latest();
     }
 
-    fn find_weak_point(&self) -> Option<WeakPoint> {
-        let culprit = self.story.culprit.clone()?;
-        let move_id = self.play.moves().nth(culprit.step)?.id;
-        Some(WeakPoint { move_id, culprit })
+    fn build_story(&self) -> Story {
+        let story = Story::from_moves(&self.play, self.setup_len);
+
+        // A story only checks the guarantees that the store claims. If the reader has won by breaking another
+        // guarantee, the story finds no culprit unless it is told that the run fails.
+        let goals = &self.puzzle.task.goals;
+        let breaks_guarantee = self.is_won
+            && goals
+                .iter()
+                .any(|goal| matches!(goal, Statement::ExpectVerdict { holds: false, .. }));
+        if breaks_guarantee && story.culprit.is_none() {
+            let fails_at = self.play.runner().now();
+            return Story::from_checked_moves(&self.play, self.setup_len, Some(fails_at));
+        }
+        story
     }
 
+    fn find_culprit_move(&self) -> Option<CulpritMove> {
+        let culprit = self.story.culprit.clone()?;
+        let move_id = self.play.moves().nth(culprit.step)?.id;
+        Some(CulpritMove { move_id, culprit })
+    }
+
+    /// Like [`Self::show`], but lets [`Turn::Next`] go on to the next move if there is one.
     fn show_ending(&mut self, count: usize) {
         self.show(count);
         self.is_ending = count < self.play.moves().len();

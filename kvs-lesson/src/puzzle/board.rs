@@ -35,6 +35,7 @@ impl Attempt {
             Some(Hint::Move { action, .. }) => Some(action.clone()),
             _ => None,
         };
+        // While captions explain the setup, the reader sees the waiting messages, but can't deliver them yet.
         let is_locked = self.caption().is_some();
         let controls = Controls {
             inbox: self.inbox(),

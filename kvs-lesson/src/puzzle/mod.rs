@@ -10,6 +10,7 @@
 mod attempt;
 mod board;
 mod ending;
+mod from_attack;
 mod hint;
 mod offers;
 
@@ -19,8 +20,7 @@ use kvs_process::store::{ClusterConfig, Names};
 use kvs_sim::explore::{RunCheck, replay_checked};
 use kvs_sim::moves::{Move, MoveInput, Play};
 use kvs_sim::schedule::{
-    AllowedMove, Interpreter, LineError, LineProblem, RunLimits, RunState, SceneButton, SceneHeader, Schedule,
-    Statement, Task, TimerButton,
+    Interpreter, LineError, LineProblem, RunLimits, RunState, SceneHeader, Schedule, Statement, Task,
 };
 use kvs_sim::{Input, Runner};
 
@@ -71,11 +71,14 @@ impl Puzzle {
             seed: schedule.seed,
         };
 
+        // The interpreter turns each line into inputs for its own run, but a puzzle needs moves. So repeat those inputs
+        // in a second run, `play`, which records them as moves.
         let mut play = puzzle.start(&schedule.config);
         let mut interpreter = Interpreter::new(schedule, &mut ()).with_limits(RunLimits::BROWSER);
         let mut task_line = None;
         while let Some(line) = interpreter.peek_line() {
-            if !interpreter.execute_next_line(&mut ()) {
+            let has_executed = interpreter.execute_next_line(&mut ());
+            if !has_executed {
                 break;
             }
 
@@ -97,6 +100,7 @@ impl Puzzle {
                 Statement::Task(_) => task_line = Some(line.number),
                 _ => {}
             }
+            // A caption covers all moves of the setup up to the next caption, so extend it after every line.
             if let Some(caption) = puzzle.captions.last_mut() {
                 caption.end = puzzle.setup.len();
             }
@@ -115,38 +119,6 @@ impl Puzzle {
             return Err(LineError { line, problem });
         }
         Ok(Some(puzzle))
-    }
-
-    /// Creates a puzzle whose solution is `attack`, a run that breaks the store.
-    ///
-    /// `scene_header` provides the display options and the buttons. If it has no buttons, each of the attack's requests
-    /// gets one.
-    pub fn from_attack(attack: &Play, goal: Statement, scene_header: &SceneHeader) -> Self {
-        let mut header = SceneHeader {
-            network: attack.network().clone(),
-            hidden: Vec::new(),
-            finish: None,
-            allowed_moves: allowed_moves(attack, &scene_header.allowed_moves),
-            ..scene_header.clone()
-        };
-        if header.buttons.is_empty() {
-            header.buttons = request_buttons(attack);
-        }
-
-        Self {
-            config: attack.runner().config().clone(),
-            header,
-            task: Task {
-                text: String::new(),
-                goals: [goal].into(),
-                done: None,
-                is_puzzle: true,
-            },
-            setup: Vec::new(),
-            captions: Vec::new(),
-            solution: attack.moves().cloned().collect(),
-            seed: attack.runner().recording().seed,
-        }
     }
 
     /// Starts a run of this puzzle with the given configuration. The setup has not been played yet.
@@ -183,7 +155,8 @@ impl Puzzle {
 
 /// Makes the next move of the author's run in `play`. Returns `None` if there is no such move, or if it is impossible.
 fn copy_next_move<'a>(author: &Runner, play: &'a mut Play) -> Option<&'a Move> {
-    // Each move has its own instant. The first input at that instant is the move, and the others follow from it.
+    // Each move advances the clock a little, so the time of `play` identifies the author's next move. The first input
+    // at that time is the move itself, and any others are its automatic consequences.
     let (_, input) = author
         .inputs()
         .iter()
@@ -206,67 +179,4 @@ fn push_move(moves: &mut Vec<Move>, next: &Move) {
     } else {
         moves.push(next.clone());
     }
-}
-
-/// Allows the reader to fire the timers that `attack` fires, and to reboot any server. A timer that also occurs in
-/// `scene_moves` keeps the label that it has there.
-fn allowed_moves(attack: &Play, scene_moves: &[AllowedMove]) -> Vec<AllowedMove> {
-    let mut moves = Vec::new();
-    for made in attack.moves() {
-        let MoveInput::Input(Input::Fire { node, timer }) = &made.action else {
-            continue;
-        };
-        let label = scene_moves
-            .iter()
-            .filter_map(|allowed| allowed.timer.as_ref())
-            .find(|button| button.name == *timer)
-            .map_or_else(|| timer.to_lowercase(), |button| button.label.clone());
-        // An empty list stands for all servers.
-        let nodes = if attack.runner().config().is_server(*node) {
-            Vec::new()
-        } else {
-            vec![*node]
-        };
-
-        let allowed = AllowedMove {
-            timer: Some(TimerButton {
-                name: timer.clone(),
-                label,
-            }),
-            nodes,
-        };
-        if !moves.contains(&allowed) {
-            moves.push(allowed);
-        }
-    }
-
-    let reboot_any_server = AllowedMove {
-        timer: None,
-        nodes: Vec::new(),
-    };
-    moves.push(reboot_any_server);
-    moves
-}
-
-/// Returns a button for each distinct request in `attack`.
-fn request_buttons(attack: &Play) -> Vec<SceneButton> {
-    let mut buttons = Vec::new();
-    for made in attack.moves() {
-        let MoveInput::Input(Input::Call { client, call }) = &made.action else {
-            continue;
-        };
-        let request = Statement::Call {
-            client: *client,
-            call: call.clone(),
-            expect: None,
-        };
-        let button = SceneButton {
-            label: None,
-            statements: vec![request],
-        };
-        if !buttons.contains(&button) {
-            buttons.push(button);
-        }
-    }
-    buttons
 }

@@ -1,4 +1,4 @@
-//! Lists the moves that the reader can make in a position of a puzzle.
+//! The methods of [`Puzzle`] that list the moves which the reader can make in a position.
 //!
 //! There are two kinds. An [`Offer`] is a button that fires a timer, reboots a server or sends a request, as far as the
 //! puzzle's header allows. A [`WaitingMessage`] sits in a node's inbox until the reader delivers it.
@@ -184,7 +184,8 @@ pub(super) fn button_offer(button: &SceneButton, play: &Play) -> Option<Offer> {
     }
 }
 
-/// A client sends one request at a time, and doesn't repeat a write that has succeeded.
+/// Whether `client` may send this request now. A client sends one request at a time, and doesn't repeat a write that
+/// has succeeded.
 fn may_send(client: NodeId, call: &Call, play: &Play) -> bool {
     let operations = play.runner().history().operations();
     let repeats_write = call.op.is_write()
@@ -196,7 +197,8 @@ fn may_send(client: NodeId, call: &Call, play: &Play) -> bool {
 
 /// Whether the receiver sent nothing when the last move of `play` delivered the message `id`.
 fn caused_no_messages(play: &Play, id: Sequence) -> bool {
-    // Some messages, such as replies to clients, are delivered automatically. They would show up as further inputs.
+    // A message that the receiver sent is either still waiting, or has been delivered automatically, as replies to
+    // clients can be. In the second case, the run has more inputs after this delivery.
     let delivery = Input::Message {
         id,
         fate: Fate::Deliver,

@@ -29,7 +29,8 @@ pub use still::{Moments, Still, StillKind, UnknownStillKind};
 use crate::library::Library;
 use crate::puzzle::Puzzle;
 
-/// The stage always spells out a key of up to this many bytes, because a value such as `1` says little without `x=`.
+/// If all requests use the same key, the stage leaves it out of its labels, unless it has at most this many bytes. A
+/// label such as `x=1` is short anyway, and `1` alone would say little.
 const SHORT_KEY_LEN: usize = 2;
 
 /// Everything about a scene that doesn't depend on the reader.

@@ -18,7 +18,8 @@ const SLOWDOWN: f64 = 20.0;
 /// The run plays slowly for this long (simulated time) after each event that matters, and before a server's data
 /// changes. That is the longest time that a message takes on a usual link.
 const FLIGHT_TIME: Span = Span::from_ms(60);
-/// A run with this many events is paced only by its inputs and replies.
+/// The most events that are replayed to find dropped messages and changes of data. A longer run slows down only for its
+/// inputs and its replies to clients.
 const EVENTS_MAX: u32 = 20_000;
 /// The longest real time that a segment takes. This is just enough for [`FLIGHT_TIME`] at the full [`SLOWDOWN`].
 const SEGMENT_MAX_MS: f64 = 1_200.0;

@@ -12,7 +12,9 @@ use kvs_process::process::NodeId;
 use kvs_process::store::ClusterConfig;
 use kvs_process::time::Time;
 use kvs_sim::check::play_lines;
-use kvs_sim::schedule::{Control, LineError, QuizAnswer, RunLimits, SceneHeader, Schedule, Statement, Task};
+use kvs_sim::schedule::{
+    Control, LineError, QuizAnswer, RunLimits, SceneHeader, Schedule, ScheduleOutcome, Statement, Task,
+};
 use kvs_sim::{Recording, Runner};
 
 use super::Pace;
@@ -20,7 +22,7 @@ use super::Pace;
 /// The index of the first passage that the reader sees. Passage 0 is the setup.
 pub(crate) const FIRST_PASSAGE: usize = 1;
 
-/// One of the author's runs.
+/// One of a scene's runs, divided into passages. A second run, if there is one, shows a fix or an alternative ending.
 #[derive(Debug, PartialEq)]
 pub struct ScenePart {
     /// The setup, followed by at least one passage that the reader sees.
@@ -101,58 +103,13 @@ pub enum CueEffect {
 impl ScenePart {
     /// Runs one part of a schedule, and starts a new passage at each text.
     pub(super) fn new(schedule: &Schedule, header: &SceneHeader) -> Result<Self, LineError> {
-        let empty = Recording::new(schedule.config.clone(), schedule.seed);
-        let mut passages = Vec::new();
-        let mut current = Passage::new(PassageText::None, Time::ZERO, &empty);
-        let mut last_question = None;
-
-        let mut after_line = |statement: &Statement, runner: &Runner| {
-            let text = match statement.clone() {
-                Statement::Say(caption) => PassageText::Say(caption),
-                Statement::Task(task) => PassageText::Task(task),
-                // A task is always the last passage, so a question after it doesn't start another one.
-                Statement::Ask {
-                    question: text,
-                    answers,
-                } if matches!(current.text, PassageText::Task(_)) => {
-                    last_question = Some(Question { text, answers });
-                    return;
-                }
-                Statement::Ask {
-                    question: text,
-                    answers,
-                } => PassageText::Ask(Question { text, answers }),
-                _ => {
-                    current.add(statement, runner, header);
-                    return;
-                }
-            };
-            current.recording.clone_from(runner.recording());
-            let next = Passage::new(text, runner.now(), runner.recording());
-            passages.push(mem::replace(&mut current, next));
-        };
+        let mut builder = PartBuilder::new(schedule, header);
+        let mut after_line = |statement: &Statement, runner: &Runner| builder.add(statement, runner);
         let outcome = play_lines(RunLimits::BROWSER, schedule, &mut (), &mut after_line);
-        if let Some(failure) = outcome.failure {
-            return Err(failure);
+        match outcome.failure {
+            Some(failure) => Err(failure),
+            None => Ok(builder.finish(&outcome)),
         }
-
-        current.recording.clone_from(&outcome.recording);
-        if passages.is_empty() {
-            // The schedule has no texts. Give it an empty setup, and show everything from the first input on.
-            passages.push(Passage::new(PassageText::None, Time::ZERO, &empty));
-            current.from = outcome
-                .recording
-                .inputs()
-                .first()
-                .map_or(Time::ZERO, |(moment, _)| moment.time);
-            current.plays_from = current.from;
-        }
-        passages.push(current);
-        Ok(Self {
-            passages,
-            last_question,
-            pace: Pace::new(&outcome),
-        })
     }
 
     /// Returns the last passage.
@@ -186,7 +143,78 @@ impl ScenePart {
     }
 }
 
+/// Collects the passages of a [`ScenePart`] while its schedule runs.
+struct PartBuilder<'a> {
+    schedule: &'a Schedule,
+    header: &'a SceneHeader,
+    finished: Vec<Passage>,
+    /// The passage that statements are added to. Until it is finished, its recording ends where the passage begins.
+    current: Passage,
+    last_question: Option<Question>,
+}
+
+impl<'a> PartBuilder<'a> {
+    fn new(schedule: &'a Schedule, header: &'a SceneHeader) -> Self {
+        Self {
+            schedule,
+            header,
+            finished: Vec::new(),
+            current: Passage::empty_setup(schedule),
+            last_question: None,
+        }
+    }
+
+    /// Adds a statement that `runner` has just executed.
+    fn add(&mut self, statement: &Statement, runner: &Runner) {
+        match statement.clone() {
+            Statement::Say(caption) => self.start_passage(PassageText::Say(caption), runner),
+            Statement::Task(task) => self.start_passage(PassageText::Task(task), runner),
+            Statement::Ask { question, answers } => {
+                let question = Question {
+                    text: question,
+                    answers,
+                };
+                // A task is always the last passage, so a question after it doesn't start another one.
+                if matches!(self.current.text, PassageText::Task(_)) {
+                    self.last_question = Some(question);
+                } else {
+                    self.start_passage(PassageText::Ask(question), runner);
+                }
+            }
+            _ => self.current.add(statement, runner, self.header),
+        }
+    }
+
+    fn start_passage(&mut self, text: PassageText, runner: &Runner) {
+        self.current.recording.clone_from(runner.recording());
+        let next = Passage::new(text, runner.now(), runner.recording());
+        self.finished.push(mem::replace(&mut self.current, next));
+    }
+
+    fn finish(mut self, outcome: &ScheduleOutcome) -> ScenePart {
+        self.current.recording.clone_from(&outcome.recording);
+        if self.finished.is_empty() {
+            // The schedule has no texts. Give it an empty setup, and show everything from the first input on.
+            self.finished.push(Passage::empty_setup(self.schedule));
+            let first_input = outcome.recording.inputs().first();
+            self.current.from = first_input.map_or(Time::ZERO, |(moment, _)| moment.time);
+            self.current.plays_from = self.current.from;
+        }
+        self.finished.push(self.current);
+        ScenePart {
+            passages: self.finished,
+            last_question: self.last_question,
+            pace: Pace::new(outcome),
+        }
+    }
+}
+
 impl Passage {
+    fn empty_setup(schedule: &Schedule) -> Self {
+        let recording = Recording::new(schedule.config.clone(), schedule.seed);
+        Self::new(PassageText::None, Time::ZERO, &recording)
+    }
+
     /// Creates an empty passage that continues `recording`.
     fn new(text: PassageText, from: Time, recording: &Recording) -> Self {
         Self {

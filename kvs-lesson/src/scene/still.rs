@@ -100,6 +100,8 @@ struct StillPanel {
     height: f64,
     /// What a screen reader says for the elements.
     description: Vec<String>,
+    /// Whether `description` is complete, so that further elements add nothing to it.
+    is_described: bool,
 }
 
 impl<'a> Still<'a> {
@@ -123,7 +125,7 @@ impl<'a> Still<'a> {
         let mut panel = StillPanel::new(self.width);
         if scene.header.lattice.is_some() {
             panel.add_caption(LATTICE_NOTICE);
-            return self.render(title, vec![panel], 1);
+            return self.render_single(title, panel);
         }
 
         let is_first_part = std::ptr::eq(part, &raw const scene.parts[0]);
@@ -148,7 +150,7 @@ impl<'a> Still<'a> {
                 self.add_moment(&mut panel, scene, &part.passages[..begun], time);
             }
         }
-        self.render(title, vec![panel], 1)
+        self.render_single(title, panel)
     }
 
     /// Draws a captioned panel for the end of each passage.
@@ -158,38 +160,40 @@ impl<'a> Still<'a> {
 
         let mut panels = Vec::new();
         for row in passages.chunks(columns) {
-            let captioned: Vec<_> = row
-                .iter()
-                .map(|passage| StillPanel::with_caption(&passage.text, width))
-                .collect();
-            let caption_height = max_height(&captioned);
-            for (passage, mut panel) in row.iter().zip(captioned) {
-                let caption = panel.description.clone();
-                // Align the pictures of a row below its tallest caption.
-                panel.height = caption_height;
-                self.add_moment(&mut panel, scene, slice::from_ref(passage), passage.to);
-
-                // A screen reader gets only the captions. Describing every picture would take too long to listen to.
-                if !caption.is_empty() {
-                    panel.description = caption;
-                }
-                panels.push(panel);
-            }
+            panels.extend(self.draw_row(scene, row, width));
         }
         self.render(scene.header.title.as_deref(), panels, columns)
+    }
+
+    /// Draws one row of a strip. `width` is the width of each panel.
+    fn draw_row(&self, scene: &Scene, passages: &[&Passage], width: f64) -> Vec<StillPanel> {
+        let mut panels: Vec<_> = passages
+            .iter()
+            .map(|passage| StillPanel::with_caption(&passage.text, width))
+            .collect();
+        let caption_height = max_height(&panels);
+        for (passage, panel) in passages.iter().zip(&mut panels) {
+            // A screen reader gets only the captions. Describing every picture would take too long to listen to.
+            panel.is_described = !panel.description.is_empty();
+            // Align the pictures of a row below its tallest caption.
+            panel.height = caption_height;
+            self.add_moment(panel, scene, slice::from_ref(passage), passage.to);
+        }
+        panels
     }
 
     /// Draws a player's current moment as an SVG file.
     pub fn draw_player(&self, player: &Player, options: &StageOptions) -> String {
         let mut panel = StillPanel::new(self.width);
         self.add_pictures(&mut panel, player, options, &[], None);
-        self.render(None, vec![panel], 1)
+        self.render_single(None, panel)
     }
 
     /// Draws the whole path of the request that a player follows as an SVG file, with a sentence for each step. Returns
     /// `None` if the player isn't following a request.
     pub fn draw_request_path(player: &Player, options: &StageOptions) -> Option<String> {
         let path = player.followed()?.path;
+        // The caller's player may be anywhere along the path, so follow the same request to its end in a new player.
         let mut at_end = Player::at(player.recording().clone(), path.called);
         at_end.set_follows_requests(true);
         at_end.finish_seek();
@@ -208,7 +212,11 @@ impl<'a> Still<'a> {
         for sentence in steps.chain([path.conclusion.clone()]) {
             panel.add_caption(&sentence.replace(['*', '`'], ""));
         }
-        Some(PATH_STILL.render(None, vec![panel], 1))
+        Some(PATH_STILL.render_single(None, panel))
+    }
+
+    fn render_single(&self, title: Option<&str>, panel: StillPanel) -> String {
+        self.render(title, vec![panel], 1)
     }
 
     /// Arranges panels in rows of `columns`, and returns the text of the SVG file.
@@ -226,6 +234,11 @@ impl<'a> Still<'a> {
         }
 
         let height = (top - GAP).ceil();
+        self.svg_file(title, description.join(" "), groups, height)
+    }
+
+    /// Wraps `groups` in an `svg` element with the styles that they need, and returns its text.
+    fn svg_file(&self, title: Option<&str>, description: String, groups: Vec<Element>, height: f64) -> String {
         let has_stage = self.pictures.contains(&StillKind::Stage);
         let styles = if has_stage {
             stage::STYLES.concat()
@@ -239,7 +252,7 @@ impl<'a> Still<'a> {
             .at("width", self.width)
             .at("height", height)
             .with("role", "img")
-            .with("aria-label", description.join(" "))
+            .with("aria-label", description)
             .children(title.map(|title| element("title").text(title)))
             .child(element("style").text(styles))
             // The colors are designed for a white background, so the file brings its own in case the page is dark.
@@ -262,22 +275,11 @@ impl<'a> Still<'a> {
         let options = scene.stage_options(&player, &mut passage.cues.iter().filter(|cue| cue.at <= at));
 
         // Figures show the notes only if there is no stage to show them.
-        let mut notes = Vec::new();
-        if !self.pictures.contains(&StillKind::Stage) {
-            for cue in passages
-                .iter()
-                .flat_map(|passage| &passage.cues)
-                .filter(|cue| cue.at <= at)
-            {
-                if let CueEffect::Note(node, text) = &cue.effect {
-                    notes.push(FigureNote {
-                        time: cue.at,
-                        node: *node,
-                        text,
-                    });
-                }
-            }
-        }
+        let notes = if self.pictures.contains(&StillKind::Stage) {
+            Vec::new()
+        } else {
+            notes_until(passages, at)
+        };
 
         let board = scene.puzzle.clone().map(|puzzle| {
             let mut attempt = Attempt::solved(puzzle);
@@ -332,6 +334,7 @@ impl StillPanel {
             width,
             height: 0.0,
             description: Vec::new(),
+            is_described: false,
         }
     }
 
@@ -359,8 +362,27 @@ impl StillPanel {
         self.elements
             .push(translated_group(0.0, self.height).child(frame.child(picture)));
         self.height += height;
-        self.description.push(description);
+        if !self.is_described {
+            self.description.push(description);
+        }
     }
+}
+
+/// Returns the author's notes that have appeared by the time `at`.
+fn notes_until(passages: &[Passage], at: Time) -> Vec<FigureNote<'_>> {
+    let mut notes = Vec::new();
+    for cue in passages.iter().flat_map(|passage| &passage.cues) {
+        if cue.at <= at
+            && let CueEffect::Note(node, text) = &cue.effect
+        {
+            notes.push(FigureNote {
+                time: cue.at,
+                node: *node,
+                text,
+            });
+        }
+    }
+    notes
 }
 
 /// Removes everything interactive from the stage, since nothing can be pressed in a file.

@@ -60,7 +60,7 @@ impl FoundRun {
             ..
         } = &counterexample;
         let Story { steps, culprit, .. } = Story::new(&counterexample);
-        let what = match &attack {
+        let headline = match &attack {
             Some((_, reduced)) => reduced.outcome(),
             None => counterexample.outcome(),
         };
@@ -75,7 +75,7 @@ impl FoundRun {
         Self {
             run: share::encode(recording, *at),
             name: violation.name().into(),
-            headline: what,
+            headline,
             outcome,
             runs,
             varied_options: None,
@@ -89,6 +89,7 @@ impl FoundRun {
     pub fn replay(&self, catalog: &Catalog) -> Result<(Recording, Time), ShareError> {
         let (recording, end) = share::decode(&self.run, catalog)?;
         let anomalies = violations(&recording, end);
+        // The run may have several anomalies. Find the one that the search has reported.
         let reported = anomalies
             .iter()
             .rposition(|anomaly| anomaly.kind == AnomalyKind::LostWrite || anomaly.guarantee.title() == self.name);

@@ -101,8 +101,9 @@ impl SearchJob {
         search.settings.checks_invariants = self.checks_invariants;
         search.settings.faults = search.settings.faults.without(&self.excluded_faults);
         if self.code.is_some() {
-            // After a stall, a search normally goes on to look for a wrong reply, which is easier to understand. That
-            // isn't needed here, because the workbench can point to the cause of a stall.
+            // When a search finds a run in which the store stops answering, it normally goes on to look for one with a
+            // wrong reply, which is easier to understand. That isn't needed for a reader's code, because the workbench
+            // can point to the step that causes the stall.
             search.runs_after_stall = 0;
         }
         Ok(Search {
@@ -151,9 +152,9 @@ impl SearchJob {
             SearchVerdict::Failed {
                 counterexample, runs, ..
             } => {
-                let varied = search.settings.describe_varied_options(&counterexample);
+                let varied_options = search.settings.describe_varied_options(&counterexample);
                 JobReport::Found(FoundRun {
-                    varied_options: varied,
+                    varied_options,
                     ..FoundRun::new(&counterexample, &self.scene_requests, runs)
                 })
             }

@@ -3,6 +3,9 @@
 //! A [`Bench`] never runs the code. It creates [`WorkerTask`]s, and stores what the workers reply: the first error in
 //! the text, and the results of the last test. If that test has found a failing run, the bench also tracks which step
 //! the debugger shows.
+//!
+//! If the code is a [lattice](super::lattice), there is a second run to display: the moves that the reader makes in the
+//! lattice figure, which are kept in a [`LatticeSession`]. Stepping and drawing apply to whichever run is displayed.
 
 use std::iter::zip;
 
@@ -30,7 +33,7 @@ impl TestState {
     /// Returns the run for the debugger, if the verdict has one.
     pub fn traced_run(&self) -> Option<&TracedRun> {
         match self.verdict.as_ref()? {
-            TestVerdict::Fails(replay) | TestVerdict::Differs(replay) => Some(replay),
+            TestVerdict::Fails(traced) | TestVerdict::Differs(traced) => Some(traced),
             TestVerdict::Error(_) | TestVerdict::MatchesReference(_) | TestVerdict::Judged(_) => None,
         }
     }
@@ -129,8 +132,8 @@ impl Bench {
         }
         match self.test.as_ref()?.verdict.as_ref()? {
             TestVerdict::Error(error) => Some(error),
-            TestVerdict::Fails(replay) => replay.panic.as_ref(),
-            TestVerdict::Judged(judgment) => judgment.counterexample.as_ref()?.panic.as_ref(),
+            TestVerdict::Fails(traced) => traced.panic.as_ref(),
+            TestVerdict::Judged(lattice_verdict) => lattice_verdict.counterexample.as_ref()?.panic.as_ref(),
             TestVerdict::Differs(_) | TestVerdict::MatchesReference(_) => None,
         }
     }
@@ -145,11 +148,11 @@ impl Bench {
                 .unwrap_or_default();
         }
         let Some(test) = &self.test else { return Vec::new() };
-        let Some(replay) = test.traced_run() else {
+        let Some(traced) = test.traced_run() else {
             return Vec::new();
         };
 
-        let mut values = replay.steps[test.step].values.clone();
+        let mut values = traced.steps[test.step].values.clone();
         follow_edit(&mut values, &test.code.draft.text(), &self.draft.text());
         values
     }
@@ -208,7 +211,7 @@ impl Bench {
         if let Some(session) = self.session_mut() {
             session.show(step);
         } else if let Some(test) = &mut self.test {
-            test.step = test.traced_run().map_or(0, |replay| step.min(replay.steps.len() - 1));
+            test.step = test.traced_run().map_or(0, |traced| step.min(traced.steps.len() - 1));
         }
     }
 
@@ -238,11 +241,16 @@ impl Bench {
         match reply {
             TaskReply::Checked(text, error) if text == self.draft.text() => self.check_error = error,
             TaskReply::Viewed(text, view) if text == self.draft.text() => {
-                self.check_error = self.session.as_mut().and_then(|session| session.receive(view));
+                self.check_error = match &mut self.session {
+                    Some(session) => session.receive(view),
+                    None => None,
+                };
             }
             TaskReply::Solved(Some(moves)) if let Some(session) = &mut self.session => session.replace(moves),
             TaskReply::Passed(phase, runs) if let Some(test) = &mut self.test => test.passed.push((phase, runs)),
-            TaskReply::Judged(judgment) if let Some(test) = &mut self.test => test.lattice_verdict = Some(judgment),
+            TaskReply::Judged(lattice_verdict) if let Some(test) = &mut self.test => {
+                test.lattice_verdict = Some(lattice_verdict);
+            }
             TaskReply::Preview(verdict) | TaskReply::Tested(verdict) => self.receive_verdict(verdict),
             _ => {}
         }
@@ -250,21 +258,22 @@ impl Bench {
 
     fn receive_verdict(&mut self, verdict: TestVerdict) {
         let Some(test) = &mut self.test else { return };
-        if let TestVerdict::Judged(judgment) = &verdict {
-            test.lattice_verdict = Some(judgment.clone());
-            if let Some(failure) = &judgment.counterexample
+        if let TestVerdict::Judged(lattice_verdict) = &verdict {
+            test.lattice_verdict = Some(lattice_verdict.clone());
+            if let Some(failure) = &lattice_verdict.counterexample
                 && let Some(session) = &mut self.session
             {
                 session.replace(failure.moves.clone());
             }
         }
         if self.scene.is_some() {
+            // The lattice figure can't show a simulated run, so such a failure switches to the debugger.
             self.shows_figure = !matches!(verdict, TestVerdict::Fails(_));
         }
         test.verdict = Some(verdict);
 
         // Start the debugger at the mistake, or at the end of the run if no single step is to blame.
-        let mistake = test.traced_run().and_then(|replay| replay.run.mistake);
+        let mistake = test.traced_run().and_then(|traced| traced.run.mistake);
         self.show_step(mistake.unwrap_or(usize::MAX));
     }
 }

@@ -22,9 +22,12 @@ impl<'a> WorkBudget<'a> {
         }
     }
 
-    /// Deducts the work done since the last call, and returns whether any budget remains.
-    pub(super) fn has_remaining(&mut self) -> bool {
+    /// Deducts the work that the program has done since the last call.
+    pub(super) fn charge(&mut self) {
         self.operations_left = self.operations_left.saturating_sub(self.program.take_work());
-        self.operations_left > 0
+    }
+
+    pub(super) fn is_spent(&self) -> bool {
+        self.operations_left == 0
     }
 }

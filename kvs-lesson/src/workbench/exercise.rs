@@ -3,23 +3,23 @@
 //! The [`Exercise`] holds the file as the scene presents it. A [`Draft`] is a complete version of that file, as it is
 //! edited and tested. The reader may also edit outside of the hole, for example to add a field. An [`Answer`] is only
 //! the difference between the two, which is what gets saved and shared.
+//!
+//! In a [`Chapter`], several scenes have their holes in the same file, one for each [rule](super::Rule) of a protocol.
+//! The exercise is then about the *open* rule, and shows the others folded.
 
-use std::iter::zip;
 use std::ops::Range;
-use std::slice;
 
 use diffy::{DiffOptions, Line, Patch};
-use kvs_process::store::{Catalog, ClusterConfig};
+use kvs_process::store::ClusterConfig;
 use kvs_sim::schedule::{CodeReplacement, FoldedLines, Hole, ShownCode, Suggestion};
 use serde::{Deserialize, Serialize};
 
 use super::excerpt::{find_excerpt, indent_of, line_number};
-use super::source::{SourceFile, hole_marker};
+use super::scaffold::{PLACEHOLDER, Scaffold};
+use super::source::SourceFile;
 use super::{Chapter, ExerciseError};
 use crate::scene::Scene;
 
-/// The line that stands in for the hole's code. It can't clash with real code, because a reader can't type a NUL.
-const PLACEHOLDER: &str = "//\0\n";
 /// The size limit of a scene with a hole. A scene may come from an untrusted link, and its code goes into the editor.
 const SCENE_BYTES_MAX: usize = 20_000;
 /// The number of unchanged lines that a patch includes on each side of a change.
@@ -86,7 +86,8 @@ impl Draft {
     }
 }
 
-/// A reader's changes, as they are saved and shared. They still apply if a release changes other parts of the file.
+/// A reader's changes, as they are saved and shared. Saving only the changes keeps an answer valid when a new version
+/// of the book edits other parts of the file.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Answer {
     /// The lines of the hole.
@@ -102,7 +103,8 @@ pub struct Exercise {
     pub functions: Vec<String>,
     /// The author's instruction and suggestions.
     pub hole: Hole,
-    /// The scene's store with all safety rules switched on, because the reader's code now decides what the servers do.
+    /// The scene's store with all safety switches on. The scene may turn one off to show a bug, but in the exercise,
+    /// any bug has to come from the reader's code.
     pub config: ClusterConfig,
     /// The text with which the reader begins.
     pub start: Draft,
@@ -272,89 +274,15 @@ impl Exercise {
     }
 }
 
-/// The code around the hole that the reader is working on.
-struct Scaffold {
-    /// The file, with [`PLACEHOLDER`] in place of the hole.
-    text: String,
-    /// The heading and the code of each rule of the chapter.
-    rules: Vec<String>,
-}
-
-/// Two versions of a rule's lines, both of which start with its heading.
-struct RuleText {
-    /// The version with [`PLACEHOLDER`] in place of the code.
-    blank: String,
-    /// The version with the reader's answer, or else the book's.
-    filled: String,
-}
-
-impl Scaffold {
-    fn for_hole(source: SourceFile, hole: &Hole) -> Result<Self, ExerciseError> {
-        let text = source
-            .with_markers(slice::from_ref(hole))?
-            .replace(&hole_marker(0), PLACEHOLDER);
-        Ok(Self {
-            text,
-            rules: Vec::new(),
-        })
-    }
-
-    /// Fills in the answers to all rules of a chapter, except for the open rule.
-    fn for_chapter(source: SourceFile, chapter: &Chapter, catalog: &Catalog) -> Result<Self, ExerciseError> {
-        let holes: Option<Vec<Hole>> = chapter.rules.iter().map(|rule| rule.listing(catalog)?.hole).collect();
-        let holes = holes.ok_or(ExerciseError::RuleWithoutHole)?;
-
-        let mut text = source.with_markers(&holes)?;
-        let mut rule_texts = Vec::new();
-        for (index, (rule, hole)) in zip(&chapter.rules, &holes).enumerate() {
-            let indent = source.hole_indent(hole)?;
-            let heading = format!("{indent}{}\n", rule.heading());
-            let code = match &rule.answer {
-                Some(answer) => answer.code.clone(),
-                None => indented(&hole.suggestions[solution_index(hole)?].code, indent),
-            };
-            let filled = format!("{heading}{code}\n");
-            text = text.replace(&hole_marker(index), &filled);
-            rule_texts.push(RuleText {
-                blank: heading + PLACEHOLDER,
-                filled,
-            });
-        }
-
-        // Apply the changes that the answers make outside of their holes. A patch is skipped if it no longer applies,
-        // or if it would alter a rule. If its answer depends on it, the test reports the resulting error.
-        for (index, (rule, RuleText { blank, filled })) in zip(&chapter.rules, &rule_texts).enumerate() {
-            if index == chapter.open {
-                continue;
-            }
-            let Some(answer) = &rule.answer else { continue };
-            // The patch was made against a file that had the placeholder in this rule's hole.
-            let Some(changed) = apply_patch(&text.replace(filled, blank), &answer.patch) else {
-                continue;
-            };
-            let changed = changed.replace(blank, filled);
-            if rule_texts.iter().all(|rule| changed.contains(&rule.filled)) {
-                text = changed;
-            }
-        }
-
-        let open = &rule_texts[chapter.open];
-        Ok(Self {
-            text: text.replacen(&open.filled, &open.blank, 1),
-            rules: rule_texts.into_iter().map(|rule| rule.filled).collect(),
-        })
-    }
-}
-
 /// Returns the index of the book's answer, which is the first suggestion that is marked as right.
-fn solution_index(hole: &Hole) -> Result<usize, ExerciseError> {
+pub(super) fn solution_index(hole: &Hole) -> Result<usize, ExerciseError> {
     hole.suggestions
         .iter()
         .position(|suggestion| suggestion.answer.is_right)
         .ok_or(ExerciseError::NoSolution)
 }
 
-fn apply_patch(text: &str, patch: &str) -> Option<String> {
+pub(super) fn apply_patch(text: &str, patch: &str) -> Option<String> {
     diffy::apply(text, &Patch::from_str(patch).ok()?).ok()
 }
 
@@ -374,7 +302,7 @@ fn diff<'a>(old: &'a str, new: &'a str) -> Patch<'a, str> {
         .create_patch(old, new)
 }
 
-fn indented(lines: &[String], indent: &str) -> String {
+pub(super) fn indented(lines: &[String], indent: &str) -> String {
     indent.to_owned() + &lines.join(&format!("\n{indent}"))
 }
 

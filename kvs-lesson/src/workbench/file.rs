@@ -1,4 +1,4 @@
-//! Starts the test of a standalone file, which has no reference answer to compare with.
+//! The methods of [`Tester`] that start the test of a standalone file, which has no reference answer to compare with.
 //!
 //! By default, a random search looks for a run that breaks one of the file's own claims. If the file belongs to a lab,
 //! it runs the lab's tests instead, each of which is a script or a search. A script is played right here. A search is
@@ -38,6 +38,7 @@ impl Tester {
     /// state of a search.
     pub(super) fn begin_file_test(&self, test: Option<&LabTest>) -> Result<TaskReply, TaskError> {
         match self.play_or_prepare(test) {
+            // A script that has passed is reported like a single scene.
             Ok(None) => Ok(TaskReply::Passed(TestPhase::Scenes, 1)),
             Ok(Some(search)) => {
                 let driver = search.start().map_err(TaskError::untestable)?;

@@ -1,4 +1,4 @@
-//! Tests the server code that a reader has written into the hole of a scene.
+//! The methods of [`Tester`] that test the server code which a reader has written into the hole of a scene.
 //!
 //! The test is differential: in each step that reaches the reader's lines, the book's answer runs from the same state,
 //! and the results are compared. A *difference* is much easier to find than a *failure*, which violates an invariant
@@ -33,6 +33,18 @@ use crate::scene::Scene;
 
 /// The budget for fully random runs, in operations of the interpreter. It lasts about half a second.
 const RANDOM_WORK: u32 = 5_000_000;
+/// The seed of the runs that check whether a fresh cluster answers requests.
+const STALL_SEED: u64 = 1;
+
+/// The result of repeating the runs of scenes with the reader's code.
+enum ScenesOutcome {
+    Failed(FailingRun),
+    Passed {
+        scenes: Vec<Rc<Scene>>,
+        /// The first run in which the code has differed from the book's answer.
+        difference: Option<FailingRun>,
+    },
+}
 
 impl Tester {
     /// Tests the code, and calls `reply` with the progress. `attack` holds the reader's winning moves, if any, and
@@ -47,40 +59,25 @@ impl Tester {
         let programs = self.programs.as_ref().ok_or(TaskError::NoScene)?;
 
         if !attack.is_empty() {
-            if let Some(failure) = self.failure_in(&SceneRun {
+            let run = SceneRun {
                 scene: own_scene,
                 moves: Some(attack),
-            }) {
+            };
+            if let Some(failure) = self.failure_in(&run) {
                 return Ok(self.explain_run(failure, reply));
             }
             reply(TaskReply::Passed(TestPhase::Attack, 1));
         }
 
         let strict = programs.compared.failing_at_difference();
-        let mut difference = None;
-        let mut passed = Vec::new();
-        for scene in iter::once(own_scene.clone()).chain(self.other_scenes(own_scene, schedules).map(Rc::new)) {
-            let run = SceneRun {
-                scene: &scene,
-                moves: None,
-            };
-            // Only the first difference is kept. Until there is one, the strict run also proves that nothing fails.
-            if let Some(violation) = difference.take().or_else(|| run.find_violation(Some(&strict))) {
-                if let Some(failure) = self.failure_in(&run) {
-                    return Ok(self.explain_run(failure, reply));
-                }
-                if is_from_interpreter(&violation.counterexample) {
-                    difference = Some(violation);
-                }
-            }
-            passed.push(scene);
-        }
-        reply(TaskReply::Passed(
-            TestPhase::Scenes,
-            u32::try_from(passed.len()).unwrap_or(u32::MAX),
-        ));
+        let (scenes, difference) = match self.repeat_scenes(own_scene, schedules, &strict) {
+            ScenesOutcome::Failed(failure) => return Ok(self.explain_run(failure, reply)),
+            ScenesOutcome::Passed { scenes, difference } => (scenes, difference),
+        };
+        let scene_count = u32::try_from(scenes.len()).unwrap_or(u32::MAX);
+        reply(TaskReply::Passed(TestPhase::Scenes, scene_count));
 
-        let variations = Variations::new(&passed, &self.sizes);
+        let variations = Variations::new(&scenes, &self.sizes);
         let Some(difference) = difference.or_else(|| variations.find_difference(&strict)) else {
             return self.compare_random_runs(&strict, reply);
         };
@@ -92,6 +89,32 @@ impl Tester {
         }
         let run = variations.find_failure(&difference, programs).unwrap_or(difference);
         Ok(self.explain_run(run, reply))
+    }
+
+    /// Repeats the run of the reader's own scene, and then those of the other scenes, until one fails.
+    ///
+    /// `strict` is the reader's code, set up to report its first difference as a violation. If a run has no violation
+    /// with `strict`, it has neither a difference nor a failure, so a single replay is enough for most runs.
+    fn repeat_scenes(&self, own_scene: &Rc<Scene>, schedules: &[String], strict: &Program) -> ScenesOutcome {
+        let mut scenes = Vec::new();
+        let mut difference = None;
+        for scene in iter::once(own_scene.clone()).chain(self.other_scenes(own_scene, schedules).map(Rc::new)) {
+            let run = SceneRun {
+                scene: &scene,
+                moves: None,
+            };
+            let mut may_fail = true;
+            if difference.is_none() {
+                let violation = run.find_violation(Some(strict));
+                may_fail = violation.is_some();
+                difference = violation.filter(|violation| is_from_interpreter(&violation.counterexample));
+            }
+            if may_fail && let Some(failure) = self.failure_in(&run) {
+                return ScenesOutcome::Failed(failure);
+            }
+            scenes.push(scene);
+        }
+        ScenesOutcome::Passed { scenes, difference }
     }
 
     /// Returns the scenes that the hole names as attacks, followed by the book's other scenes of the same store. They
@@ -136,7 +159,7 @@ impl Tester {
 
     /// Checks that a fresh cluster answers requests, first without faults, and then with a minority of servers down.
     fn stall_at_start(&self, config: &ClusterConfig) -> Option<Counterexample> {
-        let mut recording = Recording::new(self.with_reader_code(config), 1);
+        let mut recording = Recording::new(self.with_reader_code(config), STALL_SEED);
         if let Some(stall) = stall_after(&recording, &mut Tally::default()) {
             return Some(stall);
         }
@@ -163,10 +186,11 @@ impl Tester {
 
         let mut driver = search.start().map_err(TaskError::untestable)?;
         let mut budget = WorkBudget::new(strict, RANDOM_WORK);
-        while budget.has_remaining()
+        while !budget.is_spent()
             && let Some(batch) = driver.next_batch(1)
         {
             driver.record(search.simulate(&batch));
+            budget.charge();
         }
 
         let runs = driver.passed();

@@ -8,10 +8,14 @@
 //! - On the main thread, a [`Bench`] holds the text and its test results, and hands out [`WorkerTask`]s. For a hole, a
 //!   [`Workbench`] wraps the bench, and adds the exercise.
 //! - In a worker, `tester` loads the code, and `hole` or `file` tests it. If a run fails, `shrinking` makes it small,
-//!   `failure` finds the step to blame, and `replay` and `picture` prepare it for the debugger. The results go back to
+//!   `blame` finds the faulty step, and `replay` and `picture` prepare it for the debugger. The results go back to
 //!   the main thread as plain data, in [`TaskReply`]s. A worker also runs the interactive cluster of [`live`].
+//!
+//! In a [`Chapter`], the reader builds up one program over several scenes, each of which has a hole for one [`Rule`].
+//! The rule in the editor is the *open* rule. It is usually the current scene's, but the reader can *revisit* another.
 
 mod bench;
+mod blame;
 mod budget;
 mod chapter;
 mod error;
@@ -25,6 +29,7 @@ mod link;
 pub mod live;
 mod picture;
 mod replay;
+mod scaffold;
 mod scene_run;
 mod shrinking;
 mod source;
@@ -88,7 +93,8 @@ impl TextOrigin {
     }
 }
 
-/// A reader's work on a hole: a [`Bench`] with its exercise.
+/// A reader's work on a hole. It dereferences to the [`Bench`] that holds the text, and adds what a standalone file
+/// doesn't have: the exercise, its suggestions, and the chapter's other rules.
 pub struct Workbench {
     library: Library,
     exercise: Exercise,
@@ -141,7 +147,7 @@ impl Workbench {
         &self.library
     }
 
-    /// The rules of the program.
+    /// The rules that share this file, with the reader's saved answers. Empty if the scene has a file to itself.
     pub fn chapter(&self) -> &Chapter {
         &self.bench.chapter
     }
@@ -153,23 +159,24 @@ impl Workbench {
 
     /// Returns the answer to save for the open rule if the text in the editor passes its test.
     ///
-    /// In the rule's own scene, trying a suggestion or the book's answer doesn't overwrite an answer that the reader
-    /// typed.
+    /// Typed code is always saved. In the rule's own scene, trying a suggestion or the book's answer doesn't overwrite
+    /// an answer that the reader typed. While the reader revisits a rule from another scene, either one replaces it.
+    /// `None` stands for the book's answer.
     pub fn answer_to_keep(&self) -> Option<Answer> {
-        let kept = &self.chapter().open_rule()?.answer;
+        let saved = &self.chapter().open_rule()?.answer;
         let is_revisiting = self.chapter().is_revisiting();
-        let kept_was_typed = kept
+        let saved_was_typed = saved
             .as_ref()
-            .is_some_and(|kept| origin_of(kept, &self.exercise) == TextOrigin::Reader);
+            .is_some_and(|saved| origin_of(saved, &self.exercise) == TextOrigin::Reader);
         match self.origin {
             TextOrigin::Reader => Some(self.answer()),
-            TextOrigin::Suggestion(_) if is_revisiting || !kept_was_typed => Some(self.answer()),
+            TextOrigin::Suggestion(_) if is_revisiting || !saved_was_typed => Some(self.answer()),
             TextOrigin::Book if is_revisiting => None,
             TextOrigin::Suggestion(_)
             | TextOrigin::Book
             | TextOrigin::Skipped
             | TextOrigin::Start
-            | TextOrigin::Link => kept.clone(),
+            | TextOrigin::Link => saved.clone(),
         }
     }
 
@@ -191,12 +198,12 @@ impl Workbench {
     pub fn blamed_rule(&self) -> Option<usize> {
         let test = self.test()?;
         let index = match test.verdict.as_ref()? {
-            TestVerdict::Fails(replay) => replay.rule,
+            TestVerdict::Fails(run) => run.rule,
             TestVerdict::Error(error) => self.exercise.rule_at(error.line, &test.code.draft)?,
             _ => return None,
         };
-        let is_readers = self.chapter().rules.get(index)?.answer.is_some();
-        (is_readers && index != self.chapter().open).then_some(index)
+        let is_by_reader = self.chapter().rules.get(index)?.answer.is_some();
+        (is_by_reader && index != self.chapter().open).then_some(index)
     }
 
     /// Returns the path and the text of the file. Each rule's heading says whether the reader or the book wrote it.
@@ -204,12 +211,12 @@ impl Workbench {
         let mut text = self.draft().text();
         for (index, rule) in self.chapter().rules.iter().enumerate() {
             let is_open = index == self.chapter().open;
-            let is_readers = if is_open {
+            let is_by_reader = if is_open {
                 !self.origin.is_books_answer()
             } else {
                 rule.answer.is_some()
             };
-            let author = if is_readers { "yours" } else { "the book's" };
+            let author = if is_by_reader { "yours" } else { "the book's" };
             text = text.replacen(&rule.heading(), &format!("{} ({author})", rule.heading()), 1);
         }
         (self.exercise.source.path(), text)
@@ -234,7 +241,8 @@ impl Workbench {
         }
     }
 
-    /// Returns the [error](Bench::error) of the text, at a line that the reader can see.
+    /// Returns the [error](Bench::error) of the text. If the reader has only edited the hole, an error that is
+    /// misleadingly located in the book's code is moved to the start of the hole.
     pub fn error(&self) -> Option<Error> {
         let mut error = self.bench.error()?;
         let hole = self.draft().hole();

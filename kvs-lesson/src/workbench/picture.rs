@@ -36,7 +36,8 @@ pub struct DebuggedRun {
     /// The index of the step in which the reader's code goes wrong, or differs from the book's answer. For a standalone
     /// file, it is the last step before a check fails.
     pub mistake: Option<usize>,
-    /// Whether a check fails in the run. If not, the code only differs from the book's answer.
+    /// Whether a check fails in the run. If not, the code violates nothing, and only acts differently from the book's
+    /// answer.
     pub has_failed: bool,
 }
 
@@ -128,12 +129,14 @@ impl DebuggedRun {
         let StepPosition { progress, stop } = self.positions[step];
         let mut runner = Runner::new(recording.clone(), &mut ());
         while runner.replay().progress() < progress {
-            if !runner.step(&mut ()) {
+            let has_stepped = runner.step(&mut ());
+            if !has_stepped {
                 break;
             }
         }
 
-        // The caption describes a whole move, so the last step of an instant includes all its remaining events.
+        // One move of a puzzle can cause several events at the same simulated time, and the step's caption describes
+        // all of them. So unless the debugger has another step at this time, play the remaining events, too.
         let is_last_of_instant = self.positions.get(step + 1).is_none_or(|next| next.stop.at > stop.at);
         if is_last_of_instant {
             runner.advance_to(stop.at, &mut ());

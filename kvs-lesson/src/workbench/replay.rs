@@ -3,6 +3,9 @@
 //! The list merges two sources. [`RecordedStep`]s, in which the reader's lines have run, come with the values of those
 //! lines. The run's [`Story`] fills the gaps with captions for the other events. A long run is cut down to the part
 //! around the reader's mistake.
+//!
+//! A run either consists of a puzzle's *moves*, or is *timed*, which means that the simulator has scheduled its events.
+//! The entry point for both is [`FailingRun::verdict`].
 
 use std::ops::RangeInclusive;
 
@@ -22,8 +25,8 @@ use super::{DebuggedRun, TestVerdict, Tester};
 const SHORT_STORY_MAX: usize = 20;
 /// How many recorded steps of a timed run are shown on each side of the mistake.
 const NEIGHBORS_MAX: usize = 12;
-/// Replaces [`NEIGHBORS_MAX`] for runs that should be shown in full: runs of moves, and short runs of a standalone
-/// file.
+/// How many recorded steps are shown on each side of the mistake if the run should appear in full. That applies to runs
+/// of moves, and to short runs of a standalone file.
 const FULL_RUN_STEPS_MAX: usize = 100;
 /// How much time is shown around the mistake, and around a request that gets no answer.
 const CONTEXT: Span = Span::from_ms(500);
@@ -31,9 +34,10 @@ const CONTEXT: Span = Span::from_ms(500);
 /// A run of the reader's code as plain data, so that the main thread can show it without running the code.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TracedRun {
-    /// The violation, in a sentence or two. Empty if the code only differs from the book's.
+    /// The violation, in a sentence or two. Empty if the code violates nothing, and only acts differently from the
+    /// book's answer.
     pub headline: String,
-    /// The number of servers, if the run has more than the scene.
+    /// The number of servers in the run, if the test has used a larger cluster than the reader's scene shows.
     pub servers: Option<u32>,
     /// The steps that the reader can go through. Never empty.
     pub steps: Vec<TracedStep>,
@@ -70,8 +74,9 @@ impl FailingRun {
             return TestVerdict::Differs(Box::new(RunTracer::new(self, &recorded, tester).trace()));
         }
 
-        // If the code has stopped, but no panic was reported, then either a stall hides the panic, or the code is
-        // invalid in a way that only shows at run time.
+        // The interpreter has aborted the last step, but the reported violation isn't a panic. Either a server has
+        // panicked and the search only noticed that requests went unanswered, or the code has an error that the type
+        // check missed. In both cases, report the cause instead.
         if let Some(error) = recorded.last().and_then(|step| step.record.trap.as_ref())
             && self.counterexample.violation.name() != PANIC
         {
@@ -82,6 +87,12 @@ impl FailingRun {
         }
         TestVerdict::Fails(Box::new(RunTracer::new(self, &recorded, tester).trace()))
     }
+}
+
+/// A step for the debugger, with its position in the run.
+struct PlacedStep {
+    position: StepPosition,
+    step: TracedStep,
 }
 
 /// Builds the [`TracedRun`] of a failure.
@@ -130,9 +141,11 @@ impl<'a> RunTracer<'a> {
 
         let window = self.window();
         let mut steps = self.code_steps(&window);
-        self.add_story_steps(&mut steps, &window);
-        steps.sort_by_key(|(position, _)| position.progress);
-        let (positions, steps): (Vec<_>, Vec<_>) = steps.into_iter().unzip();
+        let covered: Vec<Time> = steps.iter().map(|placed| placed.position.stop.at).collect();
+        steps.extend(self.story_steps(&window, &covered));
+        steps.sort_by_key(|placed| placed.position.progress);
+        let (positions, steps): (Vec<_>, Vec<_>) =
+            steps.into_iter().map(|placed| (placed.position, placed.step)).unzip();
 
         let run = DebuggedRun {
             config: EncodedConfig::from(&recording.config),
@@ -163,6 +176,10 @@ impl<'a> RunTracer<'a> {
     }
 
     /// Returns the part of the run to show.
+    ///
+    /// This is usually the whole run. If the store has stopped answering, the run is cut off soon after the first
+    /// unanswered request, or after the mistake if that comes later. The beginning is skipped only if a comparison with
+    /// the book's answer has located the mistake.
     fn window(&self) -> RangeInclusive<Time> {
         let end = self.failure.counterexample.at;
         let stall_start = self.failure.stall_start();
@@ -182,7 +199,7 @@ impl<'a> RunTracer<'a> {
     }
 
     /// Selects the recorded steps to show: mainly those near the mistake, or near the end if no step is to blame.
-    fn code_steps(&self, window: &RangeInclusive<Time>) -> Vec<(StepPosition, TracedStep)> {
+    fn code_steps(&self, window: &RangeInclusive<Time>) -> Vec<PlacedStep> {
         let center = self
             .mistake
             .unwrap_or_else(|| self.recorded.partition_point(|step| step.time() <= *window.end()));
@@ -192,6 +209,8 @@ impl<'a> RunTracer<'a> {
         } else {
             NEIGHBORS_MAX
         };
+        // Without a reference answer, any step may be the cause, so also show the code's values for each step of the
+        // story, unless there are too many.
         let traces_full_story = !self.has_reference() && self.story_times.len() <= FULL_RUN_STEPS_MAX;
 
         let mut steps = Vec::new();
@@ -199,7 +218,10 @@ impl<'a> RunTracer<'a> {
             let is_near = index.abs_diff(center) <= neighbors;
             let is_in_story = traces_full_story && self.story_times.contains(&step.time());
             if (is_near || is_in_story) && window.contains(&step.time()) {
-                steps.push((step.position, self.code_step(step)));
+                steps.push(PlacedStep {
+                    position: step.position,
+                    step: self.code_step(step),
+                });
             }
         }
         steps
@@ -219,9 +241,9 @@ impl<'a> RunTracer<'a> {
         }
     }
 
-    /// Adds the start of the run and the steps of its story, except at times that `steps` already covers.
-    fn add_story_steps(&self, steps: &mut Vec<(StepPosition, TracedStep)>, window: &RangeInclusive<Time>) {
-        let covered: Vec<Time> = steps.iter().map(|(position, _)| position.stop.at).collect();
+    /// Returns the start of the run and the steps of its story, except at the times that are already `covered`.
+    fn story_steps(&self, window: &RangeInclusive<Time>, covered: &[Time]) -> Vec<PlacedStep> {
+        let mut steps = Vec::new();
         let is_missing = |time: Time| window.contains(&time) && !covered.contains(&time);
         if is_missing(Time::ZERO) {
             steps.push(self.caption_step(0, Time::ZERO, "The servers start."));
@@ -231,9 +253,10 @@ impl<'a> RunTracer<'a> {
                 steps.push(self.caption_step(step.progress, step.at.time, &step.text));
             }
         }
+        steps
     }
 
-    fn caption_step(&self, progress: u64, at: Time, caption: &str) -> (StepPosition, TracedStep) {
+    fn caption_step(&self, progress: u64, at: Time, caption: &str) -> PlacedStep {
         let inputs = self
             .failure
             .counterexample
@@ -255,7 +278,7 @@ impl<'a> RunTracer<'a> {
             values: Vec::new(),
             difference: None,
         };
-        (position, step)
+        PlacedStep { position, step }
     }
 
     /// Returns the index of the move that is made at `time`. Always `None` in a timed run.

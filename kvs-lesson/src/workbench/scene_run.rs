@@ -48,11 +48,13 @@ impl SceneRun<'_> {
             }
         };
 
-        let mut counterexample = first_violation(&recording, end, true)?;
+        let checks_invariants = true;
+        let mut counterexample = first_violation(&recording, end, checks_invariants)?;
         // Check again without the internal invariants. If the run goes on to a failure that clients can see, report
         // that one instead.
+        let checks_invariants = false;
         if !is_from_interpreter(&counterexample)
-            && let Some(client_visible) = first_violation(&recording, end, false)
+            && let Some(client_visible) = first_violation(&recording, end, checks_invariants)
         {
             counterexample = client_visible;
         }

@@ -1,9 +1,9 @@
-//! Makes a failing run of the reader's code small enough to step through.
+//! The methods of [`Tester`] that make a failing run of the reader's code small enough to step through.
 //!
 //! Two tools do the work. [`shrink`] removes requests and faults from a *timed* run, in which messages have latencies.
 //! [`reduce`] turns such a run into a few *moves*, such as "deliver this message" or "fire that timer". Moves are
 //! easier to follow, but can't show a failure that depends on durations. The reader is waiting for the result, so
-//! shrinking has a budget, which is counted in [simulated steps](kvs_sim::explore::Shrinking::steps).
+//! shrinking has a budget, which is counted in [simulated steps](kvs_sim::explore::ShrinkProgress::steps).
 
 use kvs_interpreter::{ERROR, PANIC};
 use kvs_process::model::KVSOperation;
@@ -26,7 +26,7 @@ const STALL_STEPS: u64 = 100_000;
 /// The budget for a stall in a standalone file. The debugger can't point to the cause there, so the run must be
 /// smaller.
 const FILE_STALL_STEPS: u64 = 2_000_000;
-/// How often a run of a standalone file is shrunk at most. Each round takes up to a few seconds.
+/// The maximum number of rounds of shrinking for a standalone file. Each round takes up to a few seconds.
 const FILE_ROUNDS_MAX: usize = 3;
 
 /// The requests of a scene's clients. A shrunk run reuses their keys and values, which the reader already knows.
@@ -112,10 +112,11 @@ impl Tester {
             }
         };
 
-        // Rename again, because the requests that prevented it in the rough run may be gone now.
+        // Try once more to use the scene's keys and values. Requests that stood in the way of that in the timed run may
+        // have been removed by now.
         let reduced = rename_data(reduced, requests);
-        // `with_scene_requests` extends a run until a client sees the failure. But a run that only differs from the
-        // book's answer must end at that difference.
+        // `with_scene_requests` extends a run until a client sees the failure. But if the code has only acted
+        // differently from the book's answer, without violating anything, the run must end at that step.
         let (play, counterexample) = if is_from_interpreter(original) {
             reduced
         } else {

@@ -108,7 +108,8 @@ impl SourceFile {
             marked += original
                 .get(copied_until..range.start)
                 .ok_or(ExerciseError::OverlappingHoles)?;
-            // Keep the marker indented for now, because `clean` finds the end of a switch by its indentation.
+            // Keep the marker indented for now. It may be inside the block of a safety rule's switch, and `clean` finds
+            // the end of such a block by its indentation.
             marked += indent_of(&original[range.start..]);
             marked += &hole_marker(index);
             copied_until = range.end;

@@ -20,7 +20,7 @@ use crate::scene::Scene;
 pub struct Submission {
     /// The schedule of the scene that has the hole. `None` for a standalone file.
     pub scene: Option<String>,
-    /// The other rules of the file.
+    /// The other holes of the same file, with the reader's answers to them. Empty if there are none.
     pub chapter: Chapter,
     /// The full text in the editor.
     pub draft: Draft,
@@ -130,7 +130,8 @@ pub enum TaskReply {
     Completed(String, Vec<Completion>),
     /// A phase of the test has passed, with this many runs.
     Passed(TestPhase, u32),
-    /// The checks that a lattice has passed. It is followed by a verdict with a run that fails the next check.
+    /// The checks that a lattice has passed, sent when one of its random runs fails. The failing run follows in
+    /// [`Tested`](Self::Tested).
     Judged(LatticeVerdict),
     /// A preliminary verdict, to show while the worker shrinks its run.
     Preview(TestVerdict),

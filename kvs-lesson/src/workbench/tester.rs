@@ -34,7 +34,8 @@ pub(crate) struct Tester {
     pub(super) programs: Option<ServerPrograms>,
     /// Additional cluster sizes that the code must work for.
     pub(super) sizes: Vec<u32>,
-    /// The rules of the program. The code under test is the answer to the open rule.
+    /// The other holes of the same file, with their answers. The code under test fills the hole of
+    /// [`Chapter::open_rule`].
     pub(super) chapter: Chapter,
 }
 
@@ -88,7 +89,8 @@ impl Tester {
         let Some(listing) = kvs_interpreter::listing(&config) else {
             unreachable!("a loaded store is editable")
         };
-        let reader = Program::new(listing, text, &[Draft::whole(text).hole()])?;
+        let all_lines = Draft::whole(text).hole();
+        let reader = Program::new(listing, text, &[all_lines])?;
         let programs = ServerPrograms {
             compared: reader.clone(),
             reader,
@@ -122,6 +124,8 @@ impl Tester {
             return Err(TaskError::NoServers);
         };
         let solution = exercise.with_solution();
+        // Store the draft as the open rule's answer, so that it is still part of the program when `with_chapter` opens
+        // another rule. A rule without an answer uses the book's.
         if let Some(rule) = chapter.rules.get_mut(chapter.open) {
             rule.answer = (*draft != solution).then(|| exercise.answer(draft));
         }

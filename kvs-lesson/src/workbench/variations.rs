@@ -28,6 +28,8 @@ const PHASE_WORK: u32 = 11_000_000;
 /// The seeds of the two phases. They are fixed, so that the same code always gets the same verdict.
 const DIFFERENCE_SEED: u64 = 1;
 const FAILURE_SEED: u64 = 2;
+/// The seed of the base runs that don't come from a puzzle.
+const EMPTY_RUN_SEED: u64 = 1;
 /// The minimum number of clients. Requests never time out in a puzzle, so each unanswered request ties up a client.
 const CLIENTS_MIN: u32 = 5;
 
@@ -51,15 +53,18 @@ impl<'a> Variations<'a> {
         let mut random = Stream::new(DIFFERENCE_SEED, StreamPurpose::Workload);
         let mut budget = WorkBudget::new(strict, PHASE_WORK);
 
-        // The first base run, which comes from the reader's scene, gets every third turn.
+        // The first base run comes from the reader's own scene, so vary it most often: before each pair of runs in the
+        // list.
         let first = bases.first()?;
-        let turns = bases.chunks(2).flat_map(|pair| iter::once(first).chain(pair));
-        for base in turns.cycle() {
-            if !budget.has_remaining() {
+        let order = bases.chunks(2).flat_map(|pair| iter::once(first).chain(pair));
+        for base in order.cycle() {
+            budget.charge();
+            if budget.is_spent() {
                 break;
             }
             let play = base.vary(&mut random);
-            // Servers remember whether they have differed, which saves replaying most runs with checks.
+            // Checking a run takes a replay. Each server remembers whether it has ever differed from the book's answer,
+            // so skip the check if none has.
             let world = play.runner().world();
             let any_differed = world
                 .node_ids()
@@ -106,7 +111,8 @@ impl<'a> Variations<'a> {
 
         let mut budget = WorkBudget::new(reader, PHASE_WORK);
         for play in unlucky.chain(varied) {
-            if !budget.has_remaining() {
+            budget.charge();
+            if budget.is_spent() {
                 break;
             }
             let Some(run) = FailingRun::check(play) else { continue };
@@ -140,9 +146,10 @@ impl<'a> Variations<'a> {
             .sizes
             .iter()
             .filter_map(|servers| config_for(own_scene).with_servers(*servers));
-        // The scene's own size needs an empty run, too, because its puzzle may deliver some messages automatically.
+        // Add an empty run for the scene's own size, too. Variations of the scene's puzzle inherit its network, which
+        // may deliver some messages automatically, so they could never delay those messages.
         let empty_runs = resized.chain([config_for(own_scene)]).map(|config| BaseRun {
-            play: Play::new(&config, 1, ManualNetwork::default()),
+            play: Play::new(&config, EMPTY_RUN_SEED, ManualNetwork::default()),
             requests: scene_requests(own_scene, &config),
         });
         // Put the empty runs near the front, because the budget may run out before the end of the list.

@@ -111,9 +111,9 @@ impl WorkshopFile {
     }
 
     /// Exports the program on a scene's workbench, including the reader's answers, as a standalone file.
-    pub fn from_workbench(bench: &Workbench) -> Self {
-        let (path, listing) = bench.program();
-        let text = bench
+    pub fn from_workbench(workbench: &Workbench) -> Self {
+        let (path, listing) = workbench.program();
+        let text = workbench
             .library()
             .programs()
             .and_then(|programs| (programs.with_listing)(path, &listing))

@@ -1,4 +1,4 @@
-//! The building blocks of the Paxos lab's test scripts.
+//! The building blocks of the Paxos lab's test scripts, as methods of [`TestRun`].
 //!
 //! The reader decides how ballots are numbered, so these steps never assume a particular ballot. Instead, they have a
 //! proposer retry until its ballot is high enough.

@@ -139,6 +139,7 @@ fn log_behind(setup: &TestSetup) -> ScriptResult {
     run.campaign(S3, &[S2])
 }
 
+/// S1 has the longest log, but lacks the entry that S3 has committed, so S2 must not vote for it.
 fn long_old_log(setup: &TestSetup) -> ScriptResult {
     let mut run = TestRun::with_diverged_logs(setup)?;
     run.depose(S1, S2)?;
@@ -272,7 +273,8 @@ fn figure_8(setup: &TestSetup) -> ScriptResult {
     run.replicate(S1, &[S2])?;
     run.heartbeat(S1)?;
 
-    // A majority has the first write. S3 still wins, unless S1 has added an entry of its new term.
+    // S1 and S2, a majority, now have `x=1`. But S3's last entry is from a later term, so unless S1 has also replicated
+    // an entry of its new term, S3 can still win and overwrite `x=1`.
     run.depose(S3, S2)?;
     run.campaign(S3, &[S2])?;
     run.finish()

@@ -1,4 +1,4 @@
-//! The building blocks of the Raft lab's test scripts.
+//! The building blocks of the Raft lab's test scripts, as methods of [`TestRun`].
 //!
 //! Correct solutions differ: a leader may start its term with a no-op, send only a few entries at a time, and react to
 //! a log mismatch either at once or with its next heartbeat. These steps therefore never assume a particular term or
@@ -226,6 +226,7 @@ pub(super) fn expect_no_timer_restart(
 
     let mut run = script()?;
     let in_flight = run.count(link(S3, S2));
+    // `timeout` is rounded up by as much as one tick, so stopping two ticks early is safely before the timer fires.
     let margin = TICK + TICK;
     run.run_for(timeout - margin)?;
     for _ in 0..in_flight {

@@ -1,4 +1,4 @@
-//! Tests the replicas of a lattice against one of a scene's checks, and explains any violation to the reader.
+//! The methods of [`LatticeModel`] that test the replicas against a [`LatticeCheck`], and explain any violation.
 //!
 //! The algebraic laws are only tested on states that replicas hold at the same moment. Even a correct lattice may be
 //! unable to merge states from different runs, because the same ID can stand for a different write in each.
@@ -30,7 +30,7 @@ pub(super) enum LatticeViolation {
     /// A replica has taken back the answer of an earlier state.
     Retraction(Retraction),
     /// One of the lattice's own check methods rejects a replica's state.
-    Complaint { replica: usize, message: String },
+    CheckMethod { replica: usize, message: String },
 }
 
 impl LatticeViolation {
@@ -40,7 +40,7 @@ impl LatticeViolation {
             Self::Law(_) => false,
             Self::Divergence(one, other) => replica == one || replica == other,
             Self::Retraction(retraction) => replica == retraction.replica,
-            Self::Complaint { replica: at, .. } => replica == at,
+            Self::CheckMethod { replica: at, .. } => replica == at,
         }
     }
 }
@@ -79,26 +79,26 @@ impl LatticeModel {
     ) -> Result<Option<LatticeViolation>, Error> {
         let LatticeCluster {
             states,
-            heard,
+            versions,
             retraction,
             ..
         } = cluster;
         let a = states[one];
         let b = states[other];
-        let other_is_ahead = || heard[other].includes(heard[one]) && heard[other] != heard[one];
+        let other_is_ahead = || versions[other].includes(versions[one]) && versions[other] != versions[one];
 
         Ok(match check {
             LatticeCheck::Commutative if one < other => self.check_law(Law::Commutativity, [a, b, b])?,
             LatticeCheck::Idempotent if one == other => self.check_law(Law::Idempotence, [a, a, a])?,
             LatticeCheck::Associative => self.check_associativity(a, b, cluster)?,
             LatticeCheck::Inflationary if other_is_ahead() => self.check_law(Law::Inflation, [a, b, b])?,
-            LatticeCheck::Convergent if heard[one] == heard[other] && a != b => {
+            LatticeCheck::Convergent if versions[one] == versions[other] && a != b => {
                 Some(LatticeViolation::Divergence(one, other))
             }
             LatticeCheck::Monotonic => retraction.map(LatticeViolation::Retraction),
             LatticeCheck::Method { name, .. } if one == other => self
-                .complaint(name, cluster, one)?
-                .map(|message| LatticeViolation::Complaint { replica: one, message }),
+                .run_check(name, cluster, one)?
+                .map(|message| LatticeViolation::CheckMethod { replica: one, message }),
             _ => None,
         })
     }
@@ -138,13 +138,13 @@ impl LatticeModel {
                 format!("**{verdict}:** {}.", self.fill_equation(equation, operands, results))
             }
             LatticeViolation::Divergence(one, other) => {
-                let one = &self.sites[one].server;
-                let other = &self.sites[other].server;
+                let one = &self.replica_names[one].server;
+                let other = &self.replica_names[other].server;
                 format!("The same updates have reached {one} and {other}, **and they differ.**")
             }
             LatticeViolation::Retraction(retraction) => self.explain_retraction(retraction, cluster)?,
-            LatticeViolation::Complaint { replica, ref message } => {
-                format!("**{} {message}.**", self.sites[replica].server)
+            LatticeViolation::CheckMethod { replica, ref message } => {
+                format!("**{} {message}.**", self.replica_names[replica].server)
             }
         })
     }
@@ -159,7 +159,7 @@ impl LatticeModel {
 
         let old = self.table.label(retraction.before)?;
         let new = self.table.label(state)?;
-        let name = &self.sites[retraction.replica].server;
+        let name = &self.replica_names[retraction.replica].server;
         Ok(format!(
             "When its value was *{old}*, {name} said “{answer}”. Now that its value is *{new}*, **it {change}.**"
         ))

@@ -57,7 +57,7 @@ impl LatticeMove {
 pub(super) struct LatticeCluster {
     pub(super) states: [StateId; LatticeScene::REPLICAS_MAX],
     /// Each replica's version vector, which says what updates have reached it.
-    pub(super) heard: [VersionVector; LatticeScene::REPLICAS_MAX],
+    pub(super) versions: [VersionVector; LatticeScene::REPLICAS_MAX],
     /// The answer that was taken back in the last move, if any.
     pub(super) retraction: Option<Retraction>,
     /// All updates, each with its replica's version vector just after it. The list is sorted, so that runs which differ
@@ -65,7 +65,8 @@ pub(super) struct LatticeCluster {
     pub(super) history: Rc<Vec<UpdateEvent>>,
 }
 
-/// A replica has changed or withdrawn an answer that was supposed to be final.
+/// The record of a replica changing or withdrawing the result of the lattice's `answer` method, which is supposed to be
+/// final once it is `Some`.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Retraction {
     pub(super) replica: usize,
@@ -77,7 +78,7 @@ impl LatticeCluster {
     pub(super) fn new() -> Self {
         Self {
             states: [StateId::BOTTOM; _],
-            heard: Default::default(),
+            versions: Default::default(),
             retraction: None,
             history: Rc::default(),
         }
@@ -85,14 +86,14 @@ impl LatticeCluster {
 
     /// Whether any update has reached this replica.
     pub(super) fn has_value(&self, replica: usize) -> bool {
-        !self.heard[replica].is_empty()
+        !self.versions[replica].is_empty()
     }
 
     /// Adds an update to the replica's version vector and to the history.
     pub(super) fn record_update(&mut self, replica: usize, update: usize) {
-        self.heard[replica].0[replica] += 1;
+        self.versions[replica].0[replica] += 1;
         let event = UpdateEvent {
-            version: self.heard[replica],
+            version: self.versions[replica],
             update,
         };
         let history = Rc::make_mut(&mut self.history);

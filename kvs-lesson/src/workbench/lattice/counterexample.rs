@@ -1,4 +1,4 @@
-//! Prepares a failing run of a lattice for the figure.
+//! The methods of [`LatticeModel`] that prepare a failing run for the figure.
 //!
 //! The run is first shrunk, by dropping moves and simplifying updates for as long as it still fails. A broken algebraic
 //! law isn't visible in the replicas themselves, so such a run is then extended with merges until two replicas diverge.
@@ -16,7 +16,8 @@ use super::model::LatticeModel;
 pub struct LatticeFailure {
     /// The violation, in a sentence or two.
     pub headline: String,
-    /// The run. After a broken law, it goes on until two replicas differ, if merges can lead there.
+    /// The moves of the run. If they break an algebraic law, they are followed by merges that make two replicas
+    /// diverge, where that is possible, so that the reader sees the consequence.
     pub moves: Vec<LatticeMove>,
     /// The line at which the code panics, if it does.
     pub panic: Option<Error>,
@@ -66,12 +67,14 @@ impl LatticeModel {
 
     /// Appends merges until two replicas diverge or the code panics. Returns the run unchanged if neither can happen.
     fn extend_to_divergence(&mut self, moves: &[LatticeMove]) -> Vec<LatticeMove> {
-        self.shortest_failure(moves, 0, &LatticeCheck::Convergent)
+        let extra_updates = 0;
+        self.shortest_failure(moves, extra_updates, &LatticeCheck::Convergent)
             .unwrap_or_else(|| moves.to_vec())
     }
 
     fn shrink(&mut self, check: Option<&LatticeCheck>, mut moves: Vec<LatticeMove>) -> Vec<LatticeMove> {
-        // A broken law is shown with the simplest values. Other failures keep the updates from the scene.
+        // A broken law is shown as an equation, so any update may be replaced with a simpler one. For other failures,
+        // keep the updates that the reader knows from the scene's buttons.
         let is_law = check.is_some_and(|check| MERGE_LAWS.contains(check));
         let preferred = if is_law { Vec::new() } else { self.offered_moves.clone() };
 

@@ -131,8 +131,9 @@ impl ShortRunFindings {
         cluster: Option<&LatticeCluster>,
         moves: &[LatticeMove],
     ) -> Traversal {
-        // A scene that doesn't require all laws may accept a merge that adds its operands. Such sums can overflow,
-        // which must not count as a failure.
+        // If a scene doesn't require idempotence, it may accept a `merge` that adds two numbers. Repeated merges can
+        // then overflow. So once the code has broken a law that the scene doesn't require, ignore panics in runs with
+        // merges.
         let forgives_panic = self.breaks_other_law && moves.iter().any(|next| !next.is_update());
         let Some(cluster) = cluster else {
             if !forgives_panic && self.panic.is_none() {
@@ -159,6 +160,7 @@ impl ShortRunFindings {
             });
         }
 
+        // In a scene about the laws of `merge`, also try the laws that it doesn't require.
         if checks.contains(&LatticeCheck::Commutative) && !self.breaks_other_law {
             self.breaks_other_law = MERGE_LAWS
                 .iter()

@@ -31,7 +31,7 @@ impl LatticeModel {
 
         for replica in self.replicas() {
             let mut trail = ReplicaTrail {
-                name: self.sites[replica].server.clone(),
+                name: self.replica_names[replica].server.clone(),
                 path: Vec::new(),
                 has_moved: false,
                 merged: None,
@@ -42,6 +42,7 @@ impl LatticeModel {
                 let to = find_or_add(&mut states, after.states[replica]);
                 figure.origins.push((from, to));
 
+                // The trail covers only the shown moves, and `merged` and `has_moved` describe the last of them.
                 let Some(next) = shown.get(index) else { continue };
                 let sender = next.sender(replica);
                 trail.merged = sender.map(|sender| find_or_add(&mut states, before.states[sender]));
@@ -76,7 +77,10 @@ impl LatticeModel {
         })
     }
 
-    /// Merges `states[low]` with each other state, to find the states that belong above it.
+    /// Adds the edges from `states[low]` to the states above it.
+    ///
+    /// If merging it with another state gives that other state, the pair is part of the order. If the merge gives a
+    /// third state, the edge to that result goes into [`LatticeFigure::origins`], which only guides the layout.
     fn add_edges(&mut self, figure: &mut LatticeFigure, states: &[StateId], low: usize) {
         let state = states[low];
         for (high, &other) in states.iter().enumerate() {

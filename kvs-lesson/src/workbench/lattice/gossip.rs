@@ -1,4 +1,4 @@
-//! Gives the verdict on a lattice in a scene.
+//! The complete test of a reader's lattice against the checks of its scene: [`LatticeModel::judge`].
 //!
 //! The [exhaustive](super::exhaustive) test comes first, but only covers a few updates. A lattice that passes it then
 //! becomes the value type of a simulated gossip store, where it has to survive longer, random runs with network faults.
@@ -10,14 +10,21 @@ use kvs_sim::schedule::LatticeCheck;
 use kvs_sim::search::Search;
 
 use super::{LatticeFailure, LatticeModel, LatticeVerdict};
-use crate::lattice_store::{COMPLAINT, LatticeType, RETRACTION};
+use crate::lattice_store::{CHECK_METHOD, LatticeType, RETRACTION};
 use crate::library::Library;
 use crate::workbench::{TaskReply, TestVerdict, Tester};
 
-/// The [work](kvs_interpreter::Lattice::work) that the random runs may do. It takes about a second.
+/// The budget for the random runs, in [operations of the interpreter](kvs_interpreter::Lattice::work). It lasts about a
+/// second.
 const RANDOM_WORK: usize = 3_000_000;
 /// The maximum number of ordinary random runs. Simulating them takes about a second, even if the code is fast.
 const RANDOM_RUNS_MAX: u64 = 40;
+
+/// The result of a search through random runs, which ends at the first failure.
+struct SearchOutcome {
+    runs_passed: u32,
+    counterexample: Option<Counterexample>,
+}
 
 impl LatticeModel {
     /// Returns a gossip store that holds this lattice, with one server and one client for each replica of the scene.
@@ -44,27 +51,31 @@ impl LatticeModel {
             Ok(config) => config,
             Err(error) => return TestVerdict::Error(error),
         };
-        let Some(counterexample) = self.search_random_runs(&config, &mut verdict) else {
+        let outcome = self.search_random_runs(&config);
+        verdict.random_runs = outcome.runs_passed;
+        let Some(counterexample) = outcome.counterexample else {
             return TestVerdict::Judged(self.check_nontrivial(verdict, &config));
         };
 
         match self.failed_check(&counterexample) {
             Some(index) => verdict.passed = index,
+            // The scene doesn't require this law, so the code still passes.
             None if breaks_law(&counterexample) => {
                 return TestVerdict::Judged(LatticeVerdict {
                     breaks_other_law: true,
                     ..verdict
                 });
             }
+            // Any other failure, such as a panic, fails all checks.
             None => verdict.passed = 0,
         }
         reply(TaskReply::Judged(verdict));
         Tester::from_config(config, library).explain(counterexample, reply)
     }
 
-    /// Returns the first random run that fails. Counts the runs that pass in `verdict`.
-    fn search_random_runs(&self, config: &ClusterConfig, verdict: &mut LatticeVerdict) -> Option<Counterexample> {
-        let mut hunt = Search::new(config.clone(), CheckTarget::Claims, &["clients"]).settings;
+    fn search_random_runs(&self, config: &ClusterConfig) -> SearchOutcome {
+        let fixed_options = ["clients"];
+        let mut hunt = Search::new(config.clone(), CheckTarget::Claims, &fixed_options).settings;
         // The book's lattices keep a counter per server, and would break if a server lost its own count.
         hunt.faults = hunt.faults.without(&[Fault::Crash, Fault::Wipe]);
         hunt.checks_progress = false;
@@ -73,14 +84,21 @@ impl LatticeModel {
         let seeds = (1..=RANDOM_RUNS_MAX).take_while(|_| self.table.code.work() < budget);
         // The last run has hundreds of updates, to catch counters that overflow.
         let runs = seeds.map(|seed| (seed, None)).chain([(1, Some(Style::Long))]);
+        let mut runs_passed = 0;
         for (seed, style) in runs {
             hunt.style = style;
             if let Some(counterexample) = hunt.run_seen_by(seed, &mut ()) {
-                return Some(counterexample);
+                return SearchOutcome {
+                    runs_passed,
+                    counterexample: Some(counterexample),
+                };
             }
-            verdict.random_runs += 1;
+            runs_passed += 1;
         }
-        None
+        SearchOutcome {
+            runs_passed,
+            counterexample: None,
+        }
     }
 
     /// Returns the index of the scene's check that a run fails.
@@ -94,7 +112,7 @@ impl LatticeModel {
             LatticeCheck::Convergent => counterexample.violation.property.guarantee().is_some(),
             LatticeCheck::Nontrivial => false,
             LatticeCheck::Monotonic => name == RETRACTION,
-            LatticeCheck::Method { .. } => name == COMPLAINT,
+            LatticeCheck::Method { .. } => name == CHECK_METHOD,
         })
     }
 
@@ -111,13 +129,14 @@ impl LatticeModel {
         };
 
         // Count the states of both the short runs and the random runs.
-        let has_seen = |has_answer: bool| {
-            self.answers.values().any(|answer| answer.is_some() == has_answer)
-                || LatticeType::from_config(config).is_some_and(|lattice_type| lattice_type.has_seen_state(has_answer))
-        };
-        let headline = if !has_seen(true) {
+        let lattice_type = LatticeType::from_config(config);
+        let has_seen_answered = self.answers.values().any(Option::is_some)
+            || lattice_type.as_deref().is_some_and(LatticeType::has_seen_answered);
+        let has_seen_unanswered = self.answers.values().any(Option::is_none)
+            || lattice_type.as_deref().is_some_and(LatticeType::has_seen_unanswered);
+        let headline = if !has_seen_answered {
             "**No state that the search reached gets a yes.**"
-        } else if !has_seen(false) {
+        } else if !has_seen_unanswered {
             "**Every state that the search reached gets a yes,** even the empty one."
         } else {
             return verdict;

@@ -14,6 +14,7 @@ mod counterexample;
 mod exhaustive;
 mod figure;
 mod gossip;
+mod load;
 mod model;
 mod search;
 mod table;

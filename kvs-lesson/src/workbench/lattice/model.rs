@@ -1,8 +1,14 @@
-//! Runs moves on a reader's lattice.
+//! Simulates two or three replicas of a lattice (a state-based CRDT) that a reader has written.
 //!
-//! A [`LatticeModel`] is a state machine. Its states are [`LatticeCluster`]s, its transitions are [`LatticeMove`]s, and
-//! [`step`](LatticeModel::step) calls the reader's code to get from one cluster to the next. The sibling modules build
-//! the checks, the search and the figure on top of it.
+//! A [`LatticeCluster`] holds the states of all replicas at one moment, and a [`LatticeMove`] updates a replica or
+//! merges one's state into another's. [`LatticeModel::apply_move`] calls the reader's code to get from one cluster to
+//! the next. The sibling modules add the checks, the search and the figure to [`LatticeModel`].
+//!
+//! Besides its updates and its merge, a lattice can define two kinds of methods for a scene to test:
+//!
+//! - `answer` gives a replica's *answer* to a question about the value, or `None` if it is too early to tell. An answer
+//!   is supposed to be final, so a move that changes or withdraws it causes a [`Retraction`].
+//! - A [*check method*](LatticeCheck::Method) tests whether a state is right for the updates that have led to it.
 
 use std::collections::BTreeMap;
 use std::iter::zip;
@@ -16,34 +22,33 @@ use kvs_sim::schedule::{LatticeCheck, LatticeScene};
 use super::cluster::{LatticeCluster, LatticeMove, Retraction};
 use super::table::{StateId, StateTable};
 use crate::lattice_history::latest_updates;
-use crate::library::Library;
-use crate::workbench::{Draft, Exercise, SourceKind, Submission, TaskError, naming_config};
+use crate::workbench::TaskError;
 
-/// How many of a standalone file's updates get a button at each replica.
-const FILE_BUTTONS_MAX: usize = 4;
-
-/// A reader's lattice in its scene. If the code panics, the method that ran it returns the panic as an [`Error`].
+/// A reader's lattice, with the replicas and the checks that its scene asks for.
+///
+/// Most methods take `&mut self` only to cache results. If the reader's code panics, they return an [`Error`].
 pub(crate) struct LatticeModel {
+    /// The reader's code, and the states that it has produced so far.
     pub(super) table: StateTable,
     pub(super) scene: LatticeScene,
+    /// The names with which node IDs inside a state are printed.
     pub(super) names: Names,
-    /// The display names for each replica.
-    pub(super) sites: Vec<SiteNames>,
+    pub(super) replica_names: Vec<ReplicaNames>,
     /// The moves for which the figure has buttons.
     pub(super) offered_moves: Vec<LatticeMove>,
     /// The cached results of [`answer`](Self::answer).
     pub(super) answers: BTreeMap<StateId, Option<Rc<str>>>,
-    /// The cached results of [`complaint`](Self::complaint).
-    complaints: BTreeMap<CheckCall, Option<String>>,
+    /// The cached results of [`run_check`](Self::run_check).
+    check_results: BTreeMap<CheckCall, Option<String>>,
 }
 
 /// The names of a replica and of the client that sends it updates.
-pub(super) struct SiteNames {
+pub(super) struct ReplicaNames {
     pub(super) server: String,
     pub(super) client: String,
 }
 
-/// The arguments of [`StateTable::complaint`], as a cache key.
+/// The arguments of [`StateTable::run_check`], as a cache key.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct CheckCall {
     state: StateId,
@@ -53,51 +58,8 @@ struct CheckCall {
 }
 
 impl LatticeModel {
-    /// Type-checks the code, and sets up its replicas. A mistake in the reader's code gives [`TaskError::Code`].
-    pub(crate) fn load(code: &Submission, library: &Library) -> Result<Self, TaskError> {
-        let text = code.draft.text();
-        if code.scene.is_none() {
-            return Self::from_file(&text);
-        }
-
-        let scene = code.load_scene(library)?;
-        let exercise = Exercise::new(&scene)?;
-        let SourceKind::Lattice(listing) = exercise.source.kind else {
-            return Err(TaskError::NoLattice);
-        };
-        let lattice_scene = scene.header.lattice.clone().ok_or(TaskError::NoLattice)?;
-
-        let methods = lattice_scene
-            .checks
-            .iter()
-            .filter(|check| matches!(check, LatticeCheck::Method { .. }))
-            .map(|check| check.name().into())
-            .collect();
-        let lattice = Lattice::new(listing, &text, &exercise.own_lines(&code.draft), methods)?;
-        Self::new(StateTable::new(lattice)?, lattice_scene, scene.config())
-    }
-
-    /// Loads a standalone file into a default scene, which has three replicas and only checks convergence.
-    fn from_file(text: &str) -> Result<Self, TaskError> {
-        let table = StateTable::new(Lattice::from_file(text, &[Draft::whole(text).hole()])?)?;
-        let buttons: Vec<String> = table.code.updates().take(FILE_BUTTONS_MAX).map(String::from).collect();
-        if buttons.is_empty() {
-            return Err(TaskError::NoUpdates);
-        }
-
-        let scene = LatticeScene {
-            search_depth: 0,
-            figure_depth: 1,
-            shows_contents: false,
-            text: String::new(),
-            replicas: vec![buttons; LatticeScene::REPLICAS_MAX],
-            checks: vec![LatticeCheck::Convergent],
-            goal: None,
-        };
-        Self::new(table, scene, &naming_config())
-    }
-
-    fn new(table: StateTable, scene: LatticeScene, config: &ClusterConfig) -> Result<Self, TaskError> {
+    /// Sets up the replicas of `scene`, and names them after the servers and clients of `config`.
+    pub(super) fn new(table: StateTable, scene: LatticeScene, config: &ClusterConfig) -> Result<Self, TaskError> {
         let replica_count = scene.replicas.len();
         let mut offered_moves = update_moves(&scene, &table.code)?;
         if replica_count < 2 || offered_moves.is_empty() || scene.checks.is_empty() {
@@ -106,9 +68,9 @@ impl LatticeModel {
         offered_moves.extend(merge_moves(replica_count));
 
         let names = Names::new(config);
-        let sites = zip(config.server_ids(), config.client_ids())
+        let replica_names = zip(config.server_ids(), config.client_ids())
             .take(replica_count)
-            .map(|(server, client)| SiteNames {
+            .map(|(server, client)| ReplicaNames {
                 server: names.name(server).into(),
                 client: names.name(client).into(),
             })
@@ -117,48 +79,46 @@ impl LatticeModel {
             table,
             scene,
             names,
-            sites,
+            replica_names,
             offered_moves,
             answers: BTreeMap::new(),
-            complaints: BTreeMap::new(),
+            check_results: BTreeMap::new(),
         })
     }
 
+    /// Returns the indexes of all replicas.
     pub(super) fn replicas(&self) -> Range<usize> {
-        0..self.sites.len()
+        0..self.replica_names.len()
     }
 
-    /// Returns the cluster at the end of a run.
+    /// Returns the cluster that results from `moves`, starting with replicas that have seen no updates.
     pub(super) fn play(&mut self, moves: &[LatticeMove]) -> Result<LatticeCluster, Error> {
         moves
             .iter()
-            .try_fold(LatticeCluster::new(), |cluster, next| self.step(&cluster, *next))
+            .try_fold(LatticeCluster::new(), |cluster, next| self.apply_move(&cluster, *next))
     }
 
-    /// Returns the cluster after a move.
-    pub(super) fn step(&mut self, before: &LatticeCluster, next: LatticeMove) -> Result<LatticeCluster, Error> {
+    /// Returns the cluster after the move `next`.
+    pub(super) fn apply_move(&mut self, before: &LatticeCluster, next: LatticeMove) -> Result<LatticeCluster, Error> {
         let mut after = LatticeCluster {
             retraction: None,
             ..before.clone()
         };
+        // Read only from `before`, so that in an exchange, each replica receives the other's old state.
         for replica in self.replicas() {
-            if let Some(from) = next.sender(replica) {
-                after.heard[replica] = before.heard[replica].join(before.heard[from]);
-                if !before.has_value(replica) {
-                    after.states[replica] = before.states[from];
-                }
-            }
-            if let Some(operation) = before.operation(next, replica) {
-                let (state, _has_changed) = self.table.apply(operation)?;
-                after.states[replica] = state;
+            let old_state = before.states[replica];
+            let new_state = self.state_after(before, next, replica)?;
+            after.states[replica] = new_state;
+            if let Some(sender) = next.sender(replica) {
+                after.versions[replica] = before.versions[replica].join(before.versions[sender]);
             }
 
-            let old_answer = self.answer(before.states[replica])?;
-            let new_answer = self.answer(after.states[replica])?;
+            let old_answer = self.answer(old_state)?;
+            let new_answer = self.answer(new_state)?;
             if old_answer.is_some() && old_answer != new_answer {
                 after.retraction = Some(Retraction {
                     replica,
-                    before: before.states[replica],
+                    before: old_state,
                 });
             }
         }
@@ -169,6 +129,19 @@ impl LatticeModel {
         Ok(after)
     }
 
+    /// Returns the state of one replica after the move `next`.
+    fn state_after(&mut self, before: &LatticeCluster, next: LatticeMove, replica: usize) -> Result<StateId, Error> {
+        if let Some(operation) = before.operation(next, replica) {
+            let (state, _has_changed) = self.table.apply(operation)?;
+            return Ok(state);
+        }
+        Ok(match next.sender(replica) {
+            // A replica that has no value yet has nothing to merge, so it adopts the state that it receives.
+            Some(sender) if !before.has_value(replica) => before.states[sender],
+            _ => before.states[replica],
+        })
+    }
+
     pub(super) fn merge(&mut self, mine: StateId, theirs: StateId) -> Result<StateId, Error> {
         let (merged, _has_changed) = self.table.apply(LatticeOp::Merge(mine, theirs))?;
         Ok(merged)
@@ -177,43 +150,49 @@ impl LatticeModel {
     /// Returns the result of the lattice's `answer` method. Always `None` unless the scene checks that answers are
     /// final.
     pub(super) fn answer(&mut self, state: StateId) -> Result<Option<Rc<str>>, Error> {
-        if self.scene.checks.contains(&LatticeCheck::Monotonic) && !self.answers.contains_key(&state) {
-            self.answers.insert(state, self.table.answer(state)?.map(Rc::from));
+        if !self.scene.checks.contains(&LatticeCheck::Monotonic) {
+            return Ok(None);
         }
-        Ok(self.answers.get(&state).cloned().flatten())
+        if let Some(cached) = self.answers.get(&state) {
+            return Ok(cached.clone());
+        }
+
+        let answer = self.table.answer(state)?.map(Rc::from);
+        self.answers.insert(state, answer.clone());
+        Ok(answer)
     }
 
     /// Asks one of the lattice's check methods whether a replica's state fits the updates that have reached it. Returns
     /// the method's message if it doesn't.
-    pub(super) fn complaint(
+    pub(super) fn run_check(
         &mut self,
         method: &str,
         cluster: &LatticeCluster,
         replica: usize,
     ) -> Result<Option<String>, Error> {
-        let events = cluster
+        let known_events = cluster
             .history
             .iter()
-            .filter(|event| cluster.heard[replica].includes(event.version));
+            .filter(|event| cluster.versions[replica].includes(event.version));
         let call = CheckCall {
             state: cluster.states[replica],
-            all_updates: events.clone().map(|event| event.update).collect(),
-            latest_updates: latest_updates(events),
+            all_updates: known_events.clone().map(|event| event.update).collect(),
+            latest_updates: latest_updates(known_events),
             method: method.into(),
         };
-        if let Some(cached) = self.complaints.get(&call) {
+        if let Some(cached) = self.check_results.get(&call) {
             return Ok(cached.clone());
         }
 
-        let complaint = self
+        let message = self
             .table
-            .complaint(method, call.state, &call.all_updates, &call.latest_updates)?;
-        self.complaints.insert(call, complaint.clone());
-        Ok(complaint)
+            .run_check(method, call.state, &call.all_updates, &call.latest_updates)?;
+        self.check_results.insert(call, message.clone());
+        Ok(message)
     }
 }
 
-/// Looks up the updates that the scene lists by name for each replica.
+/// Returns a move for each update that the scene offers at each replica. Fails if the lattice lacks one of them.
 fn update_moves(scene: &LatticeScene, lattice: &Lattice) -> Result<Vec<LatticeMove>, TaskError> {
     let mut moves = Vec::new();
     for (replica, names) in scene.replicas.iter().enumerate() {

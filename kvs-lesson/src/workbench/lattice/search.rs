@@ -14,7 +14,8 @@ use super::{Help, MOVES_MAX};
 /// The search gives up after this many distinct clusters.
 const CLUSTERS_MAX: usize = 40_000;
 
-/// Is called with each new run and the cluster at its end. The cluster is `None` if the last move panics.
+/// A callback that gets each run that the search reaches, and the cluster at its end. The cluster is `None` if the last
+/// move panics.
 pub(super) type RunVisitor<'a> =
     &'a mut dyn FnMut(&mut LatticeModel, Option<&LatticeCluster>, &[LatticeMove]) -> Traversal;
 
@@ -102,7 +103,7 @@ impl LatticeModel {
             }
             let may_update = cluster.history.len() < updates_max;
             for &next in allowed.iter().filter(|next| may_update || !next.is_update()) {
-                let after = self.step(&cluster, next).ok();
+                let after = self.apply_move(&cluster, next).ok();
                 let is_known = after
                     .as_ref()
                     .is_some_and(|after| *after == cluster || seen.contains(after));
@@ -118,7 +119,7 @@ impl LatticeModel {
                 // Don't continue after a merge that delivers no new update. In a correct lattice, it changes nothing.
                 if traversal == Traversal::Expand
                     && let Some(after) = after
-                    && after.heard != cluster.heard
+                    && after.versions != cluster.versions
                 {
                     seen.insert(after.clone());
                     queue.push_back((after, moves));

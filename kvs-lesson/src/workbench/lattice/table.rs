@@ -69,8 +69,8 @@ impl StateTable {
     }
 
     /// Calls one of the lattice's check methods, and returns its message if the check fails. `all` has the indexes of
-    /// the updates that led to the state, and `latest` those that no other update has seen.
-    pub(super) fn complaint(
+    /// the updates that led to the state, and `latest` only those that didn't happen before another of them.
+    pub(super) fn run_check(
         &self,
         method: &str,
         state: StateId,

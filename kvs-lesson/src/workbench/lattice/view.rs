@@ -61,7 +61,8 @@ impl LatticeModel {
         (width, height): (u32, u32),
     ) -> Result<LatticeView, Error> {
         let (clusters, panic) = self.play_until_panic(moves);
-        // The two counts differ if one of the shown moves panics. A panic in a later move isn't reported yet.
+        // A move that panics is attempted but not completed: it gets a caption, but produces no cluster. Report the
+        // panic only once the reader has stepped as far as that move.
         let completed = shown.min(clusters.len() - 1);
         let attempted = shown.min(clusters.len());
         let panic = if attempted > completed { panic } else { None };
@@ -110,7 +111,7 @@ impl LatticeModel {
     fn play_until_panic(&mut self, moves: &[LatticeMove]) -> (Vec<LatticeCluster>, Option<Error>) {
         let mut clusters = vec![LatticeCluster::new()];
         for (index, &next) in moves.iter().enumerate() {
-            match self.step(&clusters[index], next) {
+            match self.apply_move(&clusters[index], next) {
                 Ok(after) => clusters.push(after),
                 Err(panic) => return (clusters, Some(panic)),
             }
@@ -153,7 +154,7 @@ impl LatticeModel {
         let lines = self
             .table
             .line_values(before.operation(last, replica), new_state, &self.names);
-        (self.sites[replica].server.clone(), lines)
+        (self.replica_names[replica].server.clone(), lines)
     }
 
     fn update_name(&self, update: usize) -> &str {
@@ -162,12 +163,12 @@ impl LatticeModel {
 
     /// Describes a move in a sentence, without the final period.
     fn describe(&self, next: LatticeMove, before: &LatticeCluster) -> String {
-        let name = |replica: usize| &self.sites[replica].server;
+        let name = |replica: usize| &self.replica_names[replica].server;
         match next {
             LatticeMove::Update { replica, update } => {
                 format!(
                     "{} tells {}: “{}”",
-                    self.sites[replica].client,
+                    self.replica_names[replica].client,
                     name(replica),
                     self.update_name(update)
                 )
@@ -197,8 +198,8 @@ impl LatticeModel {
         }
 
         ReplicaView {
-            name: self.sites[replica].server.clone(),
-            update_counts: cluster.heard[replica].0[self.replicas()].into(),
+            name: self.replica_names[replica].server.clone(),
+            update_counts: cluster.versions[replica].0[self.replicas()].into(),
             buttons: offered
                 .into_iter()
                 .filter_map(|next| self.button(replica, next, cluster))
@@ -211,10 +212,10 @@ impl LatticeModel {
         let (label, is_enabled) = match next {
             LatticeMove::Update { replica, update } if replica == owner => (self.update_name(update).into(), true),
             LatticeMove::Gossip { from, to } if from == owner => {
-                (format!("→ {}", self.sites[to].server), cluster.has_value(from))
+                (format!("→ {}", self.replica_names[to].server), cluster.has_value(from))
             }
             LatticeMove::Exchange(one, other) if one == owner => (
-                format!("⇄ {}", self.sites[other].server),
+                format!("⇄ {}", self.replica_names[other].server),
                 cluster.has_value(one) && cluster.has_value(other),
             ),
             _ => return None,

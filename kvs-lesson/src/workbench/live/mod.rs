@@ -1,7 +1,7 @@
 //! An interactive cluster that runs a reader's program.
 //!
 //! The reader's code may only run in a worker, so the cluster lives there. For each frame, the main thread sends a
-//! [`FrameRequest`] with the reader's clicks, and paints the [`LiveFrame`] that comes back. There are two
+//! [`FrameRequest`] with the reader's input, and paints the [`LiveFrame`] that comes back. There are two
 //! [modes](LiveMode): in `stage`, time passes and messages arrive by themselves; in `puzzle`, the reader delivers them.
 
 mod puzzle;
@@ -101,11 +101,11 @@ pub struct LiveFrame {
 pub struct LiveStatus {
     /// Whether time passes.
     pub is_playing: bool,
-    /// Whether the picture can change without a click.
+    /// Whether the picture can change without the reader's input.
     pub is_moving: bool,
     /// The violation at which the run has ended, in a sentence or two.
     pub failure: Option<String>,
-    /// The last move, or the reason why a click was refused.
+    /// The last move, or the reason why an action was refused.
     pub caption: String,
     /// The clients and their buttons. Empty on the stage, where they are part of the picture.
     pub clients: Vec<ClientControls>,
@@ -125,7 +125,7 @@ pub struct ClientControls {
 }
 
 impl FrameRequest {
-    /// Applies the clicks, advances the run, and draws it. Fails if the code has an error.
+    /// Applies the actions, advances the run, and draws it. Fails if the code has an error.
     pub(super) fn execute(self, library: &Library) -> Result<LiveFrame, TaskError> {
         let tester = Tester::load(&self.code, library)?;
         let mut runs = match RUNS.take() {

@@ -46,7 +46,8 @@ impl LivePuzzle {
 
     /// Checks the run so far, and builds the puzzle that continues it.
     fn from_play(play: Play, tester: &Tester) -> Self {
-        let counterexample = first_violation(play.runner().recording(), play.runner().now(), true);
+        let checks_invariants = true;
+        let counterexample = first_violation(play.runner().recording(), play.runner().now(), checks_invariants);
         let header = match &tester.scene {
             Some(scene) => scene.header.clone(),
             None => SceneHeader {
@@ -70,11 +71,11 @@ impl LivePuzzle {
         self.attempt.play().moves().cloned().collect()
     }
 
-    /// Applies the reader's clicks, and draws the diagram.
+    /// Applies the reader's actions, and draws the diagram.
     pub(super) fn next_frame(&mut self, request: &FrameRequest, tester: &Tester) -> LiveFrame {
         let (width, height) = request.size;
-        for click in &request.clicks {
-            if let Some(turn) = self.turn_for(click, width.into(), height.into()) {
+        for action in &request.clicks {
+            if let Some(turn) = self.turn_for(action, width.into(), height.into()) {
                 self.take_turn(turn, tester);
             }
         }
@@ -86,12 +87,13 @@ impl LivePuzzle {
         }
     }
 
-    /// Translates a click on a diagram of this size. Returns `None` if the click doesn't affect the run.
-    fn turn_for(&mut self, click: &Click, width: f64, height: f64) -> Option<Turn> {
-        match click {
+    /// Translates an action on a diagram of this size. Returns `None` if it doesn't affect the run. If it only pages
+    /// through a node's inbox, it is applied to the board right away.
+    fn turn_for(&mut self, action: &Click, width: f64, height: f64) -> Option<Turn> {
+        match action {
             Click::Restart => Some(Turn::Reset),
             Click::Board(attribute, index) => Turn::press(&mut self.board, attribute, *index),
-            Click::Move(action) => Some(Turn::Move(action.clone())),
+            Click::Move(input) => Some(Turn::Move(input.clone())),
             Click::Undo => Some(Turn::Undo(1)),
             Click::Step(offset) => {
                 let (shown, _total) = self.board.progress();

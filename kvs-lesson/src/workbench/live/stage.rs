@@ -29,10 +29,11 @@ const UPDATING_CLIENTS: usize = 2;
 pub(super) struct LiveStage {
     player: Player,
     monitor: InvariantMonitor,
-    /// The last time at which the reader clicked, or at which something was still going to happen.
+    /// The time of the last frame in which the reader acted or the run still had something to show. The picture stops
+    /// changing [`FADE_TIME`] later.
     last_active: Time,
-    /// Why the reader's last action was rejected. Empty if it wasn't.
-    refusal: String,
+    /// Why the reader's last action was rejected, if it was.
+    refusal: Option<String>,
     /// The violation that has ended the run.
     pub(super) failure: Option<FailingRun>,
 }
@@ -51,25 +52,25 @@ impl LiveStage {
             player,
             monitor,
             last_active: Time::ZERO,
-            refusal: String::new(),
+            refusal: None,
             failure: None,
         };
 
         // A store without timers would show nothing, so send it a first request. A scene leaves that to the reader.
         let needs_request = stage.player.next_instant().is_none() && tester.scene.is_none();
-        let first_click = if needs_request {
+        let first_action = if needs_request {
             Click::Stage(StagePart::Button(0))
         } else {
             Click::TogglePlay
         };
-        stage.click(&first_click, tester);
+        stage.handle(&first_action, tester);
         stage
     }
 
-    /// Applies the reader's clicks, lets time pass, and draws the stage.
+    /// Applies the reader's actions, lets time pass, and draws the stage.
     pub(super) fn next_frame(&mut self, request: &FrameRequest, tester: &Tester) -> LiveFrame {
-        for click in &request.clicks {
-            self.click(click, tester);
+        for action in &request.clicks {
+            self.handle(action, tester);
         }
         if self.failure.is_none() {
             self.advance(request.elapsed_ms);
@@ -99,8 +100,8 @@ impl LiveStage {
         let is_playing = self.player.is_playing() && self.failure.is_none();
         let is_moving = is_playing && self.player.now() < self.last_active + FADE_TIME;
         let caption = match self.player.followed() {
-            Some(followed) if self.refusal.is_empty() && self.failure.is_none() => followed.caption(),
-            _ => self.refusal.clone(),
+            Some(followed) if self.refusal.is_none() && self.failure.is_none() => followed.caption(),
+            _ => self.refusal.clone().unwrap_or_default(),
         };
         LiveStatus {
             is_playing,
@@ -135,7 +136,8 @@ impl LiveStage {
         }
     }
 
-    /// Advances the run by the wall-clock time since the last frame. Without one, skips to the next quiet moment.
+    /// Advances the run by the wall-clock time since the last frame. If that is `None`, because the reader prefers
+    /// reduced motion, skips to the next [quiet](Player::is_quiet) moment.
     fn advance(&mut self, elapsed_ms: Option<u32>) {
         if let Some(elapsed_ms) = elapsed_ms {
             let span = self.player.simulated_time(elapsed_ms.into());
@@ -150,14 +152,14 @@ impl LiveStage {
         }
     }
 
-    fn click(&mut self, click: &Click, tester: &Tester) {
-        self.refusal.clear();
+    fn handle(&mut self, action: &Click, tester: &Tester) {
+        self.refusal = None;
         let has_ended = self.failure.is_some() || self.player.violation_stop().is_some();
-        if has_ended && *click != Click::Restart {
+        if has_ended && *action != Click::Restart {
             return;
         }
 
-        match click {
+        match action {
             Click::Restart => *self = Self::new(tester),
             Click::TogglePlay => self.apply(Command::TogglePlay),
             Click::Stage(StagePart::Message(id)) => {
@@ -178,7 +180,7 @@ impl LiveStage {
                         self.resume_and_apply(Command::Continue(recording, self.player.now()))
                     }
                     Ok(command) => self.resume_and_apply(command),
-                    Err(error) => self.refusal = sentence(&error.to_string()),
+                    Err(error) => self.refusal = Some(sentence(&error.to_string())),
                 }
             }
             _ => {}
@@ -192,7 +194,7 @@ impl LiveStage {
 
     fn apply(&mut self, command: Command) {
         if let Err(error) = self.player.apply(command) {
-            self.refusal = sentence(&error.to_string());
+            self.refusal = Some(sentence(&error.to_string()));
         }
     }
 
@@ -201,8 +203,8 @@ impl LiveStage {
         if let Some(counterexample) = self.monitor.catch_up(&self.player) {
             return Some(counterexample);
         }
-        let broken = self.player.violation_stop()?;
-        Some(Counterexample::from_anomaly(self.player.recording(), &broken.anomaly))
+        let stop = self.player.violation_stop()?;
+        Some(Counterexample::from_anomaly(self.player.recording(), &stop.anomaly))
     }
 }
 

@@ -1,0 +1,79 @@
+//! The methods of [`Playthrough`] that tell the playground when to offer help, and when to hold it back.
+//!
+//! A reader who hasn't started on a task may need a prompt. On the other hand, an explanation that appears too early
+//! would give away the solution to a task or the answer to a question.
+
+use kvs_draw::player::Player;
+use kvs_sim::{Input, Links};
+
+use super::{PassageState, Playthrough, Success};
+use crate::scene::{Passage, PassageText};
+
+impl Playthrough {
+    /// Whether the run is paused at the start of a task, waiting for the reader's first action.
+    pub fn waits_for_action(&self, player: &Player) -> bool {
+        let is_at_start = player.now() == self.current_passage().from;
+        self.is_task_open() && !self.has_acted && is_at_start && !player.is_playing()
+    }
+
+    /// Whether the reader hasn't acted on the task yet, although the author's solution has acted by this time.
+    pub fn needs_action_first(&self, player: &Player) -> bool {
+        if !self.is_task_open() || self.has_acted {
+            return false;
+        }
+        let first_input = self.current_passage().recording.inputs().get(player.inputs_done());
+        first_input.is_some_and(|(moment, _)| moment.time <= player.now())
+    }
+
+    /// Whether this part still has an unanswered question. If so, explaining an anomaly could give the answer away.
+    pub fn has_unanswered_question(&self) -> bool {
+        let part = self.current_part();
+        let has_answered = self.chosen_answer.is_some();
+
+        let first_unanswered = if has_answered { self.passage + 1 } else { self.passage };
+        if part.passages[first_unanswered..]
+            .iter()
+            .any(|passage| matches!(passage.text, PassageText::Ask(_)))
+        {
+            return true;
+        }
+
+        let has_answered_last_question = has_answered && self.is_at_task();
+        part.last_question.is_some() && !has_answered_last_question
+    }
+
+    /// Whether the book's caption for this scene can be shown. That caption describes how the author's first run ends,
+    /// so it would give away an open task or question, and could contradict any other run.
+    pub fn may_show_book_caption(&self) -> bool {
+        let shows_author_run = match self.attempt() {
+            Some(attempt) => attempt.is_won(),
+            None => self.part == 0 && !self.has_acted,
+        };
+        let is_solved = !self.has_task() || self.success == Some(Success::Author);
+        shows_author_run && is_solved && self.active_game.is_none() && !self.has_unanswered_question()
+    }
+
+    /// Whether the reader has yet to draw a partition: the author's solution splits the cluster, but no link is cut.
+    pub fn awaits_partition(&self, player: &Player) -> bool {
+        if !self.is_task_open() || player.world().cuts().next().is_some() {
+            return false;
+        }
+
+        let Passage { recording, from, .. } = self.current_passage();
+        let splits_cluster = |input: &Input| {
+            let Input::Cut(Links::Between(sides)) = input else {
+                return false;
+            };
+            let nodes = sides.concat();
+            recording.config.server_ids().all(|server| nodes.contains(&server))
+        };
+        recording
+            .inputs()
+            .iter()
+            .any(|(moment, input)| moment.time >= *from && splits_cluster(input))
+    }
+
+    fn is_task_open(&self) -> bool {
+        self.state == PassageState::ReadersTurn && self.success.is_none()
+    }
+}

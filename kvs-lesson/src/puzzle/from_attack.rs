@@ -1,0 +1,107 @@
+//! Builds a [`Puzzle`] from an *attack*, a sequence of moves that breaks a store.
+//!
+//! An attack that a search has found has no author who could list the allowed moves. So the buttons are derived from
+//! the timers and the requests that the attack itself uses.
+
+use kvs_sim::Input;
+use kvs_sim::moves::{MoveInput, Play};
+use kvs_sim::schedule::{AllowedMove, SceneButton, SceneHeader, Statement, Task, TimerButton};
+
+use super::Puzzle;
+
+impl Puzzle {
+    /// Creates a puzzle whose solution is `attack`, a run that breaks the store.
+    ///
+    /// `scene_header` provides the display options and the buttons. If it has no buttons, each of the attack's requests
+    /// gets one.
+    pub fn from_attack(attack: &Play, goal: Statement, scene_header: &SceneHeader) -> Self {
+        let mut header = SceneHeader {
+            network: attack.network().clone(),
+            hidden: Vec::new(),
+            finish: None,
+            allowed_moves: allowed_moves(attack, &scene_header.allowed_moves),
+            ..scene_header.clone()
+        };
+        if header.buttons.is_empty() {
+            header.buttons = request_buttons(attack);
+        }
+
+        Self {
+            config: attack.runner().config().clone(),
+            header,
+            task: Task {
+                text: String::new(),
+                goals: [goal].into(),
+                done: None,
+                is_puzzle: true,
+            },
+            setup: Vec::new(),
+            captions: Vec::new(),
+            solution: attack.moves().cloned().collect(),
+            seed: attack.runner().recording().seed,
+        }
+    }
+}
+
+/// Allows the reader to fire the timers that `attack` fires, and to reboot any server. A timer that also occurs in
+/// `scene_moves` keeps the label that it has there.
+fn allowed_moves(attack: &Play, scene_moves: &[AllowedMove]) -> Vec<AllowedMove> {
+    let mut moves = Vec::new();
+    for made in attack.moves() {
+        let MoveInput::Input(Input::Fire { node, timer }) = &made.action else {
+            continue;
+        };
+        let label = scene_moves
+            .iter()
+            .filter_map(|allowed| allowed.timer.as_ref())
+            .find(|button| button.name == *timer)
+            .map_or_else(|| timer.to_lowercase(), |button| button.label.clone());
+        // An empty list stands for all servers.
+        let nodes = if attack.runner().config().is_server(*node) {
+            Vec::new()
+        } else {
+            vec![*node]
+        };
+
+        let allowed = AllowedMove {
+            timer: Some(TimerButton {
+                name: timer.clone(),
+                label,
+            }),
+            nodes,
+        };
+        if !moves.contains(&allowed) {
+            moves.push(allowed);
+        }
+    }
+
+    let reboot_any_server = AllowedMove {
+        timer: None,
+        nodes: Vec::new(),
+    };
+    moves.push(reboot_any_server);
+    moves
+}
+
+/// Returns a button for each distinct request in `attack`.
+fn request_buttons(attack: &Play) -> Vec<SceneButton> {
+    let mut buttons = Vec::new();
+    for made in attack.moves() {
+        let MoveInput::Input(Input::Call { client, call }) = &made.action else {
+            continue;
+        };
+        let request = Statement::Call {
+            client: *client,
+            call: call.clone(),
+            expect: None,
+        };
+        let button = SceneButton {
+            label: None,
+            statements: vec![request],
+        };
+        if !buttons.contains(&button) {
+            buttons.push(button);
+        }
+    }
+    buttons
+}
