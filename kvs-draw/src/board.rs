@@ -11,7 +11,7 @@ use kvs_sim::schedule::SceneHeader;
 use kvs_sim::story::{Culprit, Report};
 
 use crate::command::Command;
-use crate::figure::{self, Circle, CircleTone, Controls, Drawing, FigureOptions, MoveOptions};
+use crate::figure::{self, Circle, CircleTone, Controls, DisplayMode, Drawing, FigureOptions, MoveOptions};
 use crate::player::Player;
 
 /// The label for the step where a run goes wrong, if it isn't known what the server did wrong.
@@ -140,7 +140,7 @@ impl Board {
             ..moves
         });
         Self { moves, ..self.clone() }.draw_with(FigureOptions {
-            is_file: true,
+            mode: DisplayMode::File,
             ..FigureOptions::new(width, height)
         })
     }

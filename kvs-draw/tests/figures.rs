@@ -4,7 +4,7 @@ use std::fs;
 use std::path::Path;
 
 use kvs_draw::command::Command;
-use kvs_draw::figure::{Drawing, FigureOptions, draw, to_svg};
+use kvs_draw::figure::{DisplayMode, Drawing, FigureOptions, draw, to_svg};
 use kvs_draw::markup::Element;
 use kvs_draw::player::Player;
 use kvs_process::store::Figure;
@@ -183,7 +183,7 @@ fn a_file_has_all_entries_of_long_logs_and_a_screen_marks_the_cut() {
         Figure::Logs,
         &player,
         &FigureOptions {
-            is_file: true,
+            mode: DisplayMode::File,
             ..FigureOptions::new(375.0, 280.0)
         },
     );

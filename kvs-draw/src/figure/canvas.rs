@@ -5,7 +5,8 @@
 //! several spots, and is left out if none of them is free.
 //!
 //! A *look* styles a shape or a text. It lists CSS classes from `styles/figures.css` without their prefix `f-`, as in
-//! `"stroke thick bad"`.
+//! `"stroke thick bad"`. A class that sets the color is called a *hue* if it stands for a client, term or shard, and a
+//! *tone* if it may also be a judgment, such as `good` or `bad`.
 
 use super::Figure;
 use super::labels::{Clearance, Placer, Spot, TEXT_HEIGHT};
@@ -33,7 +34,8 @@ const PLACEHOLDER_PADDING: f64 = 40.0;
 const BASELINE_OFFSET: f64 = 4.3;
 /// How much narrower than its box a text must be.
 pub(super) const BOX_PADDING: f64 = 2.0;
-/// A label prefers this distance between its far end and any line. Otherwise it might seem to describe that line.
+/// How much room a label would like beyond its own width before the next line. A label that begins at one arrow and
+/// reaches up to another might seem to describe either.
 const OTHER_LINE_DISTANCE: f64 = 28.0;
 /// The width that labels keep free around a [reserved](Canvas::reserve) point.
 const RESERVED_WIDTH: f64 = 6.0;
@@ -56,8 +58,8 @@ pub(super) struct Canvas {
     /// Whether all paths with the same look are merged into one element, below the other shapes. A browser updates
     /// a few large shapes much faster than many small ones, but merged paths can't be clicked individually.
     pub(super) joins_paths: bool,
-    /// The look and the path data of each merged path.
-    joined: Vec<(String, String)>,
+    /// One path for each look that was used while `joins_paths` was set.
+    joined: Vec<JoinedPath>,
     shapes: Vec<Element>,
     /// The shapes that lie above all others.
     foreground: Vec<Element>,
@@ -66,6 +68,12 @@ pub(super) struct Canvas {
     controls: Vec<Element>,
     placer: Placer,
     description: String,
+}
+
+struct JoinedPath {
+    look: String,
+    /// The SVG path data of all paths with this look.
+    data: String,
 }
 
 impl Canvas {
@@ -140,9 +148,12 @@ impl Canvas {
     }
 
     pub(super) fn path(&mut self, look: &str, path: String) {
-        match self.joined.iter_mut().find(|(known, _)| known == look) {
-            Some((_, joined)) => joined.push_str(&path),
-            None if self.joins_paths => self.joined.push((look.into(), path)),
+        match self.joined.iter_mut().find(|joined| joined.look == look) {
+            Some(joined) => joined.data.push_str(&path),
+            None if self.joins_paths => self.joined.push(JoinedPath {
+                look: look.into(),
+                data: path,
+            }),
             None => self.shapes.push(styled("path", look).with("d", path)),
         }
     }
@@ -302,6 +313,7 @@ impl Canvas {
             return false;
         };
 
+        // Inverse text can only be read on its plate, so the plate gets a margin around it.
         let area = if look.contains("inverse") {
             area.shrunk(-MARGIN)
         } else {
@@ -391,7 +403,7 @@ impl Canvas {
         let joined = self
             .joined
             .into_iter()
-            .map(|(look, path)| styled("path", &look).with("d", path));
+            .map(|joined| styled("path", &joined.look).with("d", joined.data));
         let mut root = element("svg")
             .with("class", "figure")
             .with("data-figure", name)

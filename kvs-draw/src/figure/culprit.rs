@@ -26,7 +26,7 @@ pub(super) fn needs_note(run: RunView<'_>, figure: Figure) -> bool {
     }
 
     match figure {
-        // These figures mark the operations themselves.
+        // These figures point out the anomaly on their own, so a note would repeat it.
         Figure::Time | Figure::Lanes => false,
         // A read that returns several concurrent values counts as a wrong answer, but these figures exist to show just
         // that. So they only complain about a read that misses a write.

@@ -64,7 +64,7 @@ pub(super) fn recent_faults(run: RunView<'_>) -> Vec<FaultSpan<'_>> {
 /// Returns the fault that the input with this index begins, if any.
 fn fault_begun_by(run: RunView<'_>, index: usize) -> Option<FaultSpan<'_>> {
     let inputs = run.player.past_inputs();
-    let (at, cause) = &inputs[index];
+    let (_, cause) = &inputs[index];
     let (target, description) = match cause {
         Input::Cut(links) => (FaultTarget::Links(links), describe_cut(run, links)),
         Input::Crash(node) => (FaultTarget::Node(*node), "crashed".into()),
@@ -79,16 +79,17 @@ fn fault_begun_by(run: RunView<'_>, index: usize) -> Option<FaultSpan<'_>> {
         _ => return None,
     };
 
-    let from = Stamp {
-        time: at.time,
-        inputs: index + 1,
+    let stamp_after = |index: usize| {
+        let (at, _) = &inputs[index];
+        Stamp {
+            time: at.time,
+            inputs: index + 1,
+        }
     };
-    let mut later_inputs = inputs.iter().enumerate().skip(index + 1);
-    let until = match later_inputs.find(|(_, (_, later))| is_ended_by(cause, later)) {
-        Some((end_index, (ended_at, _))) => Stamp {
-            time: ended_at.time,
-            inputs: end_index + 1,
-        },
+    let next = index + 1;
+    let from = stamp_after(index);
+    let until = match inputs[next..].iter().position(|(_, later)| is_ended_by(cause, later)) {
+        Some(offset) => stamp_after(next + offset),
         None => run.now(),
     };
     Some(FaultSpan {

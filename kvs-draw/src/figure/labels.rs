@@ -83,7 +83,8 @@ impl Placer {
                 continue;
             }
 
-            // The label grows away from its anchor, as a longer text would.
+            // Add the extra width where a longer text would need it: on the right for `START`, on the left for `END`,
+            // and half on each side for `MIDDLE`.
             let left_gap = LINE_GAP + extra_width * spot.anchor;
             let right_gap = LINE_GAP + extra_width * (1.0 - spot.anchor);
             let padded = area.widened(left_gap, right_gap);

@@ -58,16 +58,14 @@ pub struct FigureOptions<'a> {
     /// How far the reader has dragged a spare server toward the hash ring, in pixels to the right and down. None if
     /// the reader may not add servers.
     pub spare_drag: Option<(f64, f64)>,
-    /// Whether the figure is exported to a file, in which case it needn't fit a screen, and has no animations.
-    pub is_file: bool,
+    /// Where the figure will be shown.
+    pub mode: DisplayMode<'a>,
     /// The names of the fields that the space-time diagram shows for each server. If empty, it picks them itself.
     pub card: &'a [String],
     /// The step that the space-time diagram circles.
     pub circle: Option<&'a Circle>,
     /// Makes the space-time diagram show the run as a series of moves, such as deliveries, instead of in real time.
     pub moves: Option<&'a MoveOptions>,
-    /// The step that the space-time diagram points at when it is part of the debugger.
-    pub cursor: Option<&'a StepCursor<'a>>,
 }
 
 impl FigureOptions<'_> {
@@ -79,11 +77,38 @@ impl FigureOptions<'_> {
             hidden: &[],
             notes: &[],
             spare_drag: None,
-            is_file: false,
+            mode: DisplayMode::Screen,
             card: &[],
             circle: None,
             moves: None,
-            cursor: None,
+        }
+    }
+}
+
+/// Where a figure will be shown.
+#[derive(Clone, Copy)]
+pub enum DisplayMode<'a> {
+    /// On a page where the reader can play and rewind the run.
+    Screen,
+    /// In an exported file. The figure needn't fit a screen, and has no animations or sliders.
+    File,
+    /// In the debugger, where the space-time diagram shows a finished run with a cursor on one of its steps.
+    Debugger(&'a StepCursor<'a>),
+}
+
+impl<'a> DisplayMode<'a> {
+    fn is_file(self) -> bool {
+        matches!(self, Self::File)
+    }
+
+    fn is_debugger(self) -> bool {
+        matches!(self, Self::Debugger(_))
+    }
+
+    fn cursor(self) -> Option<&'a StepCursor<'a>> {
+        match self {
+            Self::Debugger(cursor) => Some(cursor),
+            Self::Screen | Self::File => None,
         }
     }
 }
@@ -128,7 +153,7 @@ pub fn draw(figure: Figure, player: &Player, options: &FigureOptions<'_>) -> Dra
     let anomaly = culprit::describe_anomaly(run);
     let has_note = anomaly.is_some() && culprit::needs_note(run, figure);
 
-    // The note about an anomaly takes its room from the figure above it.
+    // The note goes below the figure. Shrink the figure, so that both together fit into the available height.
     let mut options = *options;
     if has_note {
         options.height -= NOTE_HEIGHT;
@@ -136,22 +161,7 @@ pub fn draw(figure: Figure, player: &Player, options: &FigureOptions<'_>) -> Dra
     let run = RunView::new(player, &options);
 
     let mut canvas = Canvas::new(options.width.max(WIDTH_MIN));
-    let mut axis = None;
-    let mut height = match figure {
-        Figure::Time => axis.insert(diagram::draw(run, &mut canvas)).height,
-        Figure::Logs => logs::draw(run, &mut canvas),
-        Figure::Votes => votes::draw(run, &mut canvas),
-        Figure::Versions => versions::draw(run, &mut canvas),
-        Figure::Lineage => lineage::draw(run, &mut canvas),
-        Figure::Ring => ring::draw(run, &mut canvas),
-        Figure::Lanes => lanes::draw(run, &mut canvas),
-        Figure::Load => load::draw(run, &mut canvas),
-        Figure::Disk => {
-            let (height, slider) = disk::draw(run, &mut canvas);
-            axis = slider;
-            height
-        }
-    };
+    let FigureGeometry { mut height, axis } = draw_contents(figure, run, &mut canvas);
 
     if let Some(anomaly) = anomaly {
         if has_note {
@@ -166,6 +176,27 @@ pub fn draw(figure: Figure, player: &Player, options: &FigureOptions<'_>) -> Dra
         height,
         description,
         axis,
+    }
+}
+
+/// The measurements of a figure that has been drawn. They become the fields of the same names in its [`Drawing`].
+struct FigureGeometry {
+    height: f64,
+    axis: Option<Axis>,
+}
+
+fn draw_contents(figure: Figure, run: RunView<'_>, canvas: &mut Canvas) -> FigureGeometry {
+    let without_axis = |height| FigureGeometry { height, axis: None };
+    match figure {
+        Figure::Time => diagram::draw(run, canvas),
+        Figure::Disk => disk::draw(run, canvas),
+        Figure::Logs => without_axis(logs::draw(run, canvas)),
+        Figure::Votes => without_axis(votes::draw(run, canvas)),
+        Figure::Versions => without_axis(versions::draw(run, canvas)),
+        Figure::Lineage => without_axis(lineage::draw(run, canvas)),
+        Figure::Ring => without_axis(ring::draw(run, canvas)),
+        Figure::Lanes => without_axis(lanes::draw(run, canvas)),
+        Figure::Load => without_axis(load::draw(run, canvas)),
     }
 }
 

@@ -147,7 +147,7 @@ impl<'a> OrderFigure<'a> {
         } else {
             self.puzzle.lanes[bar.lane].hue
         };
-        // A bar that doesn't confine its point is faded.
+        // Unless the order must respect real time, a point may leave its bar. The bar matters less then, so fade it.
         let fill = if self.puzzle.is_in_real_time() || is_in_proof {
             "tint"
         } else {

@@ -12,7 +12,7 @@ use super::FigureOptions;
 use crate::colors::{MUTED_HUE, hue_of_client};
 use crate::player::{Player, Stamp};
 
-/// The most operations that a figure looks through in one search, so that a long run doesn't slow down drawing.
+/// The most operations or inputs that a figure looks through in one search, so that long runs don't slow it down.
 pub(super) const SEARCH_LIMIT: usize = 200;
 
 /// Everything that a figure is drawn from: a run at one moment, and the figure's options.
@@ -38,7 +38,7 @@ impl<'a> RunView<'a> {
     /// Returns the view for the cards that show each server's state, or None if there are no cards. In the debugger,
     /// the cards show the world at the cursor.
     pub(super) fn for_cards(self) -> Option<Self> {
-        match self.options.cursor {
+        match self.options.mode.cursor() {
             Some(cursor) => Some(Self {
                 world: cursor.world?,
                 ..self
@@ -136,7 +136,7 @@ impl<'a> RunView<'a> {
 /// Strips the version from a formatted value, so that `red v3` becomes `red`.
 fn without_version(value: &str) -> &str {
     match value.rsplit_once(" v") {
-        // A closing quote means that the supposed version is part of the value.
+        // In a quoted value such as `"draft v2"`, the ending only looks like a version.
         Some((plain, version)) if version.starts_with(char::is_numeric) && !version.ends_with('"') => plain,
         _ => value,
     }

@@ -3,6 +3,10 @@
 //! The axis isn't linear, because a message that takes 20 ms and a partition that lasts 20 s must both be readable.
 //! Instead, each moment at which something is drawn becomes a [`Knot`] with its own position, and the times between
 //! two knots are interpolated.
+//!
+//! In *real time*, the distance between two knots grows with the square root of the pause between them. In *logical
+//! time*, which puzzles use, durations don't matter. The caller supplies a knot for each move, called a *column*, and
+//! the axis only scales them.
 
 use kvs_process::process::NodeId;
 use kvs_process::time::{Span, Time};
@@ -30,8 +34,6 @@ const PIXELS_PER_UNIT_MAX: f64 = 32.0;
 pub struct Axis {
     /// Sorted by time, and never empty.
     pub(super) knots: Vec<Knot>,
-    /// The height of the figure.
-    pub(in crate::figure) height: f64,
     /// Whether time runs down instead of to the right.
     pub runs_down: bool,
     /// The nodes that have a line along the axis, in order.
@@ -56,7 +58,7 @@ pub(super) enum AxisOverflow {
 
 impl Axis {
     /// Creates an axis of real time, with a knot for `start` and for each stamp after it.
-    pub(super) fn real_time(start: Stamp, mut stamps: Vec<Stamp>, extent: Extent, height: f64) -> Self {
+    pub(super) fn real_time(start: Stamp, mut stamps: Vec<Stamp>, extent: Extent) -> Self {
         stamps.retain(|stamp| *stamp > start);
         stamps.push(start);
         stamps.sort();
@@ -75,11 +77,11 @@ impl Axis {
         for knot in &mut knots {
             knot.position = extent.start + knot.position * pixels_per_unit;
         }
-        Self::from_knots(knots, height)
+        Self::from_knots(knots)
     }
 
     /// Creates an axis of logical time by scaling `columns` to fit into `extent`. The first column must be at 0.
-    pub(super) fn logical(columns: &[Knot], now: Stamp, extent: Extent, overflow: AxisOverflow, height: f64) -> Self {
+    pub(super) fn logical(columns: &[Knot], now: Stamp, extent: Extent, overflow: AxisOverflow) -> Self {
         let length = columns.last().map_or(0.0, |column| column.position).max(1.0);
         let scale_min = match overflow {
             AxisOverflow::Squeeze => 0.0,
@@ -87,6 +89,8 @@ impl Axis {
         };
         let scale = (extent.length() / length).clamp(scale_min, LOGICAL_SCALE_MAX);
 
+        // Leave out the oldest columns until the rest fit. If the run has been rewound, stop before that would cut off
+        // the current moment.
         let room = extent.length() + ROUNDING_SLACK;
         let overflowing = columns.partition_point(|column| (length - column.position) * scale > room);
         let past = columns.partition_point(|column| column.stamp <= now);
@@ -100,11 +104,11 @@ impl Axis {
                 position: extent.start + (column.position - origin) * scale,
             })
             .collect();
-        Self::from_knots(knots, height)
+        Self::from_knots(knots)
     }
 
     /// Creates an axis on which time zero and these instants are equally far apart.
-    pub(in crate::figure) fn evenly_spaced(instants: &[Time], extent: Extent, height: f64) -> Self {
+    pub(in crate::figure) fn evenly_spaced(instants: &[Time], extent: Extent) -> Self {
         let pitch = extent.length() / instants.len().max(1) as f64;
         let knots = std::iter::once(&Time::ZERO)
             .chain(instants)
@@ -114,13 +118,12 @@ impl Axis {
                 position: extent.start + pitch * index as f64,
             })
             .collect();
-        Self::from_knots(knots, height)
+        Self::from_knots(knots)
     }
 
-    fn from_knots(knots: Vec<Knot>, height: f64) -> Self {
+    fn from_knots(knots: Vec<Knot>) -> Self {
         Self {
             knots,
-            height,
             runs_down: false,
             nodes: Vec::new(),
         }

@@ -1,8 +1,9 @@
-//! The colored bands on a server's line in the space-time diagram.
+//! Extends [`Diagram`] with *status bands*: the colored bands on a server's line that show its terms.
 //!
 //! A band covers a period in which the server stays in one term, and it is solid while the server leads. If the
-//! protocol has no terms, the bands show the first field of the server's card instead. Drawing and labeling are
-//! separate steps, so that more important labels can be placed in between.
+//! protocol has no terms, the bands show the first of the [fields](super::fields) that the server reports, such as the
+//! ballot that it has promised. Drawing and labeling are separate steps, so that more important labels can be placed
+//! in between.
 
 use kvs_process::process::NodeId;
 use kvs_process::status::FieldValue;
@@ -26,7 +27,7 @@ const VERTICAL_LABEL_WIDTH_MAX: f64 = 20.0;
 const NEUTRAL_HUE: &str = "muted";
 
 /// Whether a server has a term or a field in any of these states.
-pub(super) fn has_bands(states: &[RecordedState], node: NodeId) -> bool {
+pub(super) fn has_status_bands(states: &[RecordedState], node: NodeId) -> bool {
     states
         .iter()
         .any(|state| state.node == node && has_term_or_field(state))
@@ -38,7 +39,7 @@ pub(super) fn has_term_or_field(state: &RecordedState) -> bool {
 
 /// What a band shows. A new band begins whenever this changes.
 #[derive(PartialEq)]
-pub(super) struct Band {
+pub(super) struct StatusBand {
     /// A label such as `term 2`.
     long_label: String,
     /// A label such as `2`, for when there is less room.
@@ -47,7 +48,7 @@ pub(super) struct Band {
     pub(super) is_leader: bool,
 }
 
-impl Band {
+impl StatusBand {
     /// Returns the band for a server's state. There is none in term 0, or if the field is unset or holds a log entry.
     pub(super) fn from_state(run: RunView<'_>, state: &RecordedState) -> Option<Self> {
         let is_leader = state.is_leader();
@@ -95,9 +96,15 @@ impl Band {
 
 /// A band with its place in the diagram.
 pub(super) struct PlacedBand {
-    band: Band,
+    band: StatusBand,
     along: Extent,
     across: f64,
+}
+
+/// A point on a server's line at which one band ends, and another may begin.
+struct BandChange {
+    position: f64,
+    band: Option<StatusBand>,
 }
 
 /// One way to label a band.
@@ -108,8 +115,13 @@ struct LabelChoice<'a> {
 }
 
 impl Diagram<'_> {
-    /// Draws a server's bands up to the current moment, and returns them for [`Self::label_bands`].
-    pub(super) fn draw_bands(&self, canvas: &mut Canvas, node: NodeId, states: &[RecordedState]) -> Vec<PlacedBand> {
+    /// Draws a server's bands up to the current moment, and returns them for [`Self::label_status_bands`].
+    pub(super) fn draw_status_bands(
+        &self,
+        canvas: &mut Canvas,
+        node: NodeId,
+        states: &[RecordedState],
+    ) -> Vec<PlacedBand> {
         let bands = self.place_bands(node, states);
         for PlacedBand { band, along, across } in &bands {
             canvas.rounded("paper", self.strip(*across, along.start, along.end), 0.0);
@@ -125,45 +137,37 @@ impl Diagram<'_> {
         let Some(across) = self.across(node) else {
             return Vec::new();
         };
-        let mut periods: Vec<(Option<Band>, Extent)> = Vec::new();
-        for state in states
-            .iter()
-            .filter(|state| state.node == node && state.step <= self.run.player.progress())
-        {
-            let band = Band::from_state(self.run, state);
-            let start = self.axis.position(state.stamp());
-
-            // Forget a period of zero length, such as the crash in a reboot, so that it doesn't split a band.
-            periods.pop_if(|(_, along)| along.start >= start);
-            if let Some((previous, along)) = periods.last_mut() {
-                if *previous == band {
-                    along.end = self.now_along;
-                    continue;
-                }
-                along.end = start;
-            }
-            periods.push((
-                band,
-                Extent {
-                    start,
-                    end: self.now_along,
-                },
-            ));
+        let mut bands = Vec::new();
+        let mut changes = self.band_changes(node, states).into_iter().peekable();
+        while let Some(BandChange { position: start, band }) = changes.next() {
+            let Some(band) = band else { continue };
+            let end = changes.peek().map_or(self.now_along, |next| next.position);
+            let along = Extent { start, end };
+            bands.push(PlacedBand { band, along, across });
         }
-        periods
-            .into_iter()
-            .filter_map(|(band, along)| {
-                Some(PlacedBand {
-                    band: band?,
-                    along,
-                    across,
-                })
-            })
-            .collect()
+        bands
+    }
+
+    fn band_changes(&self, node: NodeId, states: &[RecordedState]) -> Vec<BandChange> {
+        let past_states = states
+            .iter()
+            .filter(|state| state.node == node && state.step <= self.run.player.progress());
+        let mut changes: Vec<BandChange> = Vec::new();
+        for state in past_states {
+            let band = StatusBand::from_state(self.run, state);
+            let position = self.axis.position(state.stamp());
+
+            // Forget a state that takes up no room, such as the crash in a reboot, so that it doesn't split a band.
+            changes.pop_if(|previous| previous.position >= position);
+            if changes.last().is_none_or(|previous| previous.band != band) {
+                changes.push(BandChange { position, band });
+            }
+        }
+        changes
     }
 
     /// Labels the bands that have room for it, newest first.
-    pub(super) fn label_bands(&self, canvas: &mut Canvas, bands: &[PlacedBand]) {
+    pub(super) fn label_status_bands(&self, canvas: &mut Canvas, bands: &[PlacedBand]) {
         for placed in bands.iter().rev() {
             self.label_band(canvas, placed);
         }
@@ -179,8 +183,9 @@ impl Diagram<'_> {
         };
         let shows_term = band.hue != NEUTRAL_HUE;
 
+        // List the ways to label the band, best first.
         let mut choices = Vec::new();
-        if self.axis.runs_down && self.run.options.is_file && shows_term && !band.is_leader {
+        if self.axis.runs_down && self.run.options.mode.is_file() && shows_term && !band.is_leader {
             let spots = self.spots_beside_band(*across, along.start + LINE / 2.0);
             choices.push(LabelChoice {
                 look: &outside_look,
@@ -206,7 +211,8 @@ impl Diagram<'_> {
             });
         }
 
-        // Prefer a spot that no line crosses. A vertical band has none, because the node's own line counts there.
+        // First look for a spot that no line crosses. Skip this if time runs down: labels then avoid the nodes' lines
+        // too, and the server's line runs through every spot inside its band.
         if !self.axis.runs_down {
             for LabelChoice { look, text, spots } in &choices {
                 if canvas.clear_label(look, text, spots) {

@@ -53,7 +53,7 @@ pub(super) fn row_height(run: RunView<'_>, servers: &[NodeId], width: f64) -> f6
     if run.for_cards().is_none() {
         return 0.0;
     }
-    let legend_height = if run.options.cursor.is_some() {
+    let legend_height = if run.options.mode.is_debugger() {
         LEGEND_HEIGHT
     } else {
         0.0
@@ -72,7 +72,7 @@ pub(super) fn draw_row(run: RunView<'_>, canvas: &mut Canvas, servers: &[NodeId]
     }
 
     // Only the debugger needs this legend. Puzzles come with their own.
-    if run.options.cursor.is_some() && servers.iter().any(|server| has_uncommitted_cell(run, *server)) {
+    if run.options.mode.is_debugger() && servers.iter().any(|server| has_uncommitted_cell(run, *server)) {
         let center = point(canvas.width / 2.0, top + height + (LEGEND_HEIGHT + MARGIN) / 2.0);
         canvas.text("small muted", center, MIDDLE, LEGEND);
         return height + MARGIN + LEGEND_HEIGHT;
@@ -83,7 +83,7 @@ pub(super) fn draw_row(run: RunView<'_>, canvas: &mut Canvas, servers: &[NodeId]
 /// Returns the distance between the left edges of neighboring cards in a row.
 fn row_pitch(run: RunView<'_>, servers: &[NodeId], width: f64) -> f64 {
     let share = width / servers.len().max(1) as f64;
-    if run.options.cursor.is_some() {
+    if run.options.mode.is_debugger() {
         share
     } else {
         share.min(WIDTH)
@@ -176,7 +176,7 @@ impl CardLayout {
             // A field with cells stays in the current row if two of its cells fit. In the debugger, all must fit.
             let has_cells = matches!(field.content, FieldContent::Cells { .. });
             let mut width_needed = field.content.width();
-            if has_cells && run.options.cursor.is_none() {
+            if has_cells && !run.options.mode.is_debugger() {
                 width_needed = width_needed.min(TWO_CELLS_WIDTH);
             }
             width_needed = width_needed.max(text_width("small", field.name));

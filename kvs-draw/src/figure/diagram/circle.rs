@@ -1,4 +1,4 @@
-//! Circles one step in the space-time diagram, usually the step where the run goes wrong.
+//! Extends [`Diagram`] with a circle around one step, usually the step where the run goes wrong.
 //!
 //! If the run fails because a safety rule is switched off, servers leave a mark in the trace wherever the rule would
 //! have acted. The circle's label is then the text of that mark, which is how this module finds those steps.
@@ -75,8 +75,8 @@ impl Diagram<'_> {
         }
         let center = self.point_on_line(circle.node, stamp)?;
 
-        // If the rule would have acted in several steps, we can't tell which one mattered. The other steps get dashed
-        // circles, unless there are too many.
+        // The label names a safety rule that is switched off. If that rule would have acted in other steps too, any of
+        // them may have caused the failure, so they get dashed circles, unless there are too many.
         let other_suspects: Vec<Point> = marks
             .iter()
             .filter(|event| event.at.time != stamp.time && self.shows(event.at) && circle.is_labeled_with(event))
@@ -92,7 +92,7 @@ impl Diagram<'_> {
         });
 
         if !self.axis.runs_down {
-            // Keep later labels off the top and bottom of the circle, but leave its center free for a sign.
+            // Keep later labels off the top and bottom of the circle, but leave its center free for the step's icon.
             for side in [-1.0, 1.0] {
                 let rim = center + point(0.0, side * (CIRCLE_RADIUS - MARGIN));
                 canvas.reserve_area(Area::around(rim, CIRCLE_RADIUS, MARGIN));
@@ -103,7 +103,7 @@ impl Diagram<'_> {
 
     /// Returns the exact moment of the circled step.
     fn circled_stamp(&self, circle: &Circle, marks: &[MarkEvent]) -> Stamp {
-        if let Some(stop) = self.run.options.cursor.and_then(|cursor| cursor.circled) {
+        if let Some(stop) = self.run.options.mode.cursor().and_then(|cursor| cursor.circled) {
             return stop.stamp();
         }
 
@@ -128,7 +128,7 @@ impl Diagram<'_> {
         canvas.describe(&format!("{} {text}", self.run.name(*node)));
 
         // On a narrow screen, the label would cover arrows.
-        if self.axis.runs_down && !self.run.options.is_file {
+        if self.axis.runs_down && !self.run.options.mode.is_file() {
             return;
         }
         let look = if canvas.is_narrow() {

@@ -1,4 +1,4 @@
-//! The parts of the space-time diagram that only the debugger shows.
+//! Extends the space-time [`Diagram`] with the parts that only the debugger shows.
 //!
 //! The debugger draws a run up to its end, and a [`StepCursor`] points at the selected step. Everything after the
 //! cursor is faded. A long diagram scrolls, so the nodes' names and the servers' cards are separate drawings that can
@@ -30,7 +30,7 @@ pub struct StepCursor<'a> {
     pub chosen: CursorStop,
     /// The stop to draw a circle around.
     pub circled: Option<CursorStop>,
-    /// The world after the chosen stop, which the servers' cards show. If None, no cards are drawn.
+    /// The world after the selected stop, which the servers' cards show. If None, no cards are drawn.
     pub world: Option<&'a World>,
 }
 
@@ -134,7 +134,7 @@ impl Diagram<'_> {
             return;
         };
 
-        // The square goes beside the line, because the step may already have a sign on the line.
+        // The square goes beside the line, because the step may already have an icon on the line.
         let offset = if self.axis.runs_down {
             point(SIGN_RADIUS, -SIGN_RADIUS)
         } else {

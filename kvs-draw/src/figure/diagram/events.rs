@@ -17,7 +17,8 @@ use kvs_sim::{Fate, Input, Operation, TraceEntry, TraceEvent};
 use crate::figure::RunView;
 use crate::player::Stamp;
 
-/// How many of the latest messages are searched for an ID that the binary search has missed.
+/// Messages are looked up by binary search on their IDs, but a few are out of order. If that search fails, this many
+/// of the latest messages are checked one by one.
 const LINEAR_SEARCH_MAX: usize = 300;
 
 /// The events in a part of a run. Each list is in the order of the trace.
@@ -116,7 +117,8 @@ pub(super) struct TracedFlight<'a> {
     pub(super) has_effect: bool,
     /// Whether this is a periodic message, such as a heartbeat, or the usual reply to one.
     pub(super) is_routine: bool,
-    /// The number of inputs and operations before this message. Each of them starts a new round of messages.
+    /// The number of inputs and operations before this message. Two messages are in the same round if no input and no
+    /// new operation came between them.
     pub(super) round: usize,
 }
 
@@ -198,17 +200,7 @@ impl<'a> EventCollector<'a> {
                     });
                 }
             }
-            TraceEvent::Delivered { id, message, .. } => {
-                self.trigger = if message.is_periodic() {
-                    StepTrigger::PeriodicMessage
-                } else {
-                    StepTrigger::Other
-                };
-                if let Some(flight) = self.events.flight_mut(*id) {
-                    flight.ended = Some(self.now);
-                    flight.loss = None;
-                }
-            }
+            TraceEvent::Delivered { id, message, .. } => self.on_delivered(*id, message),
             TraceEvent::Sent {
                 id,
                 from,
@@ -216,16 +208,7 @@ impl<'a> EventCollector<'a> {
                 message,
                 due,
                 ..
-            } => {
-                // A held message is sent again when an input releases it, but it should remain a single arrow.
-                let follows_input = matches!(self.trigger, StepTrigger::Duplication | StepTrigger::OtherInput);
-                let is_released = follows_input && self.events.flight_mut(*id).is_some();
-                if !is_released {
-                    self.events
-                        .flights
-                        .push(self.new_flight(*id, *from, *to, message, *due));
-                }
-            }
+            } => self.on_sent(*id, *from, *to, message, *due),
             TraceEvent::Lost {
                 id,
                 from,
@@ -233,20 +216,7 @@ impl<'a> EventCollector<'a> {
                 message,
                 why,
                 ..
-            } => {
-                if let Some(flight) = self.events.flight_mut(*id) {
-                    flight.ended = Some(self.now);
-                    flight.loss = Some(*why);
-                } else {
-                    // A message on a cut link is lost at once, without a `Sent` entry.
-                    let flight = self.new_flight(*id, *from, *to, message, entry.time);
-                    self.events.flights.push(TracedFlight {
-                        ended: Some(self.now),
-                        loss: Some(LossReason::Cut),
-                        ..flight
-                    });
-                }
-            }
+            } => self.on_lost(*id, *from, *to, message, *why),
             TraceEvent::ToOutside {
                 message: Message::Called(request),
                 ..
@@ -257,6 +227,42 @@ impl<'a> EventCollector<'a> {
             } => self.end_bar(returned.id),
             TraceEvent::Marked { node, mark, .. } => self.add_mark(*node, *mark),
             _ => {}
+        }
+    }
+
+    fn on_sent(&mut self, id: Sequence, from: NodeId, to: NodeId, message: &'a Message, due: Time) {
+        // A held message is sent again when an input releases it, but it should remain a single arrow.
+        let follows_input = matches!(self.trigger, StepTrigger::Duplication | StepTrigger::OtherInput);
+        let is_released = follows_input && self.events.flight_mut(id).is_some();
+        if !is_released {
+            self.events.flights.push(self.new_flight(id, from, to, message, due));
+        }
+    }
+
+    fn on_delivered(&mut self, id: Sequence, message: &Message) {
+        self.trigger = if message.is_periodic() {
+            StepTrigger::PeriodicMessage
+        } else {
+            StepTrigger::Other
+        };
+        if let Some(flight) = self.events.flight_mut(id) {
+            flight.ended = Some(self.now);
+            flight.loss = None;
+        }
+    }
+
+    fn on_lost(&mut self, id: Sequence, from: NodeId, to: NodeId, message: &'a Message, why: LossReason) {
+        if let Some(flight) = self.events.flight_mut(id) {
+            flight.ended = Some(self.now);
+            flight.loss = Some(why);
+        } else {
+            // A message on a cut link is lost at once, without a `Sent` entry.
+            let flight = self.new_flight(id, from, to, message, self.now.time);
+            self.events.flights.push(TracedFlight {
+                ended: Some(self.now),
+                loss: Some(LossReason::Cut),
+                ..flight
+            });
         }
     }
 
@@ -316,13 +322,8 @@ impl<'a> EventCollector<'a> {
 
         // A diagram in real time only shows the first time that a node leaves a mark.
         let keeps_repeats = self.run.options.moves.is_some();
-        if keeps_repeats
-            || !self
-                .events
-                .marks
-                .iter()
-                .any(|earlier| earlier.node == node && earlier.mark == mark)
-        {
+        let is_same = |earlier: &MarkEvent| earlier.node == node && earlier.mark == mark;
+        if keeps_repeats || !self.events.marks.iter().any(is_same) {
             self.events.marks.push(MarkEvent {
                 at: self.now,
                 node,

@@ -32,7 +32,8 @@ pub(super) fn card_fields(run: RunView<'_>, node: NodeId) -> Vec<CardField> {
         .iter()
         .filter_map(|name| field_by_name(run, node, name, &reported));
 
-    // A scene can't choose a field that the server reports only some of the time, so such fields are always shown.
+    // A server may report extra fields for a while, after those that it has had since its first state. A scene can't
+    // choose these extra fields, so they are always shown.
     let states = run.player.server_states();
     let first_state = states.iter().find(|state| state.node == node);
     let permanent_count = first_state.map_or(reported.len(), |state| state.fields.len());

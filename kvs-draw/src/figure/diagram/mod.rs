@@ -33,10 +33,10 @@ pub use self::cursor::{CursorStop, StepCursor, draw_margins};
 use self::events::TracedFlight;
 pub use self::events::is_plain_mark;
 pub use self::moves::{Controls, MoveOptions, TurnedPages};
-use super::RunView;
 use super::canvas::{Canvas, END, LINE, MARGIN, MIDDLE, START, text_width};
 use super::faults::FaultSpan;
 use super::labels::{Spot, spot};
+use super::{FigureGeometry, RunView};
 use crate::geometry::{Area, Extent, Point, point};
 use crate::player::Stamp;
 
@@ -47,11 +47,11 @@ const LABEL_OFFSET: f64 = HALF_STRIP + 8.0;
 /// The room at the top of a diagram of moves. If time runs down, it holds the nodes' names.
 const HEADER_HEIGHT: f64 = 20.0;
 const NAME_WIDTH_MIN: f64 = 16.0;
-/// [`Diagram::spots_around`] lists spots in rings of this size. The spots of a ring are about equally good.
+/// [`Diagram::spots_around`] proposes places for a label in *rings* around a point, from the nearest ring outward.
+/// Each ring has this many spots.
 const SPOTS_PER_RING: usize = 6;
 
-/// Draws the diagram, and returns its time axis.
-pub(super) fn draw(run: RunView<'_>, canvas: &mut Canvas) -> Axis {
+pub(super) fn draw(run: RunView<'_>, canvas: &mut Canvas) -> FigureGeometry {
     let states = run.player.server_states();
     match run.options.moves {
         Some(moves) => moves::draw(run, canvas, &states, moves),
@@ -72,7 +72,9 @@ struct Diagram<'a> {
     first_line: f64,
     /// The distance between neighboring lines.
     pitch: f64,
-    /// The faults to draw as bands. Empty in a diagram of moves, which draws faults as signs.
+    /// The height of the diagram, not counting a row of cards that is added below it.
+    height: f64,
+    /// The faults to shade in red. Empty in a diagram of moves, which draws faults as signs.
     faults: Vec<FaultSpan<'a>>,
     /// Whether there are so many messages that minor ones are drawn faintly, and each kind is labeled only once.
     is_crowded: bool,
@@ -116,8 +118,8 @@ impl Diagram<'_> {
         stamp <= self.now && self.axis.position(stamp) > self.axis.position(self.axis.start())
     }
 
-    /// Returns the color of the person who sends or receives a message, or None for a message between servers.
-    fn hue_of_person(&self, flight: &TracedFlight<'_>) -> Option<&'static str> {
+    /// Returns the color of the client that sends or receives a message, or None for a message between servers.
+    fn hue_of_client(&self, flight: &TracedFlight<'_>) -> Option<&'static str> {
         [flight.from, flight.to]
             .into_iter()
             .map(|node| self.run.hue_of(node))
@@ -170,12 +172,13 @@ impl Diagram<'_> {
         let bottom = if self.axis.runs_down {
             self.now_along - LINE / 2.0
         } else {
-            self.axis.height - LINE
+            self.height - LINE
         };
         spots.retain(|spot| spot.at.y < bottom);
         spots
     }
 
+    /// Returns the axis together with the order of the lines, which [`draw_margins`] needs.
     fn into_axis(self) -> Axis {
         Axis {
             nodes: self.nodes,

@@ -1,4 +1,4 @@
-//! Draws each request as a bar on the line of the person who made it, from its call to its reply.
+//! Extends [`Diagram`] to draw each request as a bar on its client's line, from its call to its reply.
 //!
 //! A bar is labeled with the request and its outcome. If the run has an anomaly, such as a stale read, the bar of the
 //! affected request also gets a verdict that says what is wrong. All lengths are in pixels.
@@ -76,7 +76,8 @@ impl Diagram<'_> {
         Some(self.strip(across, start, end.max(start + BAR_LENGTH_MIN)))
     }
 
-    /// Returns the direction from the line at this height away from the servers: -1 for up, or 1 for down.
+    /// Returns the direction that leads from the client's line at `y` away from the servers: -1 for up, or 1 for down.
+    /// Only the first client's line lies above the servers.
     fn outward(&self, y: f64) -> f64 {
         if y < self.first_line + HALF_STRIP { -1.0 } else { 1.0 }
     }
@@ -84,6 +85,7 @@ impl Diagram<'_> {
     fn draw_bar(&self, canvas: &mut Canvas, bar: &OperationBar<'_>) {
         let Some(area) = self.bar_area(bar) else { return };
         let is_future = bar.called > self.now;
+        // After a rewind, a diagram in real time shows future requests faded. A diagram of moves shows no future.
         if is_future && self.run.options.moves.is_some() {
             return;
         }
@@ -209,7 +211,7 @@ impl Diagram<'_> {
         self.link_to_contradicted(canvas, area, bars);
     }
 
-    /// Draws a dashed line from a stale read to the request that it contradicts, if another person made that request.
+    /// Draws a dashed line from a stale read to the request that it contradicts, if another client made that request.
     fn link_to_contradicted(&self, canvas: &mut Canvas, read: Area, bars: &[OperationBar<'_>]) {
         if let Some((number, _)) = culprit::missed_write(self.run).or_else(|| culprit::earlier_read(self.run))
             && let Some(other) = bars

@@ -1,4 +1,4 @@
-//! The signs on a server's line in the space-time diagram.
+//! Extends the space-time [`Diagram`] with *signs* on the servers' lines.
 //!
 //! A sign marks a single event. It is either an icon, such as a crown for a won election, or a *token*: a pill with a
 //! few words, such as the value that the server has stored. [`state_change_signs`] finds signs by comparing a server's
@@ -11,7 +11,7 @@ use kvs_process::process::NodeId;
 use kvs_process::status::{LogEntry, StatusSnapshot};
 
 use super::Diagram;
-use super::bands::Band;
+use super::bands::StatusBand;
 use super::circle::CIRCLE_RADIUS;
 use super::words::{TOKEN_TEXT_WIDTH_MAX, entry_operations, entry_words, value_words};
 use crate::figure::RunView;
@@ -47,6 +47,8 @@ pub(super) struct Sign {
     pub(super) kind: SignKind,
 }
 
+/// The event that a sign stands for.
+///
 /// The variants are in order of importance: if two signs are at the same place, only the earlier variant is drawn.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum SignKind {
@@ -58,7 +60,7 @@ pub(super) enum SignKind {
     Stored(TokenLabel),
     /// The server becomes the leader of the term with this color.
     Elected { hue: &'static str },
-    /// A request arrives from a person who has no line in the diagram.
+    /// A request arrives from a client that has no line in the diagram.
     Request(TokenLabel),
     /// A timer other than a heartbeat fires.
     Timeout,
@@ -87,7 +89,7 @@ fn token_width(text: &str) -> f64 {
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct TokenLabel {
     pub(super) text: String,
-    /// The color of the person who made the request.
+    /// The color of the client that made the request.
     pub(super) hue: &'static str,
 }
 
@@ -133,9 +135,9 @@ pub(super) fn state_change_signs(run: RunView<'_>, node: NodeId, states: &[Recor
             (Some(before), Some(after)) if has_log => log_signs(run, before, after),
             _ => value_signs(run, before, after),
         };
-        if let Some(band) = Band::from_state(run, after)
+        if let Some(band) = StatusBand::from_state(run, after)
             && band.is_leader
-            && Band::from_state(run, before).as_ref() != Some(&band)
+            && StatusBand::from_state(run, before).as_ref() != Some(&band)
         {
             kinds.push(SignKind::Elected { hue: band.hue });
         }
@@ -151,6 +153,8 @@ pub(super) fn state_change_signs(run: RunView<'_>, node: NodeId, states: &[Recor
 fn log_signs(run: RunView<'_>, before: &StatusSnapshot, after: &StatusSnapshot) -> Vec<SignKind> {
     let changes = after.log_changes(before);
     let mut kinds = Vec::new();
+    // A token for a commit would hide the token for a new entry, so leave it out if the step also adds an entry that
+    // isn't committed yet.
     if changes.added.iter().all(|entry| changes.committed.contains(entry))
         && let Some(label) = TokenLabel::from_entries(run, &changes.committed)
     {

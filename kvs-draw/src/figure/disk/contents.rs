@@ -46,6 +46,11 @@ pub(super) enum Remark {
 }
 
 impl Remark {
+    /// Whether the read looked through the records of this row.
+    pub(super) fn is_searched(self) -> bool {
+        matches!(self, Self::Found(_) | Self::NotInMemory | Self::NotInFile)
+    }
+
     pub(super) fn text(self) -> &'static str {
         match self {
             Self::Found(_) => "found",

@@ -87,7 +87,7 @@ fn draw_slider(run: RunView<'_>, canvas: &mut Canvas, moves: &MoveOptions, area:
 
     let start = area.left + text_width("small", SLIDER_HINT) + 2.0 * HANDLE_RADIUS;
     let end = area.right - GRIP_WIDTH / 2.0;
-    let axis = Axis::evenly_spaced(&moves.instants, Extent { start, end }, area.bottom);
+    let axis = Axis::evenly_spaced(&moves.instants, Extent { start, end });
     canvas.line("stroke thick rule", &[point(start, y), point(end, y)]);
     for instant in &moves.instants {
         canvas.dot(

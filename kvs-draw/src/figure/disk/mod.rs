@@ -2,11 +2,13 @@
 //!
 //! It shows which records are synced, which were lost in the last crash, and where the last read looked for its key.
 //! [`contents`] gathers the rows from the simulated server. [`panel`] lays them out in two boxes, with a [`cell`] for
-//! each record. In a puzzle, [`controls`] adds buttons below the disk. All lengths are in pixels.
+//! each record, and [`last_read`] traces the read through them. In a puzzle, [`controls`] adds buttons below the disk.
+//! All lengths are in pixels.
 
 mod cell;
 mod contents;
 mod controls;
+mod last_read;
 mod panel;
 
 use kvs_process::model::OperationKind;
@@ -14,11 +16,12 @@ use kvs_process::process::NodeId;
 use kvs_sim::TraceEvent;
 use kvs_sim::world::World;
 
-use self::panel::{CORNER_RADIUS, PanelPainter};
+use self::last_read::LastRead;
+use self::panel::{CORNER_RADIUS, Panel};
 use super::canvas::{Canvas, MARGIN, START};
-use super::{Axis, RunView, culprit};
+use super::{DisplayMode, FigureGeometry, RunView, culprit};
 use crate::disk_view::is_used;
-use crate::geometry::{Area, point};
+use crate::geometry::{Area, Extent, point};
 
 /// The figure stops showing a crash once this many trace entries have followed it.
 const CRASH_AGE_MAX: usize = 400;
@@ -31,7 +34,7 @@ const REQUEST_HEIGHT: f64 = 22.0;
 const PUZZLE_HEIGHT_MIN: f64 = 418.0;
 
 /// Draws the figure. Returns its height and, in a puzzle, the axis of its slider.
-pub(super) fn draw(run: RunView<'_>, canvas: &mut Canvas) -> (f64, Option<Axis>) {
+pub(super) fn draw(run: RunView<'_>, canvas: &mut Canvas) -> FigureGeometry {
     let crash = recent_crash(run);
     let node = match &crash {
         Some(crash) => crash.node,
@@ -43,34 +46,53 @@ pub(super) fn draw(run: RunView<'_>, canvas: &mut Canvas) -> (f64, Option<Axis>)
     };
 
     let left = ((canvas.width - PANEL_WIDTH_MAX) / 2.0).max(MARGIN);
+    let sides = Extent {
+        start: left,
+        end: canvas.width - left,
+    };
     let hue = draw_last_request(run, canvas, left);
     let lookup = contents::described_memory(run.world, node).and_then(|memory| memory.lookup);
-    let mut painter = PanelPainter::new(left, canvas.width - left, lookup, hue);
-    let memory_panel = draw_memory(run, canvas, &mut painter, node, crash.as_ref());
+    let read = LastRead { lookup, hue };
 
-    let puzzle = if run.options.is_file { None } else { run.options.moves };
-    let files = contents::disk_rows(run, node);
-    let mut disk_panel = painter.measure(canvas, memory_panel.bottom + PANEL_GAP, &files);
-    if puzzle.is_some() {
-        disk_panel.bottom = disk_panel
-            .bottom
-            .max(PUZZLE_HEIGHT_MIN.min(run.options.height) - controls::HEIGHT);
+    let mut tables = contents::memory_rows(run, run.world, node);
+    if let Some(crash) = &crash {
+        tables.extend(contents::lost_row(run, &crash.world_before, node));
     }
-    canvas.rounded("tray", disk_panel, CORNER_RADIUS);
-    canvas.rounded("stroke thick muted", disk_panel, CORNER_RADIUS);
-    painter.draw_contents(canvas, disk_panel, &format!("{}'s disk", run.name(node)), &files);
-    painter.draw_read_path(canvas, memory_panel.top);
+    let memory = Panel::new(canvas, sides, REQUEST_HEIGHT, &tables);
+    draw_memory(run, canvas, node, &memory, &read);
+    if crash.is_some() {
+        memory.draw_crash_notice(canvas, crash_notice(run, node));
+    }
+
+    let puzzle = match run.options.mode {
+        DisplayMode::Screen | DisplayMode::Debugger(_) => run.options.moves,
+        DisplayMode::File => None,
+    };
+    let files = contents::disk_rows(run, node);
+    let mut disk = Panel::new(canvas, sides, memory.area.bottom + PANEL_GAP, &files);
+    if puzzle.is_some() {
+        let bottom_min = PUZZLE_HEIGHT_MIN.min(run.options.height) - controls::HEIGHT;
+        disk.area.bottom = disk.area.bottom.max(bottom_min);
+    }
+    draw_disk(run, canvas, node, &disk, &read);
+    read.draw_path(canvas, &memory, &disk);
 
     let Some(moves) = puzzle else {
-        return (disk_panel.bottom + MARGIN, None);
+        return FigureGeometry {
+            height: disk.area.bottom + MARGIN,
+            axis: None,
+        };
     };
     let below = Area {
-        top: disk_panel.bottom,
-        bottom: disk_panel.bottom + controls::HEIGHT,
-        ..disk_panel
+        top: disk.area.bottom,
+        bottom: disk.area.bottom + controls::HEIGHT,
+        ..disk.area
     };
     let axis = controls::draw(run, canvas, node, moves, below);
-    (below.bottom, Some(axis))
+    FigureGeometry {
+        height: below.bottom,
+        axis: Some(axis),
+    }
 }
 
 struct RecentCrash {
@@ -120,38 +142,28 @@ fn draw_last_request(run: RunView<'_>, canvas: &mut Canvas, left: f64) -> &'stat
     hue
 }
 
-/// Draws the panel for a server's memory, and returns its area.
-fn draw_memory(
-    run: RunView<'_>,
-    canvas: &mut Canvas,
-    painter: &mut PanelPainter,
-    node: NodeId,
-    crash: Option<&RecentCrash>,
-) -> Area {
-    let mut rows = contents::memory_rows(run, run.world, node);
-    if let Some(crash) = crash
-        && let Some(lost) = contents::lost_row(run, &crash.world_before, node)
-    {
-        rows.push(lost);
-    }
-
-    let area = painter.measure(canvas, REQUEST_HEIGHT, &rows);
-    canvas.rounded("outline muted", area, CORNER_RADIUS);
-    // A storage engine may keep some of its values only on disk, so "memory" would be the wrong title.
+fn draw_memory(run: RunView<'_>, canvas: &mut Canvas, node: NodeId, panel: &Panel<'_>, read: &LastRead) {
+    canvas.rounded("outline muted", panel.area, CORNER_RADIUS);
+    // Conditional puts identify the versioned store, which keeps its values in a storage engine. An engine may have
+    // some of them only on disk, so "memory" would be the wrong title.
     let place = if run.config.supports(OperationKind::ConditionalPut) {
         "engine"
     } else {
         "memory"
     };
-    painter.draw_contents(canvas, area, &format!("{}'s {place}", run.name(node)), &rows);
+    panel.draw_contents(canvas, &format!("{}'s {place}", run.name(node)), read);
+}
 
-    if crash.is_some() {
-        let notice = if run.world.is_up(node) {
-            "restarted after a crash"
-        } else {
-            "no power"
-        };
-        panel::draw_crash_notice(canvas, area, notice);
+fn draw_disk(run: RunView<'_>, canvas: &mut Canvas, node: NodeId, panel: &Panel<'_>, read: &LastRead) {
+    canvas.rounded("tray", panel.area, CORNER_RADIUS);
+    canvas.rounded("stroke thick muted", panel.area, CORNER_RADIUS);
+    panel.draw_contents(canvas, &format!("{}'s disk", run.name(node)), read);
+}
+
+fn crash_notice(run: RunView<'_>, node: NodeId) -> &'static str {
+    if run.world.is_up(node) {
+        "restarted after a crash"
+    } else {
+        "no power"
     }
-    area
 }

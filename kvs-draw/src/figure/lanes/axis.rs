@@ -75,30 +75,45 @@ impl StepAxis {
             positions: Vec::new(),
         };
 
-        let room = extent.length() - END_MARGIN;
-        let mut length = axis.pack(steps, lead_in);
-        while length > room && axis.positions.len() > 1 {
-            if !runs_down && !axis.alternates_labels && axis.count_clients(run, steps) <= TWO_SIDED_LANES_MAX {
-                axis.alternates_labels = true;
-            } else {
-                axis.first_shown += 1;
-            }
-            length = axis.pack(steps, lead_in);
-        }
+        let length = axis.pack_to_fit(run, steps, lead_in);
+        axis.finish(length)
+    }
 
-        // A horizontal axis stretches its steps to fill the width. A vertical axis is only as long as it needs to be.
-        let scale = if runs_down {
+    /// Packs the steps again and again, until they fit. Each further attempt lets the labels alternate if that is
+    /// possible, and otherwise leaves out the oldest step. Returns the length used.
+    fn pack_to_fit(&mut self, run: RunView<'_>, steps: &[LaneStep<'_>], lead_in: f64) -> f64 {
+        let mut length = self.pack(steps, lead_in);
+        while length > self.room() && self.positions.len() > 1 {
+            if !self.runs_down && !self.alternates_labels && self.count_clients(run, steps) <= TWO_SIDED_LANES_MAX {
+                self.alternates_labels = true;
+            } else {
+                self.first_shown += 1;
+            }
+            length = self.pack(steps, lead_in);
+        }
+        length
+    }
+
+    /// Turns the packed positions, which take up `length`, into coordinates of the figure.
+    ///
+    /// A horizontal axis stretches its steps to fill the width. A vertical axis shrinks to the length that it needs.
+    fn finish(mut self, length: f64) -> Self {
+        let scale = if self.runs_down {
             1.0
         } else {
-            (room / length.max(1.0)).min(STRETCH_MAX)
+            (self.room() / length.max(1.0)).min(STRETCH_MAX)
         };
-        for position in &mut axis.positions {
-            *position = extent.start + *position * scale;
+        for position in &mut self.positions {
+            *position = self.extent.start + *position * scale;
         }
-        if runs_down {
-            axis.extent.end = extent.start + length.max(VERTICAL_LENGTH_MIN) + VERTICAL_TAIL;
+        if self.runs_down {
+            self.extent.end = self.extent.start + length.max(VERTICAL_LENGTH_MIN) + VERTICAL_TAIL;
         }
-        axis
+        self
+    }
+
+    fn room(&self) -> f64 {
+        self.extent.length() - END_MARGIN
     }
 
     /// Sets the positions as close together as possible, measured from the start of the axis. Returns the length used.
@@ -111,7 +126,8 @@ impl StepAxis {
             let half_label = self.half_label_length(step);
             let mut position = (next_free + half_label.min(DOT_RADIUS)).max(half_label);
 
-            // Keep the label clear of the previous labels on the same lane.
+            // Keep the label clear of the previous labels on the same lane. If labels alternate, the latest one is on
+            // the opposite side, and the one before it is on the same side.
             if step.has_label() {
                 let newest_first = shown.iter().zip(&self.positions).rev();
                 let mut labeled = newest_first.filter(|(other, _)| other.client == step.client && other.has_label());

@@ -49,8 +49,9 @@ pub(super) fn find_dependencies(steps: &[LaneStep<'_>]) -> Vec<StepDependency> {
         let is_by_other = |write: &usize| steps[*write].transaction != step.transaction;
         let is_relevant = |write: &usize| is_by_other(write) && is_involved(steps, steps[*write].transaction);
 
-        // If the store reports no version, take it from the write that was seen. That leaves no version, and so nothing
-        // to miss, if the write is uncommitted or the transaction's own.
+        // A read misses the write that comes after the version that it returned. If the store doesn't report that
+        // version, use the commit timestamp of the write that the read saw. If that write is uncommitted or the
+        // transaction's own, the version stays unknown, and the read isn't said to miss anything.
         let seen = seen_write(steps, read, key, version);
         let version = version.or_else(|| {
             let write = seen.filter(is_by_other)?;

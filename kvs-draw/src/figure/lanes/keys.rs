@@ -1,4 +1,4 @@
-//! Draws a strip for each key next to the clients' lanes, to show what the store holds over time.
+//! Extends [`LanesFigure`] with a strip for each key next to the lanes, to show what the store holds over time.
 //!
 //! A strip is divided into periods. A committed value is a filled box in the color of the client that wrote it, and a
 //! lock is a dashed frame. All lengths are in pixels.

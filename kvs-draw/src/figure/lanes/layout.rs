@@ -70,28 +70,42 @@ impl<'a> LaneLayout<'a> {
         let axis = StepAxis::new(run, canvas, steps, setup_steps, lead_in);
         let clients = clients_with_lanes(run, steps, &axis, setup_steps);
         let shows_anomaly = steps[axis.first_shown..].iter().any(|step| step.is_evidence);
-        let gaps = clients.len() as f64 - 1.0;
-
         if axis.runs_down {
-            let keys = latest_locked_keys(steps, vertical::KEYS_MAX);
-            let keys_start = canvas.width - vertical::KEY_PITCH * keys.len() as f64;
-            return Self {
-                axis,
-                clients,
-                first_lane: vertical::FIRST_LANE,
-                lane_pitch: (keys_start - vertical::LABEL_ROOM) / gaps.max(1.0),
-                keys,
-                keys_start,
-                key_pitch: vertical::KEY_PITCH,
-                shows_anomaly,
-            };
+            Self::vertical(canvas.width, steps, axis, clients, shows_anomaly)
+        } else {
+            Self::horizontal(run.options.height, steps, axis, clients, shows_anomaly)
         }
+    }
 
+    fn vertical(width: f64, steps: &[LaneStep<'a>], axis: StepAxis, clients: Vec<NodeId>, shows_anomaly: bool) -> Self {
+        let gaps = clients.len() as f64 - 1.0;
+        let keys = latest_locked_keys(steps, vertical::KEYS_MAX);
+        let keys_start = width - vertical::KEY_PITCH * keys.len() as f64;
+        Self {
+            axis,
+            clients,
+            first_lane: vertical::FIRST_LANE,
+            lane_pitch: (keys_start - vertical::LABEL_ROOM) / gaps.max(1.0),
+            keys,
+            keys_start,
+            key_pitch: vertical::KEY_PITCH,
+            shows_anomaly,
+        }
+    }
+
+    fn horizontal(
+        height: f64,
+        steps: &[LaneStep<'a>],
+        axis: StepAxis,
+        clients: Vec<NodeId>,
+        shows_anomaly: bool,
+    ) -> Self {
+        let gaps = clients.len() as f64 - 1.0;
         let keys = latest_locked_keys(steps, horizontal::KEYS_MAX);
         let keys_height = horizontal::KEY_PITCH * keys.len() as f64;
         let verdict_height = if shows_anomaly { horizontal::VERDICT_HEIGHT } else { 0.0 };
         let text_height = horizontal::HEADING_ROOM + verdict_height;
-        let room = run.options.height - text_height - keys_height - horizontal::LABEL_ROOM;
+        let room = height - text_height - keys_height - horizontal::LABEL_ROOM;
 
         let pitch_min = if axis.alternates_labels {
             horizontal::TWO_SIDED_PITCH_MIN

@@ -48,7 +48,8 @@ const ARROW_LABEL_OFFSET: f64 = 12.0;
 /// The places to try for an arrow's label, as fractions of the arrow's length.
 const ARROW_LABEL_FRACTIONS: [f64; 3] = [0.3, 0.5, 0.7];
 
-/// A client whose clock is behind reads a snapshot from the past. This much room is left for it before the first step.
+/// The room before the first step if a client's clock is behind. Such a client reads a snapshot from the past, which
+/// is drawn as a dot on its lane, and may lie before all steps.
 const PAST_ROOM: f64 = 70.0;
 /// How far such a snapshot is drawn before the write that it misses.
 const SNAPSHOT_LEAD: f64 = PAST_ROOM * 0.45;
@@ -219,6 +220,8 @@ impl LanesFigure<'_> {
         canvas.describe(format!("{}: {action} {value}", self.run.name(step.client)).trim_end());
     }
 
+    /// Chooses the side for the label of the step with this index.
+    ///
     /// The first and the last lane are labeled on their outer sides, where no arrow between lanes crosses the labels.
     /// If labels alternate, every second label goes on the opposite side.
     fn label_side(&self, index: usize) -> LabelSide {

@@ -16,6 +16,8 @@ use crate::figure::{OutcomeLabel, RunView, SEARCH_LIMIT, culprit};
 
 /// How many of the latest trace entries are read.
 const ENTRIES_MAX: usize = 10_000;
+/// The version that a read sees if its key has no value.
+const BEFORE_ALL_WRITES: Timestamp = 0;
 
 /// Returns the latest steps of the clients that aren't hidden, oldest first.
 pub(super) fn latest_steps(run: RunView<'_>) -> Vec<LaneStep<'_>> {
@@ -59,7 +61,7 @@ pub(super) enum LaneStepKind<'a> {
     Begin,
     Read {
         key: &'a Key,
-        /// The timestamp of the version that was read: 0 if the key had no value, or None if the store doesn't say.
+        /// The timestamp of the version that was read, or None if the store doesn't say.
         version: Option<Timestamp>,
     },
     Write(&'a Key),
@@ -100,6 +102,14 @@ impl StepLabel {
             action,
             value,
             tone: "",
+        }
+    }
+
+    fn with_outcome(action: String, outcome: OutcomeLabel) -> Self {
+        Self {
+            action,
+            value: outcome.text,
+            tone: outcome.tone,
         }
     }
 
@@ -187,7 +197,8 @@ impl<'a> StepCollector<'a> {
             step.is_evidence = culprit::is_evidence(run, number);
         }
 
-        // A standalone write only returns after its key was locked and unlocked. Move the write before those steps.
+        // A write outside of a transaction only returns after its key was locked and unlocked, so its step was added
+        // after those two. Move it before them, where a write inside a transaction would be.
         if is_standalone
             && let Some(write) = self.steps.get(first_new)
             && matches!(write.kind, LaneStepKind::Write(_))
@@ -198,50 +209,41 @@ impl<'a> StepCollector<'a> {
         }
     }
 
-    /// Adds the steps for a completed operation. A standalone read or write is shown as a transaction of its own.
+    /// Adds the steps for a completed operation. A *standalone* read or write, which the client makes outside of any
+    /// transaction, is shown as a transaction of its own.
     fn add_operation(&mut self, operation: &'a Operation, outcome: &Outcome, is_standalone: bool) {
         let client = operation.client();
         let op = operation.op();
-        let OutcomeLabel { tone, text: result } = OutcomeLabel::new(operation, Some(outcome));
+        let result = OutcomeLabel::new(operation, Some(outcome));
         let response = if let Outcome::Ok(response) = outcome {
             Some(response)
         } else {
             None
         };
-        let committed_at = match response {
-            Some(KVSResponse::PutAt(version)) => Some(version.number),
-            // If the store reports no timestamp, use the order of its confirmations instead.
-            Some(KVSResponse::PutOk) if op.is_write() => Some(self.steps.len() as Timestamp + 1),
-            _ => None,
+        let end = LaneStepKind::End {
+            committed_at: response.and_then(|response| self.commit_timestamp(op, response)),
         };
-        let end = LaneStepKind::End { committed_at };
 
         match (op, response.and_then(KVSResponse::values)) {
             (KVSOperation::Transaction(TransactionOp::Begin), _) => {
                 if operation.begins_transaction() {
                     self.in_transaction.push(client);
-                    self.add(
-                        client,
-                        LaneStepKind::Begin,
-                        StepLabel::plain("begin".into(), String::new()),
-                    );
+                    let label = StepLabel::plain("begin".into(), String::new());
+                    self.add(client, LaneStepKind::Begin, label);
                 }
             }
             (KVSOperation::Get(key), Some(values)) => {
                 let version = match response {
                     Some(KVSResponse::GetAt(found)) => Some(found.version.number),
-                    _ => values.is_empty().then_some(0),
+                    _ => values.is_empty().then_some(BEFORE_ALL_WRITES),
                 };
                 let value = if values.is_empty() {
-                    result
+                    result.text
                 } else {
                     DisplayValues(values).to_string()
                 };
-                self.add(
-                    client,
-                    LaneStepKind::Read { key, version },
-                    StepLabel::plain(format!("read {key}"), value),
-                );
+                let label = StepLabel::plain(format!("read {key}"), value);
+                self.add(client, LaneStepKind::Read { key, version }, label);
                 if is_standalone {
                     self.add(client, LaneStepKind::End { committed_at: None }, StepLabel::default());
                 }
@@ -251,36 +253,27 @@ impl<'a> StepCollector<'a> {
                     .puts()
                     .first()
                     .map_or("deleted".into(), |(_, value)| value.to_string());
-                self.add(
-                    client,
-                    LaneStepKind::Write(key),
-                    StepLabel::plain(format!("write {key}"), value),
-                );
+                let label = StepLabel::plain(format!("write {key}"), value);
+                self.add(client, LaneStepKind::Write(key), label);
                 if is_standalone {
-                    self.add(
-                        client,
-                        end,
-                        StepLabel {
-                            action: "commit".into(),
-                            value: result,
-                            tone,
-                        },
-                    );
+                    self.add(client, end, StepLabel::with_outcome("commit".into(), result));
                 }
             }
             // Anything else, such as a commit or a failed read, ends the transaction.
             _ => {
                 self.in_transaction.retain(|other| *other != client);
-                self.add(
-                    client,
-                    end,
-                    StepLabel {
-                        action: op.to_string(),
-                        value: result,
-                        tone,
-                    },
-                );
+                self.add(client, end, StepLabel::with_outcome(op.to_string(), result));
             }
+        }
+    }
+
+    /// Returns the timestamp of the writes that a response confirms, if it confirms any.
+    fn commit_timestamp(&self, op: &KVSOperation, response: &KVSResponse) -> Option<Timestamp> {
+        match response {
+            KVSResponse::PutAt(version) => Some(version.number),
+            // The store reports no timestamp. Only the order of commits matters, so count the steps so far instead.
+            KVSResponse::PutOk if op.is_write() => Some(self.steps.len() as Timestamp + 1),
+            _ => None,
         }
     }
 

@@ -17,9 +17,9 @@ const ROW_GAP_MAX: f64 = 64.0;
 const COLUMN_GAP_MAX: f64 = 110.0;
 
 const ZOOM_MAX: f64 = 1.35;
-/// A small diagram is enlarged only as long as each row keeps this much height, before zooming.
+/// A small diagram is enlarged to fill its area. To find the factor, each row is assumed to need this much height.
 const ZOOMED_ROW_HEIGHT: f64 = 70.0;
-/// A small diagram is enlarged only as long as its widest row leaves this much width free, before zooming.
+/// To find the zoom factor, the widest row is assumed to need this much width in addition to that of its states.
 const ZOOMED_SIDE_ROOM: f64 = 60.0;
 
 /// How far the middle of a line may bend to either side, in order of preference.
@@ -149,6 +149,7 @@ fn barycenter(row: &[usize], is_selected: &[bool]) -> usize {
 /// This is the transitive closure of the figure's order and origins, without the pairs that would close a cycle.
 fn vertical_order(figure: &LatticeFigure) -> Vec<Vec<bool>> {
     let mut is_above = vec![vec![false; figure.states.len()]; figure.states.len()];
+    // If each of two states was made from the other, that doesn't tell which belongs on top.
     let one_way_origins = figure
         .origins
         .iter()

@@ -35,7 +35,8 @@ pub struct LatticeFigure {
     pub states: Vec<LatticeNode>,
     /// The partial order, as all pairs `(lower, higher)`.
     pub order: Vec<(usize, usize)>,
-    /// Pairs `(origin, result)` of updates and merges. They help to place states that `order` doesn't relate.
+    /// A pair `(origin, result)` for each update or merge that turns one state into another. If `order` doesn't relate
+    /// the two, the result is drawn above its origin where possible.
     pub origins: Vec<(usize, usize)>,
     /// The replicas. A replica's index determines the color of its updates.
     pub replicas: Vec<ReplicaTrail>,

@@ -23,7 +23,8 @@ pub(super) fn draw(run: RunView<'_>, canvas: &mut Canvas, leader: NodeId, sample
     let title = format!("What the leader {} spends its time on", run.name(leader));
     canvas.text("muted", point(MARGIN, top + TITLE_OFFSET), START, &title);
 
-    // Only the total is measured. Each request has a known cost, and the rest is attributed to the other servers.
+    // The samples only say how long the leader was busy in total. Each request takes a known time, which gives the
+    // clients' share. The rest is attributed to messages from the other servers.
     let busy = busy_percent(samples, leader);
     let requests_per_second = rate(samples, &|sample| sample.requests.handled[leader.index()]);
     let request_us = run.config.load.request_time.as_us() as f64;

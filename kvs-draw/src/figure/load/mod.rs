@@ -101,24 +101,10 @@ impl<'a> LoadFigure<'a> {
     /// Returns None if there are too few samples for a chart.
     fn new(run: RunView<'a>, canvas: &Canvas) -> Option<Self> {
         let samples = visible_samples(run.player.load_samples());
+        // This takes three samples, which is `SAMPLES_SPANNING_SECOND`.
         let [first, _, .., last] = samples else { return None };
-        let servers: Vec<NodeId> = run
-            .config
-            .server_ids()
-            .take(last.servers.len())
-            .filter(|node| !run.hides(*node))
-            .take(ROWS_MAX)
-            .collect();
-
-        // Breaking down the leader's time is pointless if messages between servers cost none.
-        let leader = if run.config.load.message_time.as_us() > 0 {
-            servers
-                .iter()
-                .copied()
-                .find(|node| last.servers[node.index()].is_leader)
-        } else {
-            None
-        };
+        let servers = servers_with_rows(run, last);
+        let leader = leader_to_break_down(run, &servers, last);
 
         let name_widths = servers
             .iter()
@@ -181,7 +167,29 @@ impl<'a> LoadFigure<'a> {
     }
 }
 
-/// Drops the samples that are too old, and the idle time before the first request as far as a full second remains.
+fn servers_with_rows(run: RunView<'_>, latest: &LoadSample) -> Vec<NodeId> {
+    run.config
+        .server_ids()
+        .take(latest.servers.len())
+        .filter(|node| !run.hides(*node))
+        .take(ROWS_MAX)
+        .collect()
+}
+
+/// Returns the current leader, if it should get a bar that shows what it spends its time on.
+fn leader_to_break_down(run: RunView<'_>, servers: &[NodeId], latest: &LoadSample) -> Option<NodeId> {
+    // The bar compares requests with messages between servers, which is pointless if those messages take no time.
+    if run.config.load.message_time == Span::ZERO {
+        return None;
+    }
+    servers
+        .iter()
+        .copied()
+        .find(|node| latest.servers[node.index()].is_leader)
+}
+
+/// Drops the samples that are too old, and those from the idle time before the first request. Keeps the last second
+/// even if it was idle.
 fn visible_samples(samples: &[LoadSample]) -> &[LoadSample] {
     let last_idle = samples
         .partition_point(|sample| sample.requests.called == 0)

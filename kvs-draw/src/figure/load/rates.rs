@@ -15,7 +15,7 @@ use crate::player::LoadSample;
 
 /// The vertical axis reaches at least this many requests per second.
 const AXIS_RATE_MIN: u64 = 10;
-/// The top of the axis is a power of ten, multiplied by an integer up to this one.
+/// The axis ends at a round rate: a power of ten times an integer of at most this size, as in 24 × 10 or 5 × 100.
 const AXIS_MULTIPLE_MAX: f64 = 30.0;
 /// The gap between the headings and the top of the chart.
 const TOP_GAP: f64 = 6.0;

@@ -62,16 +62,21 @@ impl<'a> ColumnFooter<'a> {
 
     fn draw_tally(&mut self, canvas: &mut Canvas, entry: &LogEntry) {
         let logs = self.figure.logs;
-        let CopyTally { copies, voters, status } = CopyTally::new(logs, entry);
+        let CopyTally {
+            copies,
+            voters,
+            verdict,
+        } = CopyTally::new(logs, entry);
 
+        // In a series of committed entries, only the last one gets an outline.
         let is_next_committed = logs
             .iter()
             .any(|log| log.entry(self.index + 1).is_some_and(is_committed));
-        if status == EntryVerdict::Committed && !is_next_committed {
+        if verdict == EntryVerdict::Committed && !is_next_committed {
             self.outline_copies(canvas, entry);
         }
 
-        let (look, verdict) = match status {
+        let (look, text) = match verdict {
             EntryVerdict::Pending => ("muted", "not yet"),
             // The color shows which of the competing entries is being counted.
             EntryVerdict::Contested => (entry_hue(self.figure.run, entry), "not yet"),
@@ -81,9 +86,9 @@ impl<'a> ColumnFooter<'a> {
         };
         if canvas.is_narrow() || self.grid.column_width < ONE_LINE_WIDTH {
             self.write_line(canvas, look, &format!("{copies} of {voters}"));
-            self.write_line(canvas, look, verdict);
+            self.write_line(canvas, look, text);
         } else {
-            self.write_line(canvas, look, &format!("{copies} of {voters}: {verdict}"));
+            self.write_line(canvas, look, &format!("{copies} of {voters}: {text}"));
         }
     }
 
@@ -143,7 +148,7 @@ impl<'a> ColumnFooter<'a> {
 struct CopyTally {
     copies: usize,
     voters: usize,
-    status: EntryVerdict,
+    verdict: EntryVerdict,
 }
 
 #[derive(Clone, Copy, PartialEq)]
@@ -179,7 +184,7 @@ impl CopyTally {
             .filter_map(|log| log.replaced_entry(entry.index))
             .any(|old| old.is_copy_of(entry));
 
-        let status = if !is_committed(entry) {
+        let verdict = if !is_committed(entry) {
             if has_rival {
                 EntryVerdict::Contested
             } else {
@@ -192,7 +197,11 @@ impl CopyTally {
         } else {
             EntryVerdict::Committed
         };
-        Self { copies, voters, status }
+        Self {
+            copies,
+            voters,
+            verdict,
+        }
     }
 }
 

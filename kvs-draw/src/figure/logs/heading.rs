@@ -1,7 +1,7 @@
 //! Draws the heading to the left of a server's log.
 //!
-//! It has up to three lines: the server's name, its current or recent fault, and its role and term. A low row drops
-//! lines from the end. All lengths are in pixels.
+//! It has up to three lines: the server's name, its current or recent fault, and its role and term. If the row is too
+//! short for all three, the last ones are left out. All lengths are in pixels.
 
 use kvs_process::process::NodeId;
 use kvs_process::status::StatusSnapshot;

@@ -32,7 +32,7 @@ const COLUMN_WIDTH_MIN: f64 = 70.0;
 const COLUMNS_MIN: u64 = 4;
 const COLUMNS_MAX: usize = 6;
 /// An index at which the logs disagreed stays visible for this many entries after it would have scrolled out.
-const DISPUTE_LIFETIME: u64 = 5;
+const CONFLICT_LIFETIME: u64 = 5;
 
 /// The height of the line with the indices.
 const HEADER_HEIGHT: f64 = 22.0;
@@ -65,10 +65,11 @@ pub(super) fn draw(run: RunView<'_>, canvas: &mut Canvas) -> f64 {
     };
     let mut columns = floor_to_usize((canvas.width - figure.left) / usual_width).min(COLUMNS_MAX) as u64;
 
-    // Try to show the whole logs in an exported file. Do the same if no-ops are hidden: then the subject is the terms.
+    // Try to show the whole logs in an exported file, and in a scene that hides no-ops, because such a scene is about
+    // the entries' terms. First try narrower columns, and then the compact table that shows nothing but terms.
     let range = figure.index_range();
     let length = range.end() - range.start() + 1;
-    if length > columns && (run.options.is_file || run.hides_no_ops()) {
+    if length > columns && (run.options.mode.is_file() || run.hides_no_ops()) {
         let width = figure.column_width(length);
         if width >= COLUMN_WIDTH_MIN {
             columns = length;
@@ -197,7 +198,7 @@ impl<'a> LogsFigure<'a> {
     }
 
     fn draw_legend(&self, canvas: &mut Canvas, y: f64) {
-        if canvas.is_narrow() && !self.run.options.is_file {
+        if canvas.is_narrow() && !self.run.options.mode.is_file() {
             return;
         }
         let lines = if canvas.is_narrow() {
@@ -228,18 +229,18 @@ impl<'a> LogsFigure<'a> {
         let mut indices: Vec<u64> = (first..first + columns).collect();
 
         // A conflict is what the reader most needs to see, so a recent one takes the first column.
-        let mut just_scrolled_out = first.saturating_sub(DISPUTE_LIFETIME)..first;
+        let mut just_scrolled_out = first.saturating_sub(CONFLICT_LIFETIME)..first;
         if columns > 1
-            && !indices.iter().any(|index| self.is_disputed(*index))
-            && let Some(disputed) = just_scrolled_out.rfind(|index| self.is_disputed(*index))
+            && !indices.iter().any(|index| self.has_conflict(*index))
+            && let Some(conflict) = just_scrolled_out.rfind(|index| self.has_conflict(*index))
         {
-            indices[0] = disputed;
+            indices[0] = conflict;
         }
         indices
     }
 
     /// Whether the rows have, or recently had, different entries at an index.
-    fn is_disputed(&self, index: u64) -> bool {
+    fn has_conflict(&self, index: u64) -> bool {
         let mut entries = self
             .rows
             .iter()
@@ -273,7 +274,7 @@ impl<'a> LogsFigure<'a> {
             FOOTER_HEIGHT
         };
         let preferred = height_above(FOOTER_HEIGHT + 2.0 * LINE).max(ROW_HEIGHT_COMFORTABLE);
-        let height_min = if self.run.options.is_file {
+        let height_min = if self.run.options.mode.is_file() {
             FILE_ROW_HEIGHT_MIN
         } else {
             ROW_HEIGHT_MIN

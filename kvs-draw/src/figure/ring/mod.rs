@@ -76,24 +76,29 @@ impl<'a> RingFigure<'a> {
         !self.keyspace.arcs.is_empty()
     }
 
-    fn draw(&self, canvas: &mut Canvas) -> f64 {
-        // On a phone, a ring without labels can shrink, so that the rows of all shards fit below it.
-        let is_squeezed = canvas.is_narrow() && !circle::has_labels(&self.keyspace);
-        let room = self.run.options.height - RESERVED_HEIGHT;
-        let ring_size = if !self.has_ring() {
+    /// Whether the ring shrinks so that the rows of all shards fit below it. It does so on a phone, unless it has
+    /// labels that need the room.
+    fn is_squeezed(&self, canvas: &Canvas) -> bool {
+        canvas.is_narrow() && !circle::has_labels(&self.keyspace)
+    }
+
+    /// Returns the side length of the square that holds the ring, or 0 if there is no ring.
+    fn ring_size(&self, canvas: &Canvas) -> f64 {
+        let height = self.run.options.height;
+        if !self.has_ring() {
             0.0
-        } else if is_squeezed {
+        } else if self.is_squeezed(canvas) {
             let rows_height = ROW_HEIGHT_MIN * self.view.shards.len() as f64;
-            (room - rows_height).clamp(SQUEEZED_RING_SIZE_MIN, NARROW_RING_SIZE)
+            (height - RESERVED_HEIGHT - rows_height).clamp(SQUEEZED_RING_SIZE_MIN, NARROW_RING_SIZE)
         } else if canvas.is_narrow() {
             NARROW_RING_SIZE
         } else {
-            self.run
-                .options
-                .height
-                .clamp(RING_SIZE_MIN, canvas.width * RING_WIDTH_SHARE)
-        };
+            height.clamp(RING_SIZE_MIN, canvas.width * RING_WIDTH_SHARE)
+        }
+    }
 
+    fn draw(&self, canvas: &mut Canvas) -> f64 {
+        let ring_size = self.ring_size(canvas);
         if self.has_ring() {
             let center_x = if canvas.is_narrow() {
                 canvas.width / 2.0
@@ -108,7 +113,10 @@ impl<'a> RingFigure<'a> {
         let top = if is_beside_ring { 0.0 } else { ring_size };
         canvas.text("muted", point(left, top + TITLE_OFFSET), START, &self.title());
 
-        let room_for_rows = if is_squeezed { room - ring_size } else { room };
+        let mut room_for_rows = self.run.options.height - RESERVED_HEIGHT;
+        if self.is_squeezed(canvas) {
+            room_for_rows -= ring_size;
+        }
         let rows = ShardRows::new(self, left, canvas.width, room_for_rows);
         let mut bottom = rows.draw(canvas, top + TITLE_HEIGHT);
         if let Some(previous_view) = self.previous_view

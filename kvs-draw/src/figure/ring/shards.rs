@@ -27,7 +27,7 @@ const TEXT_GAP: f64 = 8.0;
 
 /// The fraction of its row that the largest shard's grid aims to cover.
 const GRID_COVERAGE: f64 = 0.75;
-/// A grid gets an additional line only if the largest shard then still fills this many columns.
+/// Dots are stacked only so high that the largest shard still fills this many columns, and so looks like a bar.
 const GRID_COLUMNS_MIN: usize = 12;
 const DOT_SPACING_MIN: f64 = 2.0;
 const DOT_SPACING_MAX: f64 = 11.0;

@@ -1,4 +1,4 @@
-//! Draws the card for one version of a key. All lengths are in pixels.
+//! Extends [`VersionsFigure`] to draw the card for one version of a key. All lengths are in pixels.
 //!
 //! The left part of a card shows the value, and how the replica got it. The right part shows the version's timestamp or
 //! vector clock. A clock is drawn as one stack per replica, with a block for each write that was made there.

@@ -58,11 +58,9 @@ pub(super) fn draw(run: RunView<'_>, canvas: &mut Canvas) -> f64 {
     figure.draw_title(canvas);
     figure.draw_rows(canvas);
     figure.draw_arrows(canvas);
-    let mut latest_conflict = None;
-    for (index, card) in figure.cards.iter().enumerate() {
+    for index in 0..figure.cards.len() {
         if let Some(at) = figure.card_position(index) {
             figure.draw_card(canvas, index, at);
-            latest_conflict = card.conflict(&figure.cards).or(latest_conflict);
         }
     }
     for fault in recent_faults(run) {
@@ -70,7 +68,7 @@ pub(super) fn draw(run: RunView<'_>, canvas: &mut Canvas) -> f64 {
     }
 
     let bottom = TITLE_HEIGHT + figure.row_height * figure.replicas.len() as f64;
-    match latest_conflict {
+    match figure.latest_conflict() {
         Some(conflict) => canvas.note("", bottom, &figure.describe_conflict(&conflict)),
         None => bottom + MARGIN,
     }
@@ -231,6 +229,14 @@ impl<'a> VersionsFigure<'a> {
                 canvas.label("bad", "cut", &[spot(left + width / 2.0, y, MIDDLE)]);
             }
         }
+    }
+
+    /// Returns the latest conflict among the cards that are shown.
+    fn latest_conflict(&self) -> Option<VersionConflict<'a>> {
+        (0..self.cards.len()).rev().find_map(|index| {
+            let conflict = self.cards[index].conflict(&self.cards)?;
+            self.card_position(index).is_some().then_some(conflict)
+        })
     }
 
     fn describe_conflict(&self, conflict: &VersionConflict<'_>) -> String {

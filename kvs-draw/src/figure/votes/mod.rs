@@ -66,6 +66,45 @@ pub(super) fn draw(run: RunView<'_>, canvas: &mut Canvas) -> f64 {
     }
 }
 
+/// The voters of one replica group, and those of their rounds that get a column.
+struct GroupVotes {
+    voters: Vec<NodeId>,
+    rounds: Vec<VoteRound>,
+}
+
+impl GroupVotes {
+    /// Selects up to `rounds_max` of the latest rounds. Returns None if the recent trace has no rounds.
+    fn latest(run: RunView<'_>, rounds_max: usize) -> Option<Self> {
+        let mut rounds = latest_rounds(run.player.trace(), ROUNDS_READ_PER_SHOWN * rounds_max);
+
+        // If the store has several replica groups, show the one that voted last.
+        let NodeId(last_leader) = rounds.last()?.leader;
+        let group = run
+            .config
+            .groups()
+            .find(|group| group.contains(&last_leader))
+            .unwrap_or_default();
+        rounds.retain(|round| group.contains(&round.leader.0));
+        let voters: Vec<NodeId> = group.map(NodeId).filter(|node| is_voter(run, *node)).collect();
+
+        // A no-op that was chosen is not worth a column.
+        rounds.retain(|round| !round.is_no_op || round.count_yes(&voters) < majority(&voters));
+        rounds.drain(..rounds.len().saturating_sub(rounds_max));
+        if run.hides_no_ops() {
+            // The usual question names the proposed value, and would reveal that it is a no-op.
+            for round in rounds.iter_mut().filter(|round| round.is_no_op) {
+                round.question = "accept?".into();
+            }
+        }
+        Some(Self { voters, rounds })
+    }
+}
+
+/// Whether a server votes. All servers do, unless the store has dedicated acceptors.
+fn is_voter(run: RunView<'_>, server: NodeId) -> bool {
+    run.config.role(server) == Role::Acceptor || !run.config.has_role(Role::Acceptor)
+}
+
 struct VotesFigure<'a> {
     run: RunView<'a>,
     voters: Vec<NodeId>,
@@ -82,41 +121,19 @@ struct VotesFigure<'a> {
 impl<'a> VotesFigure<'a> {
     /// Selects the rounds to show, and lays them out. Returns None if the recent trace has no rounds.
     fn new(run: RunView<'a>, canvas: &Canvas) -> Option<Self> {
-        let has_acceptors = run.config.has_role(Role::Acceptor);
-        let is_voter = |node: &NodeId| !has_acceptors || run.config.role(*node) == Role::Acceptor;
-        let left = names_width(run, canvas, run.config.server_ids().filter(is_voter));
-
+        let left = names_width(run, canvas);
         let width_min = if canvas.is_narrow() {
             NARROW_COLUMN_WIDTH_MIN
         } else {
             COLUMN_WIDTH_MIN
         };
         let columns_max = floor_to_usize((canvas.width - left) / width_min).max(1);
-        let rounds_max = if run.options.is_file {
+        let rounds_max = if run.options.mode.is_file() {
             columns_max.max(ROUNDS_IN_FILE)
         } else {
             columns_max
         };
-        let mut rounds = latest_rounds(run.player.trace(), ROUNDS_READ_PER_SHOWN * rounds_max);
-
-        // If the store has several replica groups, show the one that voted last.
-        let NodeId(last_leader) = rounds.last()?.leader;
-        let group = run
-            .config
-            .groups()
-            .find(|group| group.contains(&last_leader))
-            .unwrap_or_default();
-        rounds.retain(|round| group.contains(&round.leader.0));
-        let voters: Vec<NodeId> = group.map(NodeId).filter(is_voter).collect();
-
-        // A no-op that was chosen is not worth a column.
-        rounds.retain(|round| !round.is_no_op || round.count_yes(&voters) < majority(&voters));
-        rounds.drain(..rounds.len().saturating_sub(rounds_max));
-        if run.hides_no_ops() {
-            for round in rounds.iter_mut().filter(|round| round.is_no_op) {
-                round.question = "accept?".into();
-            }
-        }
+        let GroupVotes { voters, rounds } = GroupVotes::latest(run, rounds_max)?;
 
         let tables = rounds.len().div_ceil(columns_max).max(1);
         let columns_per_table = rounds.len().div_ceil(tables).max(1);
@@ -170,13 +187,15 @@ impl<'a> VotesFigure<'a> {
     }
 }
 
-fn names_width(run: RunView<'_>, canvas: &Canvas, voters: impl Iterator<Item = NodeId>) -> f64 {
+fn names_width(run: RunView<'_>, canvas: &Canvas) -> f64 {
     let width_min = if canvas.is_narrow() {
         NARROW_NAMES_WIDTH_MIN
     } else {
         NAMES_WIDTH_MIN
     };
-    voters
+    run.config
+        .server_ids()
+        .filter(|node| is_voter(run, *node))
         .map(|node| text_width("strong", run.name(node)) + 2.0 * MARGIN)
         .fold(width_min, f64::max)
 }

@@ -48,7 +48,7 @@ pub(super) struct VoteRound {
     pub(super) is_no_op: bool,
     /// The voters whose promise fails to report a value that they had accepted earlier.
     pub(super) forgetful_voters: Vec<NodeId>,
-    /// Oldest first. Only the last entry of each voter counts.
+    /// What has become of the question to each voter, oldest first. A voter's last entry overrides its earlier ones.
     votes: Vec<(NodeId, Vote)>,
     /// The position in the trace of the first reply or, while there is none, of the first question.
     position: usize,
@@ -78,29 +78,31 @@ impl Vote {
 impl VoteRound {
     /// Creates the round that a question opens.
     fn new(leader: NodeId, id: RoundId, step: RoundStep, position: usize) -> Self {
-        let mut round = Self {
+        let is_no_op = step == RoundStep::Store(None);
+        let first_slot = match step {
+            RoundStep::Ask { first_slot, .. } => first_slot,
+            _ => 0,
+        };
+        let (words, value) = match step {
+            RoundStep::Ask { words, .. } => (words, String::new()),
+            RoundStep::Store(Some(value)) => ("store".into(), value),
+            _ => ("store".into(), "no-op".into()),
+        };
+        let question = match id {
+            RoundId::Accept(_, slot) => format!("slot {slot}: {value}?"),
+            _ => words,
+        };
+        Self {
             leader,
             id,
-            question: "store".into(),
-            value: String::new(),
-            is_no_op: step == RoundStep::Store(None),
+            question,
+            value,
+            is_no_op,
             forgetful_voters: Vec::new(),
             votes: Vec::new(),
             position,
-            first_slot: 0,
-        };
-        match step {
-            RoundStep::Ask { words, first_slot } => {
-                round.question = words;
-                round.first_slot = first_slot;
-            }
-            RoundStep::Store(Some(value)) => round.value = value,
-            _ => round.value = "no-op".into(),
+            first_slot,
         }
-        if let Some(slot) = round.slot() {
-            round.question = format!("slot {slot}: {}?", round.value);
-        }
-        round
     }
 
     /// The slot of the log for which the round proposes a value, if it does.
@@ -144,12 +146,12 @@ impl VoteRound {
 
     fn record_vote(&mut self, voter: NodeId, vote: Vote, position: usize) {
         // A resent question doesn't erase a reply, and a later refusal doesn't take back a yes.
-        let is_superseded = match self.vote(voter) {
+        let keeps_earlier_reply = match self.vote(voter) {
             Some(Vote::Yes(_)) => true,
             Some(Vote::No(_)) => !matches!(vote, Vote::Yes(_)),
             _ => false,
         };
-        if is_superseded {
+        if keeps_earlier_reply {
             return;
         }
 

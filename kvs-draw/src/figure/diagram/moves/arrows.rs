@@ -1,6 +1,6 @@
-//! Draws the messages in a diagram of moves as arrows.
+//! Extends [`Diagram`] to draw the messages in a [diagram of moves](super) as arrows.
 //!
-//! An arrow has the color of the person who sends or receives the message, or else of the message's term or ballot.
+//! An arrow has the color of the client that sends or receives the message, or else of the message's term or ballot.
 //! Drawing an arrow returns a [`MoveArrow`], so that its label can be placed later, after more important labels.
 
 use kvs_process::message::RoundId;
@@ -50,14 +50,14 @@ impl Diagram<'_> {
             };
 
             let term = message_term(flight, &contents.states);
-            let hue = self.hue_of_person(flight).or(term.map(hue_of_term)).unwrap_or("muted");
+            let hue = self.hue_of_client(flight).or(term.map(hue_of_term)).unwrap_or("muted");
             let is_circled = self
                 .run
                 .options
                 .circle
                 .is_some_and(|circle| circle.is_around(arrival.time, flight.to));
             let weight = if is_circled { "thick" } else { "firm" };
-            if arrival.time == self.now.time && !self.run.options.is_file {
+            if arrival.time == self.now.time && !self.run.options.mode.is_file() {
                 // Animate the arrows of the latest move.
                 canvas.arrow(&format!("{hue} {weight} fresh"), line.from, line.to, 0.0);
                 canvas.set_attribute("pathLength", 1);
@@ -78,14 +78,15 @@ impl Diagram<'_> {
         arrows
     }
 
-    /// Returns the line for a message's arrow, which leaves room for a sign at either end.
+    /// Returns the line for a message's arrow, which leaves room for a [`Sign`] at either end.
     fn delivery_line(&self, flight: &TracedFlight<'_>, arrival: Stamp, signs: &[Sign]) -> Option<Segment> {
         let sender = self.across(flight.from)?;
         let receiver = self.across(flight.to)?;
         let direction = (receiver - sender).signum();
         let arrival_along = self.axis.position(arrival);
 
-        // A wide sign sticks out from a vertical line, and would hide the arrowhead.
+        // A wide sign sticks out from a vertical line, and would hide the arrowhead, so end the arrow at its edge. Of
+        // several signs in one place, the one that sorts first is drawn.
         let sign_reach = if self.axis.runs_down {
             signs
                 .iter()
@@ -115,13 +116,14 @@ impl Diagram<'_> {
         let message = flight.message;
         let copies = || contents.events.flights.iter().filter(|other| other.message == message);
 
-        let involves_person = self.hue_of_person(flight).is_some();
-        let mut label = if involves_person {
-            // The bar on the person's line already shows the request and the reply.
+        let involves_client = self.hue_of_client(flight).is_some();
+        let mut label = if involves_client {
+            // The bar on the client's line already shows the request and the reply.
             let is_retry = message.as_request().is_some() && copies().any(|copy| copy.sent < flight.sent);
             if is_retry { "retry".into() } else { String::new() }
         } else if term.is_some() && message.label().round().is_none() {
-            // The signs and cards already show the log entries, so the message's name is enough.
+            // This is a message of a protocol with terms, such as Raft. The servers' lines and cards already show the
+            // log entries that it carries, so its name is enough.
             message.kind().into()
         } else {
             message_words(message)
@@ -146,8 +148,8 @@ impl Diagram<'_> {
         label
     }
 
-    /// Draws a crossed-out message for each step in which a server replies to a person, but none of its messages to
-    /// other servers ever arrive. After such a step, the person knows something that the other servers don't.
+    /// Draws a crossed-out message for each step in which a server replies to a client, but none of its messages to
+    /// other servers ever arrive. After such a step, the client knows something that the other servers don't.
     pub(super) fn draw_undelivered_updates(&self, canvas: &mut Canvas, events: &Events<'_>) -> Vec<MoveArrow> {
         let mut arrows = Vec::new();
         for step in events

@@ -1,6 +1,6 @@
 //! Spaces the moves of a run along a logical time axis.
 //!
-//! Each move gets a column. Columns are evenly spaced, except where the signs on a node's line need more room. The
+//! Each move gets a column. Columns are evenly spaced, except where the [`Sign`]s on a line need more room. The
 //! positions are computed at a natural size first. The layout uses that size to divide up the figure, and
 //! [`MoveColumns::to_axis`] then scales the columns to the room that they were given.
 
@@ -8,9 +8,9 @@ use kvs_process::time::Time;
 use kvs_sim::{Fate, Input};
 
 use super::MoveContents;
-use crate::figure::RunView;
 use crate::figure::diagram::axis::{Axis, AxisOverflow, Knot, LOGICAL_SCALE_MIN};
 use crate::figure::diagram::signs::{SIGN_RADIUS, Sign};
+use crate::figure::{DisplayMode, RunView};
 use crate::geometry::Extent;
 use crate::player::Stamp;
 
@@ -54,23 +54,21 @@ impl MoveColumns {
         self.knots.last().is_some_and(|last| last.stamp > stamp)
     }
 
-    /// Scales the columns to fit on lines of this extent, in a figure of this height.
-    pub(super) fn to_axis(&self, run: RunView<'_>, lines: Extent, height: f64) -> Axis {
+    /// Scales the columns to fit on lines of this extent.
+    pub(super) fn to_axis(&self, run: RunView<'_>, lines: Extent) -> Axis {
         let tail = if self.runs_down { VERTICAL_TAIL } else { HORIZONTAL_TAIL };
         let extent = Extent {
             end: lines.end - tail,
             ..lines
         };
 
-        let shows_whole_run = run.options.is_file || run.options.cursor.is_some();
-        let overflow = if shows_whole_run {
-            AxisOverflow::Squeeze
-        } else {
-            AxisOverflow::Crop
+        let overflow = match run.options.mode {
+            DisplayMode::Screen => AxisOverflow::Crop,
+            DisplayMode::File | DisplayMode::Debugger(_) => AxisOverflow::Squeeze,
         };
         Axis {
             runs_down: self.runs_down,
-            ..Axis::logical(&self.knots, run.now(), extent, overflow, height)
+            ..Axis::logical(&self.knots, run.now(), extent, overflow)
         }
     }
 }
@@ -96,6 +94,7 @@ fn place_columns(
                 .signs
                 .iter()
                 .filter(|sign| sign.node == node && is_in_column(sign.at));
+            // Of several signs in the same place, only the most important one is drawn.
             if let Some(most_important) = signs.min_by_key(|sign| &sign.kind) {
                 // Signs keep their size when the axis is squeezed, so leave extra room for that case.
                 radii.push((node, radius_of(most_important) / LOGICAL_SCALE_MIN));

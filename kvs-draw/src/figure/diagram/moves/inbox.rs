@@ -3,10 +3,13 @@
 //! A waiting message is drawn as a *chip*, a small box that delivers the message when pressed. If the receiver would
 //! answer, the chip also has an *exchange* button, which delivers both the message and its answer. An inbox with more
 //! messages than fit is split into pages. All lengths are in pixels.
+//!
+//! [`Controls`] lists what can be pressed, and this module extends [`Diagram`] with the methods that draw it.
 
 use kvs_process::process::NodeId;
 use kvs_sim::moves::MoveInput;
 
+use super::layout::ButtonPlacement;
 use crate::colors::hue_of_term;
 use crate::figure::canvas::{Canvas, END, LINE, MARGIN, MIDDLE, START, fitted, text_width};
 use crate::figure::diagram::events::{Events, TracedFlight};
@@ -159,7 +162,7 @@ impl Diagram<'_> {
             let hue = if message.is_ignored {
                 "muted"
             } else {
-                self.hue_of_person(flight)
+                self.hue_of_client(flight)
                     .or(message.term.map(hue_of_term))
                     .unwrap_or_default()
             };
@@ -182,7 +185,7 @@ impl Diagram<'_> {
         let name = self.run.name(node);
         let y = inbox.top + TITLE_HEIGHT / 2.0;
 
-        // Below a vertical line, an inbox is too narrow for both texts.
+        // An inbox below a vertical line is too narrow for both its owner's name and the link to more messages.
         if page.others == 0 || !self.axis.runs_down {
             canvas.text(
                 "small muted",
@@ -310,14 +313,14 @@ impl Diagram<'_> {
         canvas.text("small muted", point(x, y + CHIP_LINE_OFFSET), START, &sender);
     }
 
-    /// Draws a server's buttons in an area: in a column if `are_stacked`, and otherwise in a row.
+    /// Draws a server's buttons so that they share an area of its card.
     pub(super) fn draw_buttons(
         &self,
         canvas: &mut Canvas,
         controls: &Controls,
         node: NodeId,
         area: Area,
-        are_stacked: bool,
+        placement: ButtonPlacement,
     ) {
         let offers: Vec<_> = controls
             .offers
@@ -326,29 +329,25 @@ impl Diagram<'_> {
             .filter(|(_, offer)| offer.node == Some(node))
             .collect();
         let share_of = |length: f64| (length + GAP) / offers.len() as f64 - GAP;
-        let width = if are_stacked {
-            area.width()
-        } else {
-            share_of(area.width())
-        };
-        let height = if are_stacked {
-            share_of(area.height()).min(self.target_height())
-        } else {
-            area.height()
-        };
-        let step = if are_stacked {
-            point(0.0, height + GAP)
-        } else {
-            point(width + GAP, 0.0)
+        let (size, step) = match placement {
+            ButtonPlacement::Nowhere => return,
+            ButtonPlacement::BelowFields => {
+                let width = share_of(area.width());
+                (point(width, area.height()), point(width + GAP, 0.0))
+            }
+            ButtonPlacement::BesideFields => {
+                let height = share_of(area.height()).min(self.target_height());
+                (point(area.width(), height), point(0.0, height + GAP))
+            }
         };
 
         for (slot, (index, offer)) in offers.into_iter().enumerate() {
-            let button = Area::from_corner(point(area.left, area.top) + step * slot as f64, width, height);
+            let button = Area::from_corner(point(area.left, area.top) + step * slot as f64, size.x, size.y);
             if controls.hinted.as_ref() == Some(&offer.action) {
                 canvas.hint_at(button, TARGET_CORNER_RADIUS);
             }
             canvas.rounded("button", button, TARGET_CORNER_RADIUS);
-            draw_wrapped_text(canvas, button.middle(), width - BUTTON_TEXT_PADDING, &offer.label);
+            draw_wrapped_text(canvas, button.middle(), size.x - BUTTON_TEXT_PADDING, &offer.label);
             canvas.button(
                 button,
                 format!("{}: {}", self.run.name(node), offer.label),
@@ -385,6 +384,7 @@ fn draw_exchange_icon(canvas: &mut Canvas, area: Area, hue: &str) {
 }
 
 fn draw_wrapped_text(canvas: &mut Canvas, center: Point, width: f64, text: &str) {
+    // `wrapped` measures in ems, and an em dash is one em wide.
     let em = text_width("bold", "—");
     let lines = wrapped(text, width / em);
     let first_y = center.y - (lines.len() as f64 - 1.0) * BUTTON_LINE_HEIGHT / 2.0;

@@ -30,6 +30,7 @@ const WIDE_CARD_WIDTH: f64 = 1.15 * cards::WIDTH;
 const LINES_WITH_BUTTONS_BELOW_MAX: usize = 3;
 const BUTTON_COLUMN_WIDTH: f64 = 72.0;
 
+/// Vertical lines reach down at least this far, even if the figure then exceeds the available height.
 const VERTICAL_END_MIN: f64 = 110.0;
 /// The gap between a vertical line and the inbox at its end.
 const VERTICAL_END_GAP: f64 = 3.0 * MARGIN;
@@ -80,9 +81,36 @@ pub(super) enum ButtonPlacement {
     BesideFields,
 }
 
+impl ButtonPlacement {
+    fn for_horizontal_lines(run: RunView<'_>, contents: &MoveContents<'_>) -> Self {
+        if !has_buttons(run, contents.moves) {
+            Self::Nowhere
+        } else if contents.nodes.len() > LINES_WITH_BUTTONS_BELOW_MAX {
+            Self::BesideFields
+        } else {
+            Self::BelowFields
+        }
+    }
+
+    /// Returns the area for the buttons in a card at the end of a horizontal line.
+    fn area_in(self, card: Area, fields_width: f64) -> Area {
+        let inner = card.shrunk(cards::PADDING);
+        match self {
+            Self::BesideFields => Area {
+                left: card.left + fields_width,
+                ..inner
+            },
+            Self::BelowFields | Self::Nowhere => Area {
+                top: inner.bottom - MOUSE_TARGET_HEIGHT,
+                ..inner
+            },
+        }
+    }
+}
+
 impl MoveLayout {
     pub(super) fn new(run: RunView<'_>, width: f64, contents: &MoveContents<'_>, columns: &MoveColumns) -> Self {
-        if run.options.cursor.is_some() {
+        if run.options.mode.is_debugger() {
             Self::for_debugger(run, width, contents, columns)
         } else if columns.runs_down {
             Self::vertical(run, width, contents, columns)
@@ -95,13 +123,7 @@ impl MoveLayout {
         let MoveContents {
             moves, nodes, servers, ..
         } = contents;
-        let button_placement = if !has_buttons(run, moves) {
-            ButtonPlacement::Nowhere
-        } else if nodes.len() > LINES_WITH_BUTTONS_BELOW_MAX {
-            ButtonPlacement::BesideFields
-        } else {
-            ButtonPlacement::BelowFields
-        };
+        let button_placement = ButtonPlacement::for_horizontal_lines(run, contents);
 
         let fields_width = if width > WIDE_FIGURE_WIDTH {
             WIDE_CARD_WIDTH
@@ -128,18 +150,7 @@ impl MoveLayout {
             card_width,
             card_height,
         );
-        let inner = card.shrunk(cards::PADDING);
-        let buttons = if button_placement == ButtonPlacement::BesideFields {
-            Area {
-                left: card.left + fields_width,
-                ..inner
-            }
-        } else {
-            Area {
-                top: inner.bottom - MOUSE_TARGET_HEIGHT,
-                ..inner
-            }
-        };
+        let buttons = button_placement.area_in(card, fields_width);
         let inbox_center = point(card.left - MARGIN - inbox::WIDTH / 2.0, first_line);
         let inbox = Area::around(inbox_center, inbox::WIDTH, pitch - MARGIN);
         let leftmost = if moves.controls.is_some() { inbox } else { card };
@@ -175,17 +186,10 @@ impl MoveLayout {
 
         let buttons_height = if has_buttons { TOUCH_TARGET_HEIGHT + MARGIN } else { 0.0 };
         let card_height = cards::height(run, servers, pitch - MARGIN) + buttons_height;
-        let inbox_height = if moves.controls.is_some() {
-            inbox::TITLE_HEIGHT + VERTICAL_INBOX_SLOTS * (TOUCH_TARGET_HEIGHT + inbox::GAP) + 1.0
-        } else if let Some(legend) = legend(run, moves) {
-            let text_lines = (text_width(LEGEND_LOOK, &legend) / (width - 4.0 * MARGIN)).ceil();
-            NOTE_HEIGHT * text_lines - MARGIN
-        } else {
-            0.0
-        };
+        let inbox_height = vertical_inbox_height(run, width, moves);
         let height_below_lines = VERTICAL_END_GAP + inbox_height + MARGIN + card_height + CARD_MARGIN;
 
-        let preferred_end = if run.options.is_file {
+        let preferred_end = if run.options.mode.is_file() {
             HEADER_HEIGHT + FILE_STRETCH * columns.length() + VERTICAL_SPACING
         } else {
             run.options.height - height_below_lines
@@ -256,7 +260,7 @@ impl MoveLayout {
 
 /// Whether the lines should be vertical, given the natural length that horizontal lines would have.
 pub(super) fn should_run_down(run: RunView<'_>, width: f64, horizontal_length: f64) -> bool {
-    if run.options.cursor.is_some() {
+    if run.options.mode.is_debugger() {
         // The debugger shows the whole run. A long run is easier to read if it scrolls down than if it is squeezed.
         width < DEBUGGER_HORIZONTAL_WIDTH_MIN.max(DEBUGGER_SCALE_MIN * horizontal_length)
     } else {
@@ -269,11 +273,23 @@ pub(super) fn should_run_down(run: RunView<'_>, width: f64, horizontal_length: f
 /// Next to the circle, the sentence would cover arrows, so it replaces the inboxes once the puzzle is over. An exported
 /// file needs no legend, because its longer lines leave room next to the circle.
 pub(super) fn legend(run: RunView<'_>, moves: &MoveOptions) -> Option<String> {
-    if moves.controls.is_some() || run.options.is_file {
+    if moves.controls.is_some() || run.options.mode.is_file() {
         return None;
     }
     let circle = run.options.circle?;
     Some(format!("{} {}", run.name(circle.node), circle.label.as_ref()?))
+}
+
+/// Returns the height of the inboxes below vertical lines, or of the [`legend`] that takes their place.
+fn vertical_inbox_height(run: RunView<'_>, width: f64, moves: &MoveOptions) -> f64 {
+    if moves.controls.is_some() {
+        inbox::TITLE_HEIGHT + VERTICAL_INBOX_SLOTS * (TOUCH_TARGET_HEIGHT + inbox::GAP) + 1.0
+    } else if let Some(legend) = legend(run, moves) {
+        let text_lines = (text_width(LEGEND_LOOK, &legend) / (width - 4.0 * MARGIN)).ceil();
+        NOTE_HEIGHT * text_lines - MARGIN
+    } else {
+        0.0
+    }
 }
 
 /// Whether any server's card has a button.

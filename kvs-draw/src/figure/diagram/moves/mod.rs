@@ -4,6 +4,9 @@
 //! matters. [`columns`] gives each move a position on a logical time axis, and [`layout`] divides up the figure.
 //! Delivered messages are drawn as [`arrows`], while the others wait in an [`inbox`] at the end of their receiver's
 //! line. The [`ruler`] numbers the moves, and [`remarks`] explain what the servers do.
+//!
+//! This module builds the [`Diagram`], and draws those parts in order. It also collects the [signs](super::signs): the
+//! icons and short labels on a server's line that stand for events such as a timeout or a crash.
 
 mod arrows;
 mod columns;
@@ -23,10 +26,10 @@ use self::layout::{ButtonPlacement, FOOTER_HEIGHT, LEGEND_LOOK, LineEnd, MoveLay
 use self::ruler::HANDLE_RADIUS;
 use super::events::{Events, TimerEvent, TracedFlight};
 use super::signs::{SIGN_RADIUS, Sign, SignKind, TokenLabel, state_change_signs};
-use super::{Axis, Diagram, cards, servers_among};
-use crate::figure::RunView;
+use super::{Diagram, cards, servers_among};
 use crate::figure::canvas::{Canvas, MARGIN};
 use crate::figure::faults::describe_clock;
+use crate::figure::{FigureGeometry, RunView};
 use crate::geometry::{Area, Point};
 use crate::player::{RecordedState, Stamp};
 
@@ -40,21 +43,25 @@ pub struct MoveOptions {
     pub instants: Vec<Time>,
     /// How many of the first moves only set up the puzzle. The moves after them are numbered.
     pub setup_moves: usize,
-    /// Whether people have lines of their own.
+    /// Whether the clients, who appear as people, have lines of their own.
     pub shows_people: bool,
     /// The moves that the reader can make. None if the reader can't play on from here.
     pub controls: Option<Controls>,
 }
 
-/// Draws the diagram, and returns its time axis.
-pub(super) fn draw(run: RunView<'_>, canvas: &mut Canvas, states: &[RecordedState], moves: &MoveOptions) -> Axis {
+pub(super) fn draw(
+    run: RunView<'_>,
+    canvas: &mut Canvas,
+    states: &[RecordedState],
+    moves: &MoveOptions,
+) -> FigureGeometry {
     let contents = MoveContents::new(run, states, moves);
     let mut columns = MoveColumns::horizontal(run, &contents);
     if layout::should_run_down(run, canvas.width, columns.length()) {
         columns = MoveColumns::vertical(run, &contents);
     }
     let layout = MoveLayout::new(run, canvas.width, &contents, &columns);
-    let axis = columns.to_axis(run, layout.lines, layout.height);
+    let axis = columns.to_axis(run, layout.lines);
 
     let now = run.now();
     let lines_end = layout.lines.end;
@@ -71,6 +78,7 @@ pub(super) fn draw(run: RunView<'_>, canvas: &mut Canvas, states: &[RecordedStat
         nodes: contents.nodes.clone(),
         first_line: layout.first_line,
         pitch: layout.pitch,
+        height: layout.height,
         faults: Vec::new(),
         is_crowded: false,
     };
@@ -78,11 +86,14 @@ pub(super) fn draw(run: RunView<'_>, canvas: &mut Canvas, states: &[RecordedStat
     diagram.draw_lines(canvas, layout.lines);
     diagram.describe_requests(canvas, &contents.events.bars);
     diagram.draw_ruler(canvas, moves);
-    if run.options.cursor.is_none() {
+    if !run.options.mode.is_debugger() {
         diagram.draw_line_ends(canvas, &contents, &layout.line_end);
     }
     diagram.draw_moves(canvas, &contents, &layout, states);
-    diagram.into_axis()
+    FigureGeometry {
+        height: layout.height,
+        axis: Some(diagram.into_axis()),
+    }
 }
 
 /// Everything that a diagram of moves shows, before it is laid out.
@@ -143,17 +154,17 @@ impl<'a> MoveContents<'a> {
     }
 }
 
-/// Returns the nodes that get a line: the first person, the servers, and then the other people. Never empty.
+/// Returns the nodes that get a line: the first client, the servers, and then the other clients. Never empty.
 fn nodes_with_lines(run: RunView<'_>, events: &Events<'_>, moves: &MoveOptions) -> Vec<NodeId> {
-    let has_request = |person: NodeId| events.bars.iter().any(|bar| bar.operation.client() == person);
-    let mut people = run
+    let has_request = |client: NodeId| events.bars.iter().any(|bar| bar.operation.client() == client);
+    let mut clients = run
         .config
         .client_ids()
-        .filter(|person| moves.shows_people && has_request(*person));
-    let first_person = people.next();
+        .filter(|client| moves.shows_people && has_request(*client));
+    let first_client = clients.next();
     let servers = run.config.server_ids().filter(|server| !run.hides(*server));
 
-    let nodes: Vec<NodeId> = first_person.into_iter().chain(servers).chain(people).collect();
+    let nodes: Vec<NodeId> = first_client.into_iter().chain(servers).chain(clients).collect();
     if nodes.is_empty() { vec![NodeId(0)] } else { nodes }
 }
 
@@ -230,8 +241,7 @@ impl Diagram<'_> {
 
             let card = shifted(first.card);
             let buttons = shifted(first.buttons);
-            let are_stacked = first.button_placement == ButtonPlacement::BesideFields;
-            let fields = if are_stacked {
+            let fields = if first.button_placement == ButtonPlacement::BesideFields {
                 Area {
                     right: buttons.left,
                     ..card
@@ -242,7 +252,7 @@ impl Diagram<'_> {
             cards::draw_frame(self.run, canvas, node, card);
             cards::draw_contents(self.run, canvas, node, fields);
             if let Some(controls) = controls {
-                self.draw_buttons(canvas, controls, node, buttons, are_stacked);
+                self.draw_buttons(canvas, controls, node, buttons, first.button_placement);
             }
         }
     }
@@ -264,15 +274,16 @@ impl Diagram<'_> {
         } = contents;
         let bands: Vec<_> = servers
             .iter()
-            .map(|server| self.draw_bands(canvas, *server, states))
+            .map(|server| self.draw_status_bands(canvas, *server, states))
             .collect();
         let mut arrows = self.draw_deliveries(canvas, contents);
+        // Once the reader can't play on, there are no inboxes to show the messages that never arrived.
         if moves.controls.is_none() && self.run.options.circle.is_some() {
             arrows.extend(self.draw_undelivered_updates(canvas, events));
         }
 
         let circle_center = self.draw_circle(canvas, &events.marks);
-        if let Some(cursor) = self.run.options.cursor {
+        if let Some(cursor) = self.run.options.mode.cursor() {
             self.draw_signs(canvas, signs, circle_center);
             let far_edge = if self.axis.runs_down {
                 canvas.width - HANDLE_RADIUS
@@ -292,7 +303,7 @@ impl Diagram<'_> {
         }
         self.draw_requests(canvas, &events.bars);
         for server_bands in &bands {
-            self.label_bands(canvas, server_bands);
+            self.label_status_bands(canvas, server_bands);
         }
         self.quote_marks(canvas, contents);
 

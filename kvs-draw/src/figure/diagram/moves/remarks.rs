@@ -1,6 +1,6 @@
-//! The remarks beside the servers' lines in a diagram of moves.
+//! Extends [`Diagram`] with the remarks beside the servers' lines in a [diagram of moves](super).
 //!
-//! A remark shows either a server's reply to a person, or a *mark*: a short note that the server has left in the trace
+//! A remark shows either a server's reply to a client, or a *mark*: a short note that the server has left in the trace
 //! to explain a step. Remarks are left out if they don't fit, so the newest are placed first.
 
 use super::MoveContents;
@@ -11,7 +11,7 @@ use crate::figure::diagram::events::{Events, MarkEvent};
 use crate::figure::diagram::states::state_at;
 
 impl Diagram<'_> {
-    /// Writes the replies to people who have no line, each beside the server that sent it.
+    /// Writes the replies to clients that have no line, each beside the server that sent it.
     pub(super) fn label_replies(&self, canvas: &mut Canvas, events: &Events<'_>) {
         for flight in events.flights.iter().rev() {
             if self.nodes.contains(&flight.to) || !self.shows(flight.sent) {
@@ -51,7 +51,7 @@ impl Diagram<'_> {
         let mut quoted_step = None;
         for &event in contents.events.marks.iter().rev() {
             let MarkEvent { at, node, mark } = event;
-            if !self.shows(at) || !self.has_room_for_mark(event, contents) || self.is_mark_redundant(event, contents) {
+            if !self.shows(at) || !self.deserves_room(event, contents) || self.is_mark_redundant(event, contents) {
                 continue;
             }
             let step = Some((at.time, node));
@@ -75,9 +75,11 @@ impl Diagram<'_> {
         }
     }
 
-    /// The marks of the latest move and of the circled move always get room. Other marks don't on a narrow screen, or
-    /// if they belong to the puzzle's setup and the reader has made a move since.
-    fn has_room_for_mark(&self, event: MarkEvent, contents: &MoveContents<'_>) -> bool {
+    /// Whether a mark is important enough to take up room.
+    ///
+    /// The marks of the latest move and of the circled move always are. The others are left out on a narrow screen,
+    /// and those from the puzzle's setup disappear once the reader has made a move.
+    fn deserves_room(&self, event: MarkEvent, contents: &MoveContents<'_>) -> bool {
         let options = self.run.options;
         let time = event.at.time;
         if time == self.now.time || options.circle.is_some_and(|circle| circle.at == time) {
@@ -86,7 +88,7 @@ impl Diagram<'_> {
 
         let first_move = contents.moves.instants.get(contents.moves.setup_moves);
         let is_in_finished_setup = first_move.is_some_and(|&first| time < first && first <= self.now.time);
-        let is_narrow_screen = self.axis.runs_down && !options.is_file;
+        let is_narrow_screen = self.axis.runs_down && !options.mode.is_file();
         !is_in_finished_setup && !is_narrow_screen
     }
 
@@ -101,7 +103,7 @@ impl Diagram<'_> {
         }
 
         // In an exported picture of a healthy run, it is enough to see the server's state change.
-        let is_healthy_export = options.is_file && options.circle.is_none();
+        let is_healthy_export = options.mode.is_file() && options.circle.is_none();
         is_healthy_export && state_at(&contents.states, node, at).is_some_and(|state| state.stamp() == at)
     }
 }

@@ -1,10 +1,11 @@
-//! The ruler along the edge of a diagram of moves.
+//! Extends [`Diagram`] with the ruler along the edge of a [diagram of moves](super).
 //!
 //! It numbers the reader's moves, and separates them from the moves that set up the puzzle. It also has a slider that
 //! marks the current moment, and that the reader can drag to go back. All lengths are in pixels.
 
 use super::MoveOptions;
 use super::layout::FOOTER_HEIGHT;
+use crate::figure::DisplayMode;
 use crate::figure::canvas::{Canvas, END, LINE, MARGIN, MIDDLE, START};
 use crate::figure::diagram::Diagram;
 use crate::figure::labels::{Spot, spot};
@@ -21,7 +22,7 @@ const TEXT_LOOK: &str = "small muted";
 impl Diagram<'_> {
     pub(super) fn draw_ruler(&self, canvas: &mut Canvas, moves: &MoveOptions) {
         let moves_made = moves.instants.partition_point(|instant| *instant <= self.now.time);
-        let has_slider = !self.run.options.is_file && self.run.options.cursor.is_none();
+        let has_slider = matches!(self.run.options.mode, DisplayMode::Screen);
         if has_slider {
             self.draw_slider(canvas, moves_made, moves.instants.len());
         }
@@ -42,7 +43,7 @@ impl Diagram<'_> {
         if self.axis.runs_down {
             canvas.width - HANDLE_RADIUS - HANDLE_MARGIN
         } else {
-            self.axis.height - FOOTER_HEIGHT / 2.0
+            self.height - FOOTER_HEIGHT / 2.0
         }
     }
 

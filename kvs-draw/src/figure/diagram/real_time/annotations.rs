@@ -1,4 +1,4 @@
-//! The explanatory texts in a diagram in real time.
+//! Extends [`Diagram`] with the explanatory texts of a run in real time.
 //!
 //! These are the times along the bottom edge, the notes that a scene's author has written, and the *marks*: short notes
 //! that nodes leave in the trace to explain their steps. All lengths are in pixels.
@@ -8,7 +8,7 @@ use crate::figure::diagram::axis::Knot;
 use crate::figure::diagram::events::MarkEvent;
 use crate::figure::diagram::{Diagram, LABEL_OFFSET};
 use crate::figure::labels::spot;
-use crate::figure::{FigureNote, format_duration};
+use crate::figure::{DisplayMode, FigureNote, format_duration};
 use crate::geometry::{Point, point};
 
 /// The least distance between two labeled ticks on the axis.
@@ -21,30 +21,36 @@ const NOW_DOT_RADIUS: f64 = 4.0;
 impl Diagram<'_> {
     /// Draws a vertical line at the current moment or at the debugger's cursor, and labels the axis with times.
     pub(super) fn draw_times(&self, canvas: &mut Canvas) {
-        let label_y = self.axis.height - 2.0 * MARGIN;
+        let label_y = self.height - 2.0 * MARGIN;
         let tick_y = label_y - TICK_LABEL_OFFSET;
 
-        if let Some(cursor) = self.run.options.cursor {
-            self.draw_cursor(canvas, cursor, tick_y - MARGIN);
-            let x = self.axis.position(cursor.chosen.stamp());
-            canvas.text(
-                "",
-                point(x, label_y),
-                MIDDLE,
-                &format_duration(cursor.chosen.at.as_us()),
-            );
-        } else if !self.run.options.is_file || self.now.time < self.run.player.horizon() {
-            let x = self.now_along;
-            canvas.line("stroke now", &[point(x, MARGIN / 2.0), point(x, tick_y)]);
-            canvas.dot("solid now", point(x, tick_y), NOW_DOT_RADIUS);
-            canvas.text("", point(x, label_y), MIDDLE, &format_duration(self.now.time.as_us()));
+        match self.run.options.mode {
+            DisplayMode::Debugger(cursor) => {
+                self.draw_cursor(canvas, cursor, tick_y - MARGIN);
+                let x = self.axis.position(cursor.chosen.stamp());
+                canvas.text(
+                    "",
+                    point(x, label_y),
+                    MIDDLE,
+                    &format_duration(cursor.chosen.at.as_us()),
+                );
+            }
+            // If a file shows the run up to its end, there is no future to separate from the past.
+            DisplayMode::File if self.now.time >= self.run.player.horizon() => {}
+            DisplayMode::Screen | DisplayMode::File => {
+                let x = self.now_along;
+                canvas.line("stroke now", &[point(x, MARGIN / 2.0), point(x, tick_y)]);
+                canvas.dot("solid now", point(x, tick_y), NOW_DOT_RADIUS);
+                canvas.text("", point(x, label_y), MIDDLE, &format_duration(self.now.time.as_us()));
+            }
         }
-        if self.run.options.is_file {
+        if self.run.options.mode.is_file() {
             canvas.text("muted aside", point(MARGIN, label_y), START, "not to scale");
         }
         self.draw_ticks(canvas, tick_y, label_y);
     }
 
+    /// Labels some of the axis's [`Knot`]s, the moments that have a fixed position, with their times.
     fn draw_ticks(&self, canvas: &mut Canvas, tick_y: f64, label_y: f64) {
         let mut previous_x = f64::MIN;
         for &Knot { stamp, position: x } in &self.axis.knots {
@@ -83,8 +89,8 @@ impl Diagram<'_> {
     /// Writes the marks so far beside their nodes' lines, without repeating a text.
     pub(super) fn draw_marks(&self, canvas: &mut Canvas, marks: &[MarkEvent]) {
         for &MarkEvent { at, node, mark } in marks.iter().filter(|event| event.at <= self.now) {
-            // A scene that focuses on chosen fields may disable rules that the book hasn't introduced yet, so don't
-            // mention disabled rules there.
+            // Some marks say that a node has skipped a safety rule that is switched off. Hide them in a scene that
+            // chooses which fields to show, because it may switch off rules that the book hasn't introduced yet.
             if !self.run.options.card.is_empty() && self.run.config.rule_of(mark).is_some() {
                 continue;
             }
@@ -117,7 +123,7 @@ impl Diagram<'_> {
         ];
 
         // An exported picture of a healthy run leaves a mark out rather than let an arrow cross it.
-        if self.run.options.is_file && self.run.options.circle.is_none() {
+        if self.run.options.mode.is_file() && self.run.options.circle.is_none() {
             canvas.clear_label("muted aside", text, &spots);
         } else {
             canvas.label("muted aside", text, &spots);

@@ -1,45 +1,40 @@
-//! Draws the messages of a run in real time as arrows between the nodes' lines.
+//! Extends [`Diagram`] to draw the messages of a run in real time as arrows between the nodes' lines.
 //!
 //! This takes two passes. [`Diagram::place_arrows`] computes where the arrows run, so that all other labels can avoid
-//! them. Later, [`Diagram::draw_arrows`] draws them and labels them in the room that is left. A message in flight is
-//! drawn as far as it has come, and a lost message ends in a cross. All lengths are in pixels.
+//! them. Later, [`Diagram::draw_arrows`] draws them, and puts [their labels](super::arrow_labels) in the room that is
+//! left. A message in flight is drawn as far as it has come, and a lost message ends in a cross.
+//!
+//! Throughout, `changes` are the recorded states in which a server's values or role changed. All lengths are in pixels.
 
 use kvs_process::message::Color;
 use kvs_process::process::NodeId;
 use kvs_process::store::invariant::LossReason;
 
-use crate::figure::canvas::{Canvas, END, LINE, MARGIN, START};
+use super::arrow_labels::keep_arrowheads_clear;
+use crate::figure::canvas::Canvas;
 use crate::figure::diagram::bands::has_term_or_field;
 use crate::figure::diagram::events::{Events, TracedFlight};
 use crate::figure::diagram::states::state_at;
-use crate::figure::diagram::words::message_words;
 use crate::figure::diagram::{Diagram, HALF_STRIP};
 use crate::figure::faults::FaultTarget;
-use crate::figure::labels::{Spot, spot};
 use crate::geometry::{Point, Segment, point};
 use crate::player::{RecordedState, Stamp};
 
-/// The places to try for an arrow's label, best first, as fractions of the arrow's length.
-const LABEL_FRACTIONS: [f64; 9] = [0.5, 0.62, 0.38, 0.72, 0.28, 0.82, 0.18, 0.9, 0.1];
-/// Like [`LABEL_FRACTIONS`], for a lost message, whose label belongs near its cross.
-const LOST_LABEL_FRACTIONS: [f64; 9] = [1.0, 0.9, 0.8, 0.7, 0.6, 0.5, 0.4, 0.3, 0.2];
 /// A message that the network drops ends after this fraction of its way.
 const LOST_FRACTION: f64 = 0.55;
 const LOST_WIDTH_MIN: f64 = 10.0;
-/// A label that is closer than this to a node's line seems to belong to that line.
-const LINE_CLEARANCE: f64 = HALF_STRIP + 6.0;
-/// The least distance between lines that leaves room for labels between them.
-const PITCH_FOR_LABELS_MIN: f64 = 4.0 * HALF_STRIP + LINE;
+/// The gap between an arrow and a node's line where nothing is drawn on that line.
+const BARE_LINE_GAP: f64 = 1.0;
 
 /// The arrow of a message, as of the current moment.
 pub(super) struct FlightArrow<'a> {
-    flight: &'a TracedFlight<'a>,
+    pub(super) flight: &'a TracedFlight<'a>,
     /// The messages in the diagram that were sent before this one.
-    earlier: &'a [TracedFlight<'a>],
-    line: Segment,
-    is_lost: bool,
+    pub(super) earlier: &'a [TracedFlight<'a>],
+    pub(super) line: Segment,
+    pub(super) is_lost: bool,
     /// Whether the message has taken longer than it was scheduled to.
-    is_late: bool,
+    pub(super) is_late: bool,
     /// Whether the message is late, and still hasn't arrived.
     is_held: bool,
     /// The color of the message's client, or of the new value that it brings to a server. Empty if it has neither.
@@ -114,7 +109,7 @@ impl Diagram<'_> {
             is_late,
             is_held: is_late && ended.is_none(),
             hue: self
-                .hue_of_person(flight)
+                .hue_of_client(flight)
                 .or_else(|| self.hue_of_new_value(flight, changes))
                 .unwrap_or_default(),
         })
@@ -130,7 +125,7 @@ impl Diagram<'_> {
         if has_fault || has_band || !self.run.config.is_server(node) {
             HALF_STRIP
         } else {
-            1.0
+            BARE_LINE_GAP
         }
     }
 
@@ -178,26 +173,11 @@ impl Diagram<'_> {
         events: &Events<'_>,
         changes: &[&RecordedState],
     ) {
-        if self.run.config.replication().waits_for_all() && !self.run.options.is_file {
-            for arrow in arrows.iter().rev() {
-                if let Some(text) = self.describe_copies(arrow.flight, events, changes) {
-                    canvas.label("good strong", &text, &self.spots_beside_arrow(arrow));
-                }
-            }
+        if self.run.config.replication().waits_for_all() && !self.run.options.mode.is_file() {
+            self.label_confirmations(canvas, &arrows, events, changes);
         }
-
-        // A label just past an arrowhead seems to belong to that arrow. Keep the spot empty, unless the receiver has
-        // left a mark about this message.
         if self.is_roomy_export() {
-            for FlightArrow { flight, line, .. } in &arrows {
-                let has_mark = events
-                    .marks
-                    .iter()
-                    .any(|mark| Some(mark.at) == flight.ended && mark.node == flight.to);
-                if !has_mark {
-                    canvas.reserve(line.to + point(0.0, HALF_STRIP.copysign(line.to.y - line.from.y)));
-                }
-            }
+            keep_arrowheads_clear(canvas, &arrows, events);
         }
 
         // Duplicates and losses go first, so that their labels get the best spots.
@@ -205,39 +185,6 @@ impl Diagram<'_> {
         for arrow in &arrows {
             self.draw_arrow(canvas, arrow);
         }
-    }
-
-    fn is_roomy_export(&self) -> bool {
-        self.run.options.is_file && !self.is_crowded
-    }
-
-    /// If `reply` confirms a write, returns a text that names the other servers that already held the value.
-    fn describe_copies(
-        &self,
-        reply: &TracedFlight<'_>,
-        events: &Events<'_>,
-        changes: &[&RecordedState],
-    ) -> Option<String> {
-        let response = reply.message.as_response()?;
-        if !response.result.is_confirmation() || reply.sent > self.now {
-            return None;
-        }
-        let puts = events.bar(response.id)?.operation.op().puts();
-        let (key, value) = puts.first()?;
-
-        let mut others = Vec::new();
-        for node in self.run.config.server_ids() {
-            if node != reply.from
-                && let Some(state) = state_at(changes, node, reply.sent)
-                && state
-                    .values
-                    .iter()
-                    .any(|stored| stored.key == key.to_string() && stored.value == value.to_string())
-            {
-                others.push(self.run.name(node));
-            }
-        }
-        (!others.is_empty()).then(|| format!("after the copy on {}", others.join(", ")))
     }
 
     fn draw_arrow(&self, canvas: &mut Canvas, arrow: &FlightArrow<'_>) {
@@ -287,131 +234,5 @@ impl Diagram<'_> {
             self.run.name(flight.to)
         );
         canvas.tooltip(flight.message.label().after(&title));
-    }
-
-    fn label_arrow(&self, canvas: &mut Canvas, arrow: &FlightArrow<'_>, arrow_look: &str) {
-        let FlightArrow { flight, earlier, .. } = arrow;
-        let Some(text) = self.arrow_text(canvas, arrow) else {
-            return;
-        };
-        let (full_text, look) = if arrow.is_lost {
-            (format!("{text}, lost"), "bad")
-        } else if arrow.is_late {
-            (
-                format!("{text}, delayed"),
-                if flight.is_duplicate { "bad strong" } else { arrow_look },
-            )
-        } else {
-            (text.clone(), arrow_look)
-        };
-        if self.is_roomy_export() {
-            canvas.describe(&format!(
-                "{} to {}: {full_text}",
-                self.run.name(flight.from),
-                self.run.name(flight.to)
-            ));
-        }
-
-        // Don't repeat a label, except in an exported file that has plenty of room.
-        let spots = self.spots_beside_arrow(arrow);
-        if canvas.has_text(&full_text) {
-            if self.is_roomy_export() && earlier.last().is_none_or(|previous| previous.sent != flight.sent) {
-                canvas.clear_label(look, &full_text, &spots);
-            }
-            return;
-        }
-
-        // Try shorter and shorter texts, until one fits where no arrow crosses it.
-        let mut choices = vec![full_text.as_str(), &text];
-        if let Some((name, contents)) = text.split_once(": ") {
-            // If another label already names this kind of message, the contents are more informative than the name.
-            let is_named = earlier
-                .iter()
-                .any(|other| other.message.kind() == name && canvas.has_text(&message_words(other.message)));
-            choices.push(if is_named { contents } else { name });
-        }
-        for choice in choices {
-            if canvas.clear_label(look, choice, &spots) {
-                return;
-            }
-        }
-
-        // As a last resort, let arrows cross the label. An ordinary acknowledgment isn't worth that.
-        let is_ordinary_ack = flight.message.label().look().color == Color::Ack && !arrow.is_lost && !arrow.is_late;
-        if !is_ordinary_ack {
-            canvas.label(look, &full_text, &spots);
-        }
-    }
-
-    /// Returns the text for an arrow's label, or None if the arrow should have no label.
-    fn arrow_text(&self, canvas: &Canvas, arrow: &FlightArrow<'_>) -> Option<String> {
-        let FlightArrow {
-            flight,
-            earlier,
-            is_lost,
-            ..
-        } = *arrow;
-        let message = flight.message;
-        let is_same = |other: &TracedFlight<'_>| other.from == flight.from && other.message == message;
-        if flight.is_duplicate {
-            return Some(format!("duplicate of {}", message.label().brief()));
-        }
-
-        // The client's bar already shows the request and the reply, so they only get a label if something is unusual.
-        if message.as_request().is_some() {
-            if earlier.iter().any(is_same) {
-                return Some("retry, same ID".into());
-            }
-            return is_lost.then(|| "request".into());
-        }
-        if message.as_response().is_some() {
-            return is_lost.then(|| format!("reply “{message}”"));
-        }
-
-        // One label is enough for all messages of a broadcast.
-        if earlier
-            .last()
-            .is_some_and(|previous| previous.sent == flight.sent && is_same(previous))
-        {
-            return None;
-        }
-        // Apart from losses, a crowded diagram labels only the first message of each kind, or none if it is narrow.
-        let is_first_of_kind = || earlier.iter().all(|other| other.message.kind() != message.kind());
-        if self.is_crowded && !is_lost && (canvas.is_narrow() || !is_first_of_kind()) {
-            return None;
-        }
-
-        let text = message_words(message);
-        Some(if self.run.hides_no_ops() {
-            text.replace(": no-op", "")
-        } else {
-            text
-        })
-    }
-
-    /// Returns the spots for an arrow's label, best first.
-    fn spots_beside_arrow(&self, FlightArrow { line, is_lost, .. }: &FlightArrow<'_>) -> Vec<Spot> {
-        // Only a corner of the label comes close to the arrow, so the two don't overlap at any slope.
-        let rise = if line.to.y > line.from.y {
-            LINE / 2.0
-        } else {
-            -LINE / 2.0
-        };
-        let fractions = if *is_lost {
-            LOST_LABEL_FRACTIONS
-        } else {
-            LABEL_FRACTIONS
-        };
-        let mut spots = Vec::new();
-        for fraction in fractions {
-            let Point { x, y } = line.at(fraction);
-            spots.extend([spot(x + MARGIN, y - rise, START), spot(x - MARGIN, y + rise, END)]);
-        }
-
-        let is_between_lines = |spot: &Spot| self.distance_to_nearest_line(spot.at) > LINE_CLEARANCE;
-        if self.pitch >= PITCH_FOR_LABELS_MIN && spots.iter().any(is_between_lines) {
-            spots.retain(is_between_lines);
-        }
-        spots
     }
 }

@@ -1,6 +1,6 @@
-//! Draws the faults in a diagram in real time as red bands that last as long as the fault.
+//! Extends [`Diagram`] to show the faults of a run in real time, as red shading that lasts as long as the fault.
 //!
-//! The band of a node's fault, such as a crash, lies on that node's line. A partition is a thinner band, a *wall*,
+//! A node's fault, such as a crash, shades that node's line. A partition is a thinner stretch of shading, a *wall*,
 //! between the lines that it separates. All lengths are in pixels.
 
 use kvs_process::process::NodeId;
@@ -12,13 +12,13 @@ use crate::figure::labels::{Spot, spot};
 use crate::geometry::{Area, Extent};
 use crate::player::Stamp;
 
-const BAND_LENGTH_MIN: f64 = 4.0;
+const SHADING_LENGTH_MIN: f64 = 4.0;
 const WALL_HALF_THICKNESS: f64 = 4.0;
 /// Half the thickness of the patch that hides a node's line during a fault.
 const PATCH_HALF_THICKNESS: f64 = 2.0;
-/// How far a fault's band sticks out above and below a value's band, so that both remain visible.
-const BAND_OVERHANG: f64 = 2.0;
-/// A label narrower than this may be used even if it is wider than its band.
+/// How far a fault's shading sticks out above and below the colored band on a server's line, so both stay visible.
+const SHADING_OVERHANG: f64 = 2.0;
+/// A label narrower than this may be used even if it is wider than its fault's shading.
 const SHORT_LABEL_WIDTH: f64 = 90.0;
 
 impl Diagram<'_> {
@@ -57,7 +57,7 @@ impl Diagram<'_> {
 
     pub(super) fn draw_fault(&self, canvas: &mut Canvas, fault: &FaultSpan<'_>) {
         let start = self.axis.position(fault.from);
-        let end = self.axis.position(fault.until).max(start + BAND_LENGTH_MIN);
+        let end = self.axis.position(fault.until).max(start + SHADING_LENGTH_MIN);
         match fault.target {
             FaultTarget::Node(node) => self.draw_node_fault(canvas, fault, node, Extent { start, end }),
             FaultTarget::Links(_) => self.draw_partition(canvas, fault, Extent { start, end }),
@@ -79,13 +79,13 @@ impl Diagram<'_> {
             bottom: y + PATCH_HALF_THICKNESS,
         };
         canvas.rounded("paper", patch, 0.0);
-        draw_band(
+        draw_shading(
             canvas,
             fault,
             Area {
                 left,
                 right,
-                ..self.strip(y, left, right).shrunk(-BAND_OVERHANG)
+                ..self.strip(y, left, right).shrunk(-SHADING_OVERHANG)
             },
         );
 
@@ -94,7 +94,7 @@ impl Diagram<'_> {
             spot(right - MARGIN, y, END),
             spot(left, y + LINE, START),
         ];
-        label_band(canvas, &[&fault.description, fault.first_word()], extent, &spots);
+        label_fault(canvas, &[&fault.description, fault.first_word()], extent, &spots);
     }
 
     fn draw_partition(&self, canvas: &mut Canvas, fault: &FaultSpan<'_>, extent: Extent) {
@@ -113,26 +113,26 @@ impl Diagram<'_> {
                 top: y - WALL_HALF_THICKNESS,
                 bottom: y + WALL_HALF_THICKNESS,
             };
-            draw_band(canvas, fault, wall);
+            draw_shading(canvas, fault, wall);
             spots.extend([
                 spot(right - MARGIN, y, END),
                 spot(center, y, MIDDLE),
                 spot(left + MARGIN, y, START),
             ]);
         }
-        label_band(canvas, &[&fault.description, "partition"], extent, &spots);
+        label_fault(canvas, &[&fault.description, "partition"], extent, &spots);
     }
 }
 
-fn draw_band(canvas: &mut Canvas, fault: &FaultSpan<'_>, area: Area) {
+fn draw_shading(canvas: &mut Canvas, fault: &FaultSpan<'_>, area: Area) {
     canvas.rounded("band fault bad", area, area.height() / 4.0);
-    // A click on the band goes to the beginning of the fault.
+    // A click on the shading goes to the beginning of the fault.
     canvas.set_attribute("data-go", fault.from.time.as_us());
 }
 
-/// Labels a band with the first of these texts that fits.
-fn label_band(canvas: &mut Canvas, texts: &[&str], band: Extent, spots: &[Spot]) {
-    let room = band.length().max(SHORT_LABEL_WIDTH);
+/// Labels a fault with the first of these texts that fits.
+fn label_fault(canvas: &mut Canvas, texts: &[&str], shading: Extent, spots: &[Spot]) {
+    let room = shading.length().max(SHORT_LABEL_WIDTH);
     for text in texts.iter().filter(|text| text_width("", text) < room) {
         if canvas.label("bad", text, spots) {
             return;

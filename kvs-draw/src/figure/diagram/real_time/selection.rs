@@ -15,7 +15,7 @@ use kvs_sim::TraceEvent;
 
 use crate::figure::diagram::events::{Events, TracedFlight};
 use crate::figure::{RunView, floor_to_usize};
-use crate::player::RecordedState;
+use crate::player::{RecordedState, Stamp};
 
 /// The most trace entries that are read on either side of the current moment.
 const ENTRIES_MAX: usize = 6_000;
@@ -26,9 +26,9 @@ const PIXELS_PER_REQUEST: f64 = 100.0;
 /// Even the narrowest diagram may show this many requests.
 const REQUEST_LIMIT_MIN: usize = 6;
 
-/// With fewer pixels of width per message, repeated messages are dropped within each round.
+/// If the diagram has less width per message than this, it drops the repeats within each [round](RepeatScope::Round).
 const PIXELS_TO_KEEP_ALL_REPEATS: f64 = 24.0;
-/// With fewer pixels of width per message, repeated messages are dropped throughout the diagram.
+/// If it then still has less width per message than this, it drops repeats however far apart they are.
 const PIXELS_TO_KEEP_ANY_REPEATS: f64 = 11.0;
 const PIXELS_PER_MESSAGE_MIN: f64 = 10.0;
 /// Even the narrowest diagram may show this many messages.
@@ -70,7 +70,7 @@ pub(super) fn select_events<'a>(run: RunView<'a>, width: f64, changes: &[&Record
 fn trace_window(run: RunView<'_>, request_limit: usize) -> Range<usize> {
     let trace = run.player.whole_trace();
     let current = run.player.trace().len();
-    if let Some(first_stop) = run.options.cursor.and_then(|cursor| cursor.stops.first()) {
+    if let Some(first_stop) = run.options.mode.cursor().and_then(|cursor| cursor.stops.first()) {
         // Start early enough to include the sending of the message that arrives at the first stop.
         let latency = run.config.links.latency_max;
         let start = trace[..current].partition_point(|entry| entry.time + latency < first_stop.at);
@@ -90,6 +90,9 @@ fn trace_window(run: RunView<'_>, request_limit: usize) -> Range<usize> {
             )
         })
         .collect();
+
+    // Narrow the window to `request_limit` consecutive calls. The future gets its share of them, or more if there
+    // aren't enough calls in the past.
     let past_calls = calls.partition_point(|&call| call < current);
     let calls_end = (past_calls + request_limit / FUTURE_ONE_IN)
         .max(request_limit)
@@ -120,7 +123,7 @@ fn has_effect(run: RunView<'_>, flight: &TracedFlight<'_>, changes: &[&RecordedS
         .take_while(|state| state.stamp() == ended)
         .any(|state| state.node == flight.to);
 
-    let circled = run.options.cursor.and_then(|cursor| cursor.circled);
+    let circled = run.options.mode.cursor().and_then(|cursor| cursor.circled);
     changes_receiver || circled.is_some_and(|stop| stop.stamp() == ended && stop.marked == Some(flight.to))
 }
 
@@ -133,7 +136,8 @@ fn drop_routine(flights: &mut Vec<TracedFlight<'_>>) {
             return true;
         }
 
-        // Some periodic messages only count as routine once they have reached a server that knew their contents.
+        // A message marked `OnceKnown` is only routine if it tells its receiver nothing new. We can't tell that before
+        // it is delivered, so until then it is treated like any other message.
         let is_delivered = flight.ended.is_some() && flight.loss.is_none();
         let is_routine = flight.is_routine && (is_delivered || message.label().look().routine != Routine::OnceKnown);
         if flight.loss.is_none() {
@@ -159,45 +163,73 @@ struct AttemptKey<'a> {
     op: &'a KVSOperation,
 }
 
+/// One sending of a request.
+struct Attempt<'a> {
+    message: Sequence,
+    key: AttemptKey<'a>,
+}
+
+/// Identifies the step in which a node receives a message and sends its replies.
+#[derive(PartialEq)]
+struct NodeStep {
+    node: NodeId,
+    at: Stamp,
+}
+
+impl NodeStep {
+    fn sending(flight: &TracedFlight<'_>) -> Self {
+        Self {
+            node: flight.from,
+            at: flight.sent,
+        }
+    }
+
+    /// Returns None while the message is in flight.
+    fn receiving(flight: &TracedFlight<'_>) -> Option<Self> {
+        flight.ended.map(|at| Self { node: flight.to, at })
+    }
+}
+
 /// Keeps only the first and the last attempt of a client that tries one server after another.
 fn drop_middle_attempts(flights: &mut Vec<TracedFlight<'_>>) {
-    let mut attempts: Vec<(Sequence, AttemptKey<'_>)> = Vec::new();
-    let mut response_origins = Vec::new();
+    let mut attempts = Vec::new();
+    let mut responding_steps = Vec::new();
     for flight in flights.iter() {
         if let Some(request) = flight.message.as_request()
             && !flight.is_duplicate
         {
-            attempts.push((
-                flight.id,
-                AttemptKey {
-                    sender: flight.from,
-                    id: request.id,
-                    op: &request.op,
-                },
-            ));
+            let key = AttemptKey {
+                sender: flight.from,
+                id: request.id,
+                op: &request.op,
+            };
+            attempts.push(Attempt {
+                message: flight.id,
+                key,
+            });
         }
         if flight.message.as_response().is_some() {
-            response_origins.push((flight.from, Some(flight.sent)));
+            responding_steps.push(NodeStep::sending(flight));
         }
     }
 
     let mut dropped_arrivals = Vec::new();
     flights.retain(|flight| {
-        let Some(index) = attempts.iter().position(|(id, _)| *id == flight.id) else {
-            // A redirect is dropped along with the attempt that caused it.
+        let Some(index) = attempts.iter().position(|attempt| attempt.message == flight.id) else {
+            // A redirect is dropped along with the attempt that caused it, which comes earlier in the list.
             let is_redirect = matches!(flight.message, Message::Redirect { .. });
-            return !is_redirect || !dropped_arrivals.contains(&(flight.from, Some(flight.sent)));
+            return !is_redirect || !dropped_arrivals.contains(&NodeStep::sending(flight));
         };
-        let (_, key) = &attempts[index];
-        let is_middle = attempts[..index].iter().any(|(_, earlier)| earlier == key)
-            && attempts[index + 1..].iter().any(|(_, later)| later == key);
+        let key = &attempts[index].key;
+        let is_middle = attempts[..index].iter().any(|earlier| earlier.key == *key)
+            && attempts[index + 1..].iter().any(|later| later.key == *key);
 
         // Keep an attempt that was answered, or the response would seem to come out of nowhere.
-        let arrival = (flight.to, flight.ended);
-        if !is_middle || response_origins.contains(&arrival) {
+        let arrival = NodeStep::receiving(flight);
+        if !is_middle || arrival.as_ref().is_some_and(|step| responding_steps.contains(step)) {
             return true;
         }
-        dropped_arrivals.push(arrival);
+        dropped_arrivals.extend(arrival);
         false
     });
 }
@@ -211,7 +243,7 @@ enum RepeatScope {
     Diagram,
 }
 
-/// Drops each minor message that follows a message of the same kind on the same link.
+/// Drops each [minor](TracedFlight::is_minor) message that follows a message of the same kind on the same link.
 fn drop_repeats(run: RunView<'_>, flights: &mut Vec<TracedFlight<'_>>, scope: RepeatScope) {
     let mut seen = Vec::new();
     flights.retain(|flight| {

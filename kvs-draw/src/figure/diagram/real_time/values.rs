@@ -1,6 +1,7 @@
-//! Shows a server's values and roles on its line, for servers that have no terms or fields to show.
+//! Extends [`Diagram`] to show a server's values and roles on its line, unless the line has
+//! [status bands](crate::figure::diagram::bands).
 //!
-//! Whenever the server stores a new value, a band begins in the color of the person who wrote it. The server's role is
+//! Whenever the server stores a new value, a band begins in the color of the client that wrote it. The server's role is
 //! written above the line where it changes. All lengths are in pixels.
 
 use kvs_process::process::{NodeId, Server};
@@ -100,6 +101,8 @@ impl Diagram<'_> {
                 continue;
             }
 
+            // Other roles only get a label if it tells the reader something new. It doesn't if the server is about to
+            // lead in the same role, because the role is then named with a star.
             let next_state = tenures.peek().map(|next| next[0].state);
             let is_labeled_next = next_state.is_some_and(|next| next.is_leader() && next.role_name() == role);
             let is_default = last_label.is_empty() && DEFAULT_ROLES.contains(&role);
