@@ -135,6 +135,17 @@ pub enum Input {
 }
 
 impl Input {
+    /// Creates an [`Input::Call`]. If `to` is `None`, the client's router chooses the server.
+    pub(crate) fn call(client: NodeId, op: KVSOperation, to: Option<NodeId>) -> Self {
+        let call = Arc::new(Call { op, to });
+        Self::Call { client, call }
+    }
+
+    /// Creates an [`Input::Message`].
+    pub(crate) fn message(id: Sequence, fate: Fate) -> Self {
+        Self::Message { id, fate }
+    }
+
     /// Whether clients make requests because of this input, now or later.
     pub fn makes_requests(&self) -> bool {
         matches!(
@@ -243,6 +254,15 @@ impl Pattern {
             kind,
             from: Some(envelope.from),
             to: Some(envelope.to),
+        }
+    }
+
+    /// Returns the pattern of all messages that `sender` sends.
+    pub(crate) fn sent_by(sender: NodeId) -> Self {
+        Self {
+            kind: None,
+            from: Some(sender),
+            to: None,
         }
     }
 

@@ -88,8 +88,8 @@ impl Counterexample {
         schedule
     }
 
-    /// Returns the broken guarantee as an anomaly that can be explained. None if the violation is of another kind, or
-    /// if only the store's author knows what its requests or states mean.
+    /// Returns the broken guarantee as an anomaly that can be explained. Returns `None` if the violation is of another
+    /// kind, or if it involves user-defined requests or states, whose meaning the simulator doesn't know.
     pub fn anomaly(&self) -> Option<Anomaly> {
         let guarantee = self.violation.property.guarantee()?;
         let config = &self.recording.config;
@@ -161,19 +161,16 @@ impl Counterexample {
     /// Describes the violation briefly, usually in one sentence, with node names instead of IDs.
     pub fn summary(&self) -> String {
         let names = Names::new(&self.recording.config);
-        let what = match &self.violation {
-            Violation {
-                is_user_written: true,
-                what,
-                ..
-            } => names.replace_debug_ids(what),
-            Violation {
-                node: Some(_), what, ..
-            } => names.replace_ids(what),
-            Violation { what, .. } => what.clone(),
+        let violation = &self.violation;
+        let what = if violation.is_user_written {
+            names.replace_debug_ids(&violation.what)
+        } else if violation.node.is_some() {
+            names.replace_ids(&violation.what)
+        } else {
+            violation.what.clone()
         };
 
-        let Some(node) = self.violation.node else { return what };
+        let Some(node) = violation.node else { return what };
         // Name the node at fault: "it has lost an entry" becomes "S1 has lost an entry".
         match what.strip_prefix("it ") {
             Some(predicate) => format!("{} {predicate}", names.name(node)),

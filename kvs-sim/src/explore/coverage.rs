@@ -28,8 +28,8 @@ impl Coverage {
         self.consensus.elections
     }
 
-    /// Returns how often a running server has removed or replaced an uncommitted entry of its log. None if the checks
-    /// have seen no such entry.
+    /// Returns how often a running server has removed or replaced an uncommitted entry of its log, or `None` if the
+    /// checks have seen no such entry.
     pub fn dropped_entries(&self) -> Option<u64> {
         self.consensus.dropped_entries
     }

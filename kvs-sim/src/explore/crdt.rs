@@ -59,19 +59,7 @@ impl CustomCheck for CrdtChecks {
                 continue;
             }
 
-            if let Some(Flaw {
-                name,
-                description: mut what,
-            }) = stored.flaw()
-            {
-                if name == Flaw::INVARIANT {
-                    what += &state_line(key, stored, runner);
-                }
-                return Err(Violation {
-                    node: Some(node),
-                    ..Violation::user_written(name, what)
-                });
-            }
+            check_for_flaw(node, key, stored, runner)?;
             self.samples.entry(key.clone()).or_default().add(stored)?;
             if !may_have_forgotten(runner) {
                 self.earlier_states
@@ -150,10 +138,12 @@ impl StateSample {
         }
 
         if self.seen.len() > THOROUGH_STATES {
+            // Keep only the newest state, so that the sample has two once `state` is added.
             self.states.drain(..self.states.len() - 1);
             self.merges.results.clear();
         } else if self.states.len() == SAMPLE_MAX {
-            // Evict a random state rather than the oldest, so that some old states stay in the sample.
+            // Evict an arbitrary state rather than the oldest, so that some old states stay in the sample. The digest
+            // serves as a random number that is the same in every replay.
             let random = usize::from(state.digest.to_le_bytes()[0]);
             self.states.remove(random % (SAMPLE_MAX - 1));
         }
@@ -221,6 +211,20 @@ impl MergeCache {
         self.results.insert(digests, result.clone());
         Ok(result)
     }
+}
+
+/// Reports the [`Flaw`] of a value at the replica `node`, if it has one.
+fn check_for_flaw(node: NodeId, key: &Key, stored: &StoredCrdt, runner: &Runner) -> Result<(), Violation> {
+    let Some(Flaw { name, mut description }) = stored.flaw() else {
+        return Ok(());
+    };
+    if name == Flaw::INVARIANT {
+        description += &state_line(key, stored, runner);
+    }
+    Err(Violation {
+        node: Some(node),
+        ..Violation::user_written(name, description)
+    })
 }
 
 /// Checks that the values reflect all updates, if the replicas agree on them.

@@ -43,7 +43,8 @@ impl EventRate {
     /// Counts the latest step of a run, and checks that the run is within the limits.
     pub(super) fn check(&mut self, runner: &Runner) -> Result<(), Violation> {
         let world = runner.world();
-        // Inputs are not counted. A replay lacks the inputs that were refused, but it must fail at the same event.
+        // Don't count steps that only applied an input. Refused inputs are not recorded, so a replay has fewer such
+        // steps, and would reach the limit at a different event.
         if world.events() == self.events_in_run {
             return Ok(());
         }

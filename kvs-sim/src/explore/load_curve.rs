@@ -18,6 +18,8 @@ use super::Percentiles;
 use crate::world::Moment;
 use crate::{History, Input, Operation, Recording, Runner};
 
+/// The seed of every measured run.
+const SEED: u64 = 1;
 /// How long clients wait before they send requests. By then, stores that need a leader have elected one.
 const START_DELAY: Span = Span::from_secs(2);
 /// How long clients send requests before the measurement starts.
@@ -91,16 +93,14 @@ pub fn measure(config: &ClusterConfig, rate: u32) -> LoadPoint {
         reads_percent: 50,
         popular_percent: 0,
     };
-    let mut recording = Recording::new(config.clone(), 1);
-    recording.record(
-        Moment {
-            time: Time::ZERO + START_DELAY,
-            events: 0,
-        },
-        Input::OpenTraffic(Some(traffic)),
-    );
+    let mut recording = Recording::new(config.clone(), SEED);
+    let start = Moment {
+        time: Time::ZERO + START_DELAY,
+        events: 0,
+    };
+    recording.record(start, Input::OpenTraffic(Some(traffic)));
 
-    let from = Time::ZERO + START_DELAY + WARM_UP;
+    let from = start.time + WARM_UP;
     let until = from + MEASURING_TIME;
     let mut runner = Runner::until(recording, from);
     let warm_up_work = work_so_far(config, &runner);

@@ -4,11 +4,9 @@
 //! replayed, and it is only accepted if the run still fails in the same way at the same time.
 
 use alloc::string::ToString;
-use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use kvs_process::data::SortedMap;
-use kvs_process::message::Call;
 use kvs_process::model::transaction::TransactionOp;
 use kvs_process::model::{KVSOperation, Key, Value};
 use kvs_process::process::NodeId;
@@ -38,7 +36,8 @@ pub fn with_readable_data(
         }
     }
 
-    // If the first key belongs to the wrong shard, a later one may fit. Once no keys are left, only values are renamed.
+    // A new key may belong to another shard than the old one, and so change the run. Therefore, also try without the
+    // first key, without the first two, and so on. With no keys left, only values are renamed.
     let mut renamings: Vec<_> = (0..=keys.len())
         .map(|first| Renaming::new(&keys[first..], scene_requests))
         .collect();
@@ -126,10 +125,7 @@ impl<'a> Renaming<'a> {
             let input = match input {
                 Input::Call { client, call } => {
                     let op = self.rename_operation(&call.op, *client, &names)?;
-                    Input::Call {
-                        client: *client,
-                        call: Arc::new(Call { op, to: call.to }),
-                    }
+                    Input::call(*client, op, call.to)
                 }
                 other if other.makes_requests() => return None,
                 other => other.clone(),

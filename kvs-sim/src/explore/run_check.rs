@@ -62,8 +62,9 @@ pub struct RunCheck {
     pub(super) steps: u64,
     /// Why the last check could not decide the goal, or the guarantee of a user-defined specification.
     undecided: Option<Undecided>,
-    /// Whether the replicas have become equal after the faults, with all acknowledged writes.
-    pub(super) has_caught_up: bool,
+    /// Whether the replicas became equal after the faults, with all acknowledged writes. A random run sets this in its
+    /// recovery phase.
+    pub(super) converged_after_faults: bool,
 }
 
 /// What a run without a violation says about a guarantee.
@@ -88,7 +89,7 @@ impl RunCheck {
             next_check_at: 0,
             steps: 0,
             undecided: None,
-            has_caught_up: false,
+            converged_after_faults: false,
         }
     }
 
@@ -155,8 +156,9 @@ impl RunCheck {
             .find(|(claimed, _)| *claimed == guarantee)
             .map(|(_, reason)| *reason);
         match self.undecided.or(undecided_claim) {
-            // The replicas were found equal after the faults. All that they can lack now are writes made since then.
-            Some(Undecided::NotYet(_)) if is_about_states && self.has_caught_up => GuaranteeStatus::Tested,
+            // The last writes haven't had time to spread. The run still counts, because it saw the replicas become
+            // equal after the faults.
+            Some(Undecided::NotYet(_)) if is_about_states && self.converged_after_faults => GuaranteeStatus::Tested,
             Some(reason) => GuaranteeStatus::Undecided(reason),
             None => GuaranteeStatus::Tested,
         }
@@ -206,9 +208,14 @@ impl RunCheck {
 
         let run = CheckedRun::so_far(runner);
         let is_out_of_budget = match (self.target, &run.config.custom.specification) {
-            (CheckTarget::Goal(goal), _) => self.judge_one(goal, Property::Goal, runner)?,
+            (CheckTarget::Goal(goal), _) => {
+                self.undecided = self.judge_one(goal, Property::Goal(goal), runner)?;
+                self.undecided.is_some_and(Undecided::is_out_of_budget)
+            }
             (CheckTarget::Claims, Some(specification)) if self.judge.is_claimed(specification.guarantee, &run) => {
-                self.judge_one(specification.guarantee, Property::Claim, runner)?
+                let claim = specification.guarantee;
+                self.undecided = self.judge_one(claim, Property::Claim(claim), runner)?;
+                self.undecided.is_some_and(Undecided::is_out_of_budget)
             }
             (CheckTarget::Claims, None) => {
                 if let Some(violation) = self.judge.violation(&run, Budget::LIVE) {
@@ -231,14 +238,14 @@ impl RunCheck {
         Ok(())
     }
 
-    /// Checks a single guarantee, with the user-defined check if that gives a verdict. Returns whether the check has
-    /// run out of budget.
+    /// Checks a single guarantee, with the user-defined check if that gives a verdict. A broken guarantee is reported
+    /// as a violation of `property`. If the check is undecided, returns the reason.
     fn judge_one(
         &mut self,
         guarantee: Guarantee,
-        property: fn(Guarantee) -> Property,
+        property: Property,
         runner: &Runner,
-    ) -> Result<bool, Violation> {
+    ) -> Result<Option<Undecided>, Violation> {
         let mut verdict: Option<Verdict<Proof>> = None;
         if let Some(custom) = &mut self.custom {
             guarded(runner, || {
@@ -253,13 +260,12 @@ impl RunCheck {
             verdict = judgment.map(|judgment| judgment.verdict);
         }
 
-        self.undecided = match verdict {
-            Some(Verdict::Broken(proof)) => return Err(Violation::from_proof(property(guarantee), proof)),
-            Some(Verdict::Undecided(why)) => Some(why),
-            Some(Verdict::Holds) => None,
-            None => Some(Undecided::NothingTested),
-        };
-        Ok(self.undecided.is_some_and(Undecided::is_out_of_budget))
+        match verdict {
+            Some(Verdict::Broken(proof)) => Err(Violation::from_proof(property, proof)),
+            Some(Verdict::Undecided(why)) => Ok(Some(why)),
+            Some(Verdict::Holds) => Ok(None),
+            None => Ok(Some(Undecided::NothingTested)),
+        }
     }
 }
 

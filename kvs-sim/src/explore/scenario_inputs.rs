@@ -9,7 +9,6 @@ use alloc::vec::Vec;
 use core::ops::Range;
 
 use kvs_process::data::SortedSet;
-use kvs_process::message::Call;
 use kvs_process::model::{KVSOperation, Key, Value};
 use kvs_process::process::NodeId;
 use kvs_process::random::{Choose, Probability, Stream, StreamPurpose};
@@ -117,17 +116,7 @@ impl ScenarioInputs {
     pub fn recording(&self, config: &ClusterConfig) -> Recording {
         let requests = self.requests.iter().map(|request| {
             let client = NodeId(config.servers + request.client);
-            let call = Call {
-                op: request.op.clone(),
-                to: None,
-            };
-            (
-                request.at,
-                Input::Call {
-                    client,
-                    call: call.into(),
-                },
-            )
+            (request.at, Input::call(client, request.op.clone(), None))
         });
         self.recording_with(config, requests)
     }
@@ -340,14 +329,16 @@ impl SiteFaults {
             }
             PeriodFault::Down(site) => {
                 let mut servers = self.servers_at(site);
-                servers.retain(|server| self.down.insert(*server));
+                servers.retain(|server| !self.down.contains(server));
+                self.down.extend(servers.iter().copied());
                 // A server that crashes is no longer paused.
                 self.paused.retain(|server| !servers.contains(server));
                 servers.into_iter().map(Input::Crash).collect()
             }
             PeriodFault::Paused(site) => {
                 let mut servers = self.servers_at(site);
-                servers.retain(|server| !self.down.contains(server) && self.paused.insert(*server));
+                servers.retain(|server| !self.down.contains(server) && !self.paused.contains(server));
+                self.paused.extend(servers.iter().copied());
                 servers.into_iter().map(Input::Pause).collect()
             }
             PeriodFault::Slow(site) => self.set_slowdown(site, SLOWER_BY),
@@ -377,12 +368,14 @@ impl SiteFaults {
             }
             PeriodFault::Down(site) => {
                 let mut servers = self.servers_at(site);
-                servers.retain(|server| self.down.remove(server));
+                servers.retain(|server| self.down.contains(server));
+                self.down.retain(|server| !servers.contains(server));
                 servers.into_iter().map(Input::Restart).collect()
             }
             PeriodFault::Paused(site) => {
                 let mut servers = self.servers_at(site);
-                servers.retain(|server| self.paused.remove(server));
+                servers.retain(|server| self.paused.contains(server));
+                self.paused.retain(|server| !servers.contains(server));
                 servers.into_iter().map(Input::Resume).collect()
             }
             PeriodFault::Slow(site) => self.set_slowdown(site, Span::ZERO),

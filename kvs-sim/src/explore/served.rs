@@ -28,7 +28,7 @@ pub struct ServedTime {
 }
 
 impl ServedTime {
-    /// Returns the served part in thousandths; None if there are no clients.
+    /// Returns the served part in thousandths; `None` if there are no clients.
     pub fn per_mille(self) -> Option<u32> {
         let per_mille = self
             .served

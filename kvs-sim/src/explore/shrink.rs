@@ -94,11 +94,14 @@ fn shrink_with(
 
     let mut shrinker = goal.shrinker(counterexample.recording.clone(), counterexample.at);
     let mut best = counterexample.clone();
-    let mut steps = 0;
+    let mut replayer = Replayer {
+        original: counterexample,
+        steps: 0,
+    };
     let mut seed_offsets = 0..SEEDS_FOR_CALLS;
     let mut only_removes = goal == ShrinkGoal::NeededInputs;
-    while steps <= HARD_STEP_LIMIT {
-        if steps > SOFT_STEP_LIMIT && !only_removes {
+    while replayer.steps <= HARD_STEP_LIMIT {
+        if replayer.steps > SOFT_STEP_LIMIT && !only_removes {
             only_removes = true;
             shrinker = shrinker.removing_only();
         }
@@ -106,7 +109,8 @@ fn shrink_with(
             if only_removes {
                 break;
             }
-            // A run with random traffic can't be explained step by step, so start over with explicit calls.
+            // A run with random traffic can't be explained step by step, so start over with explicit calls. If the run
+            // then no longer fails, the new shrinker is soon done, and the next seed is tried.
             let Some(seed_offset) = seed_offsets.next() else { break };
             let Some(recording) = with_calls_for_traffic(&best, seed_offset) else {
                 break;
@@ -116,12 +120,12 @@ fn shrink_with(
             shrinker.replays = replays;
         }
 
-        if let Some(smaller) = attempt(&mut shrinker, counterexample, &mut steps) {
+        if let Some(smaller) = replayer.attempt(&mut shrinker) {
             best = smaller;
         }
         let progress = ShrinkProgress {
             tried: shrinker.replays,
-            steps,
+            steps: replayer.steps,
             inputs: best.recording.inputs().len(),
         };
         if !may_go_on(&progress) {
@@ -133,27 +137,42 @@ fn shrink_with(
     best
 }
 
-/// Lets the shrinker make one attempt, and adds the cost of its replays to `steps`. Returns the new counterexample if
-/// the attempt has succeeded.
-fn attempt(shrinker: &mut Shrinker, original: &Counterexample, steps: &mut u64) -> Option<Counterexample> {
-    let mut latest = None;
-    shrinker.attempt(&mut |recording, until| {
+/// Replays the runs that a [`Shrinker`] proposes, and counts the work that this takes.
+struct Replayer<'a> {
+    original: &'a Counterexample,
+    /// The [weighted steps](ShrinkProgress::steps) of all replays so far.
+    steps: u64,
+}
+
+impl Replayer<'_> {
+    /// Lets the shrinker make one attempt. Returns the new counterexample if the attempt has succeeded.
+    fn attempt(&mut self, shrinker: &mut Shrinker) -> Option<Counterexample> {
+        let mut latest = None;
+        shrinker.attempt(&mut |recording, until| {
+            let found = self.reproduce(recording, until)?;
+            let at = found.at;
+            latest = Some(found);
+            Some(at)
+        });
+
+        // The shrinker may reject a run that fails, for example because it has more events.
+        latest.filter(|found| found.at == shrinker.fails_at && found.recording == shrinker.best)
+    }
+
+    /// Replays a run up to `until`, and returns it as a counterexample if it fails in the same way as the original.
+    fn reproduce(&mut self, recording: &Recording, until: Time) -> Option<Counterexample> {
+        let original = self.original;
         if recording.config.servers < servers_min(original) {
             return None;
         }
         let mut check = RunCheck::for_property(original.violation.property, &recording.config);
         let found = replay_checked(&mut check, recording, until);
-        *steps += check.steps * original.recording.config.testability().step_cost;
+        self.steps += check.steps * original.recording.config.testability().step_cost;
 
         let mut found = found.filter(|found| found.violation.is_same_failure(&original.violation))?;
-        let at = found.at;
-        found.recording.truncate(at.into());
-        latest = Some(found);
-        Some(at)
-    });
-
-    // The shrinker may reject a run that fails, for example because it has more events.
-    latest.filter(|found| found.at == shrinker.at && found.recording == shrinker.best)
+        found.recording.truncate(found.at.into());
+        Some(found)
+    }
 }
 
 /// Returns the number of servers that a shrunk run must keep. If a store with replicas lacks a guarantee, a run with a

@@ -154,7 +154,7 @@ pub struct ScenarioRun {
     /// The time during which clients were served. There is one entry for all clients, except that a partition has two:
     /// first the minority side, then the majority.
     pub served: Vec<ServedTime>,
-    /// Whether every acknowledged write was kept; None if unknown.
+    /// Whether every acknowledged write was kept; `None` if unknown.
     pub durable: Option<bool>,
 }
 
@@ -224,8 +224,8 @@ pub fn measure_cost(config: &ClusterConfig, scenario: FaultScenario, seed: u64) 
     Measurements::from_recording(&recording, Time::ZERO + ScenarioInputs::LENGTH, ScenarioInputs::LENGTH)
 }
 
-/// Returns the inputs that make clients read and write at random until the faults end, and then only read. Unlike a
-/// list of single requests, these three inputs keep a link to the run short.
+/// Returns the inputs that make clients read and write at random until the faults end, and then only read. A URL that
+/// shares the run contains all its inputs, so a list of single requests would make it much longer.
 fn traffic() -> impl Iterator<Item = (Time, Input)> {
     let mixed = Traffic {
         every: Span::from_ms(100),

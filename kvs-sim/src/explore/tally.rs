@@ -21,11 +21,11 @@ use super::{CheckTarget, Coverage, RandomRuns, RunCheck};
 use crate::{Input, Operation, Runner};
 
 /// The explanation for a run that is undecided because a check ran out of budget.
-const TOO_HARD: &str = "so many writes got no reply that the check gave up; send fewer requests per run, or have the \
-                        store return an error when it knows that a request had no effect";
+const OUT_OF_BUDGET_HINT: &str = "so many writes got no reply that the check gave up; send fewer requests per \
+                                  run, or have the store return an error when it knows that a request had no effect";
 
-/// Faults can explain this many reads that miss an acknowledged write. If there are more, and no read ever returns a
-/// value, the search doesn't pass.
+/// A store whose reads never return a value doesn't pass. But in a short search, faults alone can cause that. So the
+/// rule only applies once more than this many reads have missed an acknowledged write.
 const EMPTY_READS_MAX: u64 = 30;
 
 /// The counts that show what the runs of a search have tested.
@@ -62,7 +62,9 @@ pub struct Tally {
     pub coverage: Coverage,
     /// The kinds of fault that have occurred.
     pub faults: Faults,
+    /// Whether a server has answered a read.
     answered_read: Occurrence,
+    /// Whether a server has answered a write.
     answered_write: Occurrence,
     /// The number of gets that found no value, although a put of their key had been acknowledged before.
     empty_reads: u64,
@@ -74,11 +76,15 @@ pub struct Tally {
     commit: Occurrence,
 }
 
-/// Whether something has happened that a meaningful search must include. Two values are combined by taking the maximum.
+/// Whether the runs have had an event without which a pass would mean little, such as an answered read.
+///
+/// A value only ever advances to a later variant, so a single run with the event is enough.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 enum Occurrence {
+    /// Nothing suggests that this store should have the event.
     #[default]
     NotExpected,
+    /// The store should have the event, but no run has had it.
     Missing,
     Seen,
 }
@@ -117,7 +123,7 @@ impl Tally {
         self.messages += runner.world().delivered();
         self.count_guarantees(runner, checks, guarantees);
         self.coverage.add(runner, checks);
-        self.count_statuses(runner);
+        self.observe_consensus(runner);
         self.count_requests(runner.history().operations());
         self.observe_answers(runner);
         self.count_faults(runner);
@@ -128,6 +134,7 @@ impl Tally {
         self.runs - self.unclaimed - self.undecided.values().sum::<u32>()
     }
 
+    /// Counts the run for each guarantee that it has tested. If there is none, counts the reason.
     fn count_guarantees(&mut self, runner: &Runner, checks: &RunCheck, guarantees: &[Guarantee]) {
         let mut tested = Vec::new();
         let mut undecided = None;
@@ -137,7 +144,7 @@ impl Tally {
                 GuaranteeStatus::Voided => {}
                 // A check that gives up may hide a failure, so the run doesn't count for any guarantee.
                 GuaranteeStatus::Undecided(reason) if reason.is_out_of_budget() => {
-                    *self.undecided.entry(TOO_HARD.into()).or_default() += 1;
+                    *self.undecided.entry(OUT_OF_BUDGET_HINT.into()).or_default() += 1;
                     return;
                 }
                 GuaranteeStatus::Undecided(reason) => undecided = Some(reason),
@@ -155,7 +162,8 @@ impl Tally {
         }
     }
 
-    fn count_statuses(&mut self, runner: &Runner) {
+    /// Records whether the run has ended with a leader, and with a committed log entry.
+    fn observe_consensus(&mut self, runner: &Runner) {
         for server in runner.config().server_ids() {
             let status = runner.world().node(server).status();
             // The consensus invariants don't apply to servers that may disagree by design.
@@ -185,6 +193,7 @@ impl Tally {
         }
     }
 
+    /// Records whether any get has returned a value, and counts those that have missed an acknowledged put.
     fn count_reads(&mut self, operations: &[Operation]) {
         for get in operations {
             let KVSOperation::Get(key) = get.op() else { continue };
@@ -211,7 +220,8 @@ impl Tally {
     /// Records whether the servers have answered a read, and whether they have answered a write.
     fn observe_answers(&mut self, runner: &Runner) {
         let config = runner.config();
-        // Only a user-defined workload may lack reads or writes altogether.
+        // Expect answers to both reads and writes, even if this run has sent none. A user-defined workload is exempt,
+        // because it may have only one of the two.
         if config.custom.specification.is_none() {
             self.answered_read.merge(Occurrence::Missing);
             self.answered_write.merge(Occurrence::Missing);

@@ -16,7 +16,8 @@ use crate::{Divergence, Recording, Runner, Trace, TraceEvent, first_difference};
 /// The maximum number of replays that are compared with the first. One is not enough, because two replays can agree by
 /// luck, as with a `HashMap` of two entries.
 const REPLAYS_MAX: u64 = 12;
-/// The budget of steps for the replays, and the limit for each one, so that an endless run can't hang the check.
+/// The number of steps that all replays together should take. A single replay also stops after this many, so that an
+/// endless run can't hang the check.
 const STEPS_MAX: u64 = 30_000;
 
 /// A store has behaved differently in two replays of the same run. The message lists the usual causes.

@@ -53,6 +53,7 @@ pub struct Driver {
     started: u32,
     /// The number of runs that the verdict needs. It drops when a run fails or stalls.
     needed: u32,
+    /// See [`Search::runs_after_stall`](super::Search::runs_after_stall).
     runs_after_stall: u32,
     /// The results that have arrived out of order, and can't be counted yet.
     out_of_order: Vec<SeedResult>,
@@ -74,7 +75,7 @@ impl Driver {
         }
     }
 
-    /// Returns up to `size` further runs. None if no more are needed.
+    /// Returns up to `size` further runs. `None` if no more are needed.
     pub fn next_batch(&mut self, size: u32) -> Option<SeedBatch> {
         let runs = self.started..self.needed.min(self.started.saturating_add(size));
         if runs.is_empty() {
@@ -114,6 +115,7 @@ impl Driver {
         self.counted += 1;
         match &result.outcome {
             SeedOutcome::Passed(tally) => self.tally.merge(tally),
+            // An earlier run has stalled, and only a safety violation may take its place.
             SeedOutcome::Stalled | SeedOutcome::Aborted(_) if self.failure.is_some() => {}
             // Keep searching for a while, because a safety violation would explain the bug better than a stall.
             SeedOutcome::Stalled => {

@@ -8,6 +8,7 @@
 //!
 //! [`Search::run`] does all three on one thread. The [`SearchVerdict`] doesn't depend on how the work is divided.
 
+mod conclusion;
 mod determinism;
 mod driver;
 mod summary;
@@ -30,9 +31,7 @@ pub use self::driver::{Driver, SeedBatch, SeedResult};
 pub use self::summary::{Replayed, Summary, Untested, describe_setting};
 #[cfg(feature = "std")]
 pub use self::threads::{InvalidVariable, Limits, parse_time};
-use crate::check::Property;
-use crate::explore::{CheckScope, CheckTarget, Counterexample, FailedCheck, RandomRuns, ShrinkProgress, Tally, shrink};
-use crate::story::Story;
+use crate::explore::{CheckScope, CheckTarget, Counterexample, FailedCheck, RandomRuns, ShrinkProgress, Tally};
 
 /// The minimum number of clients, unless the user has set their number. Many races need a third client.
 pub const CLIENTS_MIN: u32 = 3;
@@ -41,15 +40,6 @@ pub const CLIENTS_MIN: u32 = 3;
 const RUNS: u32 = 500;
 /// The default for [`Search::runs_after_stall`].
 const RUNS_AFTER_STALL: u32 = 100;
-
-/// If a shrunk failure takes more steps than this to describe, the search looks for a shorter one in later seeds.
-const SHORT_STORY_STEPS: usize = 8;
-/// The maximum number of later seeds that are tried for a shorter failure. Stores with costly steps get fewer.
-const EXTRA_RUNS: u64 = 40;
-/// The maximum number of failures from later seeds that are shrunk.
-const EXTRA_FAILURES: usize = 2;
-/// No further failure is shrunk once shrinking has simulated this many steps, which take about half a second.
-const SHRINKING_STEPS_MAX: u64 = 150_000;
 
 /// A search through the random runs of a store.
 #[derive(Clone, Debug)]
@@ -139,18 +129,15 @@ impl Search {
     pub fn new(mut config: ClusterConfig, target: CheckTarget, fixed_options: &[&str]) -> Self {
         let by_author = config.custom.fixed_options.clone();
         let mut fixed: Vec<&str> = config.changes().map(|(option, _)| option.name).collect();
-        fixed.extend(
-            by_author
-                .iter()
-                .map(String::as_str)
-                .chain(fixed_options.iter().copied()),
-        );
+        fixed.extend(by_author.iter().map(String::as_str));
+        fixed.extend(fixed_options);
         if !fixed.iter().any(|name| name.eq_ignore_ascii_case("clients")) {
             config.clients = config.clients.max(CLIENTS_MIN);
         }
 
         Self {
-            // With a safety rule off, the user wants to see the wrong reply, however rare it is.
+            // A user who turns off one of the protocol's safety rules wants to see the wrong reply that this causes,
+            // however rare it is. So a stall doesn't shorten such a search.
             runs_after_stall: if config.rules_off().is_empty() {
                 RUNS_AFTER_STALL
             } else {
@@ -238,7 +225,7 @@ impl Search {
             };
         };
         let outcome = match failure.check {
-            FailedCheck::Liveness => SeedOutcome::Stalled,
+            FailedCheck::Progress => SeedOutcome::Stalled,
             FailedCheck::Safety => SeedOutcome::Failed,
         };
         SeedResult {
@@ -246,110 +233,6 @@ impl Search {
             outcome,
             counterexample: Some(Box::new(failure.counterexample)),
         }
-    }
-
-    /// Turns the results that a driver has collected into a verdict. If `may_go_on` returns false, shrinking ends early
-    /// with the smallest run so far.
-    pub fn conclude(&self, driver: Driver, may_go_on: &mut dyn FnMut(SearchProgress<'_>) -> bool) -> SearchVerdict {
-        let Some(SeedResult {
-            index,
-            outcome,
-            counterexample,
-        }) = driver.failure
-        else {
-            return self.conclude_pass(&driver.tally);
-        };
-        if let SeedOutcome::Aborted(why) = outcome {
-            return SearchVerdict::Invalid(why);
-        }
-
-        let seed = self.seed(index);
-        let runs = index + 1;
-        // A result from a web worker comes without its counterexample, so that run is simulated again.
-        let Some(first) = counterexample.or_else(|| self.settings.run(seed).map(Box::new)) else {
-            return SearchVerdict::Invalid(format!(
-                "the run with seed {seed} failed, but passes when it is repeated"
-            ));
-        };
-
-        let shrinking = ShrinkProgress {
-            inputs: first.recording.inputs().len(),
-            ..ShrinkProgress::default()
-        };
-        let may_shrink = self.shrinks
-            && may_go_on(SearchProgress::Shrinking {
-                seed,
-                found: &first,
-                shrinking,
-            });
-        let nondeterminism = determinism::check_repeatable(&first)
-            .err()
-            .map(|error| error.to_string());
-        if nondeterminism.is_some() || !may_shrink {
-            return SearchVerdict::Failed {
-                counterexample: first,
-                seed,
-                runs,
-                nondeterminism,
-            };
-        }
-
-        let shortest = self.shortest_failure(index, &first, may_go_on);
-        let counterexample = Box::new(self.settings.restore_original_options(shortest.counterexample));
-        SearchVerdict::Failed {
-            counterexample,
-            seed: shortest.seed,
-            runs,
-            nondeterminism: None,
-        }
-    }
-
-    /// Concludes a search without a failure. It only passes if its runs have tested something and are repeatable.
-    fn conclude_pass(&self, tally: &Tally) -> SearchVerdict {
-        if let Err(error) = tally.check(&self.settings) {
-            return SearchVerdict::Invalid(error.to_string());
-        }
-        if let Err(error) = determinism::check_seed(&self.settings, self.first_seed) {
-            return SearchVerdict::Invalid(error.to_string());
-        }
-        SearchVerdict::Passed(Box::new(Summary::new(&self.settings, tally)))
-    }
-
-    /// Shrinks `first`, the failure of the run at `index`. If that was quick and the result is still long, also shrinks
-    /// the next few runs that fail in the same way, and returns the shortest result.
-    fn shortest_failure(
-        &self,
-        index: u32,
-        first: &Counterexample,
-        may_go_on: &mut dyn FnMut(SearchProgress<'_>) -> bool,
-    ) -> ShrunkFailure {
-        let mut session = ShrinkSession {
-            may_go_on,
-            steps: 0,
-            is_stopped: false,
-        };
-        let mut shortest = session.shrink(self.seed(index), first);
-        if first.violation.property == Property::Progress {
-            return shortest;
-        }
-
-        let extra_runs = EXTRA_RUNS / self.settings.config.testability().step_cost;
-        let mut similar_failures = (index + 1..self.runs)
-            .take_while(|later| u64::from(later - index) <= extra_runs)
-            .map(|later| self.seed(later))
-            .filter_map(|seed| Some((seed, self.settings.run_for_safety(seed)?)))
-            .filter(|(_, other)| other.violation.is_same_failure(&first.violation))
-            .take(EXTRA_FAILURES);
-        while session.has_budget() && shortest.story_steps > SHORT_STORY_STEPS {
-            let Some((seed, other)) = similar_failures.next() else {
-                break;
-            };
-            let shrunk = session.shrink(seed, &other);
-            if shrunk.story_steps < shortest.story_steps {
-                shortest = shrunk;
-            }
-        }
-        shortest
     }
 
     /// Whether a failure may be reduced to [moves](crate::moves), which fire timers at any moment and drop the messages
@@ -363,43 +246,4 @@ impl Search {
     fn seed(&self, index: u32) -> u64 {
         self.first_seed.wrapping_add(index.into())
     }
-}
-
-/// Shrinks several failures with a shared budget.
-struct ShrinkSession<'a> {
-    may_go_on: &'a mut dyn FnMut(SearchProgress<'_>) -> bool,
-    /// The number of steps simulated for all failures so far.
-    steps: u64,
-    /// Whether `may_go_on` has returned false.
-    is_stopped: bool,
-}
-
-impl ShrinkSession<'_> {
-    fn shrink(&mut self, seed: u64, found: &Counterexample) -> ShrunkFailure {
-        let earlier_steps = self.steps;
-        let counterexample = shrink(found, &mut |&shrinking| {
-            let goes_on = (self.may_go_on)(SearchProgress::Shrinking { seed, found, shrinking });
-            self.steps = earlier_steps + shrinking.steps;
-            self.is_stopped = !goes_on;
-            goes_on
-        });
-        let story_steps = Story::new(&counterexample).steps.len();
-        ShrunkFailure {
-            seed,
-            counterexample,
-            story_steps,
-        }
-    }
-
-    fn has_budget(&self) -> bool {
-        !self.is_stopped && self.steps < SHRINKING_STEPS_MAX
-    }
-}
-
-struct ShrunkFailure {
-    /// The seed of the random run that was shrunk.
-    seed: u64,
-    counterexample: Counterexample,
-    /// The number of steps in the [`Story`] that describes the failure to the user.
-    story_steps: usize,
 }

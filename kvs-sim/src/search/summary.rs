@@ -87,12 +87,12 @@ impl Untested {
     }
 }
 
-/// Whether a saved run that passes has happened as it was saved.
+/// How a saved run was checked. After a change to the store, the same inputs may no longer lead to the same events.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Replayed {
     /// Each event was the same as when the run was saved.
     AsSaved,
-    /// The run no longer happens as it was saved, so runs near it were checked, too.
+    /// The run no longer happens as it was saved, so similar runs were checked, too.
     Nearby,
 }
 

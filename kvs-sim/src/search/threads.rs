@@ -1,7 +1,8 @@
-//! Runs a search on several threads, optionally with a limit on real time.
+//! Runs a [`Search`] on several threads, optionally with a limit on real time.
 //!
 //! The threads share one [`Driver`], from which each takes one seed at a time. The calling thread works like the
-//! others, but also reports progress, and shrinks the failure at the end.
+//! others, but also reports progress, and shrinks the failure at the end. Each thread keeps its current seed in
+//! [`SEED`], so that the report of a hang can name the run.
 
 use alloc::string::ToString;
 use alloc::vec::Vec;

@@ -20,7 +20,8 @@ use crate::edit::{ScriptStep, renumbered};
 use crate::world::Moment;
 use crate::{Input, Recording};
 
-/// The times at which a script may start instead. Some stores need the first second to elect a leader.
+/// The earlier times to which the shrinker tries to move the start of a script. Some stores need the first second to
+/// elect a leader.
 const START_TIMES: [Time; 2] = [Time::ZERO, Time::from_us(1_000_000)];
 /// The units to which the times of inputs are rounded, roundest first.
 const ROUNDING_UNITS: [Span; 3] = [Span::from_ms(100), Span::from_ms(10), Span::from_ms(1)];
@@ -296,7 +297,8 @@ impl Chunk {
         }
     }
 
-    /// Moves one chunk toward the start of the run. From there, starts over at the end, with half the size.
+    /// Returns the chunk just before this one. After reaching the start of the run, starts over at its end with half
+    /// the size. Returns `None` once single inputs have been tried.
     fn next(self, inputs: usize) -> Option<Self> {
         if self.end > self.size {
             return Some(Self {

@@ -16,7 +16,7 @@ use kvs_process::time::{Span, Time};
 use self::candidate::{RecordingEdit, ScriptEdit, ShrinkCandidate};
 use self::tighten::Tightening;
 use crate::Recording;
-use crate::edit::{self, ScriptStep};
+use crate::edit::{ScriptStep, play_script, transcribe_run};
 
 /// How much later a run may fail after steps were removed from its script.
 const SLACK: Span = Span::from_secs(2);
@@ -41,7 +41,7 @@ pub fn shrink(recording: Recording, at: Time, replays_max: u64, fails: &mut Fail
     while !shrinker.is_done() && shrinker.replays < replays_max {
         shrinker.attempt(fails);
     }
-    (shrinker.best, shrinker.at)
+    (shrinker.best, shrinker.fails_at)
 }
 
 /// Shrinks a run in single attempts, so that the caller can do other work in between.
@@ -49,16 +49,16 @@ pub(crate) struct Shrinker {
     /// The smallest failing run so far.
     pub(crate) best: Recording,
     /// When `best` fails.
-    pub(crate) at: Time,
-    /// The script of `best`. Empty until an attempt needs it.
-    script: Vec<ScriptStep>,
+    pub(crate) fails_at: Time,
+    /// The script of `best`. `None` until an attempt needs it.
+    script: Option<Vec<ScriptStep>>,
     /// The number of runs that have been tried.
     pub(crate) replays: u64,
     phase: ShrinkPhase,
     /// The remaining candidates of the current round, as a stack.
     candidates: Vec<ShrinkCandidate>,
     /// Whether any attempt of the current round has succeeded.
-    has_shrunk: bool,
+    has_round_succeeded: bool,
     /// The number of inputs at the start of the last round of script edits.
     inputs_at_last_edit: usize,
     /// The random search for fewer events. `None` if it has ended or is turned off.
@@ -81,9 +81,12 @@ enum ShrinkPhase {
     Simplify,
     /// Rounds the times of inputs up. If this were part of `Simplify`, the two would undo each other forever.
     RoundTimes,
+    /// Removes the inputs that the earlier phases have made unnecessary.
     RemoveAgain,
     /// Edits the script again if the run has become shorter. A success leads back to `Simplify`.
     EditAgain,
+    /// Removes inputs, and then stops. Only [`Shrinker::removing_only`] leads to this phase.
+    RemoveOnly,
     Done,
 }
 
@@ -94,12 +97,12 @@ impl Shrinker {
         let tightening = Tightening::new(recording.seed);
         Self {
             best: recording,
-            at,
-            script: Vec::new(),
+            fails_at: at,
+            script: None,
             replays: 0,
             phase: ShrinkPhase::Confirm,
             candidates: vec![ShrinkCandidate::Recording(RecordingEdit::Nothing)],
-            has_shrunk: false,
+            has_round_succeeded: false,
             inputs_at_last_edit: 0,
             tightening: Some(tightening),
         }
@@ -114,15 +117,9 @@ impl Shrinker {
     }
 
     /// From now on, only tries to remove inputs.
-    pub(crate) fn removing_only(self) -> Self {
-        // Pretend that a round of removals has just succeeded, so that the next attempt begins another one.
-        Self {
-            phase: ShrinkPhase::RemoveAgain,
-            candidates: Vec::new(),
-            has_shrunk: true,
-            inputs_at_last_edit: 0,
-            ..self
-        }
+    pub(crate) fn removing_only(mut self) -> Self {
+        self.begin_round(ShrinkPhase::RemoveOnly);
+        self
     }
 
     pub(crate) fn is_done(&self) -> bool {
@@ -136,7 +133,7 @@ impl Shrinker {
         } else if let Some(candidate) = self.candidates.pop() {
             self.try_candidate(&candidate, fails);
         } else {
-            self.begin_round();
+            self.begin_round(self.next_phase());
         }
     }
 
@@ -144,21 +141,21 @@ impl Shrinker {
     fn tighten(&mut self, fails: &mut Fails<'_>) {
         let Some(tightening) = self.tightening.as_mut().filter(|tightening| !tightening.is_over()) else {
             self.tightening = None;
-            self.begin_round();
+            self.begin_round(self.next_phase());
             return;
         };
         self.replays += 1;
-        if let Some((recording, at)) = tightening.attempt(&self.best, self.at, fails) {
+        if let Some((recording, at)) = tightening.attempt(&self.best, self.fails_at, fails) {
             self.set_best(recording, at);
         }
     }
 
-    fn begin_round(&mut self) {
-        self.phase = self.next_phase();
-        self.has_shrunk = false;
+    fn begin_round(&mut self, phase: ShrinkPhase) {
+        self.phase = phase;
+        self.has_round_succeeded = false;
         self.candidates = match self.phase {
             ShrinkPhase::Confirm | ShrinkPhase::Tighten | ShrinkPhase::Done => Vec::new(),
-            ShrinkPhase::Remove | ShrinkPhase::RemoveAgain => candidate::removals(&self.best),
+            ShrinkPhase::Remove | ShrinkPhase::RemoveAgain | ShrinkPhase::RemoveOnly => candidate::removals(&self.best),
             ShrinkPhase::EditScript | ShrinkPhase::EditAgain => {
                 self.inputs_at_last_edit = self.best.inputs().len();
                 candidate::script_edits(&self.best)
@@ -166,14 +163,19 @@ impl Shrinker {
             ShrinkPhase::Simplify => candidate::simplifications(&self.best),
             ShrinkPhase::RoundTimes => candidate::roundings(&self.best),
         };
+        // Candidates are popped from the end, so the first one has to go there.
         self.candidates.reverse();
     }
 
     fn next_phase(&self) -> ShrinkPhase {
         match self.phase {
-            ShrinkPhase::Confirm | ShrinkPhase::EditAgain if !self.has_shrunk => ShrinkPhase::Done,
+            ShrinkPhase::Confirm | ShrinkPhase::EditAgain if !self.has_round_succeeded => ShrinkPhase::Done,
             // These phases repeat as long as they succeed, because one change can make another possible.
-            ShrinkPhase::Remove | ShrinkPhase::Simplify | ShrinkPhase::RemoveAgain if self.has_shrunk => self.phase,
+            ShrinkPhase::Remove | ShrinkPhase::Simplify | ShrinkPhase::RemoveAgain | ShrinkPhase::RemoveOnly
+                if self.has_round_succeeded =>
+            {
+                self.phase
+            }
             ShrinkPhase::Confirm => ShrinkPhase::Remove,
             ShrinkPhase::Remove => ShrinkPhase::EditScript,
             ShrinkPhase::EditScript => ShrinkPhase::Tighten,
@@ -181,7 +183,7 @@ impl Shrinker {
             ShrinkPhase::Simplify => ShrinkPhase::RoundTimes,
             ShrinkPhase::RoundTimes => ShrinkPhase::RemoveAgain,
             ShrinkPhase::RemoveAgain if self.best.inputs().len() < self.inputs_at_last_edit => ShrinkPhase::EditAgain,
-            ShrinkPhase::RemoveAgain | ShrinkPhase::Done => ShrinkPhase::Done,
+            ShrinkPhase::RemoveAgain | ShrinkPhase::RemoveOnly | ShrinkPhase::Done => ShrinkPhase::Done,
         }
     }
 
@@ -189,10 +191,10 @@ impl Shrinker {
         match candidate {
             ShrinkCandidate::Recording(edit) => {
                 if let Some(recording) = edit.apply(&self.best) {
-                    self.try_run(recording, self.at, fails);
+                    self.try_run(recording, self.fails_at, fails);
                 }
             }
-            ShrinkCandidate::Script(edit) => self.try_edit(edit, fails),
+            ShrinkCandidate::Script(edit) => self.try_script_edit(edit, fails),
         }
         if let Some(next) = candidate.next_removal(self.best.inputs().len()) {
             self.candidates.push(next);
@@ -200,11 +202,11 @@ impl Shrinker {
     }
 
     /// Plays the edited script with one seed after another, until a run fails.
-    fn try_edit(&mut self, edit: &ScriptEdit, fails: &mut Fails<'_>) {
-        if self.script.is_empty() {
-            self.script = edit::transcribe_run(&self.best, self.at);
-        }
-        let Some(steps) = edit.apply(&self.script, &self.best) else {
+    fn try_script_edit(&mut self, edit: &ScriptEdit, fails: &mut Fails<'_>) {
+        let script = self
+            .script
+            .get_or_insert_with(|| transcribe_run(&self.best, self.fails_at));
+        let Some(steps) = edit.apply(script, &self.best) else {
             return;
         };
 
@@ -216,11 +218,11 @@ impl Shrinker {
             SEEDS
         };
         let until = match edit {
-            ScriptEdit::Without(_) | ScriptEdit::WithoutKey(_) => self.at + SLACK,
-            ScriptEdit::StartAt(_) | ScriptEdit::InOrder => self.at,
+            ScriptEdit::Without(_) | ScriptEdit::WithoutKey(_) => self.fails_at + SLACK,
+            ScriptEdit::StartAt(_) | ScriptEdit::InOrder => self.fails_at,
         };
         for offset in 0..seeds {
-            let recording = edit::play_script(&steps, &self.best.config, self.best.seed.wrapping_add(offset));
+            let recording = play_script(&steps, &self.best.config, self.best.seed.wrapping_add(offset));
             let is_kept = self.try_run(recording, until, fails);
             if is_kept {
                 return;
@@ -236,13 +238,13 @@ impl Shrinker {
         };
         recording.truncate(at.into());
         self.set_best(recording, at);
-        self.has_shrunk = true;
+        self.has_round_succeeded = true;
         true
     }
 
     fn set_best(&mut self, recording: Recording, at: Time) {
         self.best = recording;
-        self.at = at;
-        self.script.clear();
+        self.fails_at = at;
+        self.script = None;
     }
 }

@@ -16,11 +16,11 @@ use crate::{Input, Recording};
 
 /// The total number of events that all attempts may simulate, which takes a few seconds.
 const EVENTS_MAX: u64 = 1_000_000;
-/// The search gives up after this many unsuccessful attempts in a row, multiplied by the length of the script.
+/// The search gives up once it has made this many unsuccessful attempts in a row for each step of the script.
 const ATTEMPTS_PER_STEP: u64 = 150;
 /// A run with one input and at most this many events is not worth shrinking further.
 const TINY_EVENTS: u64 = 10;
-/// Starting a run is charged to the budget like this many events.
+/// The cost of starting a run, expressed in events, which counts toward [`EVENTS_MAX`].
 const STARTUP_EVENTS: u64 = 50;
 /// New seeds are drawn below this bound.
 const SEED_BOUND: u32 = 1_000_000;
@@ -28,12 +28,16 @@ const SEED_BOUND: u32 = 1_000_000;
 /// The state of the random search.
 pub(super) struct Tightening {
     random: Stream,
-    /// The script of the smallest run. Empty until the first attempt.
-    script: Vec<PacedStep>,
-    /// The size of the smallest run. `None` until the first attempt.
-    size: Option<RunSize>,
+    /// `None` until the first attempt.
+    smallest: Option<SmallestRun>,
     events_spent: u64,
     attempts_since_success: u64,
+}
+
+/// The smallest failing run so far, which each attempt mutates and tries to beat.
+struct SmallestRun {
+    script: Vec<PacedStep>,
+    size: RunSize,
 }
 
 impl Tightening {
@@ -41,24 +45,25 @@ impl Tightening {
         let random = Stream::new(seed, StreamPurpose::Workload);
         Self {
             random,
-            script: Vec::new(),
-            size: None,
+            smallest: None,
             events_spent: 0,
             attempts_since_success: 0,
         }
     }
 
     pub(super) fn is_over(&self) -> bool {
-        let Some(size) = self.size else { return false };
+        let Some(SmallestRun { script, size }) = &self.smallest else {
+            return false;
+        };
         let is_tiny = size.inputs <= 1 && size.events <= TINY_EVENTS;
-        let is_stuck = self.attempts_since_success >= ATTEMPTS_PER_STEP * self.script.len() as u64;
+        let is_stuck = self.attempts_since_success >= ATTEMPTS_PER_STEP * script.len() as u64;
         is_tiny || is_stuck || self.events_spent >= EVENTS_MAX
     }
 
     /// Tries one mutation of `best`, which fails at the time `at`. If the result is smaller and still fails, returns it
     /// with the time of its failure. The first call only prepares the script.
     pub(super) fn attempt(&mut self, best: &Recording, at: Time, fails: &mut Fails<'_>) -> Option<(Recording, Time)> {
-        let Some(size) = self.size else {
+        let Some(SmallestRun { script, size }) = &self.smallest else {
             self.keep(best, at);
             return None;
         };
@@ -66,7 +71,8 @@ impl Tightening {
         // Each run is simulated twice: once to play the script, and once to check the result.
         self.events_spent += 2 * (size.events + STARTUP_EVENTS) * best.config.testability().step_cost;
 
-        let mut steps = self.script.clone();
+        let cost_to_beat = size.cost();
+        let mut steps = script.clone();
         self.mutate(&mut steps, best.config.links);
         let seed = if self.one_in(4) {
             best.seed
@@ -79,7 +85,7 @@ impl Tightening {
 
         let at = fails(&recording, until)?;
         recording.truncate(at.into());
-        if RunSize::measure(&recording, at).cost() >= size.cost() {
+        if RunSize::measure(&recording, at).cost() >= cost_to_beat {
             return None;
         }
         self.keep(&recording, at);
@@ -87,8 +93,10 @@ impl Tightening {
     }
 
     fn keep(&mut self, recording: &Recording, at: Time) {
-        self.script = paced_script(recording, at);
-        self.size = Some(RunSize::measure(recording, at));
+        self.smallest = Some(SmallestRun {
+            script: paced_script(recording, at),
+            size: RunSize::measure(recording, at),
+        });
         self.attempts_since_success = 0;
     }
 
@@ -152,14 +160,8 @@ impl Tightening {
     fn remove_some_unanswered(&mut self, steps: &mut Vec<PacedStep>) {
         for index in (0..steps.len()).rev() {
             let cue = steps.get(index).map(|step| &step.cue);
-            if matches!(
-                cue,
-                Some(PacedCue::Input {
-                    is_unanswered: true,
-                    ..
-                })
-            ) && self.one_in(2)
-            {
+            let is_unanswered = matches!(cue, Some(PacedCue::Input { is_unanswered, .. }) if *is_unanswered);
+            if is_unanswered && self.one_in(2) {
                 self.remove(steps, index);
             }
         }

@@ -69,9 +69,16 @@ pub struct ClusterState {
     /// The inputs that have led to this state.
     last_input: Option<Arc<InputChain>>,
     /// The fingerprint of each node, with its timers and its disk.
-    nodes: Vec<u128>,
-    /// The ID and fingerprint of each message in flight, oldest first.
-    envelopes: Vec<(Sequence, u128)>,
+    node_fingerprints: Vec<u128>,
+    /// The messages in flight, oldest first.
+    messages: Vec<HashedMessage>,
+}
+
+/// A message in flight. Copies of a message have different IDs, but can have the same fingerprint.
+#[derive(Clone, Copy)]
+struct HashedMessage {
+    id: Sequence,
+    fingerprint: u128,
 }
 
 /// A linked list of inputs, newest first, so that states can share their common past.
@@ -91,6 +98,22 @@ pub struct Transition {
     is_bounded: bool,
 }
 
+impl Transition {
+    fn new(node: NodeId, input: Input, world: &World) -> Self {
+        let is_bounded = match &input {
+            Input::Message { fate, .. } => *fate != Fate::Deliver,
+            Input::Restart(_) => false,
+            _ => true,
+        };
+        Self {
+            input,
+            node,
+            is_client: world.node(node).as_client().is_some(),
+            is_bounded,
+        }
+    }
+}
+
 impl ClusterState {
     /// Creates the first state, in which the clients have submitted these calls. Each client runs its calls one after
     /// another.
@@ -106,8 +129,8 @@ impl ClusterState {
             violated_invariant: None,
             history_fingerprint: 0,
             last_input: None,
-            nodes: Vec::new(),
-            envelopes: Vec::new(),
+            node_fingerprints: Vec::new(),
+            messages: Vec::new(),
         };
         for (client, call) in calls {
             state.apply(Input::Call {
@@ -117,8 +140,8 @@ impl ClusterState {
         }
 
         let world = state.sim.world();
-        state.nodes = world.node_ids().map(|node| fingerprint_of_node(world, node)).collect();
-        state.envelopes = fingerprints_of_envelopes(world, &[]);
+        state.node_fingerprints = world.node_ids().map(|node| fingerprint_of_node(world, node)).collect();
+        state.messages = state.hash_messages();
         state
     }
 
@@ -156,6 +179,72 @@ impl ClusterState {
         }
     }
 
+    /// Returns the messages that are now in flight. Reuses the fingerprints of those that `self.messages` already has.
+    fn hash_messages(&self) -> Vec<HashedMessage> {
+        let world = self.sim.world();
+        let messages = world.in_flight().into_iter().map(|(id, _, envelope)| {
+            let from = envelope.from;
+            let to = envelope.to;
+            let fingerprint = if world.link_options(from, to).fifo {
+                // On a FIFO link, the message's position is part of the state. It can change, so it isn't cached.
+                let position = world.messages_before(id, from, to) as u64;
+                fingerprint_of(&(from, to, &envelope.message, position))
+            } else if let Ok(index) = self.messages.binary_search_by_key(&id, |known| known.id) {
+                self.messages[index].fingerprint
+            } else {
+                fingerprint_of(&(from, to, &envelope.message))
+            };
+            HashedMessage { id, fingerprint }
+        });
+        messages.collect()
+    }
+
+    /// Adds the transitions that deliver, drop or duplicate a message.
+    fn add_message_choices(&self, choices: &mut Vec<Transition>) {
+        let world = self.sim.world();
+        let mut add = |node, input| choices.push(Transition::new(node, input, world));
+        let mut seen = Vec::new();
+        for ((id, status, envelope), message) in world.in_flight().into_iter().zip(&self.messages) {
+            // A parked message hasn't left yet, because it waits for a disk sync. A copy of an earlier message would
+            // only lead to the same states again.
+            if status == MessageStatus::Parked || seen.contains(&message.fingerprint) {
+                continue;
+            }
+            seen.push(message.fingerprint);
+
+            if !world.would_overtake(id) {
+                add(envelope.to, Input::message(id, Fate::Deliver));
+            }
+            if self.remaining.drops > 0 {
+                add(envelope.to, Input::message(id, Fate::Drop));
+            }
+            if self.remaining.duplicates > 0 {
+                add(envelope.to, Input::message(id, Fate::Duplicate));
+            }
+        }
+    }
+
+    /// Adds the transitions that crash a server, restart it, or fire a timer.
+    fn add_node_choices(&self, choices: &mut Vec<Transition>) {
+        let world = self.sim.world();
+        let mut add = |node, input| choices.push(Transition::new(node, input, world));
+        for node in world.node_ids() {
+            let is_server = world.node(node).as_client().is_none();
+            if is_server && world.is_up(node) && self.remaining.crashes > 0 {
+                add(node, Input::Crash(node));
+            }
+            if is_server && !world.is_up(node) {
+                add(node, Input::Restart(node));
+            }
+            if self.remaining.timers > 0 {
+                for (timer, _) in world.timers(node) {
+                    let timer = timer.name().into();
+                    add(node, Input::Fire { node, timer });
+                }
+            }
+        }
+    }
+
     /// Returns the violation in this state, if any. `bounds` are those of the first state, and `checked_histories`
     /// holds the fingerprints of the histories that need no second check.
     pub(super) fn violation(
@@ -168,12 +257,8 @@ impl ClusterState {
             return self.violated_invariant.clone();
         }
         // Until an operation ends, only the passing of time could break a guarantee, and time stands still here.
-        if self
-            .history
-            .operations()
-            .iter()
-            .all(|operation| operation.ended.is_none())
-        {
+        let operations = self.history.operations();
+        if operations.iter().all(|operation| operation.ended.is_none()) {
             return None;
         }
 
@@ -204,10 +289,10 @@ impl ClusterState {
 impl StateSpace for ClusterState {
     type Choice = Transition;
 
-    /// Ignores the inputs that led to this state.
+    /// Leaves out the inputs that led to this state, so that different paths to it give the same fingerprint.
     fn fingerprint(&self) -> u128 {
-        let mut envelopes: Vec<u128> = self.envelopes.iter().map(|(_, envelope)| *envelope).collect();
-        envelopes.sort_unstable();
+        let mut messages: Vec<u128> = self.messages.iter().map(|message| message.fingerprint).collect();
+        messages.sort_unstable();
         let Bounds {
             drops,
             duplicates,
@@ -216,8 +301,8 @@ impl StateSpace for ClusterState {
             ..
         } = self.remaining;
         fingerprint(&(
-            &self.nodes,
-            envelopes,
+            &self.node_fingerprints,
+            messages,
             self.history_fingerprint,
             drops,
             duplicates,
@@ -227,75 +312,8 @@ impl StateSpace for ClusterState {
     }
 
     fn add_choices(&self, choices: &mut Vec<Transition>) {
-        let world = self.sim.world();
-        let mut add = |node: NodeId, input: Input| {
-            let is_client = world.node(node).as_client().is_some();
-            let is_bounded = !matches!(
-                input,
-                Input::Message {
-                    fate: Fate::Deliver,
-                    ..
-                } | Input::Restart(_)
-            );
-            choices.push(Transition {
-                input,
-                node,
-                is_client,
-                is_bounded,
-            });
-        };
-
-        let mut seen: Vec<u128> = Vec::new();
-        for ((id, status, envelope), (_, fingerprint)) in world.in_flight().into_iter().zip(&self.envelopes) {
-            // A parked message hasn't left yet, because it waits for a disk sync. A copy of an earlier message would
-            // only lead to the same states again.
-            if status == MessageStatus::Parked || seen.contains(fingerprint) {
-                continue;
-            }
-            seen.push(*fingerprint);
-            if !world.would_overtake(id) {
-                add(
-                    envelope.to,
-                    Input::Message {
-                        id,
-                        fate: Fate::Deliver,
-                    },
-                );
-            }
-            if self.remaining.drops > 0 {
-                add(envelope.to, Input::Message { id, fate: Fate::Drop });
-            }
-            if self.remaining.duplicates > 0 {
-                add(
-                    envelope.to,
-                    Input::Message {
-                        id,
-                        fate: Fate::Duplicate,
-                    },
-                );
-            }
-        }
-
-        for node in world.node_ids() {
-            let is_server = world.node(node).as_client().is_none();
-            if is_server && world.is_up(node) && self.remaining.crashes > 0 {
-                add(node, Input::Crash(node));
-            }
-            if is_server && !world.is_up(node) {
-                add(node, Input::Restart(node));
-            }
-            if self.remaining.timers > 0 {
-                for (timer, _) in world.timers(node) {
-                    add(
-                        node,
-                        Input::Fire {
-                            node,
-                            timer: timer.name().into(),
-                        },
-                    );
-                }
-            }
-        }
+        self.add_message_choices(choices);
+        self.add_node_choices(choices);
     }
 
     fn after(mut self, step: &Transition) -> Self {
@@ -314,8 +332,8 @@ impl StateSpace for ClusterState {
 
         self.apply(step.input.clone());
         let world = self.sim.world();
-        self.nodes[step.node.index()] = fingerprint_of_node(world, step.node);
-        self.envelopes = fingerprints_of_envelopes(world, &self.envelopes);
+        self.node_fingerprints[step.node.index()] = fingerprint_of_node(world, step.node);
+        self.messages = self.hash_messages();
         self
     }
 
@@ -326,26 +344,6 @@ impl StateSpace for ClusterState {
         let are_both_bounded = step.is_bounded && last.is_bounded;
         step.node < last.node && !are_both_at_clients && !are_both_bounded
     }
-}
-
-/// Returns the ID and fingerprint of each message in flight. Reuses the fingerprints in `known`, which must be sorted
-/// by ID.
-fn fingerprints_of_envelopes(world: &World, known: &[(Sequence, u128)]) -> Vec<(Sequence, u128)> {
-    let envelopes = world.in_flight().into_iter().map(|(id, _, envelope)| {
-        let from = envelope.from;
-        let to = envelope.to;
-        let fingerprint = if world.link_options(from, to).fifo {
-            // On a FIFO link, the message's position is part of the state. It can change, so it isn't cached.
-            let position = world.messages_before(id, from, to) as u64;
-            fingerprint_of(&(from, to, &envelope.message, position))
-        } else if let Ok(index) = known.binary_search_by_key(&id, |(id, _)| *id) {
-            known[index].1
-        } else {
-            fingerprint_of(&(from, to, &envelope.message))
-        };
-        (id, fingerprint)
-    });
-    envelopes.collect()
 }
 
 fn fingerprint_of_node(world: &World, node: NodeId) -> u128 {

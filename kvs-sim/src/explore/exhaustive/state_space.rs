@@ -61,6 +61,21 @@ pub struct Exploration<Found> {
     pub is_vacuous: bool,
 }
 
+impl<Found> Exploration<Found> {
+    /// Returns the result of a search that has seen only its first state.
+    fn new() -> Self {
+        Self {
+            states: 1,
+            steps: 0,
+            max_depth: 0,
+            is_complete: false,
+            found: None,
+            is_nearest: true,
+            is_vacuous: false,
+        }
+    }
+}
+
 /// How far a search goes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct SearchLimits {
@@ -107,15 +122,7 @@ pub fn search<S: StateSpace, Match>(
 ) -> Exploration<(S, Match)> {
     let mut seen = Memo::default();
     seen.insert(first.fingerprint());
-    let mut exploration = Exploration {
-        states: 1,
-        steps: 0,
-        max_depth: 0,
-        is_complete: false,
-        found: None,
-        is_nearest: true,
-        is_vacuous: false,
-    };
+    let mut exploration = Exploration::new();
     let mut queue = VecDeque::from([QueuedState {
         state: first,
         depth: 0,

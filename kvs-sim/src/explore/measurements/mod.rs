@@ -4,6 +4,7 @@
 //! moment at which an operation was requested, so it includes any time that the operation has spent queued at a busy
 //! client.
 
+mod series;
 mod staleness;
 
 use alloc::collections::VecDeque;
@@ -16,8 +17,9 @@ use kvs_process::process::NodeId;
 use kvs_process::store::invariant::WorldEvent;
 use kvs_process::time::{Span, Time};
 
-use self::staleness::{MeasuredRead, answered_reads};
-use super::served::{REPLY_DEADLINE, ServedTime, served};
+use self::series::Intervals;
+use self::staleness::answered_reads;
+use super::served::{ServedTime, served};
 use crate::check::{CheckedRun, Judge, Judgment, count_distinct_states};
 use crate::world::{Moment, Observer};
 use crate::{History, Input, Operation, OperationEnd, Recording, Runner};
@@ -66,7 +68,7 @@ pub struct Percentiles {
 }
 
 impl Percentiles {
-    /// Returns the percentiles of these durations; None if there are none.
+    /// Returns the percentiles of these durations; `None` if there are none.
     pub fn from_spans(mut spans: Vec<Span>) -> Option<Self> {
         spans.sort();
         let percentile = |percent: usize| {
@@ -140,9 +142,9 @@ impl Measurements {
         };
         // The order must match the variants of `Measure`.
         let series = [
-            availability_series(&operations, intervals, until),
-            latency_series(&operations, intervals),
-            staleness_series(&reads, intervals),
+            series::availability(&operations, intervals, until),
+            series::latency(&operations, intervals),
+            series::staleness(&reads, intervals),
             convergence,
         ];
 
@@ -181,7 +183,7 @@ impl Measurements {
         self.requested - self.answered - self.failed - self.unknown
     }
 
-    /// The number of messages per requested operation, in tenths; None if no operation was requested.
+    /// Returns the average number of messages for ten requested operations, or `None` if none was requested.
     pub fn messages_per_ten_operations(&self) -> Option<u64> {
         (self.messages * 10).checked_div(self.requested)
     }
@@ -265,103 +267,4 @@ fn carries_out(operation: &Operation, requested: &KVSOperation) -> bool {
         return true;
     }
     requested.is_write() && !requested.puts().is_empty() && requested.puts() == operation.op().puts()
-}
-
-/// The division of a run into equal intervals, one for each point of a time series.
-#[derive(Clone, Copy)]
-struct Intervals {
-    length: Span,
-    count: usize,
-}
-
-impl Intervals {
-    /// Returns the index of the interval that contains `at`, or `None` if `at` is after the last interval.
-    fn index_of(self, at: Time) -> Option<usize> {
-        let index = usize::try_from(at.as_us() / self.length.as_us().max(1)).ok()?;
-        (index < self.count).then_some(index)
-    }
-}
-
-fn availability_series(
-    operations: &[RequestedOperation<'_>],
-    intervals: Intervals,
-    until: Time,
-) -> Vec<Option<Sample>> {
-    let mut counts = vec![IntervalAvailability::default(); intervals.count];
-    for operation in operations {
-        // An operation that can still meet its deadline counts neither as served nor as missed.
-        let is_undecided = operation.ended.is_none() && until.since(operation.at) <= REPLY_DEADLINE;
-        if !is_undecided && let Some(index) = intervals.index_of(operation.at) {
-            counts[index].add(operation);
-        }
-    }
-    counts.iter().map(IntervalAvailability::sample).collect()
-}
-
-/// Counts how many of the operations in one interval were answered in time.
-#[derive(Clone, Default)]
-struct IntervalAvailability {
-    requested: u64,
-    served: u64,
-    first_request: Option<Time>,
-    first_missed_request: Option<Time>,
-}
-
-impl IntervalAvailability {
-    fn add(&mut self, operation: &RequestedOperation<'_>) {
-        let earliest = |known: Option<Time>| known.map_or(operation.at, |known| known.min(operation.at));
-        self.requested += 1;
-        self.first_request = Some(earliest(self.first_request));
-        if operation.latency().is_some_and(|latency| latency <= REPLY_DEADLINE) {
-            self.served += 1;
-        } else {
-            self.first_missed_request = Some(earliest(self.first_missed_request));
-        }
-    }
-
-    fn sample(&self) -> Option<Sample> {
-        let percent = (self.served * 100).checked_div(self.requested)?;
-        let at = self.first_missed_request.or(self.first_request)?;
-        Some(Sample { value: percent, at })
-    }
-}
-
-fn latency_series(operations: &[RequestedOperation<'_>], intervals: Intervals) -> Vec<Option<Sample>> {
-    let mut series = vec![None; intervals.count];
-    for operation in operations {
-        if let Some(latency) = operation.latency()
-            && let Some(index) = intervals.index_of(operation.at)
-        {
-            keep_maximum(
-                &mut series[index],
-                Sample {
-                    value: latency.as_us(),
-                    at: operation.at,
-                },
-            );
-        }
-    }
-    series
-}
-
-fn staleness_series(reads: &[MeasuredRead], intervals: Intervals) -> Vec<Option<Sample>> {
-    let mut series = vec![None; intervals.count];
-    for read in reads {
-        if let Some(index) = intervals.index_of(read.called) {
-            keep_maximum(
-                &mut series[index],
-                Sample {
-                    value: read.staleness.as_us(),
-                    at: read.ended,
-                },
-            );
-        }
-    }
-    series
-}
-
-fn keep_maximum(point: &mut Option<Sample>, sample: Sample) {
-    if point.is_none_or(|point| point.value < sample.value) {
-        *point = Some(sample);
-    }
 }

@@ -9,7 +9,6 @@
 
 use alloc::vec::Vec;
 
-use kvs_process::message::Call;
 use kvs_process::model::{KVSOperation, Outcome};
 use kvs_process::process::NodeId;
 use kvs_process::random::Probability;
@@ -40,6 +39,7 @@ pub(super) fn play(run: &mut RandomRun<'_>) -> Result<(), Violation> {
     let count_min = run.workload.moves.div_ceil(MOVES_PER_EPOCH);
     let mut epochs = Epochs::new(run);
     epochs.change_network()?;
+    // Usually wait for the first leader, so that the first epoch has one to aim at.
     if !epochs.run.random.one_in(3) {
         epochs.await_successor(None)?;
     }
@@ -54,6 +54,7 @@ pub(super) fn play(run: &mut RandomRun<'_>) -> Result<(), Violation> {
     Ok(())
 }
 
+/// The state that carries over from one epoch of a run to the next.
 struct Epochs<'r, 'a> {
     run: &'r mut RandomRun<'a>,
     /// The servers that elect a leader together: the whole cluster, or one of its shards.
@@ -73,7 +74,9 @@ impl<'r, 'a> Epochs<'r, 'a> {
             servers.retain(|server| group.contains(&server.0));
         }
 
-        let picker = MessagePicker::new(run.random.next_seed(), run.random.one_of([0, 15, 40, 80]));
+        let picker_seed = run.random.next_seed();
+        let picked_percent = run.random.one_of([0, 15, 40, 80]);
+        let picker = MessagePicker::new(picker_seed, picked_percent);
         Self {
             has_terms: run.has_terms(),
             run,
@@ -94,18 +97,18 @@ impl<'r, 'a> Epochs<'r, 'a> {
 
         // Give the target some work that it probably can't finish.
         self.send_requests(Some(target))?;
-        if self.run.swarm.faults.contains(Fault::Pause) && self.run.random.one_in(3) {
+        if self.run.swarm.injected.contains(Fault::Pause) && self.run.random.one_in(3) {
             self.run.act(Input::Pause(target))?;
         }
 
-        self.release_some()?;
+        self.release_to_any_server()?;
         let expects_election = leader.is_none_or(|leader| leader.node == target);
         if expects_election && !self.run.random.one_in(6) {
             self.await_successor(leader)?;
         } else {
             self.wait_a_while()?;
         }
-        self.release_some()?;
+        self.release_to_any_server()?;
 
         // The successor sometimes gets no requests, so that it is replaced before it has done anything.
         for _ in 0..self.run.random.one_of([0, 1, 1, 1, 2, 3]) {
@@ -127,8 +130,9 @@ impl<'r, 'a> Epochs<'r, 'a> {
     fn has_enough_requests(&self) -> bool {
         const UNANSWERED_COMMANDS_MAX: usize = 3;
 
-        // The checker can only find an order for custom commands if few of them are unanswered. Stores with terms are
-        // exempt from the limit, because their invariants find bugs even if the checker gives up.
+        // A user-defined command without a reply may or may not have taken effect. The consistency checker has to try
+        // both, so it gives up if there are many. Stores with terms are exempt from the limit, because their invariants
+        // find bugs even then.
         let operations = self.run.runner.history().operations();
         let unanswered = operations.iter().filter(|operation| is_unanswered_command(operation));
         let is_limited = !self.has_terms && !self.run.config.has_custom_crdt();
@@ -190,30 +194,19 @@ impl<'r, 'a> Epochs<'r, 'a> {
         let peer = self.run.random.pick(&peers, target);
         let rest = without(&peers, peer);
 
-        let faults = self.run.swarm.faults;
+        let faults = self.run.swarm.injected;
         let may_partition = faults.contains(Fault::Partition) && !peers.is_empty();
         let may_cut_links = faults.contains(Fault::CutLink) && !peers.is_empty();
 
+        // The width of each range is the weight of its fault.
         Some(match self.run.random.below(18) {
             // In a large cluster, the target can keep one peer and still be in the minority.
             0..=1 if may_partition && rest.len() > 2 => vec![cut(&[target, peer], &rest)],
             0..=7 if may_partition => vec![cut(&[target], &peers)],
-            8 if may_partition && may_cut_links => {
-                let links = if self.run.random.one_in(2) {
-                    Links::OneWay {
-                        from: vec![target],
-                        to: peers,
-                    }
-                } else {
-                    Links::OneWay {
-                        from: peers,
-                        to: vec![target],
-                    }
-                };
-                vec![Input::Cut(links)]
-            }
+            8 if may_partition && may_cut_links => vec![self.draw_one_way_cut(target, peers)],
             9 if may_cut_links => vec![cut(&[target], &[peer])],
-            // Only the target still reaches both sides, so every majority depends on what it remembers.
+            // Split the peers into two halves that only the target connects. The halves then depend on the target,
+            // which exposes anything that it forgets in a reboot.
             10 | 11 if may_partition && may_cut_links && !rest.is_empty() => {
                 let (left, right) = peers.split_at(peers.len() / 2);
                 let mut inputs = vec![cut(left, right)];
@@ -226,45 +219,51 @@ impl<'r, 'a> Epochs<'r, 'a> {
             13 if faults.contains(Fault::Crash) => vec![Input::Crash(target), Input::Restart(target)],
             14 if faults.contains(Fault::Pause) => vec![Input::Pause(target)],
             15 | 16 if faults.contains(Fault::Delay) => {
-                let pattern = if self.run.random.one_in(2) {
-                    Pattern {
-                        kind: None,
-                        from: Some(target),
-                        to: None,
-                    }
-                } else {
-                    Pattern {
-                        kind: None,
-                        from: Some(peer),
-                        to: Some(target),
-                    }
-                };
-                self.run.held_patterns.push(pattern.clone());
-                vec![Input::Hold(pattern)]
+                let pattern = self.draw_delayed_messages(target, peer);
+                vec![self.run.register_hold(pattern)]
             }
             17 if faults.contains(Fault::EarlyTimer) => vec![self.run.draw_early_timer(peer)?],
             _ => return None,
         })
     }
 
+    /// Draws a cut after which `target` can either only send to its peers, or only receive from them.
+    fn draw_one_way_cut(&mut self, target: NodeId, peers: Vec<NodeId>) -> Input {
+        let (from, to) = if self.run.random.one_in(2) {
+            (vec![target], peers)
+        } else {
+            (peers, vec![target])
+        };
+        Input::Cut(Links::OneWay { from, to })
+    }
+
+    /// Draws the messages to delay: either all that `target` sends, or those that it gets from `peer`.
+    fn draw_delayed_messages(&mut self, target: NodeId, peer: NodeId) -> Pattern {
+        if self.run.random.one_in(2) {
+            Pattern::sent_by(target)
+        } else {
+            Pattern {
+                to: Some(target),
+                ..Pattern::sent_by(peer)
+            }
+        }
+    }
+
     /// Applies a fault to a message that has just been sent, or to its sender.
     fn disrupt_message(&mut self, message: PickedMessage) -> Result<(), Violation> {
         let PickedMessage { id, from, to } = message;
-        let faults = self.run.swarm.faults;
+        let faults = self.run.swarm.injected;
 
         // The ranges overlap on purpose: if this run doesn't have a fault, the next arm takes over its range.
         match self.run.random.below(10) {
             0..=3 if faults.contains(Fault::Crash) => self.run.reboot(from),
             0..=5 if faults.contains(Fault::Delay) => self.hold(message),
             0..=7 if faults.contains(Fault::Duplicate) => {
-                self.run.act(Input::Message {
-                    id,
-                    fate: Fate::Duplicate,
-                })?;
+                self.run.act(Input::message(id, Fate::Duplicate))?;
                 self.hold(message)
             }
-            8 if faults.contains(Fault::Loss) => self.run.act(Input::Message { id, fate: Fate::Drop }),
-            // Old messages are most dangerous when they look like the reply to a new one.
+            8 if faults.contains(Fault::Loss) => self.run.act(Input::message(id, Fate::Drop)),
+            // Release the held messages that go the opposite way, which the sender may mistake for replies.
             9 => self.release(|held| held.from == to && held.to == from),
             _ => Ok(()),
         }
@@ -272,14 +271,11 @@ impl<'r, 'a> Epochs<'r, 'a> {
 
     fn hold(&mut self, message: PickedMessage) -> Result<(), Violation> {
         self.held.push(message);
-        self.run.act(Input::Message {
-            id: message.id,
-            fate: Fate::Hold,
-        })
+        self.run.act(Input::message(message.id, Fate::Hold))
     }
 
     /// Releases the messages that are held for a random server.
-    fn release_some(&mut self) -> Result<(), Violation> {
+    fn release_to_any_server(&mut self) -> Result<(), Violation> {
         let server = self.any_server();
         self.release(|held| held.to == server)
     }
@@ -292,30 +288,27 @@ impl<'r, 'a> Epochs<'r, 'a> {
             .held
             .extract_if(.., |held| is_due(held) && can_arrive(held))
             .collect();
-        due.into_iter().try_for_each(|held| {
-            self.run.act(Input::Message {
-                id: held.id,
-                fate: Fate::Release,
-            })
-        })
+        due.into_iter()
+            .try_for_each(|held| self.run.act(Input::message(held.id, Fate::Release)))
     }
 
     /// Applies random inputs as other styles do, such as a wrong clock, a membership change or a custom action.
     fn add_other_fault(&mut self) -> Result<(), Violation> {
-        let all_faults = self.run.swarm.faults;
-        self.run.swarm.faults = all_faults.difference(TARGETED_FAULTS);
+        // The run draws from `swarm.injected`, so hide the targeted faults there for the length of this draw.
+        let all_faults = self.run.swarm.injected;
+        self.run.swarm.injected = all_faults.difference(TARGETED_FAULTS);
         let inputs = match self.run.draw_sequence() {
             Some(sequence) => sequence,
             None => (0..2).filter_map(|_| self.run.draw_input()).collect(),
         };
-        self.run.swarm.faults = all_faults;
+        self.run.swarm.injected = all_faults;
 
         self.run.act_all(inputs)
     }
 
     /// Draws new options for all links. They range from normal to so bad that elections rarely succeed.
     fn change_network(&mut self) -> Result<(), Violation> {
-        if !self.run.swarm.faults.contains(Fault::BadLinks) {
+        if !self.run.swarm.injected.contains(Fault::BadLinks) {
             return Ok(());
         }
 
@@ -342,10 +335,7 @@ impl<'r, 'a> Epochs<'r, 'a> {
         for client in self.run.idle_clients().into_iter().take(count) {
             let Some(op) = self.run.draw_operation() else { continue };
             let to = server.and_then(|server| self.run.addressable(server));
-            self.run.act(Input::Call {
-                client,
-                call: Call { op, to }.into(),
-            })?;
+            self.run.act(Input::call(client, op, to))?;
         }
         Ok(())
     }
@@ -356,14 +346,14 @@ impl<'r, 'a> Epochs<'r, 'a> {
         if !self.has_terms {
             // An election can't be observed, so wait for a random time while clients look for a server that answers.
             for _ in 0..=self.run.random.below(6) {
-                self.wait(Span::from_us(limit.as_us() / 10), |_, _| false)?;
+                self.wait(Span::from_us(limit.as_us() / 10))?;
                 self.send_requests(None)?;
             }
             return Ok(());
         }
 
         let servers = self.servers.clone();
-        self.wait(limit, |runner, stepped| {
+        self.wait_until(limit, |runner, stepped| {
             servers.contains(&stepped)
                 && LeaderClaim::from_status(stepped, runner).is_some_and(|new| new.succeeds(leader))
         })
@@ -375,12 +365,16 @@ impl<'r, 'a> Epochs<'r, 'a> {
         let delay = self.run.config.links.latency_max.max(Span::from_ms(1));
         let tenths_min = self.run.random.one_of([10, 20, 40, 40, 80, 150]);
         let tenths = tenths_min + self.run.random.below(tenths_min);
-        self.wait(Span::from_us(delay.as_us() * u64::from(tenths) / 10), |_, _| false)
+        self.wait(Span::from_us(delay.as_us() * u64::from(tenths) / 10))
+    }
+
+    fn wait(&mut self, span: Span) -> Result<(), Violation> {
+        self.wait_until(span, |_, _| false)
     }
 
     /// Runs until `is_done` holds for a node that has just taken a step, but no longer than `limit`. Disrupts each
     /// message that the picker selects on the way.
-    fn wait(&mut self, limit: Span, is_done: impl Fn(&Runner, NodeId) -> bool) -> Result<(), Violation> {
+    fn wait_until(&mut self, limit: Span, is_done: impl Fn(&Runner, NodeId) -> bool) -> Result<(), Violation> {
         let deadline = self.run.now() + limit;
         let is_over =
             |runner: &Runner, picker: &MessagePicker| picker.last_stepped.is_some_and(|node| is_done(runner, node));

@@ -1,4 +1,4 @@
-//! Draws single inputs for a random run: a client's request, a fault, or the end of a fault.
+//! Draws single inputs for a [`RandomRun`]: a client's request, a fault, or the end of a fault.
 //!
 //! [`RandomRun::draw_input`] decides on the kind of input, and the other functions fill in the details. The odds only
 //! affect how quickly a search finds a bug. An input need not apply to the current state: the simulator refuses, for
@@ -6,7 +6,7 @@
 
 use alloc::vec::Vec;
 
-use kvs_process::message::{Call, OpenTraffic, PacketLoss, Watch};
+use kvs_process::message::{OpenTraffic, PacketLoss, Watch};
 use kvs_process::model::{Key, OperationKind};
 use kvs_process::process::NodeId;
 use kvs_process::random::Probability;
@@ -26,11 +26,14 @@ const DRIFT_PERCENT_MAX: u32 = 5;
 
 impl RandomRun<'_> {
     /// Draws a request or a fault. Returns `None` if the draw lands on something that this run can't do.
+    ///
+    /// The caller must apply the input, because the run already takes note of the holds and partly announced views that
+    /// it will have to repair.
     pub(super) fn draw_input(&mut self) -> Option<Input> {
         let server = self.any_server();
         let peer = self.any_server();
         let client = self.any_client();
-        let faults = self.swarm.faults;
+        let faults = self.swarm.injected;
 
         if faults.contains(Fault::Resharding) && self.random.one_in(10) {
             return self.draw_view(server);
@@ -62,7 +65,8 @@ impl RandomRun<'_> {
 
     /// Draws a request, or a fault that hits a single node, link or message.
     fn draw_basic_input(&mut self, server: NodeId, peer: NodeId, client: NodeId) -> Option<Input> {
-        let faults = self.swarm.faults;
+        let faults = self.swarm.injected;
+        // The width of each range is the weight of its input.
         match self.random.below(16) {
             0..=5 => self.draw_call(client, server),
             6 if faults.contains(Fault::Crash) => Some(Input::Crash(server)),
@@ -99,14 +103,15 @@ impl RandomRun<'_> {
         }
     }
 
-    /// Draws a request. If clients may roam, it often goes straight to a leader or to `server`, bypassing the router.
+    /// Draws a request. If clients may switch servers ([`Fault::Roaming`]), it often goes straight to a leader or to
+    /// `server`, bypassing the client's router.
     fn draw_call(&mut self, client: NodeId, server: NodeId) -> Option<Input> {
         if self.queued_operations(client) >= QUEUED_MAX {
             return None;
         }
 
         let op = self.draw_operation()?;
-        let roams = self.random.percent(50) && self.swarm.faults.contains(Fault::Roaming);
+        let roams = self.random.percent(50) && self.swarm.injected.contains(Fault::Roaming);
         let mut to = if self.style == Style::Steady {
             None
         } else {
@@ -115,10 +120,7 @@ impl RandomRun<'_> {
         if to.is_none() && roams && self.config.takes_requests(server) {
             to = Some(server);
         }
-        Some(Input::Call {
-            client,
-            call: Call { op, to }.into(),
-        })
+        Some(Input::call(client, op, to))
     }
 
     /// Draws the start or the end of a subscription to a key prefix.
@@ -137,7 +139,7 @@ impl RandomRun<'_> {
 
     /// Draws a wrong speed (drift) or a wrong offset (skew) for a node's clock.
     fn draw_clock_fault(&mut self, node: NodeId) -> Input {
-        let faults = self.swarm.faults;
+        let faults = self.swarm.injected;
         // One number decides both the kind of fault, by its lowest bit, and its size.
         let number = self.random.below(2 * BASE_SKEW_US);
         let prefers_drift = number % 2 == 1;
@@ -193,7 +195,10 @@ impl RandomRun<'_> {
         } else {
             Fault::Loss
         };
-        self.swarm.faults.contains(fault).then_some(Input::Message { id, fate })
+        self.swarm
+            .injected
+            .contains(fault)
+            .then_some(Input::Message { id, fate })
     }
 
     fn draw_packet_loss(&mut self) -> Input {
@@ -255,7 +260,7 @@ impl RandomRun<'_> {
         })
     }
 
-    /// Makes a server slower or faster, or changes how many requests arrive.
+    /// Draws an input that makes a server slower or faster, or that changes how many requests arrive.
     fn draw_load(&mut self, server: NodeId) -> Input {
         let may_flood = self.settings.may_have_traffic() && self.config.testability().takes_concurrent_requests;
         if self.random.one_in(2) || !may_flood {
@@ -284,7 +289,7 @@ impl RandomRun<'_> {
 
         // An empty list of receivers announces the view to all servers.
         let mut to = Vec::new();
-        if self.swarm.faults.contains(Fault::PartialView) && self.random.one_in(2) {
+        if self.swarm.injected.contains(Fault::PartialView) && self.random.one_in(2) {
             let (informed, _) = self.split_servers();
             to = informed;
         }
@@ -319,7 +324,6 @@ impl RandomRun<'_> {
         let messages = self.runner.world().in_flight();
         let (.., envelope) = messages.get(self.random.below_len(messages.len()))?;
         let pattern = Pattern::from_envelope(envelope);
-        self.held_patterns.push(pattern.clone());
-        Some(Input::Hold(pattern))
+        Some(self.register_hold(pattern))
     }
 }

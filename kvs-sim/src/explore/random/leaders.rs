@@ -1,4 +1,4 @@
-//! Finds the current leader, so that faults and requests can be aimed at it.
+//! Finds the current leader, so that a [`RandomRun`] can aim faults and requests at it.
 //!
 //! The simulator knows no protocol, so it relies on the status that each server reports. Several servers can claim to
 //! lead at once, for example when an old leader is cut off from its successor.

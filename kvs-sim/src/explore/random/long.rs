@@ -2,7 +2,6 @@
 //!
 //! Faults make requests time out, so runs of other styles end before a log is compacted or a table is full.
 
-use kvs_process::message::Call;
 use kvs_process::store::Fault;
 use kvs_process::time::Span;
 
@@ -14,10 +13,11 @@ use crate::check::Violation;
 /// How many requests a long run sends for each [move](super::RequestMix::moves) of the workload.
 const REQUESTS_PER_MOVE: u32 = 12;
 const REQUESTS_MAX: u32 = 500;
-/// Half of these keys are written only at the start, so that no later write hides their loss.
+/// The number of keys. Half of them are written only at the start, so that no later write hides their loss.
 const KEYS: u32 = 8;
 
-/// Runs the fault phase. Servers restart only near its end: a restart could empty what the run is meant to fill.
+/// Runs the fault phase. Servers restart only near its end, because a restart could empty the in-memory tables that the
+/// run is meant to fill up.
 pub(super) fn play(run: &mut RandomRun<'_>) -> Result<(), Violation> {
     let usual = run.workload.moves.saturating_mul(REQUESTS_PER_MOVE).min(REQUESTS_MAX);
     let requests = u64::from(usual) / run.config.protocol.testability().step_cost;
@@ -45,12 +45,7 @@ fn send(run: &mut RandomRun<'_>, requests: u64, keys: u32) -> Result<(), Violati
             run.draw_transaction([first, Write])
         } else {
             let client = run.any_client();
-            run.draw_operation().map(|op| {
-                vec![Input::Call {
-                    client,
-                    call: Call { op, to: None }.into(),
-                }]
-            })
+            run.draw_operation().map(|op| vec![Input::call(client, op, None)])
         };
 
         sent += calls.as_ref().map_or(1, |calls| calls.len() as u64);

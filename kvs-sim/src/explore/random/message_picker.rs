@@ -22,13 +22,20 @@ pub(super) struct PickedMessage {
     pub(super) to: NodeId,
 }
 
+/// Counts down to the message of one kind that will be picked.
+struct Countdown {
+    kind: Cow<'static, str>,
+    /// How many messages to skip before picking one. `None` if no further message of this kind will be picked.
+    to_skip: Option<u32>,
+}
+
 /// An observer that picks at most one message of each kind, until it is [reset](Self::reset).
 pub(super) struct MessagePicker {
     random: RunRng,
     /// The chance, for each kind of message, that one of its messages is picked.
     percent: u32,
-    /// A countdown for each kind that has been seen. At 1, the next message of that kind is picked. At 0, none is.
-    countdowns: Vec<(Cow<'static, str>, u32)>,
+    /// A countdown for each kind that has been sent since the last reset.
+    countdowns: Vec<Countdown>,
     /// The picked messages that the owner hasn't handled yet.
     pub(super) picked: Vec<PickedMessage>,
     /// The node that most recently handled a message or a timer.
@@ -57,30 +64,27 @@ impl MessagePicker {
     /// Counts a message that was just sent, and picks it if the countdown of its kind runs out.
     fn on_sent(&mut self, kind: Cow<'static, str>, message: PickedMessage) {
         let countdown = self.countdown(kind);
-        let is_picked = *countdown == 1;
-        *countdown = countdown.saturating_sub(1);
+        let is_picked = countdown.to_skip == Some(0);
+        countdown.to_skip = countdown.to_skip.and_then(|count| count.checked_sub(1));
         if is_picked {
             self.picked.push(message);
         }
     }
 
     /// Returns the countdown for a kind of message. If the kind is new, draws its start value first.
-    fn countdown(&mut self, kind: Cow<'static, str>) -> &mut u32 {
-        const START_VALUES: [u32; 7] = [1, 1, 1, 2, 2, 3, 5];
+    fn countdown(&mut self, kind: Cow<'static, str>) -> &mut Countdown {
+        const START_VALUES: [u32; 7] = [0, 0, 0, 1, 1, 2, 4];
 
-        let index = match self.countdowns.iter().position(|(known, _)| *known == kind) {
+        let index = match self.countdowns.iter().position(|known| known.kind == kind) {
             Some(index) => index,
             None => {
-                let start = if self.random.percent(self.percent) {
-                    self.random.one_of(START_VALUES)
-                } else {
-                    0
-                };
-                self.countdowns.push((kind, start));
+                let will_pick = self.random.percent(self.percent);
+                let to_skip = will_pick.then(|| self.random.one_of(START_VALUES));
+                self.countdowns.push(Countdown { kind, to_skip });
                 self.countdowns.len() - 1
             }
         };
-        &mut self.countdowns[index].1
+        &mut self.countdowns[index]
     }
 }
 

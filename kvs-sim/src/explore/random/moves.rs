@@ -1,4 +1,4 @@
-//! The fault phase of most styles: a series of random *moves*, with a few simulated events between them.
+//! The fault phase of most [`Style`]s: a series of random *moves*, with a few simulated events between them.
 //!
 //! A move is usually a single request or fault. The styles that share this phase differ mainly in their workloads and
 //! in the kinds of fault that they allow.
@@ -7,7 +7,7 @@ use kvs_process::message::Traffic;
 use kvs_process::store::Fault;
 use kvs_process::time::Span;
 
-use super::{RandomRun, Style, opening};
+use super::{RandomRun, Style, timed_restarts};
 use crate::check::Violation;
 use crate::{Fate, Input};
 
@@ -19,10 +19,10 @@ const PACES: [u32; 5] = [3, 3, 6, 12, 24];
 
 /// Runs the fault phase.
 pub(super) fn play(run: &mut RandomRun<'_>) -> Result<(), Violation> {
-    if run.style.has_opening() && run.swarm.allowed.contains(Fault::Crash) {
-        opening::play(run)?;
+    if run.style.has_timed_restarts() && run.swarm.allowed.contains(Fault::Crash) {
+        timed_restarts::play(run)?;
     }
-    if run.swarm.faults.contains(Fault::BadLinks) {
+    if run.swarm.injected.contains(Fault::BadLinks) {
         let links = run.draw_links();
         run.act(Input::LinksEverywhere(links))?;
     }
@@ -76,7 +76,7 @@ fn make_move(run: &mut RandomRun<'_>) -> Result<(), Violation> {
         } => {
             run.act(input)?;
             if run.random.one_in(2) {
-                run.act(Input::Message { id, fate: Fate::Hold })?;
+                run.act(Input::message(id, Fate::Hold))?;
             }
             Ok(())
         }

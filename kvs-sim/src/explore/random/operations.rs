@@ -1,4 +1,4 @@
-//! Draws the operations that clients call in a random run.
+//! Draws the operations that clients call in a [`RandomRun`].
 //!
 //! A store with a custom specification brings its own generator of requests, and so does a *keyless* store, which holds
 //! a single object such as a counter. All other stores get key-value operations on the keys `k1`, `k2` and so on. Each
@@ -76,8 +76,8 @@ impl RandomRun<'_> {
     pub(super) fn keyless_request(&mut self, kind: ReadOrWrite) -> Option<KVSOperation> {
         const CLIENTS_MAX: u32 = 8;
 
-        // A client's background traffic uses numbers that end in the last digit of its node ID. Clients are numbered
-        // right after the servers, so none of them uses this digit.
+        // The update needs a number that no other update has. In background traffic, each client uses numbers that end
+        // in the last digit of its node ID. So take the last digit of the first ID that no client can have.
         let unused_digit = (self.config.servers + CLIENTS_MAX) % 10;
         let unique_number = (self.values_drawn + 1) * 10 + unused_digit;
 

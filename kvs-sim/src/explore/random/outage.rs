@@ -72,13 +72,8 @@ fn isolate_server(run: &mut RandomRun<'_>) -> Result<(), Violation> {
         Some(Fault::Crash) => run.act(Input::Crash(target)),
         Some(Fault::Pause) => run.act(Input::Pause(target)),
         Some(Fault::Delay) => {
-            let pattern = Pattern {
-                kind: None,
-                from: Some(target),
-                to: None,
-            };
-            run.held_patterns.push(pattern.clone());
-            run.act(Input::Hold(pattern))
+            let hold = run.register_hold(Pattern::sent_by(target));
+            run.act(hold)
         }
         _ => Ok(()),
     }

@@ -1,13 +1,10 @@
-//! The second phase of a random run, in which all faults end and the store must recover.
+//! The second phase of a [`RandomRun`], in which all faults end and the store must recover.
 //!
 //! A lost write or a diverged replica can go unnoticed while faults last. So this phase repairs the servers and the
 //! network, gives replicas time to catch up, and sends some final requests that bring such damage to light.
 
 use alloc::vec::Vec;
 
-use kvs_process::client::ClientNode;
-use kvs_process::message::Call;
-use kvs_process::model::transaction::TransactionOp;
 use kvs_process::model::{KVSOperation, numbered_key};
 use kvs_process::process::NodeId;
 use kvs_process::random::Probability;
@@ -19,10 +16,7 @@ use super::operations::ReadOrWrite;
 use crate::check::{CheckedRun, RECOVERY_TIME, SPREADING_TIME, Violation, catching_up_time, is_stuck};
 use crate::explore::CheckTarget;
 use crate::world::{MessageStatus, World};
-use crate::{Fate, Input};
-
-/// How much simulated time clients get to finish their operations.
-const IDLE_TIMEOUT: Span = Span::from_secs(600);
+use crate::{Fate, Input, Runner};
 
 /// The sender and the destination of some of the final requests.
 #[derive(Clone, Copy)]
@@ -52,7 +46,7 @@ impl RandomRun<'_> {
     /// for example because crashes have erased every copy of its state.
     pub fn end_faults(&mut self) -> Result<bool, Violation> {
         self.act(Input::Traffic(None))?;
-        if self.swarm.faults.contains(Fault::Overload) {
+        if self.swarm.injected.contains(Fault::Overload) {
             self.act(Input::OpenTraffic(None))?;
         }
 
@@ -63,7 +57,7 @@ impl RandomRun<'_> {
         }
 
         self.act(Input::LinksEverywhere(reliable_links(self.config)))?;
-        if self.swarm.faults.contains(Fault::BadLinks)
+        if self.swarm.injected.contains(Fault::BadLinks)
             && let Some(usual) = self.config.protocol.packet_loss()
         {
             self.act(Input::PacketLoss(usual))?;
@@ -73,7 +67,7 @@ impl RandomRun<'_> {
         // Announce the current members to all servers. A server that has missed the last view would otherwise learn
         // of it only if a peer happened to contact it.
         if self.is_partly_announced
-            && let Ok(view) = self.runner.sim().membership_change(&[], true)
+            && let Some(view) = view_of_current_members(&self.runner)
         {
             self.act(view)?;
         }
@@ -117,17 +111,6 @@ impl RandomRun<'_> {
         self.judge()
     }
 
-    /// Waits for all operations, including queued ones.
-    pub(super) fn await_idle_clients(&mut self) -> Result<(), Violation> {
-        let deadline = self.now() + IDLE_TIMEOUT;
-        while !self.clients_are_idle() && self.now() < deadline {
-            if !self.step()? {
-                break;
-            }
-        }
-        Ok(())
-    }
-
     /// Reads two keys on each of the [final routes](Self::final_routes) to reveal lost writes, and then writes on each.
     fn send_final_requests(&mut self) -> Result<(), Violation> {
         let config = self.config;
@@ -139,6 +122,7 @@ impl RandomRun<'_> {
             return Ok(());
         }
 
+        // Give the store whatever is left of the time that it may take to recover.
         let quiet_for = self.now().since(CheckedRun::so_far(&self.runner).quiet_since);
         self.wait(RECOVERY_TIME - quiet_for.min(RECOVERY_TIME))?;
 
@@ -160,14 +144,15 @@ impl RandomRun<'_> {
         Ok(())
     }
 
-    /// Returns a route from one client to each server if clients may roam, and otherwise each client's usual route.
+    /// Returns a route from one client to each server if clients may switch servers. Otherwise, returns each client's
+    /// usual route.
     fn final_routes(&self) -> Vec<RequestRoute> {
         if !self.config.has_clients() {
             return Vec::new();
         }
 
-        // Testing convergence takes reads at each server. But if this run has excluded roaming in order to test
-        // another claim, that claim takes precedence.
+        // Testing convergence takes reads at each server, so a client has to *roam*, which means to switch servers. But
+        // if this run has ruled out roaming because it would void the claim under test, clients must stay put.
         let allows_roaming = self.swarm.allowed.contains(Fault::Roaming);
         let has_excluded_roaming = self.settings.faults.contains(Fault::Roaming) && !allows_roaming;
         let tests_convergence = self.must_converge() && !has_excluded_roaming;
@@ -193,32 +178,8 @@ impl RandomRun<'_> {
         self.settings.guarantees().contains(&Guarantee::Convergence)
     }
 
-    /// Reads the first `count` keys. Does nothing if the store doesn't take plain gets.
-    pub(super) fn read_keys(&mut self, client: NodeId, count: u32) -> Result<(), Violation> {
-        if !self.settings.may_have_traffic() || !self.config.workload().has_keys() {
-            return Ok(());
-        }
-        (1..=count).try_for_each(|key| self.call(client, KVSOperation::Get(numbered_key(key)), None))
-    }
-
-    /// Sends a request, in a transaction if the servers need one, and waits for its end.
-    pub(super) fn call(&mut self, client: NodeId, op: KVSOperation, to: Option<NodeId>) -> Result<(), Violation> {
-        let mut ops = vec![op];
-        if self.config.servers_run_transactions() {
-            ops.insert(0, KVSOperation::Transaction(TransactionOp::Begin));
-            ops.push(KVSOperation::Transaction(TransactionOp::Commit));
-        }
-        for op in ops {
-            self.act(Input::Call {
-                client,
-                call: Call { op, to }.into(),
-            })?;
-            self.await_idle_clients()?;
-        }
-        Ok(())
-    }
-
-    /// Waits until all replicas have the same data, but no longer than the store is allowed to take.
+    /// Waits until all replicas have the same data, but no longer than the store is allowed to take. Tells the checks
+    /// if the replicas have caught up.
     fn catch_up(&mut self) -> Result<(), Violation> {
         let until = self.now() + catching_up_time(self.config) + Span::from_ms(1);
         let round_trip = self.config.links.latency_max.saturating_mul(2) + Span::from_ms(1);
@@ -228,7 +189,8 @@ impl RandomRun<'_> {
             let next_check = (self.now() + round_trip).min(until);
             while self.now() < next_check {
                 if !self.step()? {
-                    self.checks.has_caught_up = self.checks.have_caught_up(&self.runner);
+                    // No event is left, so the replicas will stay as they are.
+                    self.checks.converged_after_faults = self.checks.have_caught_up(&self.runner);
                     return Ok(());
                 }
             }
@@ -236,7 +198,7 @@ impl RandomRun<'_> {
             // Messages in flight may still change something, so replicas must be equal in two checks in a row.
             let are_equal = self.checks.have_caught_up(&self.runner);
             if are_equal && were_equal {
-                self.checks.has_caught_up = true;
+                self.checks.converged_after_faults = true;
                 return Ok(());
             }
             were_equal = are_equal;
@@ -254,10 +216,7 @@ impl RandomRun<'_> {
             let Some(op) = self.keyless_request(ReadOrWrite::Read) else {
                 continue;
             };
-            self.act(Input::Call {
-                client,
-                call: Call { op, to: Some(server) }.into(),
-            })?;
+            self.act(Input::call(client, op, Some(server)))?;
         }
         self.await_idle_clients()
     }
@@ -275,13 +234,6 @@ impl RandomRun<'_> {
             Ok(view) => self.act(view),
             Err(_) => Ok(()),
         }
-    }
-
-    /// Whether no client has an open or queued operation.
-    pub fn clients_are_idle(&self) -> bool {
-        let world = self.runner.world();
-        let mut clients = self.clients.iter().filter_map(|node| world.node(*node).as_client());
-        clients.all(ClientNode::is_idle)
     }
 }
 
@@ -315,17 +267,19 @@ pub(crate) fn repairs_of(server: NodeId, world: &World) -> Vec<Input> {
     repairs
 }
 
+/// Returns the input that announces a new view with unchanged members to all servers.
+pub(crate) fn view_of_current_members(runner: &Runner) -> Option<Input> {
+    // This is a change in which an empty list of servers joins.
+    runner.sim().membership_change(&[], true).ok()
+}
+
 /// Returns the inputs that release all messages that are held.
 pub(crate) fn releases(world: &World) -> Vec<Input> {
     let held = world
         .in_flight()
         .into_iter()
         .filter(|(_, status, _)| *status == MessageStatus::Held);
-    held.map(|(id, ..)| Input::Message {
-        id,
-        fate: Fate::Release,
-    })
-    .collect()
+    held.map(|(id, ..)| Input::message(id, Fate::Release)).collect()
 }
 
 /// Returns the usual links of a store, without loss and duplication.

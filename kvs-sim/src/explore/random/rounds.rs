@@ -12,7 +12,6 @@ use alloc::borrow::Cow;
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 
-use kvs_process::message::Call;
 use kvs_process::process::NodeId;
 use kvs_process::store::Fault;
 use kvs_process::time::Span;
@@ -52,11 +51,26 @@ enum RoundPlan {
     StaleReplies,
 }
 
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum EpisodePhase {
+    /// Most requests are writes, and their rounds can get any plan.
+    Writing,
+    /// Reads reveal the result of the writes. They should succeed, so no round breaks off or waits.
+    Reading,
+}
+
 /// A reply that is held back for [`RoundPlan::StaleReplies`].
 struct HeldReply {
     message: MessageHeader,
     /// The kind of message that it answers.
     answers: Cow<'static, str>,
+}
+
+/// A round whose messages are all held back.
+struct HeldRound {
+    sender: NodeId,
+    kind: Cow<'static, str>,
+    messages: Vec<MessageHeader>,
 }
 
 /// A round whose plan has been carried out.
@@ -67,6 +81,7 @@ struct PastRound {
     receivers: Vec<NodeId>,
 }
 
+/// Plays the episodes of a run, and keeps track of the messages that it has held back.
 struct Rounds<'r, 'a> {
     run: &'r mut RandomRun<'a>,
     /// For each kind of message, the plans from which its rounds draw. A plan that is repeated is more likely.
@@ -76,11 +91,10 @@ struct Rounds<'r, 'a> {
     restart_percent: u32,
     /// The chance that messages of old rounds arrive before a read.
     late_percent: u32,
-    /// Whether the episode has reached its reads. From then on, no round breaks off or waits.
-    is_reading: bool,
+    phase: EpisodePhase,
     last_step: StepObserver,
-    /// The messages of each round that is held back by [`RoundPlan::Wait`]. No inner list is empty.
-    waiting: Vec<Vec<MessageHeader>>,
+    /// The rounds that are held back by [`RoundPlan::Wait`].
+    waiting: Vec<HeldRound>,
     /// The messages that were left out when their round was released, oldest first.
     late: Vec<MessageHeader>,
     held_replies: Vec<HeldReply>,
@@ -102,7 +116,7 @@ impl<'r, 'a> Rounds<'r, 'a> {
                 0
             },
             late_percent: run.random.one_of([0, 30, 70]),
-            is_reading: false,
+            phase: EpisodePhase::Writing,
             last_step: StepObserver::default(),
             waiting: Vec::new(),
             late: Vec::new(),
@@ -116,7 +130,7 @@ impl<'r, 'a> Rounds<'r, 'a> {
     /// Sends a few requests, mostly writes, and disturbs their rounds. Then reads the result before another write can
     /// cover it up.
     fn play_episode(&mut self) -> Result<(), Violation> {
-        self.is_reading = false;
+        self.phase = EpisodePhase::Writing;
         for _ in 0..self.run.random.one_of([2, 3]) {
             let kind = if self.run.random.one_in(4) {
                 ReadOrWrite::Read
@@ -129,8 +143,8 @@ impl<'r, 'a> Rounds<'r, 'a> {
             }
         }
 
-        self.is_reading = true;
-        for round in remove_random(&mut self.waiting, WAITING_ROUNDS_MAX, &mut self.run.random) {
+        self.phase = EpisodePhase::Reading;
+        for round in shuffled(core::mem::take(&mut self.waiting), &mut self.run.random) {
             self.release_round(round, RoundPlan::Majority)?;
             self.settle()?;
         }
@@ -153,17 +167,14 @@ impl<'r, 'a> Rounds<'r, 'a> {
         };
         self.coordinator = self.draw_coordinator();
         let to = self.run.addressable(self.coordinator);
-        self.act(Input::Call {
-            client,
-            call: Call { op, to }.into(),
-        })?;
+        self.act(Input::call(client, op, to))?;
         self.settle()
     }
 
     /// Draws the server for the next request. If rounds are waiting, it differs from their senders, so that the rounds
     /// compete. Otherwise, consecutive writes often go to the same server.
     fn draw_coordinator(&mut self) -> NodeId {
-        let may_stay = self.waiting.is_empty() && !self.is_reading;
+        let may_stay = self.waiting.is_empty() && self.phase == EpisodePhase::Writing;
         let has_broken_off = self
             .last_round
             .as_ref()
@@ -205,7 +216,7 @@ impl<'r, 'a> Rounds<'r, 'a> {
 
     fn servers_without_waiting_round(&self) -> Vec<NodeId> {
         let mut servers = self.run.servers.clone();
-        servers.retain(|server| self.waiting.iter().all(|round| round[0].from != *server));
+        servers.retain(|server| self.waiting.iter().all(|round| round.sender != *server));
         servers
     }
 
@@ -252,7 +263,11 @@ impl<'r, 'a> Rounds<'r, 'a> {
         while let Some(first) = sent.first().cloned() {
             let same_kind: Vec<MessageHeader> = sent.extract_if(.., |message| message.kind == first.kind).collect();
             if same_kind.iter().any(|message| message.to != first.to) {
-                self.begin_round(same_kind)?;
+                self.begin_round(HeldRound {
+                    sender: first.from,
+                    kind: first.kind,
+                    messages: same_kind,
+                })?;
             } else {
                 same_kind
                     .into_iter()
@@ -263,27 +278,24 @@ impl<'r, 'a> Rounds<'r, 'a> {
     }
 
     /// Holds all messages of a new round, draws its plan, and carries it out.
-    fn begin_round(&mut self, round: Vec<MessageHeader>) -> Result<(), Violation> {
-        for message in &round {
-            self.run.act(Input::Message {
-                id: message.id,
-                fate: Fate::Hold,
-            })?;
+    fn begin_round(&mut self, round: HeldRound) -> Result<(), Violation> {
+        for message in &round.messages {
+            self.run.act(Input::message(message.id, Fate::Hold))?;
         }
 
         let random = &mut self.run.random;
         let plans = self
             .plans
-            .entry(round[0].kind.clone())
+            .entry(round.kind.clone())
             .or_insert_with(|| draw_plans(random));
         let plan = match &self.waiting[..] {
             // Prefer a second waiting round of the same kind, because the two can then continue in either order.
-            [other] if other[0].kind == round[0].kind && !random.one_in(4) => RoundPlan::Wait,
+            [other] if other.kind == round.kind && !random.one_in(4) => RoundPlan::Wait,
             _ => random.pick(plans, RoundPlan::Majority),
         };
 
         match plan {
-            RoundPlan::BreakOff | RoundPlan::Wait if self.is_reading => {
+            RoundPlan::BreakOff | RoundPlan::Wait if self.phase == EpisodePhase::Reading => {
                 self.release_round(round, RoundPlan::Majority)?;
             }
             RoundPlan::Wait if self.waiting.len() < WAITING_ROUNDS_MAX => self.waiting.push(round),
@@ -293,21 +305,21 @@ impl<'r, 'a> Rounds<'r, 'a> {
     }
 
     /// Releases as many messages of a round as its plan allows. The rest may arrive late.
-    fn release_round(&mut self, mut round: Vec<MessageHeader>, plan: RoundPlan) -> Result<(), Violation> {
-        let sender = round[0].from;
-        let kind = round[0].kind.clone();
+    fn release_round(&mut self, round: HeldRound, plan: RoundPlan) -> Result<(), Violation> {
+        let HeldRound { sender, kind, messages } = round;
 
         // A server that sends no message to itself is assumed to count its own vote.
-        let counts_itself = round.iter().all(|message| message.to != sender);
+        let counts_itself = messages.iter().all(|message| message.to != sender);
         let arriving_count = match plan {
-            RoundPlan::Majority if counts_itself => round.len().div_ceil(2),
-            RoundPlan::Majority => round.len() / 2 + 1,
+            RoundPlan::Majority if counts_itself => messages.len().div_ceil(2),
+            RoundPlan::Majority => messages.len() / 2 + 1,
             RoundPlan::StaleReplies if counts_itself => 0,
+            // `Wait` only gets here if too many rounds are waiting already.
             RoundPlan::BreakOff | RoundPlan::Wait | RoundPlan::StaleReplies => 1,
         };
 
-        // Shuffle the messages, and usually move those for avoided servers to the end, where they are cut off.
-        let mut arriving = remove_random(&mut round, usize::MAX, &mut self.run.random);
+        // Only the first messages in this list arrive in time. Usually, put the receivers to avoid at its end.
+        let mut arriving = shuffled(messages, &mut self.run.random);
         if !self.run.random.one_in(4) {
             let avoided = self.receivers_to_avoid(sender);
             arriving.sort_by_key(|message| avoided.contains(&message.to));
@@ -321,10 +333,7 @@ impl<'r, 'a> Rounds<'r, 'a> {
             receivers,
         });
         for message in arriving {
-            self.run.act(Input::Message {
-                id: message.id,
-                fate: Fate::Release,
-            })?;
+            self.run.act(Input::message(message.id, Fate::Release))?;
             self.awaiting_reply.push(message);
         }
         self.late.extend(late);
@@ -352,10 +361,7 @@ impl<'r, 'a> Rounds<'r, 'a> {
             .collect();
         let count = 1 + self.run.random.index(self.run.servers.len()).unwrap_or_default();
         for reply in remove_random(&mut stale, count, &mut self.run.random) {
-            self.act(Input::Message {
-                id: reply.message.id,
-                fate: Fate::Deliver,
-            })?;
+            self.act(Input::message(reply.message.id, Fate::Deliver))?;
         }
         self.held_replies.extend(stale);
         Ok(())
@@ -364,10 +370,7 @@ impl<'r, 'a> Rounds<'r, 'a> {
     fn deliver(&mut self, message: MessageHeader) -> Result<(), Violation> {
         let id = message.id;
         self.awaiting_reply.push(message);
-        self.act(Input::Message {
-            id,
-            fate: Fate::Deliver,
-        })
+        self.act(Input::message(id, Fate::Deliver))
     }
 
     /// Holds a message back if it is a reply that a later round can use for [`RoundPlan::StaleReplies`].
@@ -377,27 +380,19 @@ impl<'r, 'a> Rounds<'r, 'a> {
             return Ok(());
         };
         let request = self.awaiting_reply.remove(index);
-        if !self
-            .plans
-            .get(&request.kind)
-            .is_some_and(|plans| plans.contains(&RoundPlan::StaleReplies))
-        {
+        let plans = self.plans.get(&request.kind);
+        if !plans.is_some_and(|plans| plans.contains(&RoundPlan::StaleReplies)) {
             return Ok(());
         }
 
-        // With a duplicate, the current round still gets its reply. Without one, it loses the reply, so few are held.
+        // If possible, duplicate the reply, so that the current round still gets a copy. Otherwise, holding the reply
+        // takes it away from the current round, so do that only occasionally.
         if self.run.swarm.allowed.contains(Fault::Duplicate) {
-            self.run.act(Input::Message {
-                id: message.id,
-                fate: Fate::Duplicate,
-            })?;
+            self.run.act(Input::message(message.id, Fate::Duplicate))?;
         } else if !self.run.random.one_in(4) {
             return Ok(());
         }
-        self.run.act(Input::Message {
-            id: message.id,
-            fate: Fate::Hold,
-        })?;
+        self.run.act(Input::message(message.id, Fate::Hold))?;
         self.held_replies.push(HeldReply {
             message,
             answers: request.kind,
@@ -419,6 +414,11 @@ fn draw_plans(random: &mut RunRng) -> Vec<RoundPlan> {
         plans.extend(core::iter::repeat_n(plan, weight));
     }
     plans
+}
+
+fn shuffled<T>(mut items: Vec<T>, random: &mut RunRng) -> Vec<T> {
+    let count = items.len();
+    remove_random(&mut items, count, random)
 }
 
 /// Removes up to `count` random items from a list, and returns them in random order.

@@ -1,11 +1,10 @@
-//! Draws sequences of inputs that matter only together: disk damage followed by a restart, or the steps of a
-//! transaction. Drawn one by one, these inputs would hardly ever follow each other.
+//! Draws sequences of inputs for a [`RandomRun`] that matter only together: disk damage followed by a restart, or the
+//! steps of a transaction. Drawn one by one, these inputs would hardly ever follow each other.
 
 use alloc::vec::Vec;
 use core::ops::Range;
 
 use kvs_process::disk::FileDamage;
-use kvs_process::message::Call;
 use kvs_process::model::transaction::TransactionOp;
 use kvs_process::model::{KVSOperation, numbered_key};
 use kvs_process::store::Fault;
@@ -26,10 +25,10 @@ impl RandomRun<'_> {
     pub(super) fn draw_sequence(&mut self) -> Option<Vec<Input>> {
         let is_disk_intact = !self.runner.world().disk(self.damage_target).has_rotted();
         if is_disk_intact {
-            if self.swarm.faults.contains(Fault::FlippedBit) && self.random.one_in(16) {
+            if self.swarm.injected.contains(Fault::FlippedBit) && self.random.one_in(16) {
                 return self.draw_bit_flips();
             }
-            if self.swarm.faults.contains(Fault::DamagedFile) && self.random.one_in(16) {
+            if self.swarm.injected.contains(Fault::DamagedFile) && self.random.one_in(16) {
                 return Some(self.draw_file_damage());
             }
         }
@@ -119,13 +118,7 @@ impl RandomRun<'_> {
             self.get_or_put(accesses[1], second)?,
             KVSOperation::Transaction(TransactionOp::Commit),
         ];
-        Some(
-            ops.map(|op| Input::Call {
-                client,
-                call: Call { op, to: None }.into(),
-            })
-            .into(),
-        )
+        Some(ops.map(|op| Input::call(client, op, None)).into())
     }
 
     fn get_or_put(&mut self, access: ReadOrWrite, key_index: u32) -> Option<KVSOperation> {

@@ -55,10 +55,10 @@ impl Style {
             return Self::Steady;
         }
 
-        // Seeds with a steady run don't use up a turn in the rotation.
-        let turn = seed - seed / SEEDS_PER_STEADY_RUN;
+        // Don't count the seeds that have a steady run, or the rotation would skip a style at each of them.
+        let position = seed - seed / SEEDS_PER_STEADY_RUN;
         let styles = Self::rotation(settings, runner);
-        styles[usize::try_from(turn % styles.len() as u64).unwrap_or_default()]
+        styles[usize::try_from(position % styles.len() as u64).unwrap_or_default()]
     }
 
     /// Returns the styles through which a store's seeds rotate. A style that is listed twice gets twice as many seeds.
@@ -91,6 +91,7 @@ impl Style {
             ]
         };
 
+        // `Rounds` works by delaying the messages that single requests cause.
         if !settings.faults.contains(Fault::Delay) || !config.has_clients() || config.has_transactions() {
             styles.retain(|style| *style != Rounds);
         }
@@ -154,8 +155,8 @@ impl Style {
         }
     }
 
-    /// Whether a run begins with the targeted restarts of an [`opening`](super::opening).
-    pub(super) fn has_opening(self) -> bool {
+    /// Whether a run begins with a few [precisely timed restarts](super::timed_restarts).
+    pub(super) fn has_timed_restarts(self) -> bool {
         matches!(self, Self::Mixed | Self::OneKey | Self::Crashes)
     }
 }

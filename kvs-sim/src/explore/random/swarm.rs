@@ -16,10 +16,11 @@ const RUNS_PER_UNRESTRICTED_RUN: u32 = 5;
 /// The features of one run.
 #[derive(Clone, Copy)]
 pub(super) struct Swarm {
-    /// The kinds of fault that fit the style, and don't void the claim that the run is meant to test.
+    /// The kinds of fault that the run may have at all: those that fit its [`Style`], and under which the store still
+    /// claims the guarantee that the run is meant to test.
     pub(super) allowed: Faults,
     /// The subset of `allowed` that this run injects at random moments.
-    pub(super) faults: Faults,
+    pub(super) injected: Faults,
     pub(super) has_deletes: bool,
     /// Whether there are compare-and-sets and puts with a version.
     pub(super) has_conditional_writes: bool,
@@ -35,7 +36,7 @@ impl Swarm {
         let allowed = style.faults(settings.faults).difference(excluded);
         Self {
             allowed,
-            faults: draw_faults(settings, style, allowed, random),
+            injected: draw_faults(settings, style, allowed, random),
             has_deletes: !random.one_in(4),
             has_conditional_writes: !random.one_in(4),
             has_commands: !random.one_in(4),
@@ -72,7 +73,8 @@ fn draw_faults(settings: &RandomRuns, style: Style, allowed: Faults, random: &mu
         Partition, Pause, Resharding, Skew, Wipe,
     };
 
-    // With gossip, an overloaded run takes three times as long, and no server has a timeout to miss.
+    // Overload a gossiping store only rarely: such a run takes three times as long, and reveals little, because its
+    // servers have no timeouts to miss.
     let overload = if settings.config.replication().gossips() { 6 } else { 25 };
     let crash = if style == Style::Crashes { 100 } else { 50 };
     // Epochs rely on partitions: no other fault gets a leader replaced while it keeps running.
@@ -112,22 +114,17 @@ pub(super) struct ChoiceFilter {
     seed: u32,
     /// The chance of each alternative to be kept. Two alternatives are kept in any case.
     kept_percent: u32,
-    /// The number of requests after which the filter first switches to another subset. After a switch, some data
-    /// stays untouched and grows old.
-    first_switch: u32,
+    /// The number of requests after which the filter first switches to another subset, or `None` if it never does.
+    /// After a switch, some data is no longer touched by requests, and grows old.
+    first_switch: Option<u32>,
 }
 
 impl ChoiceFilter {
-    const EARLY_SWITCH: u32 = 8;
-    const NO_SWITCH: u32 = u32::MAX;
+    const FIRST_SWITCH: u32 = 8;
 
     fn draw(random: &mut RunRng) -> Self {
         let seed = random.below(u32::MAX);
-        let first_switch = if seed.is_multiple_of(2) {
-            Self::EARLY_SWITCH
-        } else {
-            Self::NO_SWITCH
-        };
+        let first_switch = seed.is_multiple_of(2).then_some(Self::FIRST_SWITCH);
         Self {
             seed,
             kept_percent: random.one_of([100, 100, 50, 25]),
@@ -138,10 +135,12 @@ impl ChoiceFilter {
     /// Wraps `source` so that it draws only the alternatives that are kept for the request with this index.
     pub(super) fn apply(self, request_index: u32, source: &mut RunRng) -> impl Choose {
         // Switches get rarer over time: they come after 8, 32, 128, … requests.
-        let switches = (request_index / self.first_switch)
-            .checked_ilog(4)
+        let switches = self
+            .first_switch
+            .and_then(|first| (request_index / first).checked_ilog(4))
             .map_or(0, |log| log + 1);
         FilteredRng {
+            // `FilteredRng` adds small numbers to this seed, so each switch changes the higher bits.
             seed: self.seed.wrapping_add(switches << 16),
             kept_percent: self.kept_percent,
             source,

@@ -1,4 +1,4 @@
-//! Varies the store's options and its number of servers from seed to seed.
+//! Lets [`RandomRuns`] vary the store's options and its number of servers from seed to seed.
 //!
 //! Some bugs need an unusual configuration. A store [lists](OptionSpec::varied) the values that are worth trying for
 //! each option, and some seeds draw from these lists. If such a run fails, the changes that the failure doesn't need

@@ -23,8 +23,19 @@ pub(super) struct Demand {
     pub(super) client: NodeId,
     pub(super) request: DemandedRequest,
     /// The servers that the client tries in turn. One of them must serve the request.
-    pub(super) asked: Vec<NodeId>,
+    pub(super) servers: Vec<NodeId>,
     pub(super) first_reply: FirstReply,
+}
+
+impl Demand {
+    fn new(client: NodeId, request: DemandedRequest, servers: Vec<NodeId>) -> Self {
+        Self {
+            client,
+            request,
+            servers,
+            first_reply: FirstReply::Arrives,
+        }
+    }
 }
 
 /// Whether the network delivers the first reply to each request.
@@ -62,17 +73,15 @@ impl DemandedRequest {
     /// Returns the operation of an attempt. `number` is unique in the run.
     pub(super) fn operation(&self, number: u32, runner: &Runner) -> Option<KVSOperation> {
         let config = runner.config();
+        let keyless_request = || {
+            let is_read = matches!(self, Self::Read(_));
+            config.workload().request(is_read, number)
+        };
         match self {
-            Self::Read(key) => config
-                .workload()
-                .request(true, number)
-                .or(Some(KVSOperation::Get(key.clone()))),
+            Self::Read(key) => keyless_request().or(Some(KVSOperation::Get(key.clone()))),
             Self::Write(key) => {
                 let value = Value::abridged(&format!("last{}", runner.history().operations().len()));
-                config
-                    .workload()
-                    .request(false, number)
-                    .or(Some(KVSOperation::Put(key.clone(), value)))
+                keyless_request().or(Some(KVSOperation::Put(key.clone(), value)))
             }
             Self::Custom(seed) => custom::request(config, number, &mut Stream::new(*seed, StreamPurpose::Workload)),
             Self::Other(op) => Some(op.clone()),
@@ -100,24 +109,14 @@ pub(super) fn for_cluster(servers: &[NodeId], runner: &Runner) -> Vec<Demand> {
     let mut demands = Vec::new();
     for group in groups {
         for request in read_and_write(&key, config, &mut random) {
-            demands.push(Demand {
-                client,
-                request,
-                asked: group.to_vec(),
-                first_reply: FirstReply::Arrives,
-            });
+            demands.push(Demand::new(client, request, group.to_vec()));
         }
     }
 
     // The less common operations go to only one group. Runs with other seeds cover the other groups.
     for op in other_operations(config, &key) {
         let request = DemandedRequest::Other(op);
-        demands.push(Demand {
-            client,
-            request,
-            asked: sampled_group.to_vec(),
-            first_reply: FirstReply::Arrives,
-        });
+        demands.push(Demand::new(client, request, sampled_group.to_vec()));
     }
 
     if config.client.retries > 0 && !config.has_transactions() {
@@ -125,7 +124,7 @@ pub(super) fn for_cluster(servers: &[NodeId], runner: &Runner) -> Vec<Demand> {
             demands.push(Demand {
                 client,
                 request,
-                asked: servers.to_vec(),
+                servers: servers.to_vec(),
                 first_reply: FirstReply::IsLost,
             });
         }
@@ -154,12 +153,7 @@ pub(super) fn for_site(site: &HealthySite, runner: &Runner) -> Option<Vec<Demand
             let owner = *site.servers.iter().find(|server| map.owns(**server, &key))?;
             for &client in &site.clients {
                 let request = kind(key.clone()).or_custom(runner.config(), &mut random);
-                demands.push(Demand {
-                    client,
-                    request,
-                    asked: vec![owner],
-                    first_reply: FirstReply::Arrives,
-                });
+                demands.push(Demand::new(client, request, vec![owner]));
             }
         }
     }
@@ -207,13 +201,8 @@ fn recent_keys(runner: &Runner) -> Vec<Key> {
     const KEYS_MAX: usize = 4;
 
     let mut keys = Vec::new();
-    for key in runner
-        .history()
-        .operations()
-        .iter()
-        .rev()
-        .filter_map(|operation| operation.op().key())
-    {
+    let operations = runner.history().operations();
+    for key in operations.iter().rev().filter_map(|operation| operation.op().key()) {
         if keys.len() < KEYS_MAX && !keys.contains(key) {
             keys.push(key.clone());
         }

@@ -10,7 +10,7 @@ use kvs_process::process::NodeId;
 use kvs_process::store::{ClusterConfig, Fault, Faults, Survives};
 
 use super::site::HealthySite;
-use crate::explore::random::{LeaderClaim, RunRng, releases, reliable_links, repairs_of};
+use crate::explore::random::{LeaderClaim, RunRng, releases, reliable_links, repairs_of, view_of_current_members};
 use crate::{Input, Links, Runner};
 
 /// The servers that a store must do without.
@@ -105,6 +105,16 @@ impl LostServers {
 
     /// Returns the inputs after which the loss of these servers is the only fault.
     pub(super) fn inputs(&self, runner: &Runner) -> Vec<Input> {
+        let mut inputs = self.server_inputs(runner);
+        inputs.extend(link_repair(runner));
+        inputs.extend(ends_of_ongoing_faults(runner));
+        inputs.extend(releases(runner.world()));
+        inputs.extend(missing_view(runner));
+        inputs
+    }
+
+    /// Returns the inputs that crash or cut off the lost servers, and that repair and reconnect all others.
+    fn server_inputs(&self, runner: &Runner) -> Vec<Input> {
         let config = runner.config();
         let world = runner.world();
         let mut inputs = Vec::new();
@@ -136,18 +146,6 @@ impl LostServers {
             }
         }
 
-        let links = reliable_links(config);
-        if world
-            .node_ids()
-            .any(|from| world.node_ids().any(|to| *world.link_options(from, to) != links))
-        {
-            inputs.push(Input::LinksEverywhere(links));
-        }
-        inputs.extend(ends_of_ongoing_faults(runner));
-        inputs.extend(releases(world));
-        if let Some(view) = missing_view(runner) {
-            inputs.push(view);
-        }
         inputs
     }
 }
@@ -170,6 +168,17 @@ fn tolerated_losses(survives: Survives, peers: &[NodeId], runner: &Runner) -> us
     survives.losses(peers.iter().filter(is_member).count())
 }
 
+/// Returns the input that makes all links reliable, unless they already are.
+fn link_repair(runner: &Runner) -> Option<Input> {
+    let world = runner.world();
+    let reliable = reliable_links(runner.config());
+    let has_bad_link = |from| world.node_ids().any(|to| *world.link_options(from, to) != reliable);
+    world
+        .node_ids()
+        .any(has_bad_link)
+        .then_some(Input::LinksEverywhere(reliable))
+}
+
 /// Returns the announcement of a membership view, if the store needs one from its administrator in order to recover.
 fn missing_view(runner: &Runner) -> Option<Input> {
     let config = runner.config();
@@ -187,7 +196,7 @@ fn missing_view(runner: &Runner) -> Option<Input> {
         .rfind(|(_, input)| matches!(input, Input::View { .. }));
     let is_partial = matches!(last, Some((_, Input::View { to, .. })) if !to.is_empty());
     if is_partial {
-        runner.sim().membership_change(&[], true).ok()
+        view_of_current_members(runner)
     } else {
         None
     }

@@ -7,6 +7,7 @@
 //! must come to an end. If any of this times out, [`report`] describes the stall.
 
 mod caused_messages;
+mod conditions;
 mod demands;
 mod lost_servers;
 mod report;
@@ -17,7 +18,7 @@ use kvs_process::model::OperationKind;
 use kvs_process::store::{ClusterConfig, Survives};
 
 use self::lost_servers::LostServers;
-use self::trial::{Trial, TrialError};
+use self::trial::{DemandFilter, Trial, TrialError};
 use super::{Counterexample, RandomRuns, ShrinkProgress, Tally};
 use crate::shrink::Shrinker;
 use crate::{Recording, Runner};
@@ -74,8 +75,9 @@ pub fn has_long_timeouts(config: &ClusterConfig) -> bool {
     /// The message delays that servers need to agree on one request.
     const AGREEMENT_DELAYS: u64 = 4;
 
-    // A request may have to wait for those of all other clients: Rabia agrees on one request at a time. If that takes
-    // longer than clients wait, it only ever executes requests that have already timed out.
+    // In a replicated state machine, a request may have to wait for those of all other clients, because a protocol like
+    // Rabia agrees on one request at a time. If that takes longer than clients wait, the store only ever executes
+    // requests that have already timed out.
     let requests = if config.supports(OperationKind::Command) {
         u64::from(config.clients)
     } else {
@@ -83,11 +85,8 @@ pub fn has_long_timeouts(config: &ClusterConfig) -> bool {
     };
     let client = &config.client;
     let timeout = client.retry_after.saturating_mul(u64::from(client.retries) + 1);
-    timeout
-        >= config
-            .links
-            .latency_max
-            .saturating_mul(ELECTION_DELAYS + AGREEMENT_DELAYS * requests)
+    let delays = ELECTION_DELAYS + AGREEMENT_DELAYS * requests;
+    timeout >= config.links.latency_max.saturating_mul(delays)
 }
 
 /// Checks progress after the last input of a recording. Servers that are down or cut off by then stay that way.
@@ -108,20 +107,21 @@ pub(super) fn shrink(
     let mut shrinker = Shrinker::new(counterexample.recording.clone(), counterexample.at);
     let step_cost = counterexample.recording.config.testability().step_cost;
     let mut steps = 0;
-    let mut is_finishing = false;
+    let mut only_removes = false;
     while !shrinker.is_done() && steps < 2 * BUDGET {
-        if steps >= BUDGET && !is_finishing {
-            is_finishing = true;
+        if steps >= BUDGET && !only_removes {
+            only_removes = true;
             shrinker = shrinker.removing_only();
         }
 
         shrinker.attempt(&mut |recording, _| {
             let Some(mut trial) = trial_after(recording) else {
+                // Assume the worst: that the replay has run into its limit of events.
                 steps += EVENTS_MAX * step_cost;
                 return None;
             };
             let last_input_at = trial.runner.now();
-            let result = trial.run();
+            let result = trial.run(DemandFilter::All);
             steps += trial.runner.world().events() * step_cost;
             matches!(result, Err(TrialError::Stall(_))).then_some(last_input_at)
         });
@@ -140,17 +140,16 @@ pub(super) fn shrink(
 
 /// Like [`stall_after`], but skips the trial's successful requests if the store also stalls without them.
 fn shortest_stall(recording: &Recording) -> Option<Counterexample> {
-    let trial_with = |only_demand| {
+    let trial_with = |filter| {
         let mut trial = trial_after(recording)?;
-        trial.only_demand = only_demand;
-        let Err(TrialError::Stall(stall)) = trial.run() else {
+        let Err(TrialError::Stall(stall)) = trial.run(filter) else {
             return None;
         };
         Some((trial, stall))
     };
 
-    let (trial, stall) = trial_with(None)?;
-    let (trial, stall) = trial_with(Some(trial.current_demand)).unwrap_or((trial, stall));
+    let (trial, stall) = trial_with(DemandFilter::All)?;
+    let (trial, stall) = trial_with(DemandFilter::Only(trial.current_demand)).unwrap_or((trial, stall));
     Some(report::counterexample(&trial, &stall))
 }
 
@@ -180,7 +179,7 @@ fn trial_after(recording: &Recording) -> Option<Trial> {
 
 /// Runs a trial. Counts a success in `tally`, and turns a failure into a counterexample.
 fn judge(mut trial: Trial, tally: &mut Tally) -> Option<Counterexample> {
-    match trial.run() {
+    match trial.run(DemandFilter::All) {
         Ok(()) => {
             tally.served_without = tally.served_without.max(Some(trial.lost.count()));
             tally.with_progress += 1;

@@ -13,15 +13,17 @@ use kvs_process::store::Names;
 use kvs_process::store::invariant::WorldEvent;
 use kvs_process::time::{Span, Time};
 
+use super::conditions::STABLE_TIME;
 use super::demands::FirstReply;
-use super::trial::{STABLE_TIME, Stall, Trial};
+use super::trial::{Stall, Trial};
 use crate::check::{Property, Violation};
 use crate::explore::Counterexample;
 use crate::words::list;
 use crate::world::{Observer, World};
 use crate::{Operation, Runner};
 
-/// The report describes what servers do in this final part of a stall, when their one-time reactions are over.
+/// The length of the final part of a stall, for which the report lists the servers' messages. By then, their one-time
+/// reactions to the faults are over.
 const WINDOW: Span = Span::from_secs(30);
 /// How long a counterexample continues after the reply to a request whose messages never end.
 const ENDLESS_MESSAGES_SHOWN: Span = Span::from_ms(200);
@@ -48,7 +50,7 @@ pub(super) fn counterexample(trial: &Trial, stall: &Stall) -> Counterexample {
     match stall {
         Stall::Requests { failed, .. } => violation.operations.push(failed[0]),
         Stall::EndlessMessages(index) => violation.operations.push(*index),
-        Stall::Condition { .. } => violation.is_user_written = true,
+        Stall::Condition(_) => violation.is_user_written = true,
     }
 
     let mut recording = runner.recording().clone();
@@ -73,21 +75,21 @@ impl StallSummary {
 
         match stall {
             Stall::Requests {
-                asked,
+                servers,
                 failed,
                 first_reply,
             } => {
                 let failed: Vec<&Operation> = failed.iter().map(|index| &operations[*index]).collect();
                 let first = failed[0];
                 // The counterexample ends when each server has been asked once.
-                let last_shown = failed[asked.len() - 1];
+                let last_shown = failed[servers.len() - 1];
                 Self {
                     headline: format!("{}'s `{}` never succeeds", names.name(first.client()), first.op()),
                     details: format!(
                         "For {}, the client sends {} such requests to {}. {}.",
                         whole_seconds(now.since(first.called)),
                         failed.len(),
-                        list_names(asked, names),
+                        list_names(servers, names),
                         describe_outcomes(&failed, *first_reply),
                     ),
                     ends_at: last_shown.ended.as_ref().map_or(now, |ended| ended.at),
@@ -103,22 +105,17 @@ impl StallSummary {
                     ends_at: replied_at + ENDLESS_MESSAGES_SHOWN,
                 }
             }
-            Stall::Condition {
-                since,
-                at,
-                why,
-                has_held,
-            } => {
-                let duration = whole_seconds(now.since(*since));
-                let failure = if *has_held {
+            Stall::Condition(condition) => {
+                let duration = whole_seconds(now.since(condition.started_at));
+                let failure = if condition.is_relapse {
                     format!("never stays true for {STABLE_TIME}")
                 } else {
                     "never becomes true".into()
                 };
                 Self {
-                    headline: why.clone(),
+                    headline: condition.why.clone(),
                     details: format!("For {duration}, the condition of `eventually` {failure}."),
-                    ends_at: *at,
+                    ends_at: condition.at,
                 }
             }
         }
@@ -159,13 +156,7 @@ fn describe_faults(trial: &Trial, stall: &Stall, names: &Names) -> String {
             list(losses),
             list_names(&trial.healthy, names)
         )
-    } else if matches!(
-        stall,
-        Stall::Requests {
-            first_reply: FirstReply::IsLost,
-            ..
-        }
-    ) {
+    } else if matches!(stall, Stall::Requests { first_reply, .. } if *first_reply == FirstReply::IsLost) {
         "All servers are up, and only the first reply is lost.".into()
     } else {
         "All servers are up, and no fault is active.".into()
@@ -175,6 +166,7 @@ fn describe_faults(trial: &Trial, stall: &Stall, names: &Names) -> String {
 /// Describes the final [`WINDOW`]: a line for each healthy server, and one for the kinds of message that have stopped.
 fn describe_activity(trial: &Trial, stall: &Stall, names: &Names) -> Vec<String> {
     let runner = &trial.runner;
+    // This is `now - WINDOW`, or the start of the run if that is later.
     let window_start = Time::ZERO + runner.now().since(Time::ZERO + WINDOW);
 
     let mut earlier = ServerTraffic::new(runner);
@@ -186,7 +178,7 @@ fn describe_activity(trial: &Trial, stall: &Stall, names: &Names) -> Vec<String>
 
     let mut lines = Vec::new();
     for &server in &trial.healthy {
-        let awaits_condition = matches!(stall, Stall::Condition { .. });
+        let awaits_condition = matches!(stall, Stall::Condition(_));
         let state = match describe_term_and_role(server, &before, runner.world()) {
             Some(state) => format!("{state}, and "),
             None if awaits_condition && runner.world().timers(server).is_empty() => "has no timer set, and ".into(),

@@ -9,14 +9,14 @@ use kvs_process::data::SortedMap;
 
 use crate::explore::random::RunRng;
 
-/// A draw returns the best of this many random states.
+/// [`Archive::draw`] compares this many random states, and returns the most promising one.
 const CANDIDATES: u32 = 6;
 
 /// What a run has spent to reach a state. Costs are compared by requests first, because a run may send only a few.
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct PathCost {
     pub(super) requests: u32,
-    /// The number of steps that have changed the [facts](super::ClusterFacts) from which the shape is computed.
+    /// The number of steps that have changed the [facts](super::shape::ClusterFacts) from which the shape is computed.
     pub(super) changes: usize,
 }
 

@@ -22,7 +22,7 @@ impl HeldMessages {
     fn hold(&mut self, message: MessageHeader, run: &mut RandomRun<'_>) -> Result<(), Violation> {
         let id = message.id;
         self.0.push(message);
-        run.act(Input::Message { id, fate: Fate::Hold })
+        run.act(Input::message(id, Fate::Hold))
     }
 
     /// Removes a random message, and returns its ID. Prefers recent messages, and messages to the `active` server.
@@ -64,7 +64,8 @@ pub(super) struct Delays {
     held_broadcast_percent: u32,
     /// The percentage of the other broadcasts that reach a bare majority.
     bare_majority_percent: u32,
-    /// If set, each sender reaches the same majority in all its broadcasts.
+    /// If set, the servers that a broadcast reaches are drawn from this seed and the ID of the sender. So each sender
+    /// reaches the same majority every time.
     majority_seed: Option<u64>,
     /// The percentage of single messages between servers that are held.
     held_peer_percent: u32,
@@ -110,7 +111,7 @@ impl Delays {
         run: &mut RandomRun<'_>,
         held: &mut HeldMessages,
     ) -> Result<(), Violation> {
-        // During a partition, a broadcast reaches hardly more than a bare majority anyway.
+        // Leave broadcasts alone during a partition, which already keeps them from reaching a minority.
         let late = if run.has_cut_links() {
             Vec::new()
         } else {
@@ -131,10 +132,7 @@ impl Delays {
             if late.contains(&message.id) || run.random.percent(percent) {
                 held.hold(message, run)?;
             } else if run.random.percent(self.duplicate_percent) {
-                run.act(Input::Message {
-                    id: message.id,
-                    fate: Fate::Duplicate,
-                })?;
+                run.act(Input::message(message.id, Fate::Duplicate))?;
                 held.hold(message, run)?;
             }
         }

@@ -2,13 +2,12 @@
 //!
 //! Many bugs show only if a server forgets what it has just told another server, while their exchange of messages is
 //! still under way. Often, that must happen during the first request for a key. Faults at random times hardly ever hit
-//! that moment, so the opening plays short *scenarios* that aim at it: clients send requests for one key, and a server
+//! that moment, so this module plays short *scenarios* that aim at it: clients send requests for one key, and a server
 //! restarts right after it has sent a message.
 
 use alloc::vec::Vec;
 
 use kvs_process::data::SortedSet;
-use kvs_process::message::Call;
 use kvs_process::model::{KVSOperation, Key};
 use kvs_process::process::NodeId;
 use kvs_process::store::Fault;
@@ -25,11 +24,11 @@ const EVENTS_MAX: u32 = 200;
 /// How many requests other clients send when they interfere with a retry.
 const INTERFERING_REQUESTS: u32 = 6;
 
-/// Plays the opening of a run.
+/// Plays a few scenarios. The run must not have sent any requests yet.
 pub(super) fn play(run: &mut RandomRun<'_>) -> Result<(), Violation> {
     // The seed is rotated so that this generator doesn't repeat the numbers of the run's own generator.
     let random = RunRng::new(run.runner.world().seed().rotate_left(32));
-    let mut opening = TimedRestarts {
+    let mut restarts = TimedRestarts {
         run,
         random,
         calls: 0,
@@ -38,11 +37,11 @@ pub(super) fn play(run: &mut RandomRun<'_>) -> Result<(), Violation> {
     };
 
     for _ in 0..SCENARIOS {
-        opening.key = None;
-        if opening.random.one_in(2) {
-            opening.restart_during_race()?;
+        restarts.key = None;
+        if restarts.random.one_in(2) {
+            restarts.restart_during_race()?;
         } else {
-            opening.restart_between_requests()?;
+            restarts.restart_between_requests()?;
         }
     }
     Ok(())
@@ -62,14 +61,14 @@ struct TimedRestarts<'r, 'a> {
 impl TimedRestarts<'_, '_> {
     /// Restarts a server while the requests of two or three clients compete.
     fn restart_during_race(&mut self) -> Result<(), Violation> {
-        let asked = self.send_competing_requests()?;
+        let contacted = self.send_competing_requests()?;
 
         // Prefer to restart a server that no client is waiting for.
         let mut servers = self.run.servers.clone();
         let mut idle = servers
             .iter()
             .copied()
-            .filter(|server| !asked.contains(server))
+            .filter(|server| !contacted.contains(server))
             .collect();
         let target = self.remove_any(&mut idle).or_else(|| self.remove_any(&mut servers));
         let Some(target) = target else { return Ok(()) };
@@ -128,18 +127,18 @@ impl TimedRestarts<'_, '_> {
     /// Lets two or three clients call up to three operations each. Returns the servers that they contact.
     fn send_competing_requests(&mut self) -> Result<Vec<NodeId>, Violation> {
         let mut clients = self.run.clients.clone();
-        let mut asked = Vec::new();
+        let mut contacted = Vec::new();
         for _ in 0..self.random.one_of([2, 3]) {
             let Some(client) = self.remove_any(&mut clients) else {
                 break;
             };
             for _ in 0..self.random.one_of([1, 2, 3]) {
                 if let Some(server) = self.send_request(client)? {
-                    asked.push(server);
+                    contacted.push(server);
                 }
             }
         }
-        Ok(asked)
+        Ok(contacted)
     }
 
     /// Lets a client call an operation. Returns the server to which the client has a message in flight, if any.
@@ -148,10 +147,7 @@ impl TimedRestarts<'_, '_> {
             return Ok(None);
         };
         self.key = op.key().cloned();
-        self.run.act(Input::Call {
-            client,
-            call: Call { op, to: None }.into(),
-        })?;
+        self.run.act(Input::call(client, op, None))?;
         self.calls += 1;
 
         let messages = self.run.runner.world().in_flight();
@@ -207,7 +203,7 @@ impl TimedRestarts<'_, '_> {
         self.held = messages;
         self.held
             .iter()
-            .try_for_each(|&id| self.run.act(Input::Message { id, fate: Fate::Hold }))
+            .try_for_each(|&id| self.run.act(Input::message(id, Fate::Hold)))
     }
 
     /// Waits for the requests to end, and releases the messages that were held back.
@@ -218,10 +214,7 @@ impl TimedRestarts<'_, '_> {
             }
         }
         for id in core::mem::take(&mut self.held) {
-            self.run.act(Input::Message {
-                id,
-                fate: Fate::Release,
-            })?;
+            self.run.act(Input::message(id, Fate::Release))?;
         }
         Ok(())
     }

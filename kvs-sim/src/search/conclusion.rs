@@ -1,0 +1,172 @@
+//! The last part of a [`Search`], which turns the results of its runs into a verdict.
+//!
+//! If no run has failed, the search passes, provided that the runs have tested something. Otherwise, the first failure
+//! is shrunk. Some runs shrink better than others, so a few later failures may be shrunk as well, and the one with the
+//! shortest [`Story`] is reported.
+
+use alloc::boxed::Box;
+use alloc::string::ToString;
+
+use super::driver::SeedOutcome;
+use super::{Driver, Search, SearchProgress, SearchVerdict, SeedResult, Summary, determinism};
+use crate::check::Property;
+use crate::explore::{Counterexample, ShrinkProgress, Tally, shrink};
+use crate::story::Story;
+
+/// If the [`Story`] of a shrunk failure is longer than this, the search looks for a shorter one in later seeds.
+const SHORT_STORY_LEN: usize = 8;
+/// The maximum number of later seeds that are tried for a shorter failure. Stores with costly steps get fewer.
+const EXTRA_RUNS: u64 = 40;
+/// The maximum number of failures from later seeds that are shrunk.
+const EXTRA_FAILURES: usize = 2;
+/// No further failure is shrunk once shrinking has simulated this many steps, which take about half a second.
+const SHRINKING_STEPS_MAX: u64 = 150_000;
+
+impl Search {
+    /// Turns the results that a driver has collected into a verdict. If `may_go_on` returns false, shrinking ends early
+    /// with the smallest run so far.
+    pub fn conclude(&self, driver: Driver, may_go_on: &mut dyn FnMut(SearchProgress<'_>) -> bool) -> SearchVerdict {
+        match driver.failure {
+            Some(failure) => self.conclude_failure(failure, may_go_on),
+            None => self.conclude_pass(&driver.tally),
+        }
+    }
+
+    fn conclude_failure(
+        &self,
+        failure: SeedResult,
+        may_go_on: &mut dyn FnMut(SearchProgress<'_>) -> bool,
+    ) -> SearchVerdict {
+        if let SeedOutcome::Aborted(why) = failure.outcome {
+            return SearchVerdict::Invalid(why);
+        }
+
+        let seed = self.seed(failure.index);
+        let runs = failure.index + 1;
+        // A result from a web worker comes without its counterexample, so that run is simulated again.
+        let Some(first) = failure.counterexample.or_else(|| self.settings.run(seed).map(Box::new)) else {
+            return SearchVerdict::Invalid(format!(
+                "the run with seed {seed} failed, but passes when it is repeated"
+            ));
+        };
+
+        let shrinking = ShrinkProgress {
+            inputs: first.recording.inputs().len(),
+            ..ShrinkProgress::default()
+        };
+        let progress = SearchProgress::Shrinking {
+            seed,
+            found: &first,
+            shrinking,
+        };
+        let may_shrink = self.shrinks && may_go_on(progress);
+        let nondeterminism = determinism::check_repeatable(&first)
+            .err()
+            .map(|error| error.to_string());
+        if nondeterminism.is_some() || !may_shrink {
+            return SearchVerdict::Failed {
+                counterexample: first,
+                seed,
+                runs,
+                nondeterminism,
+            };
+        }
+
+        let shortest = self.shortest_failure(failure.index, &first, may_go_on);
+        let counterexample = Box::new(self.settings.restore_original_options(shortest.counterexample));
+        SearchVerdict::Failed {
+            counterexample,
+            seed: shortest.seed,
+            runs,
+            nondeterminism: None,
+        }
+    }
+
+    /// Concludes a search without a failure. It only passes if its runs have tested something and are repeatable.
+    fn conclude_pass(&self, tally: &Tally) -> SearchVerdict {
+        if let Err(error) = tally.check(&self.settings) {
+            return SearchVerdict::Invalid(error.to_string());
+        }
+        if let Err(error) = determinism::check_seed(&self.settings, self.first_seed) {
+            return SearchVerdict::Invalid(error.to_string());
+        }
+        SearchVerdict::Passed(Box::new(Summary::new(&self.settings, tally)))
+    }
+
+    /// Shrinks `first`, the failure of the run at `index`. If that was quick and the result is still long, also shrinks
+    /// the next few runs that fail in the same way, and returns the shortest result.
+    fn shortest_failure(
+        &self,
+        index: u32,
+        first: &Counterexample,
+        may_go_on: &mut dyn FnMut(SearchProgress<'_>) -> bool,
+    ) -> ShrunkFailure {
+        let mut session = ShrinkSession {
+            may_go_on,
+            simulated_steps: 0,
+            is_stopped: false,
+        };
+        let mut shortest = session.shrink(self.seed(index), first);
+        // The extra runs are only checked for safety, so they can't find another stall.
+        if first.violation.property == Property::Progress {
+            return shortest;
+        }
+
+        let extra_runs = EXTRA_RUNS / self.settings.config.testability().step_cost;
+        let mut similar_failures = (index + 1..self.runs)
+            .take_while(|later| u64::from(later - index) <= extra_runs)
+            .map(|later| self.seed(later))
+            .filter_map(|seed| Some((seed, self.settings.run_for_safety(seed)?)))
+            .filter(|(_, other)| other.violation.is_same_failure(&first.violation))
+            .take(EXTRA_FAILURES);
+        while session.has_budget() && shortest.story_len > SHORT_STORY_LEN {
+            let Some((seed, other)) = similar_failures.next() else {
+                break;
+            };
+            let shrunk = session.shrink(seed, &other);
+            if shrunk.story_len < shortest.story_len {
+                shortest = shrunk;
+            }
+        }
+        shortest
+    }
+}
+
+/// Shrinks several failures with a shared budget.
+struct ShrinkSession<'a> {
+    may_go_on: &'a mut dyn FnMut(SearchProgress<'_>) -> bool,
+    /// The number of steps simulated for all failures so far.
+    simulated_steps: u64,
+    /// Whether `may_go_on` has returned false.
+    is_stopped: bool,
+}
+
+impl ShrinkSession<'_> {
+    fn shrink(&mut self, seed: u64, found: &Counterexample) -> ShrunkFailure {
+        let earlier_steps = self.simulated_steps;
+        let counterexample = shrink(found, &mut |&shrinking| {
+            let goes_on = (self.may_go_on)(SearchProgress::Shrinking { seed, found, shrinking });
+            self.simulated_steps = earlier_steps + shrinking.steps;
+            self.is_stopped = !goes_on;
+            goes_on
+        });
+        let story_len = Story::new(&counterexample).steps.len();
+        ShrunkFailure {
+            seed,
+            counterexample,
+            story_len,
+        }
+    }
+
+    fn has_budget(&self) -> bool {
+        !self.is_stopped && self.simulated_steps < SHRINKING_STEPS_MAX
+    }
+}
+
+struct ShrunkFailure {
+    /// The seed of the random run that was shrunk.
+    seed: u64,
+    counterexample: Counterexample,
+    /// The number of steps in the [`Story`] that describes the failure to the user.
+    story_len: usize,
+}
