@@ -14,7 +14,7 @@ use super::{CheckedRun, Judge, isolation, replicas};
 use crate::{History, HistoryEvent, Recording, Replay, Runner};
 
 /// The guarantees that a wrong answer can break, weakest first, because the weakest says most about what went wrong.
-/// Snapshot reads come last: any stale value also breaks them, so they say the least.
+/// `SnapshotReads` comes last because any stale value in a read of several keys breaks it, too.
 const ANSWER_GUARANTEES: [Guarantee; 7] = [
     Guarantee::Replies,
     Guarantee::ReadYourWrites,
@@ -71,14 +71,15 @@ impl Anomaly {
             }
 
             // Check after each input, call and return, and once more when the replicas have had time to settle.
-            let is_disturbed =
+            let has_activity =
                 runner.history().events().len() > events_checked || runner.inputs().len() > last_checked.inputs_done();
             let has_just_settled = !was_settled && runner.now().since(last_checked.moment().time) >= settling_time;
-            if !(is_disturbed || has_just_settled || is_over) {
+            if !(has_activity || has_just_settled || is_over) {
                 continue;
             }
 
             if let Some(mut anomaly) = judge.anomaly(&CheckedRun::so_far(&runner), budget) {
+                // The write may have disappeared in any step since the previous check, so go back and find that step.
                 if anomaly.kind == AnomalyKind::LostWrite
                     && let Some(at) =
                         time_of_loss(recording, last_checked, runner.history(), events_checked, anomaly.at)
@@ -93,7 +94,7 @@ impl Anomaly {
 
             last_checked = runner.replay().clone();
             events_checked = runner.history().events().len();
-            was_settled = !is_disturbed;
+            was_settled = !has_activity;
         }
     }
 
@@ -125,7 +126,8 @@ impl Anomaly {
 impl Judge {
     /// Finds the first anomaly of a run so far. A later call for the same run continues where this call stopped.
     ///
-    /// A wrong answer is found by any later call. A lost write is found only until another write of its key is called.
+    /// A wrong answer stays in the history, so it is found however late this is called. A lost write can be missed:
+    /// once a client writes its key again, the old value is allowed to be gone.
     pub fn anomaly(&mut self, run: &CheckedRun<'_>, budget: Budget) -> Option<Anomaly> {
         if run.config.has_transactions() {
             return find_broken_isolation(run);
@@ -173,6 +175,7 @@ impl Judge {
     }
 }
 
+/// A broken guarantee that an anomaly could name. One wrong answer often breaks several.
 struct BrokenGuarantee {
     guarantee: Guarantee,
     /// The operations of the proof.

@@ -3,13 +3,15 @@
 //! A store claims each guarantee only as long as certain faults don't happen. Most faults are simply inputs of the run,
 //! such as a crash. Others have to be inferred, such as a client that switches servers, or two writes that may have
 //! the same timestamp.
+//!
+//! This file adds methods to [`CheckedRun`].
 
 use kvs_process::data::{SortedMap, SortedSet};
 use kvs_process::model::Key;
 use kvs_process::process::NodeId;
 use kvs_process::routing::map::ShardMap;
 use kvs_process::store::{ClusterConfig, Fault, Role};
-use kvs_process::time::{Span, is_drift_tolerable};
+use kvs_process::time::{Span, Time, is_drift_tolerable};
 
 use super::run::CheckedRun;
 use crate::world::World;
@@ -62,9 +64,37 @@ impl CheckedRun<'_> {
         faults
     }
 
+    /// Returns the time until which a write may be lost, for a store that isn't durable under the `excusing` faults.
+    /// The result is [`Time::MAX`] if a fault of this run can destroy even future writes.
+    pub(super) fn losses_excused_until(&self, excusing: &SortedSet<Fault>, initial_map: &ShardMap) -> Time {
+        if excusing.contains(&Fault::Tie) && self.may_have_tie() {
+            return Time::MAX;
+        }
+
+        let has_lost_memory =
+            excusing.contains(&Fault::LostMemory) && self.faults(initial_map).contains(&Fault::LostMemory);
+        // A write that was called at the very instant of a fault may have been confirmed before it.
+        let just_after = |time: Time| time + Span::from_us(1);
+        let excuses = self.inputs.iter().filter_map(|(at, input)| match input {
+            Input::Crash(_) if excusing.contains(&Fault::Crash) => Some(just_after(at.time)),
+            Input::Crash(node) if has_lost_memory && self.config.role(*node) != Role::ViewService => {
+                Some(just_after(at.time))
+            }
+            Input::Wipe(_) if excusing.contains(&Fault::Wipe) => Some(just_after(at.time)),
+            // The server notices the damage at its next start, and then loses even the writes after the fault.
+            Input::FlipBit { .. } | Input::DamageFile { .. } if excusing.contains(&Fault::DamagedDisk) => {
+                Some(Time::MAX)
+            }
+            // A write with a wrong timestamp can replace others at any later time.
+            Input::Clock { offset_us, .. } if *offset_us != 0 && excusing.contains(&Fault::Skew) => Some(Time::MAX),
+            _ => None,
+        });
+        excuses.max().unwrap_or(Time::ZERO)
+    }
+
     /// Whether wall clocks may have given two writes of a key the same timestamp, although one followed the other. For
     /// that, the reply to the first and the request of the second must both take no time.
-    pub(super) fn may_have_tie(&self) -> bool {
+    fn may_have_tie(&self) -> bool {
         // Ties matter only to stores that order writes by their clocks, and those list the fault in their claims.
         if !self
             .config
@@ -92,6 +122,7 @@ impl CheckedRun<'_> {
             }
         }
 
+        // Look for a write that is called at the very time at which an earlier write of its key got an instant reply.
         let mut instant_replies = SortedSet::new();
         for write in self.operations().iter().filter(|operation| operation.op().is_write()) {
             let key = write.op().key();
@@ -153,6 +184,7 @@ impl CheckedRun<'_> {
         servers_by_client.values().any(|servers| servers.len() > 1)
     }
 
+    /// Returns the server that a client asks unless a call names another. Clients are assigned round-robin.
     fn default_server(&self, client: NodeId) -> NodeId {
         NodeId(self.client_index(client) % self.config.servers.max(1))
     }

@@ -3,6 +3,9 @@
 //! A store *claims* a guarantee until certain faults happen. For example, a store without a disk is durable only until
 //! a server crashes. The [`Judge`] passes each guarantee to the module that checks it, and uses the implications
 //! between guarantees to skip expensive searches.
+//!
+//! There are two main entry points. [`Judge::judge`] returns a [`Judgment`] on every guarantee, claimed or not.
+//! [`Judge::violation`] only looks for a broken claim, and stops at the first.
 
 use alloc::string::String;
 use alloc::sync::Arc;
@@ -15,8 +18,8 @@ use kvs_check::{Budget, Undecided, Verdict};
 use kvs_process::data::SortedSet;
 use kvs_process::model::{KVSOperation, OperationKind, Request};
 use kvs_process::routing::map::ShardMap;
-use kvs_process::store::{Claim, ClusterConfig, Fault, Guarantee, Names, Role};
-use kvs_process::time::{Span, Time};
+use kvs_process::store::{Claim, ClusterConfig, Fault, Guarantee, Names};
+use kvs_process::time::Time;
 
 use super::history::RunHistory;
 use super::proof::Proof;
@@ -24,7 +27,7 @@ use super::replies::WrongRead;
 use super::run::CheckedRun;
 use super::sessions::SessionChecks;
 use super::{Property, Violation, isolation, reads, replicas};
-use crate::{HistoryEvent, Input};
+use crate::HistoryEvent;
 
 /// The verdict on a guarantee, next to the store's claim.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -52,7 +55,8 @@ pub struct Judge {
     claims: Vec<Claim>,
     /// The number of history events that have been passed to the checkers.
     events_read: usize,
-    /// The index and the request of the last operation that was called. Used to notice that the run was replaced.
+    /// The index and the request of the last operation that was called. If a run has another request at that index, it
+    /// is not the run that the judge has been following.
     last_call: Option<(usize, Arc<Request>)>,
     /// Whether operations on several keys are atomic. If so, linearizability implies every other guarantee on replies.
     is_atomic: bool,
@@ -63,9 +67,9 @@ pub struct Judge {
     initial_map: Arc<ShardMap>,
     /// The first wrong read of a set or a counter.
     wrong_read: Option<WrongRead>,
-    /// See [`Judge::out_of_budget`].
+    /// The guarantees in `undecided` whose checks ran out of budget.
     out_of_budget: Vec<Guarantee>,
-    /// See [`Judge::undecided`].
+    /// The claimed guarantees that the last call of [`Judge::violation`] could not decide, each with the reason.
     undecided: Vec<(Guarantee, Undecided)>,
 }
 
@@ -97,15 +101,14 @@ impl Judge {
 
     /// Returns the claim about a guarantee and the faults of this run that end it.
     pub(super) fn claim(&self, run: &CheckedRun<'_>, guarantee: Guarantee) -> Option<(Claim, SortedSet<Fault>)> {
-        let claim = self.claims.iter().find(|claim| claim.guarantee == guarantee)?;
-        Some((
-            claim.clone(),
-            claim
-                .ended_by
-                .intersection(&run.faults(&self.initial_map))
-                .copied()
-                .collect(),
-        ))
+        let claim = self.find_claim(guarantee)?;
+        let faults = run.faults(&self.initial_map);
+        let ended_by = claim.ended_by.intersection(&faults).copied().collect();
+        Some((claim.clone(), ended_by))
+    }
+
+    fn find_claim(&self, guarantee: Guarantee) -> Option<&Claim> {
+        self.claims.iter().find(|claim| claim.guarantee == guarantee)
     }
 
     /// Whether the store claims a guarantee, and no fault of this run has ended the claim.
@@ -141,8 +144,9 @@ impl Judge {
         let mut ended_by = ended_by.unwrap_or_default();
         let mut verdict = self.thorough_verdict(guarantee, run, budget);
         if guarantee == Guarantee::Durability && !ended_by.is_empty() {
-            // The verdict covers only the writes after the last fault. If one of them is lost, no fault excuses that.
-            // Otherwise, report the losses that the faults do excuse.
+            // A fault only excuses the loss of earlier writes, so this verdict covers just the writes after the last
+            // fault. If one of those is lost, the store has broken its claim in spite of the faults. Otherwise, check
+            // all writes, so that the judgment also shows a loss that is excused.
             if verdict.is_broken() {
                 ended_by.clear();
             } else {
@@ -225,15 +229,8 @@ impl Judge {
 
     /// Judges one guarantee. The judge must have [followed](Self::follow) the run.
     pub(super) fn verdict(&mut self, guarantee: Guarantee, run: &CheckedRun<'_>, budget: Budget) -> Verdict<Proof> {
-        let follows_from_linearizability = Guarantee::Linearizability.implied().contains(&guarantee)
-            || (self.is_atomic && guarantee == Guarantee::SnapshotReads);
-        if follows_from_linearizability && (self.is_atomic || !self.sessions.supports_all_operations) {
-            if self.history.judge(budget) == Verdict::Holds {
-                return Verdict::Holds;
-            }
-            if !self.sessions.supports_all_operations {
-                return Verdict::Undecided(Undecided::Unknown);
-            }
+        if let Some(verdict) = self.verdict_from_linearizability(guarantee, budget) {
+            return verdict;
         }
         match guarantee {
             Guarantee::Linearizability => self.history.judge(budget).map(|found| Proof::not_linearizable(&found)),
@@ -260,38 +257,31 @@ impl Judge {
         }
     }
 
-    /// Returns the time until which faults excuse lost writes. A write that is called from then on must be durable.
-    fn excused_until(&self, run: &CheckedRun<'_>) -> Time {
-        let durability = self
-            .claims
-            .iter()
-            .find(|claim| claim.guarantee == Guarantee::Durability);
-        let Some(Claim { ended_by, .. }) = durability else {
-            return Time::ZERO;
-        };
-        if ended_by.contains(&Fault::Tie) && run.may_have_tie() {
-            return Time::MAX;
+    /// Tries to settle a weaker guarantee by checking linearizability. Returns `None` if it needs its own check.
+    ///
+    /// For a store with atomic operations, this is a shortcut. If the run has operations that [`SessionChecks`] can't
+    /// model, such as compare-and-set, it is the only way: unless the run is linearizable, we can't tell.
+    fn verdict_from_linearizability(&mut self, guarantee: Guarantee, budget: Budget) -> Option<Verdict<Proof>> {
+        let is_implied = Guarantee::Linearizability.implied().contains(&guarantee)
+            || (self.is_atomic && guarantee == Guarantee::SnapshotReads);
+        let has_own_check = self.sessions.supports_all_operations;
+        if !is_implied || (has_own_check && !self.is_atomic) {
+            return None;
         }
 
-        let has_lost_memory =
-            ended_by.contains(&Fault::LostMemory) && run.faults(&self.initial_map).contains(&Fault::LostMemory);
-        // A write that was called at the very instant of a fault may have been confirmed before it.
-        let just_after = |time: Time| time + Span::from_us(1);
-        let excuses = run.inputs.iter().filter_map(|(at, input)| match input {
-            Input::Crash(_) if ended_by.contains(&Fault::Crash) => Some(just_after(at.time)),
-            Input::Crash(node) if has_lost_memory && run.config.role(*node) != Role::ViewService => {
-                Some(just_after(at.time))
-            }
-            Input::Wipe(_) if ended_by.contains(&Fault::Wipe) => Some(just_after(at.time)),
-            // The server notices the damage at its next start, and then loses even the writes after the fault.
-            Input::FlipBit { .. } | Input::DamageFile { .. } if ended_by.contains(&Fault::DamagedDisk) => {
-                Some(Time::MAX)
-            }
-            // A write with a wrong timestamp can replace others at any later time.
-            Input::Clock { offset_us, .. } if *offset_us != 0 && ended_by.contains(&Fault::Skew) => Some(Time::MAX),
-            _ => None,
-        });
-        excuses.max().unwrap_or(Time::ZERO)
+        match self.history.judge(budget) {
+            Verdict::Holds => Some(Verdict::Holds),
+            _ if has_own_check => None,
+            _ => Some(Verdict::Undecided(Undecided::Unknown)),
+        }
+    }
+
+    /// Returns the time until which faults excuse lost writes. A write that is called from then on must be durable.
+    fn excused_until(&self, run: &CheckedRun<'_>) -> Time {
+        match self.find_claim(Guarantee::Durability) {
+            Some(claim) => run.losses_excused_until(&claim.ended_by, &self.initial_map),
+            None => Time::ZERO,
+        }
     }
 
     /// Judges sequential consistency. Its search is the most expensive one, so cheaper checks come first:

@@ -22,10 +22,11 @@ pub(crate) struct ObservedTransaction<'a> {
     /// Its operations, as indices into the history.
     pub(crate) operations: Vec<usize>,
     /// The index of the transaction's first event among the events of the history.
-    pub(crate) began: u32,
+    pub(crate) first_event: u32,
     /// The index of its last event so far.
     pub(crate) last_event: u32,
-    /// A transaction counts as aborted until its client asks to commit it.
+    /// Whether the transaction has committed. It counts as aborted until its client asks to commit it, because no other
+    /// transaction may see its writes before then.
     pub(crate) outcome: CommitStatus,
     /// The commit timestamp, if a reply has revealed it to the client.
     pub(crate) timestamp: Option<Timestamp>,
@@ -108,7 +109,7 @@ impl<'a> ObservedTransaction<'a> {
             client: first.client(),
             began_at: first.called,
             operations: Vec::new(),
-            began: event_index,
+            first_event: event_index,
             last_event: event_index,
             outcome: CommitStatus::Aborted,
             timestamp: None,
@@ -139,7 +140,7 @@ impl<'a> ObservedTransaction<'a> {
 
     fn on_return(&mut self, operation: usize, op: &'a KVSOperation, outcome: &'a Outcome) {
         if outcome.is_refused() {
-            // A write is recorded when it is called, so take it back.
+            // If the operation is a write, `on_call` has already recorded it. Remove it again, since it had no effect.
             self.accesses.retain(|access| access.operation != operation);
             return;
         }

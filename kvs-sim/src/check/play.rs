@@ -57,7 +57,7 @@ pub fn play_lines(
         .as_ref()
         .is_some_and(|failure| failure.problem.is_limit());
     if !has_hit_limit && first_mismatch.is_some() {
-        // Any other failure would have ended the run, so the wrong verdict came first.
+        // Report the earliest failure. The interpreter stops at its own first failure, so a wrong verdict precedes it.
         outcome.failure = first_mismatch;
     }
     outcome

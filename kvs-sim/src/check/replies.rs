@@ -172,6 +172,8 @@ fn check_set(
     })
 }
 
+/// Checks a read of a counter in two stages. A sum outside the range of all updates is wrong in any case. A sum that
+/// only lacks required updates is out of date, which a fault after `spreading_began` would excuse.
 fn check_counter(
     read: usize,
     values: &[Value],

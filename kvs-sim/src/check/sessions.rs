@@ -31,7 +31,7 @@ pub(super) struct SessionChecks {
     /// Whether the checkers can model every operation so far. They support puts, gets and deletes of single keys, and
     /// non-atomic reads of several keys. Once this is false, no more operations are recorded.
     pub(super) supports_all_operations: bool,
-    /// Whether all operations are atomic.
+    /// Whether the store executes operations on several keys atomically, which these checkers can't model.
     is_atomic: bool,
     /// Whether a delete removes only values that its client had read or written.
     deletes_only_known_values: bool,
@@ -48,7 +48,7 @@ pub(super) struct SessionChecks {
     causal_indices: Vec<usize>,
     /// For each operation in `sequential`, its index in the run's history.
     sequential_indices: Vec<usize>,
-    /// The shard map of each view by epoch.
+    /// The shard map of each epoch, which says which keys a shard's reply to `GetAll` should contain.
     maps: SortedMap<u32, Arc<ShardMap>>,
 }
 
@@ -119,6 +119,7 @@ impl SessionChecks {
             .sequential_verdict
             .take()
             .unwrap_or_else(|| self.sequential.judge(budget));
+        // Don't cache an undecided verdict, because the next call may have a larger budget.
         if !matches!(verdict, Verdict::Undecided(_)) {
             self.sequential_verdict = Some(verdict.clone());
         }
@@ -139,12 +140,14 @@ impl SessionChecks {
 
         self.sequential_verdict = None;
         let session = number(&mut self.sessions, &operation.id.client);
+        // Number all keys, even of an operation that is skipped below: `shard_contents` goes through the known keys.
         let keys: Vec<u32> = operation
             .op()
             .keys()
             .iter()
             .map(|key| number(&mut self.keys, key))
             .collect();
+        // Reads of several keys are left out of the sequential check. The causal check may add them on return.
         if operation.op().key().is_none() {
             return;
         }

@@ -19,7 +19,7 @@ pub enum Property {
     Invariant(&'static str),
     /// A guarantee that the store claims, until a fault ends the claim.
     Claim(Guarantee),
-    /// A guarantee under all faults, whether or not the store claims it.
+    /// A guarantee that the user asks for. It must hold under all faults, whether or not the store claims it.
     Goal(Guarantee),
     /// Liveness: once the faults end, the store serves its clients again and meets its own liveness conditions.
     Progress,

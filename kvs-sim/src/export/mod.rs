@@ -135,7 +135,7 @@ impl JepsenWriter<'_> {
             let event = CallOrReturn::new(history, *event);
             let client = event.operation.id.client;
             let process = self.process(client);
-            if let Some(transaction) = upcoming.next_if(|transaction| transaction.began == event_index) {
+            if let Some(transaction) = upcoming.next_if(|transaction| transaction.first_event == event_index) {
                 self.write_transaction(event, process, LineType::Invoke, transaction)?;
                 latest_by_client.insert(client.node, transaction);
             }

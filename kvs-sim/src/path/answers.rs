@@ -3,6 +3,8 @@
 //! This works for any protocol. A *question* is a message that a server sends to several nodes in one step. Its
 //! *answers* are the messages that are labeled with the same round of votes or, without labels, the direct reactions to
 //! the question.
+//!
+//! Messages and steps are indices into the [`CausalGraph`], and a [`Leg`] is one message on the path of a request.
 
 use alloc::vec::Vec;
 
@@ -30,7 +32,7 @@ pub(super) fn count(graph: &CausalGraph<'_>, leg: &Leg) -> Option<AnswerCount> {
     let MessageOutcome::Handled(step) = answer.outcome else {
         return None;
     };
-    if leg.purpose == LegPurpose::Copy {
+    if leg.purpose == LegPurpose::Replication {
         return None;
     }
 
@@ -72,7 +74,7 @@ pub(super) fn count(graph: &CausalGraph<'_>, leg: &Leg) -> Option<AnswerCount> {
 }
 
 /// Returns the indices of the answers to the same question that have arrived before a leg's message.
-pub(super) fn earlier(graph: &CausalGraph<'_>, leg: &Leg) -> Vec<usize> {
+pub(super) fn earlier_answers(graph: &CausalGraph<'_>, leg: &Leg) -> Vec<usize> {
     let answer = &graph.messages[leg.message];
     let MessageOutcome::Handled(step) = answer.outcome else {
         return Vec::new();

@@ -3,6 +3,8 @@
 //! The [conclusion](Narrator::conclusion) says how long the client has waited, and for what. The
 //! [reason](Narrator::reason) explains the trade-off behind that wait. Both depend on the store's [`Coordination`],
 //! which we infer from the shape of the path.
+//!
+//! This file adds methods to [`Narrator`].
 
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -184,7 +186,7 @@ impl Narrator<'_> {
         }
     }
 
-    /// If a replica hides the write from reads, returns the mark in which the replica says why.
+    /// If a replica stores the write but hides it from reads, returns the [`Mark`] with which it explains that.
     fn why_held_back(&self) -> Option<Mark> {
         let mut holding = self.graph.steps.iter().filter(|step| step.progress.is_held_back);
         holding.find_map(|step| step.marks.first().copied())

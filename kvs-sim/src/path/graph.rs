@@ -63,7 +63,7 @@ pub(super) enum Trigger {
     /// The node's writes have become durable, and it had asked to be notified.
     Sync,
     Boot,
-    /// A message from the user.
+    /// A message from outside the cluster, such as the user's call to a client.
     Input,
 }
 

@@ -1,7 +1,7 @@
 //! Follows one request through a store, as distributed tracing does.
 //!
 //! The **critical path** of a request is the chain of messages, disk syncs and timers that its reply has to wait for.
-//! Every step of a node has exactly one trigger, so the path can be found by walking back from the reply. This takes no
+//! Whatever a node does has exactly one trigger, so the path can be found by walking back from the reply. This takes no
 //! knowledge of the protocol, and works for a user's own store, too.
 //!
 //! 1. `recorder` simulates the run from the call on, and builds a `graph` of which step has caused which. `progress`
@@ -10,6 +10,9 @@
 //!    the wait. If the store replies before all replicas have a write, it adds the messages that replicate the write.
 //! 3. `answers` counts the answers that a server has waited for. `narrator` describes each step of the path, and
 //!    `conclusion` sums up the whole path.
+//!
+//! The graph consists of `NodeStep`s, in each of which a node handles one event. The path that the reader sees consists
+//! of [`PathStep`]s, with one message each. A `Leg` is a path step before it has been described.
 
 mod answers;
 mod conclusion;
@@ -85,14 +88,14 @@ pub struct PathStep {
     /// The other nodes to which the sender sends a message of this kind at the same time.
     pub other_receivers: Vec<NodeId>,
     /// The sender and receiver of each message that accompanies this step without being on the path. These are the
-    /// copies for the other receivers, the earlier answers in the same count, and any message that replicates the write
-    /// during this step.
+    /// copies for the other receivers, the earlier answers that [`answers`](Self::answers) counts, and any message that
+    /// replicates the write during this step.
     pub side_messages: Vec<(NodeId, NodeId)>,
     /// Why the message is lost, if it is.
     pub loss: Option<LossReason>,
     /// When the previous step ends.
     pub start: Time,
-    /// Whether the wait from `start` to `ready` ends with a timer.
+    /// Whether the sender is waiting for a timer from `start` to `ready`, rather than for some other event.
     pub has_timer: bool,
     /// When the sender creates the message.
     pub ready: Time,
@@ -106,7 +109,7 @@ pub struct PathStep {
     pub answers: Option<AnswerCount>,
     /// The caption of the step, in a few short sentences. Requests and values are in backticks.
     pub sentence: String,
-    /// The purpose of the message, and the facts that its receiver has reported. It may be empty.
+    /// Background for the caption: what the message is for, and what its receiver makes of it. It may be empty.
     pub detail: String,
     purpose: LegPurpose,
 }
@@ -139,7 +142,7 @@ impl RequestPath {
         let mut steps: Vec<PathStep> = Vec::new();
         for leg in &walk::legs(&graph) {
             let start = steps.last().map_or(graph.called, |previous| previous.end);
-            let urgency = if leg.purpose == LegPurpose::Copy {
+            let urgency = if leg.purpose == LegPurpose::Replication {
                 Urgency::Background
             } else if critical.contains(&leg.message) {
                 Urgency::Critical
@@ -189,12 +192,12 @@ impl RequestPath {
 
 /// Returns the senders and receivers of a step's [side messages](PathStep::side_messages) that arrive.
 fn side_messages(graph: &CausalGraph<'_>, leg: &Leg, step: &PathStep) -> Vec<(NodeId, NodeId)> {
-    if leg.purpose == LegPurpose::Copy {
+    if leg.purpose == LegPurpose::Replication {
         return Vec::new();
     }
     let mut indices = graph.other_copies(leg.message);
     if step.answers.is_some() {
-        indices.extend(answers::earlier(graph, leg));
+        indices.extend(answers::earlier_answers(graph, leg));
     }
     let meanwhile = graph
         .steps
@@ -230,10 +233,11 @@ impl PathEnd {
 }
 
 impl PathStep {
-    /// Creates a step whose texts and side messages are still empty.
+    /// Creates a step without its texts and side messages, which the caller derives from the other fields.
     fn new(graph: &CausalGraph<'_>, leg: &Leg, start: Time, urgency: Urgency) -> Self {
         let transmission = &graph.messages[leg.message];
-        // A message that the request hasn't caused may have been on its way before the step began.
+        // Steps must not overlap, but a message that the request hasn't caused may have left before the previous step
+        // ended. So clamp its times.
         let ready = leg.ready.max(start);
         let sent = transmission.sent.max(ready);
         let wait_trigger = leg.wait.map(|wait| &graph.steps[wait.ended_by].trigger);

@@ -3,6 +3,9 @@
 //! Each step gets a main [sentence](Narrator::sentence) about what happens, and a [detail](Narrator::detail) with
 //! background for the reader. Both are Markdown. They rely only on the recorded run and on how the store labels its
 //! messages, so they work for any protocol.
+//!
+//! A `step` is a [`PathStep`]: one message on the path, with the wait before it. Its [`Leg`] locates that message in
+//! the [`CausalGraph`], and `handling` is the [`NodeStep`] in which the receiver handles it.
 
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -102,10 +105,11 @@ impl Narrator<'_> {
 
         if let MessageOutcome::Handled(index) = transmission.outcome {
             let handling = &self.graph.steps[index];
-            if self.graph.steps.iter().position(|step| step.progress.entry.is_some()) == Some(index) {
+            let first_logged = self.graph.steps.iter().position(|other| other.progress.entry.is_some());
+            if first_logged == Some(index) {
                 sentences.push(SLOT_DEFINITION.into());
             }
-            if handling.progress.has_siblings && leg.purpose != LegPurpose::Copy {
+            if handling.progress.has_siblings && leg.purpose != LegPurpose::Replication {
                 let client = self.name(self.graph.client);
                 sentences.push(format!(
                     "The put replaces only what {client} has seen. Other values stay as siblings."
@@ -180,15 +184,24 @@ impl Narrator<'_> {
     fn describe_sending(&self, leg: &Leg, step: &PathStep, handling: Option<&NodeStep>) -> String {
         let sender = self.name(step.from);
         let receivers = self.name_receivers(step, handling);
-        if leg.purpose == LegPurpose::Copy && self.graph.messages[leg.message].sent < step.start {
+        if leg.purpose == LegPurpose::Replication && self.graph.messages[leg.message].sent < step.start {
             return format!(
                 "{sender}'s `{}`, already on its way, reaches {receivers}.",
                 step.message.kind()
             );
         }
 
-        let trigger = self.trigger_of(leg);
-        let action = if let Some(request) = step.message.as_request()
+        let action = self.sending_clause(leg, step, &receivers);
+        if step.disk_wait() > Span::ZERO {
+            format!("{sender} waits for its disk and then {action}.")
+        } else {
+            format!("{sender} {action}.")
+        }
+    }
+
+    /// Says what the sender does, without a subject, as in "forwards the request to S1".
+    fn sending_clause(&self, leg: &Leg, step: &PathStep, receivers: &str) -> String {
+        if let Some(request) = step.message.as_request()
             && step.from == self.graph.client
         {
             let mut earlier = self.graph.messages[..leg.message]
@@ -201,27 +214,23 @@ impl Narrator<'_> {
                 format!("sends `{}` to {receivers}", request.op)
             }
         } else if let Some(response) = step.message.as_response() {
-            if trigger.is_some_and(|trigger| self.graph.messages[trigger].message.as_response().is_some()) {
+            if self.trigger_of(leg).and_then(Message::as_response).is_some() {
                 format!("passes the reply on to {receivers}")
             } else {
                 format!("replies `{}` to {receivers}", response.result)
             }
-        } else if step.message.label().look().color == Color::Request {
+        } else if carries_request(&step.message) {
             format!("forwards the request to {receivers}")
         } else {
             format!("sends {} to {receivers}", self.quote(&step.message))
-        };
-
-        if step.disk_wait() > Span::ZERO {
-            format!("{sender} waits for its disk and then {action}.")
-        } else {
-            format!("{sender} {action}.")
         }
     }
 
-    /// Returns the message that the sender of a leg has just handled.
-    fn trigger_of(&self, leg: &Leg) -> Option<usize> {
-        self.graph.steps[self.graph.messages[leg.message].cause?].message()
+    /// Returns the message to which the sender of a leg reacts, if any.
+    fn trigger_of(&self, leg: &Leg) -> Option<&Message> {
+        let cause = self.graph.messages[leg.message].cause?;
+        let trigger = self.graph.steps[cause].message()?;
+        Some(&self.graph.messages[trigger].message)
     }
 
     /// Mentions that a server replicates the write as it replies. If that message arrives before the reply does, it has
@@ -240,6 +249,7 @@ impl Narrator<'_> {
         ))
     }
 
+    /// Puts a message in backticks. A long message is reduced to its kind.
     fn quote(&self, message: &Message) -> String {
         let words = self.names.replace_debug_ids(&message.label().brief());
         if words.chars().count() <= LABEL_LENGTH_MAX {
@@ -276,9 +286,8 @@ impl Narrator<'_> {
             return self.name_group(&all);
         }
 
-        let is_request = step.message.label().look().color == Color::Request;
         let progress = match handling {
-            Some(handling) if is_request => &handling.progress,
+            Some(handling) if carries_request(&step.message) => &handling.progress,
             _ => return name.into(),
         };
         let config = self.graph.config;
@@ -337,25 +346,8 @@ impl Narrator<'_> {
         }
 
         let subject = if sentences.is_empty() { receiver } else { "It" };
-        let entry = progress.entry.and_then(|RequestEntry { slot, state }| match state {
-            EntryState::Proposed | EntryState::Accepted => {
-                Some(format!("puts the request into slot {slot} of its log"))
-            }
-            EntryState::Chosen => Some(format!("commits slot {slot}")),
-            EntryState::Applied => Some(format!("executes slot {slot}")),
-            EntryState::Hole => None,
-        });
-        let stored = progress.stored.as_ref().map(|line| {
-            if progress.is_held_back {
-                format!("stores `{line}`, but doesn't show it to other clients yet")
-            } else {
-                format!("now has `{line}`")
-            }
-        });
-        match (entry, stored) {
-            (Some(entry), Some(stored)) => sentences.push(format!("{subject} {entry} and {stored}.")),
-            (Some(only), None) | (None, Some(only)) => sentences.push(format!("{subject} {only}.")),
-            (None, None) => {}
+        if let Some(clause) = progress_clause(progress) {
+            sentences.push(format!("{subject} {clause}."));
         }
 
         if step.urgency == Urgency::Background
@@ -371,12 +363,39 @@ impl Narrator<'_> {
     }
 }
 
+/// Whether a message is a client's request or forwards one. Each protocol has its own messages for that, so we go by
+/// the color that it gives them in pictures.
+fn carries_request(message: &Message) -> bool {
+    message.label().look().color == Color::Request
+}
+
+/// Says how the request changes a server's log and data, as in "executes slot 3 and now has `x = 1`".
+fn progress_clause(progress: &StepProgress) -> Option<String> {
+    let entry = progress.entry.and_then(|RequestEntry { slot, state }| match state {
+        EntryState::Proposed | EntryState::Accepted => Some(format!("puts the request into slot {slot} of its log")),
+        EntryState::Chosen => Some(format!("commits slot {slot}")),
+        EntryState::Applied => Some(format!("executes slot {slot}")),
+        EntryState::Hole => None,
+    });
+    let stored = progress.stored.as_ref().map(|line| {
+        if progress.is_held_back {
+            format!("stores `{line}`, but doesn't show it to other clients yet")
+        } else {
+            format!("now has `{line}`")
+        }
+    });
+    match (entry, stored) {
+        (Some(entry), Some(stored)) => Some(format!("{entry} and {stored}")),
+        (entry, stored) => entry.or(stored),
+    }
+}
+
 fn describe_answers(receiver: &str, count: AnswerCount, purpose: LegPurpose) -> String {
     let counting = if count.includes_own { "Counting itself, " } else { "" };
     let verdict = match purpose {
         LegPurpose::Progress if count.got < count.total => ", which is enough",
         LegPurpose::Progress => ", and it needs them all",
-        LegPurpose::Attempt | LegPurpose::Copy => "",
+        LegPurpose::Attempt | LegPurpose::Replication => "",
     };
     format!(
         "{counting}{receiver} has now heard from **{} of {}**{verdict}.",

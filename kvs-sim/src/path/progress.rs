@@ -2,6 +2,10 @@
 //!
 //! After every step, the [`ProgressTracker`] looks for the request in the server's log, and for the written value in
 //! its storage. It reports what is new as a [`StepProgress`]. It also knows which replicas still lack the write.
+//!
+//! If the store's values are CRDTs, the written value may never appear as such: adding 1 to a counter leads to a
+//! different sum at each replica. So the tracker remembers the CRDT of the first replica right after the write, and
+//! another replica has the write once its own CRDT includes that one.
 
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -50,8 +54,8 @@ pub(super) struct ProgressTracker {
     is_write: bool,
     /// The put or deletion that the request makes. `None` for other requests, such as the update of a counter.
     write: Option<Write>,
-    /// In a store whose values merge, the value of the first replica right after the write.
-    first_merged: Option<StoredCrdt>,
+    /// The CRDT of the first replica that got the write, right after it did. `None` for other kinds of values.
+    written_crdt: Option<StoredCrdt>,
     servers: Vec<TrackedServer>,
 }
 
@@ -61,17 +65,17 @@ struct TrackedServer {
     /// The server's role at the time of the call.
     role: Option<ServerRole>,
     /// Whether the server was down at the time of the call.
-    is_down: bool,
+    was_down: bool,
     /// Whether the server may keep a copy of its shard's values.
     is_replica: bool,
-    /// Whether we know that the server should get every write to its shard. If it has no role, no shard status and no
-    /// merging values, its store may divide the keys in a way that we can't see.
+    /// Whether we know that the server should get every write to its shard. We assume so if it reports a role or a
+    /// shard, or stores CRDTs. Any other store may divide its keys among servers in a way that we can't see.
     expects_writes: bool,
     has_peers: bool,
     leads: bool,
     entry: Option<RequestEntry>,
-    /// In a store whose values merge, the server's value of the key when we last looked.
-    merged: Option<StoredCrdt>,
+    /// The server's CRDT for the key when we last looked, if it had one.
+    crdt: Option<StoredCrdt>,
     /// Whether the server had the written value even before the call. If so, seeing the value there proves nothing.
     had_value: bool,
     has_write: bool,
@@ -89,7 +93,7 @@ impl ProgressTracker {
             key,
             is_write: op.is_write(),
             write,
-            first_merged: None,
+            written_crdt: None,
             servers: Vec::new(),
         };
         tracker.servers = config
@@ -106,17 +110,17 @@ impl ProgressTracker {
             status.role,
             Some(ServerRole::Idle | ServerRole::NotAMember | ServerRole::Coordinator)
         );
-        let merges = server.is_some_and(|server| matches!(server.storage(), StorageRef::Lattice(_)));
+        let has_crdts = server.is_some_and(|server| matches!(server.storage(), StorageRef::Lattice(_)));
         TrackedServer {
             shard: config.shard_index(node),
             role: status.role,
-            is_down: !world.is_up(node),
+            was_down: !world.is_up(node),
             is_replica: server.is_some() && !keeps_no_copy,
-            expects_writes: status.role.is_some() || status.shards.is_some() || merges,
+            expects_writes: status.role.is_some() || status.shards.is_some() || has_crdts,
             has_peers: config.group_size() > 1,
             leads: status.leads,
             entry: None,
-            merged: server.and_then(|server| self.merged_value(server)),
+            crdt: server.and_then(|server| self.stored_crdt(server)),
             had_value: server.is_some_and(|server| self.shows_value(server)),
             has_write: false,
         }
@@ -163,7 +167,10 @@ impl ProgressTracker {
             && !state.has_write
             && let Some(server) = world.node(node).as_server()
         {
-            let has_write = self.detect_write(node, server, is_caused_by_request);
+            let has_write = match self.stored_crdt(server) {
+                Some(crdt) => self.update_crdt(node, crdt, is_caused_by_request),
+                None => self.has_plain_write(node, server),
+            };
             self.servers[node.index()].has_write = has_write;
             if has_write && let Some(key) = &self.key {
                 progress.stored = Some(describe_value(key, server));
@@ -175,44 +182,45 @@ impl ProgressTracker {
         progress
     }
 
-    /// Returns whether the write has reached a server. If values merge, also remembers the server's current value.
-    fn detect_write(&mut self, node: NodeId, server: &Server, is_caused_by_request: bool) -> bool {
-        let merged = self.merged_value(server);
-        let shows_value = self.shows_value(server);
-        let state = &mut self.servers[node.index()];
-        let Some(mut own) = merged else {
-            let is_executed = state.entry.is_some_and(|entry| entry.state == EntryState::Applied);
-            // An executed write may still have been refused, like a failed compare-and-set. So check the value, too.
-            return match self.write {
-                Some(_) => shows_value && (is_executed || !state.had_value),
-                None => is_executed,
-            };
-        };
+    /// Whether the write has reached a server that has no CRDT for the key.
+    fn has_plain_write(&self, node: NodeId, server: &Server) -> bool {
+        let state = &self.servers[node.index()];
+        let is_executed = state.entry.is_some_and(|entry| entry.state == EntryState::Applied);
+        // An executed write may still have been refused, like a failed compare-and-set. So check the value, too.
+        match self.write {
+            Some(_) => self.shows_value(server) && (is_executed || !state.had_value),
+            None => is_executed,
+        }
+    }
 
-        let before = state.merged.replace(own.clone());
-        match &self.first_merged {
+    /// Records a server's current CRDT, and returns whether it includes the write.
+    fn update_crdt(&mut self, node: NodeId, mut crdt: StoredCrdt, is_caused_by_request: bool) -> bool {
+        let state = &mut self.servers[node.index()];
+        let before = state.crdt.replace(crdt.clone());
+        match &self.written_crdt {
             Some(written) => {
                 // The server's value already includes the write if merging the write into it changes nothing.
-                let has_changed = own.merge(written);
+                let has_changed = crdt.merge(written);
                 !has_changed
             }
             // The first change that the request causes at any replica is the write itself.
-            None if is_caused_by_request && before != state.merged => {
-                self.first_merged = Some(own);
+            None if is_caused_by_request && before != state.crdt => {
+                self.written_crdt = Some(crdt);
                 true
             }
             None => false,
         }
     }
 
-    /// Returns a server's value of the key, if the store's values merge.
-    fn merged_value(&self, server: &Server) -> Option<StoredCrdt> {
+    /// Returns a server's value of the key, if that is a CRDT.
+    fn stored_crdt(&self, server: &Server) -> Option<StoredCrdt> {
         let StorageRef::Lattice(values) = server.storage() else {
             return None;
         };
         values.get(self.key.as_ref()?).cloned()
     }
 
+    /// Whether a read at this server would reflect the request's put or deletion.
     fn shows_value(&self, server: &Server) -> bool {
         let Some(write) = &self.write else { return false };
         server
@@ -244,7 +252,7 @@ impl ProgressTracker {
         let is_one_down = self
             .servers
             .iter()
-            .any(|state| state.shard == first.shard && state.is_down);
+            .any(|state| state.shard == first.shard && state.was_down);
         let are_all_known = self
             .replicas()
             .all(|(_, state)| state.has_write || state.expects_writes);
@@ -272,7 +280,7 @@ impl ProgressTracker {
     /// Returns the replicas that are known to lack the write. If a replica had the same value before, we may not know.
     fn lacking(&self) -> Vec<NodeId> {
         let lacks = |state: &TrackedServer| {
-            let can_tell = self.first_merged.is_some() || state.entry.is_some() || !state.had_value;
+            let can_tell = self.written_crdt.is_some() || state.entry.is_some() || !state.had_value;
             can_tell && !state.has_write
         };
         self.replicas()
@@ -283,7 +291,8 @@ impl ProgressTracker {
 }
 
 impl TrackedServer {
-    /// Looks for the request near the end of the server's log. Returns its entry if that has changed in a notable way.
+    /// Looks for the request near the end of the server's log, and remembers its entry. Returns the entry if it is new,
+    /// has moved to another slot, or has just been committed or executed.
     fn update_entry(&mut self, request: RequestId, status: ServerStatus<'_>) -> Option<RequestEntry> {
         let found = status
             .log?

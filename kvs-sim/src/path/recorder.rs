@@ -56,7 +56,7 @@ pub(super) fn record(mut replay: Replay, recording: &Recording) -> Option<Causal
         }
         let mut trace = Trace::default();
         replay.step(recording, &mut trace);
-        recorder.note(&trace, replay.sim().world());
+        recorder.note_trace(&trace, replay.sim().world());
     }
     Some(recorder.graph)
 }
@@ -65,13 +65,13 @@ pub(super) fn record(mut replay: Replay, recording: &Recording) -> Option<Causal
 struct Recorder<'a> {
     graph: CausalGraph<'a>,
     /// Maps the ID of a message to its index in the graph.
-    indices: SortedMap<Sequence, usize>,
+    message_indices: SortedMap<Sequence, usize>,
     /// The ancestry of each message that has had to wait for a disk.
     parked: SortedMap<Sequence, Ancestry>,
     /// For each node whose disk is syncing, the step that made the disk busy, or `None` if that was before the call.
     busy_disks: SortedMap<NodeId, Option<usize>>,
     /// The timers that are set on each node.
-    timers: Vec<Vec<SetTimer>>,
+    timers: Vec<Vec<PendingTimer>>,
     /// The number of calls that are still queued at the client ahead of the call that we follow.
     calls_before: usize,
     /// The number of calls that the client has received after the call that we follow.
@@ -80,10 +80,12 @@ struct Recorder<'a> {
     is_client_busy: bool,
 }
 
-/// The earlier steps that a message or a step depends on. See [`Transmission`] for the meaning of the fields.
+/// The earlier steps that a message or a step depends on. A field is `None` if there is no such step since the call.
 #[derive(Clone, Copy, Default)]
 struct Ancestry {
+    /// The step that sent the message or set the timer.
     cause: Option<usize>,
+    /// The step that determines the timing. After a wait for the disk, this is the step that made the disk busy.
     timed_by: Option<usize>,
 }
 
@@ -96,7 +98,7 @@ impl Ancestry {
     }
 }
 
-struct SetTimer {
+struct PendingTimer {
     timer: Timer,
     due: Time,
     origin: TimerOrigin,
@@ -119,7 +121,7 @@ impl<'a> Recorder<'a> {
             .map_or(0, ClientNode::waiting_count);
         let mut recorder = Self {
             graph,
-            indices: SortedMap::new(),
+            message_indices: SortedMap::new(),
             parked: SortedMap::new(),
             busy_disks: SortedMap::new(),
             timers: world.node_ids().map(|_| Vec::new()).collect(),
@@ -148,7 +150,7 @@ impl<'a> Recorder<'a> {
     }
 
     /// Records the trace of one event or input. `world` is the state afterward.
-    fn note(&mut self, trace: &Trace, world: &World) {
+    fn note_trace(&mut self, trace: &Trace, world: &World) {
         self.graph.until = world.now();
         let first_step = self.graph.steps.len();
         let mut outcome = None;
@@ -169,26 +171,15 @@ impl<'a> Recorder<'a> {
                     outcome = Some(returned.outcome.clone());
                 }
                 TraceEvent::Synced { node } => {
-                    let busy_since = self.note_disk(*node, None, world);
-                    self.note_timers(*node, TimerOrigin::Sync(busy_since), world);
+                    let made_busy_by = self.note_disk(*node, None, world);
+                    self.note_timers(*node, TimerOrigin::Sync(made_busy_by), world);
                 }
                 event => self.note_event(event, entry.time),
             }
         }
 
-        // Attribute each new timer, disk sync and waiting message to the step that its node has just taken.
         for index in first_step..self.graph.steps.len() {
-            let step = &mut self.graph.steps[index];
-            let node = step.node;
-            step.progress = self.graph.tracker.after_step(node, step.is_caused_by_request, world);
-            self.note_timers(node, TimerOrigin::Step(index), world);
-            let timed_by = self.note_disk(node, Some(index), world);
-            for id in world.parked(node) {
-                self.parked.entry(id).or_insert(Ancestry {
-                    cause: Some(index),
-                    timed_by,
-                });
-            }
+            self.note_step_effects(index, world);
         }
 
         if let Some(outcome) = outcome
@@ -197,6 +188,22 @@ impl<'a> Recorder<'a> {
             self.graph.end = Some(CallEnd {
                 step: self.graph.steps.len() - 1,
                 outcome,
+            });
+        }
+    }
+
+    /// Records how far the request has come in the step at `index`, and attributes the node's new timers, disk sync and
+    /// waiting messages to that step.
+    fn note_step_effects(&mut self, index: usize, world: &World) {
+        let step = &mut self.graph.steps[index];
+        let node = step.node;
+        step.progress = self.graph.tracker.after_step(node, step.is_caused_by_request, world);
+        self.note_timers(node, TimerOrigin::Step(index), world);
+        let timed_by = self.note_disk(node, Some(index), world);
+        for id in world.parked(node) {
+            self.parked.entry(id).or_insert(Ancestry {
+                cause: Some(index),
+                timed_by,
             });
         }
     }
@@ -216,7 +223,8 @@ impl<'a> Recorder<'a> {
         request.client.node == self.graph.client && request.client.session < ClientId::FIRST_OPEN_SESSION
     }
 
-    /// Notes that the client begins an operation in the latest step.
+    /// Notes that the client begins an operation in the latest step. Once the calls that were queued ahead of ours have
+    /// begun, that step becomes the root of the request.
     fn note_operation_start(&mut self, request: RequestId) {
         if self.calls_before > 0 {
             self.calls_before -= 1;
@@ -259,6 +267,7 @@ impl<'a> Recorder<'a> {
             TraceEvent::Fired { node, timer } => self.note_timeout(time, *node, timer),
             TraceEvent::Booted { node } => self.add_step(time, *node, Trigger::Boot, Ancestry::default()),
             TraceEvent::FromOutside { node, message } => {
+                // The very first step of the graph is the client receiving the call that we follow.
                 let is_later_call = matches!(message, Message::Invoke(_)) && !self.graph.steps.is_empty();
                 if is_later_call && *node == self.graph.client {
                     self.calls_after += 1;
@@ -296,7 +305,7 @@ impl<'a> Recorder<'a> {
         sent: Time,
     ) -> usize {
         let messages = &mut self.graph.messages;
-        let index = *self.indices.entry(id).or_insert(messages.len());
+        let index = *self.message_indices.entry(id).or_insert(messages.len());
         if index == messages.len() {
             let message = message.clone();
             messages.push(Transmission {
@@ -352,7 +361,7 @@ impl<'a> Recorder<'a> {
         for (timer, due) in world.timers(node) {
             let unchanged = known.iter().find(|set| set.timer == timer && set.due == due);
             let origin = unchanged.map_or(origin, |set| set.origin);
-            self.timers[node.index()].push(SetTimer { timer, due, origin });
+            self.timers[node.index()].push(PendingTimer { timer, due, origin });
         }
     }
 

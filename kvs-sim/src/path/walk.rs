@@ -3,6 +3,8 @@
 //! In the simplest case, the path is the chain of causes from the call to the reply. But a request can stall until
 //! something else happens, such as a retry timer firing. The path then shows how far the failed *attempt* got, followed
 //! by a [`Wait`]. After the reply come the messages that bring the write to the remaining replicas.
+//!
+//! Throughout this file, a *step* is a [`NodeStep`]. Steps and messages are indices into the [`CausalGraph`].
 
 use alloc::borrow::Cow;
 use alloc::vec::Vec;
@@ -36,7 +38,7 @@ pub(super) enum LegPurpose {
     /// The message is part of an attempt that stalls. Something else has to happen before the request can continue.
     Attempt,
     /// The message brings the write to another replica after the reply.
-    Copy,
+    Replication,
 }
 
 /// A period in which the request makes no progress.
@@ -71,7 +73,7 @@ pub(super) fn legs(graph: &CausalGraph<'_>) -> Vec<Leg> {
         return walk.legs;
     };
     for pair in steps_to(end.step, root, graph).windows(2) {
-        walk.add(pair[0], pair[1]);
+        walk.connect(pair[0], pair[1]);
     }
 
     // If the path ends in a wait, then a timeout or a similar event has ended the call, and not a reply.
@@ -122,7 +124,7 @@ struct Walk<'a> {
 
 impl Walk<'_> {
     /// Adds the legs, and possibly a wait, between two consecutive steps of the path.
-    fn add(&mut self, previous: usize, next: usize) {
+    fn connect(&mut self, previous: usize, next: usize) {
         let step = &self.graph.steps[next];
         let is_cause = step.cause == Some(previous);
         if !is_cause {
@@ -132,10 +134,11 @@ impl Walk<'_> {
             }
         }
         match step.trigger {
-            Trigger::Message(message) if is_cause => self.push(message, LegPurpose::Progress),
-            // The next message includes the wait for the disk.
+            Trigger::Message(message) if is_cause => self.add_leg(message, LegPurpose::Progress),
+            // A disk sync needs no leg of its own. It shows as the time between the next leg's `ready` and its sending.
             Trigger::Sync if is_cause => {}
             _ => {
+                // The request has stalled at `previous`. Show how far its messages got, and then wait for `next`.
                 self.add_attempt(previous, next);
                 let hidden_attempts = self.wait.map_or(0, |wait| wait.hidden_attempts);
                 self.wait = Some(Wait {
@@ -143,28 +146,17 @@ impl Walk<'_> {
                     hidden_attempts,
                 });
                 if let Some(message) = step.message() {
-                    self.push(message, LegPurpose::Progress);
+                    self.add_leg(message, LegPurpose::Progress);
                 }
             }
         }
     }
 
-    fn push(&mut self, message: usize, purpose: LegPurpose) {
-        let transmission = &self.graph.messages[message];
-        // If the sender has first waited for disk syncs, go back to the step that began the wait.
-        let mut ready = transmission.sent;
-        let mut cause = transmission.cause;
-        while let Some(step) = cause.map(|index| &self.graph.steps[index]) {
-            ready = step.time;
-            cause = if matches!(step.trigger, Trigger::Sync) {
-                step.cause
-            } else {
-                None
-            };
-        }
+    /// Appends a leg, which takes over the pending wait.
+    fn add_leg(&mut self, message: usize, purpose: LegPurpose) {
         self.legs.push(Leg {
             message,
-            ready,
+            ready: ready_time(self.graph, message),
             purpose,
             wait: self.wait.take(),
         });
@@ -175,26 +167,28 @@ impl Walk<'_> {
     fn add_attempt(&mut self, first: usize, before: usize) {
         let attempt = self.longest_chain(first, before);
         let messages = attempt.iter().map(|index| &self.graph.messages[*index]);
-        let route: Vec<_> = messages
+        let outlines: Vec<_> = messages
             .map(|sent| MessageOutline {
                 from: sent.from,
                 to: sent.to,
                 kind: sent.message.kind(),
             })
             .collect();
-        if route.is_empty() {
+        if outlines.is_empty() {
             return;
         }
-        if self.attempts.len() < ATTEMPTS_MAX && !self.attempts.contains(&route) {
-            self.attempts.push(route);
+        if self.attempts.len() < ATTEMPTS_MAX && !self.attempts.contains(&outlines) {
+            self.attempts.push(outlines);
             for message in attempt {
-                self.push(message, LegPurpose::Attempt);
+                self.add_leg(message, LegPurpose::Attempt);
             }
         } else if let Some(wait) = &mut self.wait {
             wait.hidden_attempts += 1;
         }
     }
 
+    /// Finds how far a failed attempt has come.
+    ///
     /// Returns the longest chain of messages that starts at step `first` and ends before step `before`, ignoring
     /// periodic messages. In a tie, prefers a chain whose last message never arrives, and then the latest chain.
     fn longest_chain(&self, first: usize, before: usize) -> Vec<usize> {
@@ -255,7 +249,22 @@ impl Walk<'_> {
                 ended_by,
                 hidden_attempts: 0,
             });
-            self.push(message, LegPurpose::Copy);
+            self.add_leg(message, LegPurpose::Replication);
         }
     }
+}
+
+/// Returns when a message could have left if its sender hadn't had to wait for the disk.
+fn ready_time(graph: &CausalGraph<'_>, message: usize) -> Time {
+    let transmission = &graph.messages[message];
+    let Some(cause) = transmission.cause else {
+        return transmission.sent;
+    };
+    let mut step = &graph.steps[cause];
+    while matches!(step.trigger, Trigger::Sync)
+        && let Some(cause) = step.cause
+    {
+        step = &graph.steps[cause];
+    }
+    step.time
 }

@@ -41,6 +41,10 @@ impl Verb {
         if servers == 1 { singular } else { plural }
     }
 
+    pub(super) fn singular(self) -> &'static str {
+        self.conjugate(1)
+    }
+
     pub(super) fn with(self, object: String) -> ServerChange {
         ServerChange { verb: self, object }
     }

@@ -41,8 +41,8 @@ pub(super) enum FactKind {
         server: NodeId,
         short: String,
     },
-    /// A server stores entries that have been in a log before. The text only names the entries, so that several servers
-    /// can share a sentence.
+    /// A server stores copies of existing log entries. The fact's text is just their names, such as `entry 2`, so that
+    /// several servers can share a sentence: "S2 and S3 store entry 2".
     Copy(NodeId),
     /// A server replies. `short` omits the result, and replaces the text if the next fact is the client getting it.
     Reply { request: RequestId, short: String },
@@ -50,8 +50,15 @@ pub(super) enum FactKind {
     Return(RequestId),
     /// A server becomes the leader.
     Election,
-    /// Fields of a server's process change. The text only holds the cause until [`describe_rare_fields`] completes it.
-    Fields { server: NodeId, new: Vec<String> },
+    /// Fields of a server's process change. The fact has no text until [`describe_rare_fields`] writes it, because only
+    /// the whole run shows which fields are worth mentioning.
+    Fields {
+        server: NodeId,
+        /// The fields with their new values, such as `votes: 2`.
+        changed: Vec<String>,
+        /// The message or timer that caused the change.
+        cause: Option<String>,
+    },
     /// A server's data changes when one of its timers fires.
     Tick(NodeId),
     /// A disabled safety rule would have acted at `line`. The mark says what the server did without the rule.
@@ -74,6 +81,7 @@ impl StoryFact {
         }
     }
 
+    /// Returns the key by which repetitions of this fact are recognized, or `None` if it must always be told.
     fn to_repeatable(&self) -> Option<Repeatable> {
         let key = match self.kind {
             FactKind::Tick(server) => format!("{} {}", server.0, without_digits(&self.text)),
@@ -87,25 +95,25 @@ impl StoryFact {
 /// Writes the sentences of the [`FactKind::Fields`] facts, leaving out the fields that change all the time. Removes the
 /// facts that have no fields left.
 pub(super) fn describe_rare_fields(facts: &mut Vec<StoryFact>, names: &Names) {
-    let mut changes: SortedMap<(NodeId, String), u32> = SortedMap::new();
+    let mut change_counts: SortedMap<(NodeId, String), u32> = SortedMap::new();
     for fact in facts.iter() {
-        if let FactKind::Fields { server, new } = &fact.kind {
-            for field in new {
-                *changes.entry((*server, field_name(field).into())).or_default() += 1;
+        if let FactKind::Fields { server, changed, .. } = &fact.kind {
+            for field in changed {
+                *change_counts.entry((*server, field_name(field).into())).or_default() += 1;
             }
         }
     }
     let is_frequent = |field: &str| {
-        changes
+        change_counts
             .iter()
             .any(|((_, name), count)| *count > FIELD_CHANGES_MAX && *name == field_name(field))
     };
 
     facts.retain_mut(|fact| {
-        let FactKind::Fields { server, new } = &fact.kind else {
+        let FactKind::Fields { server, changed, cause } = &fact.kind else {
             return true;
         };
-        let rare: Vec<String> = new
+        let rare: Vec<String> = changed
             .iter()
             .filter(|field| !is_frequent(field))
             .map(|field| abridge(field))
@@ -113,7 +121,7 @@ pub(super) fn describe_rare_fields(facts: &mut Vec<StoryFact>, names: &Names) {
         if rare.is_empty() {
             return false;
         }
-        fact.text = match fact.text.strip_prefix(" after ") {
+        fact.text = match cause {
             Some(cause) => format!("After {cause}, {} has {}", names.name(*server), list(rare)),
             None => format!("{} now has {}", names.name(*server), list(rare)),
         };

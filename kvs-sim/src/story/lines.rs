@@ -133,7 +133,7 @@ pub(super) fn merge_moves(steps: &[StoryStep], forms: &[ShortForms]) -> Vec<Stor
         let line = if let Some(repetition) = next_repetition
             && repetition.events.start == start
         {
-            count(forms, repetition)
+            describe_repetition(forms, repetition)
         } else if is_long {
             let end = next_repetition.map_or(forms.len(), |repetition| repetition.events.start);
             summarize(steps, forms, start..end)
@@ -147,7 +147,7 @@ pub(super) fn merge_moves(steps: &[StoryStep], forms: &[ShortForms]) -> Vec<Stor
 }
 
 /// Describes the last move of each kind in a repetition, and says how many such moves there are.
-fn count(forms: &[ShortForms], repetition: &Repetition) -> StoryLine {
+fn describe_repetition(forms: &[ShortForms], repetition: &Repetition) -> StoryLine {
     let mut sentences = Vec::new();
     for group in &repetition.groups {
         let captions: Vec<&Countable> = group
@@ -181,13 +181,16 @@ fn count(forms: &[ShortForms], repetition: &Repetition) -> StoryLine {
 }
 
 /// Summarizes as many moves from the start of `range` as fit on one line.
+///
+/// The summary grows one move at a time, and `line` is the longest version so far that fits. If a summary would save no
+/// space, the result is just the first move with its own caption.
 fn summarize(steps: &[StoryStep], forms: &[ShortForms], range: Range<usize>) -> StoryLine {
     let mut line = StoryLine::single(range.start);
     let mut merged = Vec::new();
     let mut is_complete = false;
     for index in range.clone() {
         let Some(effects) = &forms[index].effects else { break };
-        // A complete line can still absorb moves that have no effects.
+        // After a reply or a change of leadership, the line only takes further moves that add nothing to its text.
         if is_complete && !effects.is_empty() {
             break;
         }

@@ -109,15 +109,22 @@ impl StepCause {
         matches!(self, Self::Message(received) if received.is_stale)
     }
 
+    /// Describes a message or a timer in words that can follow "after", such as `its timer fires`.
+    pub(super) fn describe(&self, names: &Names, quoting: Quoting) -> Option<String> {
+        match self {
+            Self::Message(received) => Some(received.describe(names, quoting)),
+            Self::Timer(timer) if timer.name() == "Timer" => Some("its timer fires".into()),
+            Self::Timer(timer) => Some(format!("its {} timer fires", timer.name())),
+            Self::Boot | Self::Other => None,
+        }
+    }
+
     /// Returns a clause to append to a sentence about the step, such as ` after its timer fires`. The clause is empty
     /// unless the cause is a message or a timer.
     pub(super) fn clause(&self, names: &Names, quoting: Quoting) -> String {
-        match self {
-            Self::Message(received) => format!(" after {}", received.describe(names, quoting)),
-            Self::Timer(timer) if timer.name() == "Timer" => " after its timer fires".into(),
-            Self::Timer(timer) => format!(" after its {} timer fires", timer.name()),
-            Self::Boot | Self::Other => String::new(),
-        }
+        self.describe(names, quoting)
+            .map(|cause| format!(" after {cause}"))
+            .unwrap_or_default()
     }
 
     /// If the cause is a message, returns a line with its [`debug_text`], to be printed below the story.

@@ -79,7 +79,8 @@ pub struct Culprit {
     pub step: usize,
     /// The server that takes the step.
     pub node: NodeId,
-    /// What the server did without the rule, as a clause in the past tense.
+    /// What the server did that the disabled rule would have prevented, as a clause in the past tense. `None` if no
+    /// rule is to blame.
     pub action: Option<String>,
 }
 
@@ -96,11 +97,12 @@ pub struct StoryStep {
     pub text: String,
     /// The time of the step's first event.
     pub since: Time,
-    /// The moment at which the step ends. The next step's inputs may share this moment, so only `progress` is exact.
+    /// The moment at which the step ends. Inputs of the next step can have the same moment, so use `progress` to replay
+    /// exactly up to here.
     pub at: Moment,
     /// The number of events and inputs up to the end of the step: see [`Replay::progress`](crate::Replay::progress).
     pub progress: u64,
-    /// The line at which a rule that is switched off would have acted in this step.
+    /// The source line at which a disabled safety rule would have acted in this step.
     pub rule: Option<SourceLine>,
 }
 
@@ -139,9 +141,13 @@ impl Story {
         (story.steps.len() <= STEPS_MAX).then_some(story)
     }
 
-    /// Describes a run of moves, and checks it to find the failing move. The first `setup_len` moves prepare a puzzle.
+    /// Describes a run of moves, and checks it to find the failing move.
+    ///
+    /// In a puzzle, the first `setup_len` moves are made before the reader takes over, so the story prefers to blame a
+    /// later move. For other runs, pass 0.
     pub fn from_moves(play: &Play, setup_len: usize) -> Self {
-        let found = first_violation(play.runner().recording(), play.runner().now(), true);
+        let checks_invariants = true;
+        let found = first_violation(play.runner().recording(), play.runner().now(), checks_invariants);
         Self::from_checked_moves(play, setup_len, found.map(|found| found.at))
     }
 
@@ -160,7 +166,9 @@ impl Story {
         let world = play.runner().world();
         let tracker = ServerTracker::new(world, config, &names);
         let running = config.server_ids().filter(|server| world.is_up(*server));
-        let servers = running.map(|server| tracker.summary(server, "")).collect();
+        let servers = running
+            .map(|server| format!("{}: {}", names.name(server), tracker.summary(server)))
+            .collect();
 
         let mut story = Self {
             steps,

@@ -1,4 +1,4 @@
-//! Builds the story of a run of moves, with one step per move, and finds the move to blame for the failure.
+//! Builds the story of a run of [moves](crate::moves), with one step per move, and finds the move to blame.
 //!
 //! A safety rule that is switched off leaves a mark in the trace wherever it would have acted. The story points out the
 //! few such moves that may have caused the failure, which we call *suspects*. If there are none, it blames the move in
@@ -88,7 +88,7 @@ pub(super) fn narrate(play: &Play, setup_len: usize, fails_at: Option<Time>, nam
     }
 
     if let Some(failing_step) = failing_step {
-        narration.short_forms[failing_step] = ShortForms::default();
+        narration.keep_in_full(failing_step);
         // Without a suspect, the reader has to work backward from the failure. So the move that sent the fatal message
         // must not disappear in a summary.
         if suspects.is_empty()
@@ -98,26 +98,26 @@ pub(super) fn narrate(play: &Play, setup_len: usize, fails_at: Option<Time>, nam
         }
     }
 
-    // Prefer a suspect after the puzzle's setup, because the setup is not meant to cause the failure.
-    let prime_suspect = suspects
-        .iter()
-        .find(|suspect| suspect.step >= setup_len)
-        .or(suspects.first());
-    narration.culprit = match prime_suspect {
-        Some(suspect) => Some(Culprit {
-            step: suspect.step,
-            node: suspect.node,
-            action: Some(suspect.mark.0.into()),
-        }),
-        None => failing_step.and_then(|step| {
-            Some(Culprit {
-                step,
-                node: actors[step]?,
-                action: None,
-            })
-        }),
-    };
+    narration.culprit = blame_suspect(&suspects, setup_len).or_else(|| {
+        let step = failing_step?;
+        Some(Culprit {
+            step,
+            node: actors[step]?,
+            action: None,
+        })
+    });
     narration
+}
+
+/// Blames the first suspect after a puzzle's setup, which is not meant to cause the failure, or else the first suspect.
+fn blame_suspect(suspects: &[&UnguardedMove], setup_len: usize) -> Option<Culprit> {
+    let after_setup = suspects.iter().find(|suspect| suspect.step >= setup_len);
+    let suspect = after_setup.or(suspects.first())?;
+    Some(Culprit {
+        step: suspect.step,
+        node: suspect.node,
+        action: Some(suspect.mark.0.into()),
+    })
 }
 
 impl MoveNarration {
@@ -150,7 +150,12 @@ impl MoveNarration {
             suspect.mark.0
         );
         step.rule = Some(suspect.line);
-        self.short_forms[suspect.step] = ShortForms::default();
+        self.keep_in_full(suspect.step);
+    }
+
+    /// Keeps a step from being merged with others when the story is printed.
+    fn keep_in_full(&mut self, step: usize) {
+        self.short_forms[step] = ShortForms::default();
     }
 }
 
@@ -188,7 +193,8 @@ fn track_unguarded_moves(unguarded: &mut Vec<UnguardedMove>, step: usize, captio
 /// was missed last. If it was missed only a few times, we can't know which time mattered, so we return them all. If it
 /// was missed often, we return only the last time.
 fn suspects(unguarded: &[UnguardedMove]) -> Vec<&UnguardedMove> {
-    // Reversing makes the first of two rules in one move win. It would have stopped the server before the second rule.
+    // If one move has missed two rules, blame the first, which would have stopped the server before it got to the
+    // second. `max_by_key` returns the last of equal elements, hence the `rev`.
     let Some(likeliest) = unguarded
         .iter()
         .rev()

@@ -24,8 +24,8 @@ pub(super) struct UnguardedStep {
     /// Says what the server did without the rule.
     pub(super) mark: Mark,
     pub(super) server: NodeId,
-    /// A clause about what caused the step, such as ` after its timer fires`.
-    pub(super) cause: String,
+    /// The message or timer that caused the step, such as `its timer fires`.
+    pub(super) cause: Option<String>,
     pub(super) line: SourceLine,
     pub(super) at: Moment,
     /// The [position in the run](crate::Replay::progress).
@@ -112,7 +112,7 @@ impl UnguardedStep {
         let rule = self.rule_name;
         let server = names.name(self.server);
         let action = self.mark.0;
-        let text = match self.cause.strip_prefix(" after ") {
+        let text = match &self.cause {
             Some(cause) if !continues_step => format!("After {cause}, without the rule `{rule}`, {server} {action}"),
             _ => format!("Without the rule `{rule}`, {server} {action}"),
         };

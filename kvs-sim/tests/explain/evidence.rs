@@ -82,7 +82,9 @@ fn ends_as_told(found: &Found, run: &Runner, experiment: &Experiment) -> bool {
     match &experiment.result {
         // A clerk adds the versions that it knows.
         ExperimentResult::Replies(_) if run.config().supports(OperationKind::ConditionalPut) => true,
-        ExperimentResult::Replies(replies) => replies.iter().all(|(index, told)| outcome(same(*index)) == *told),
+        ExperimentResult::Replies(replies) => replies
+            .iter()
+            .all(|reply| outcome(same(reply.operation)) == reply.outcome),
         ExperimentResult::Unsent(index) => same(*index).is_none(),
         ExperimentResult::Recurs => false,
         ExperimentResult::Kept => {

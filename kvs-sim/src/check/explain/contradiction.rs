@@ -39,7 +39,7 @@ pub enum Contradiction {
         /// The refused write.
         write: usize,
     },
-    /// The write was acknowledged, and is gone.
+    /// A write was acknowledged, but the store no longer has it.
     Lost,
     /// Two replicas have different values for a key.
     Diverged {
@@ -143,8 +143,8 @@ impl Contradiction {
 }
 
 fn find_in_transactions(run: &CheckedRun<'_>, subject: usize) -> Option<Contradiction> {
-    // Try the history up to the subject's reply first, because the client may have called its next operation in the
-    // same step.
+    // The run can extend slightly past the wrong reply, because a client may call its next operation in the very step
+    // in which it gets a reply. So first judge the history only up to that reply.
     let reply = run
         .history
         .events()
@@ -189,6 +189,8 @@ fn find_in_replicas(run: &CheckedRun<'_>, write: usize) -> Option<Contradiction>
     None
 }
 
+/// Finds what is wrong with the values that a read returned: there are several for one key, one comes from a refused
+/// write, or one is stale.
 fn find_in_read(operations: &[Operation], anomaly: &Anomaly) -> Option<Contradiction> {
     let read = &operations[anomaly.subject];
     let mut keys: Vec<&Key> = read.op().keys().iter().collect();

@@ -1,11 +1,14 @@
 //! Replays a run on a changed store, and finds out whether its anomaly happens again.
 //!
-//! A changed store can be faster or slower, so a replay can't simply repeat each input at its original time. Inputs
-//! wait for the *witnesses* that preceded them, which are the operations that prove the anomaly. Afterward, the
-//! witnesses' replies are compared with those in the original run.
+//! A changed store can be faster or slower, so a replay can't simply repeat each input at its original time. For
+//! example, a read that followed a write could now overlap it, and would then be allowed to miss it. So each input
+//! waits for the *witnesses* that had ended before it. These are the operations that prove the anomaly, including its
+//! [subject](Anomaly::subject). Afterward, the witnesses' replies are compared with those in the original run.
+//!
+//! Operations are identified by their indices in the history of the original run, unless a name says `in_replay`.
 
-use alloc::sync::Arc;
 use alloc::vec::Vec;
+use core::iter;
 
 use kvs_check::transactions::Phenomenon;
 use kvs_check::{Budget, Verdict};
@@ -16,11 +19,11 @@ use kvs_process::time::{Span, Time};
 use super::operations::values_read;
 use super::original::OriginalRun;
 use super::stale_read::real_time_evidence;
-use super::{Contradiction, ExperimentResult, Explanation};
+use super::{Contradiction, ExperimentResult, Explanation, ReplayedReply};
 use crate::Recording;
 use crate::check::{Anomaly, AnomalyKind, Judge, WrongRead, isolation, replicas};
 use crate::edit::{OperationRef, Rerun, ScriptStep};
-use crate::world::{Moment, Timing};
+use crate::world::Moment;
 
 /// The number of seeds that are tried, including the seed of the original run.
 pub(super) const SEEDS: u64 = 9;
@@ -33,6 +36,31 @@ const EVENTS_MAX: u64 = 2_000_000;
 /// Converts the cost of judging a replay into events: comparing this many pairs of operations takes about as long as
 /// simulating one event.
 const PAIRS_PER_EVENT: u64 = 200;
+
+/// The changes that a replay makes to the original run.
+pub(super) struct RunVariant<'a> {
+    pub(super) config: &'a ClusterConfig,
+    /// The indices of the [steps](Experimenter::steps) to leave out.
+    pub(super) skipped_steps: &'a [usize],
+}
+
+impl<'a> RunVariant<'a> {
+    pub(super) fn with_all_steps(config: &'a ClusterConfig) -> Self {
+        Self {
+            config,
+            skipped_steps: &[],
+        }
+    }
+}
+
+/// Where a replay gets its random choices, such as the delays of messages.
+#[derive(Clone, Copy)]
+pub(super) enum Randomness {
+    /// Repeat the draws that the original run has recorded.
+    OriginalTiming,
+    /// Draw anew, after adding this offset to the seed of the original run.
+    SeedOffset(u64),
+}
 
 /// Replays variants of a run within a budget.
 pub(super) struct Experimenter<'a> {
@@ -60,20 +88,11 @@ impl<'a> Experimenter<'a> {
             ..
         } = outline;
 
-        let mut witnesses = Vec::new();
-        if *is_small {
-            witnesses.push(anomaly.subject);
-            witnesses.extend(&anomaly.operations);
-            witnesses.extend(contradiction.operations());
-            witnesses.retain(|index| {
-                original
-                    .operations()
-                    .get(*index)
-                    .is_some_and(|witness| witness.ended.is_some())
-            });
-            witnesses.sort_unstable();
-            witnesses.dedup();
-        }
+        let witnesses = if *is_small {
+            find_witnesses(original, anomaly, contradiction)
+        } else {
+            Vec::new()
+        };
 
         let mut steps = original.steps.clone();
         for step in &mut steps {
@@ -106,26 +125,27 @@ impl<'a> Experimenter<'a> {
     /// Any change to a store shifts when messages arrive, which can hide an anomaly by luck. So the first replay keeps
     /// the timing of the original run, and further replays try several seeds.
     pub(super) fn recurs(&mut self, config: &ClusterConfig) -> bool {
-        let original_timing = self.original.timing.clone();
-        let mut recurs_with = |seed_offset, timing| {
-            let replay = self.replay(config.clone(), &[], seed_offset, timing);
-            self.compare(&replay) == ExperimentResult::Recurs
-        };
-        recurs_with(0, Some(original_timing)) || (0..SEEDS).any(|seed_offset| recurs_with(seed_offset, None))
+        let variant = RunVariant::with_all_steps(config);
+        for randomness in iter::once(Randomness::OriginalTiming).chain((0..SEEDS).map(Randomness::SeedOffset)) {
+            let replay = self.replay(&variant, randomness);
+            if self.compare(&replay) == ExperimentResult::Recurs {
+                return true;
+            }
+        }
+        false
     }
 
-    /// Replays all steps whose indices are not in `skipped`. `seed_offset` is added to the seed of the original run.
-    pub(super) fn replay(
-        &mut self,
-        config: ClusterConfig,
-        skipped: &[usize],
-        seed_offset: u64,
-        timing: Option<Arc<Timing>>,
-    ) -> Rerun {
-        let seed = self.original.run.runner.recording().seed.wrapping_add(seed_offset);
-        let mut replay = Rerun::new(Recording::new(config, seed), REPLY_TIMEOUT, self.events_left);
-        if let Some(timing) = timing {
-            replay.runner.world_mut().follow_timing(timing);
+    /// Replays a variant of the run, and charges the cost to the budget.
+    pub(super) fn replay(&mut self, variant: &RunVariant<'_>, randomness: Randomness) -> Rerun {
+        let original_seed = self.original.run.runner.recording().seed;
+        let seed = match randomness {
+            Randomness::OriginalTiming => original_seed,
+            Randomness::SeedOffset(offset) => original_seed.wrapping_add(offset),
+        };
+        let recording = Recording::new(variant.config.clone(), seed);
+        let mut replay = Rerun::new(recording, REPLY_TIMEOUT, self.events_left);
+        if let Randomness::OriginalTiming = randomness {
+            replay.runner.world_mut().follow_timing(self.original.timing.clone());
         }
 
         for (index, step) in self.steps.iter().enumerate() {
@@ -133,7 +153,7 @@ impl<'a> Experimenter<'a> {
             if replay.is_cut_short() {
                 break;
             }
-            if !skipped.contains(&index) {
+            if !variant.skipped_steps.contains(&index) {
                 replay.apply(step);
             }
         }
@@ -178,7 +198,7 @@ impl<'a> Experimenter<'a> {
         }
 
         let subject = self.anomaly.subject;
-        let Some(index) = self.index_in(replay, subject) else {
+        let Some(subject_in_replay) = self.index_in(replay, subject) else {
             return ExperimentResult::Unsent(subject);
         };
         let Some(outcome) = self.outcome_in(replay, subject) else {
@@ -186,16 +206,18 @@ impl<'a> Experimenter<'a> {
         };
 
         if *self.contradiction == Contradiction::Lost {
+            // A write that the changed store doesn't confirm can't be lost.
             if self.differs(replay, subject) && !outcome.is_success() {
                 return self.replies(replay, &[subject]);
             }
-            return if self.is_lost(replay, index) {
+            return if self.is_lost(replay, subject_in_replay) {
                 ExperimentResult::Recurs
             } else {
                 ExperimentResult::Kept
             };
         }
         if self.anomaly.kind == AnomalyKind::Divergence {
+            // Only the equality of the replicas matters here, so `Time::MAX` excuses all lost writes.
             let is_equal = replicas::convergence(&replay.checked_run(), Time::MAX) == Verdict::Holds;
             return if is_equal {
                 ExperimentResult::Converged
@@ -203,7 +225,7 @@ impl<'a> Experimenter<'a> {
                 ExperimentResult::Recurs
             };
         }
-        if self.has_contradiction(replay, index) {
+        if self.has_contradiction(replay, subject_in_replay) {
             return ExperimentResult::Recurs;
         }
         self.compare_replies(replay)
@@ -241,8 +263,8 @@ impl<'a> Experimenter<'a> {
         }
     }
 
-    /// Picks one of the many `changed` replies to transactions: a refusal of the subject, or else the first reply to an
-    /// operation on a key.
+    /// Picks a single reply to show, because many replies can change in a run with transactions. That is the refusal of
+    /// the subject if there is one, or else the first changed reply to a read or a write of a key.
     fn compare_transactions(&self, replay: &Rerun, changed: &[usize]) -> ExperimentResult {
         let subject = self.anomaly.subject;
         if changed.contains(&subject) && self.outcome_in(replay, subject).is_some_and(Outcome::is_refused) {
@@ -257,21 +279,21 @@ impl<'a> Experimenter<'a> {
         }
     }
 
-    /// Whether a replay has the same contradiction as the original run. `subject` is an index into the replay.
-    fn has_contradiction(&self, replay: &Rerun, subject: usize) -> bool {
+    /// Whether a replay has the same contradiction as the original run.
+    fn has_contradiction(&self, replay: &Rerun, subject_in_replay: usize) -> bool {
         match self.contradiction {
-            Contradiction::Missed { key, write, .. } => self
-                .index_in(replay, *write)
-                .is_some_and(|write| !real_time_evidence(replay.operations(), subject, key, write).is_empty()),
+            Contradiction::Missed { key, write, .. } => self.index_in(replay, *write).is_some_and(|write_in_replay| {
+                !real_time_evidence(replay.operations(), subject_in_replay, key, write_in_replay).is_empty()
+            }),
             Contradiction::NotIsolated {
                 phenomenon, conflicts, ..
             } => self.has_same_conflicts(replay, *phenomenon, conflicts),
             Contradiction::Siblings(key) => {
-                values_read(&replay.operations()[subject], key).is_some_and(|values| values.len() > 1)
+                values_read(&replay.operations()[subject_in_replay], key).is_some_and(|values| values.len() > 1)
                     && self.breaks_guarantee(replay)
             }
             Contradiction::WrongRead(_) => {
-                WrongRead::detect(self.config().workload(), replay.operations(), subject).is_some()
+                WrongRead::detect(self.config().workload(), replay.operations(), subject_in_replay).is_some()
             }
             _ => false,
         }
@@ -287,13 +309,14 @@ impl<'a> Experimenter<'a> {
         failure.phenomenon == phenomenon && !conflicts.iter().any(|index| self.differs(replay, *index))
     }
 
-    /// Whether a replay has lost the write, too. `subject` is an index into the replay.
-    fn is_lost(&self, replay: &Rerun, subject: usize) -> bool {
+    /// Whether a replay has lost the write, too.
+    fn is_lost(&self, replay: &Rerun, subject_in_replay: usize) -> bool {
         if replicas::is_write_lost(&self.original.run.checked_run(), self.anomaly.subject) {
-            return replicas::is_write_lost(&replay.checked_run(), subject);
+            return replicas::is_write_lost(&replay.checked_run(), subject_in_replay);
         }
-        // `LiveCheck` also reports some writes that another write may have replaced, so only look for the value.
-        replay.operations()[subject]
+        // The test above doesn't even find the loss in the original run. That happens if the anomaly comes from
+        // `LiveCheck`, which also reports some writes that another may have replaced. So just look for the value.
+        replay.operations()[subject_in_replay]
             .op()
             .puts()
             .iter()
@@ -324,11 +347,15 @@ impl<'a> Experimenter<'a> {
             && !self.outcome_in(replay, index).is_some_and(Outcome::is_success)
     }
 
+    /// Returns a result that shows what these operations return in the replay.
     fn replies(&self, replay: &Rerun, operations: &[usize]) -> ExperimentResult {
         ExperimentResult::Replies(
             operations
                 .iter()
-                .map(|index| (*index, self.outcome_in(replay, *index).cloned()))
+                .map(|&operation| ReplayedReply {
+                    operation,
+                    outcome: self.outcome_in(replay, operation).cloned(),
+                })
                 .collect(),
         )
     }
@@ -342,6 +369,18 @@ impl<'a> Experimenter<'a> {
             .verdict(self.anomaly.guarantee, &checked, Budget::LIVE)
             .is_broken()
     }
+}
+
+/// Returns the finished operations that prove an anomaly, in ascending order.
+fn find_witnesses(original: &OriginalRun, anomaly: &Anomaly, contradiction: &Contradiction) -> Vec<usize> {
+    let operations = original.operations();
+    let mut witnesses = vec![anomaly.subject];
+    witnesses.extend(&anomaly.operations);
+    witnesses.extend(contradiction.operations());
+    witnesses.retain(|index| operations.get(*index).is_some_and(|witness| witness.ended.is_some()));
+    witnesses.sort_unstable();
+    witnesses.dedup();
+    witnesses
 }
 
 /// Whether two outcomes mean the same to a client. Ignores causal contexts and the timestamps of transactions.

@@ -12,7 +12,7 @@ use alloc::vec::Vec;
 use kvs_process::options::{OptionSpec, OptionValue};
 use kvs_process::store::{ClusterConfig, CustomParts, Guarantee, Store};
 
-use super::experiments::{Experimenter, SEEDS};
+use super::experiments::{Experimenter, Randomness, RunVariant, SEEDS};
 use super::options::{SuspectOption, alternatives, is_count, suspect_options, with_option};
 use super::{Experiment, ExperimentResult, Fix, FixKind, faults_ending_claim};
 use crate::check::{AnomalyKind, CheckedRun};
@@ -21,6 +21,7 @@ use crate::{Input, Pattern, Sim};
 
 /// Why a store may have had an anomaly.
 struct Diagnosis {
+    /// The options that the run has moved away from their defaults in a way that may weaken the store.
     suspects: Vec<SuspectOption>,
     /// The suspects that the anomaly depends on.
     faulty: Vec<&'static OptionSpec>,
@@ -47,7 +48,7 @@ pub(super) fn find(experimenter: &mut Experimenter<'_>) -> Option<Fix> {
     }
 
     let run = experimenter.original.run.checked_run();
-    let diagnosis = Diagnosis::new(experimenter, &run);
+    let diagnosis = Diagnosis::by_experiment(experimenter, &run);
     if let Some(fix) = find_option(experimenter, &run, &diagnosis) {
         return Some(fix);
     }
@@ -59,7 +60,7 @@ pub(super) fn find(experimenter: &mut Experimenter<'_>) -> Option<Fix> {
 }
 
 impl Diagnosis {
-    fn new(experimenter: &mut Experimenter<'_>, run: &CheckedRun<'_>) -> Self {
+    fn by_experiment(experimenter: &mut Experimenter<'_>, run: &CheckedRun<'_>) -> Self {
         let guarantee = experimenter.anomaly.guarantee;
         let suspects = suspect_options(run.config, guarantee);
 
@@ -133,11 +134,12 @@ impl Diagnosis {
     }
 }
 
+/// Finds an option whose change prevents the anomaly. Tries the changes that gain a guarantee first.
 fn find_option(experimenter: &mut Experimenter<'_>, run: &CheckedRun<'_>, diagnosis: &Diagnosis) -> Option<Fix> {
     let config = run.config;
     let guarantee = experimenter.anomaly.guarantee;
-    // A store makes the same claims even if safety rules are off. With several suspects, the single replay of a long
-    // run can't show which of them is at fault.
+    // A store makes the same claims even if safety rules are off, so correcting one suspect may leave the real cause in
+    // place. The many replays of a small run would reveal that, but a long run is replayed only once.
     let can_trust_claims = experimenter.is_small || diagnosis.faulty.len() < 2;
 
     let mut preferred = Vec::new();
@@ -161,7 +163,7 @@ fn find_option(experimenter: &mut Experimenter<'_>, run: &CheckedRun<'_>, diagno
     }
 
     for (change, changed) in preferred.into_iter().chain(fallbacks) {
-        if let Some(experiment) = test_change(experimenter, &changed, &[]) {
+        if let Some(experiment) = test_change(experimenter, &RunVariant::with_all_steps(&changed)) {
             return Some(Fix {
                 change,
                 experiment,
@@ -172,6 +174,7 @@ fn find_option(experimenter: &mut Experimenter<'_>, run: &CheckedRun<'_>, diagno
     None
 }
 
+/// Tests whether a [comparable store](comparable_store) that claims the broken guarantee prevents the anomaly.
 fn find_other_store(experimenter: &mut Experimenter<'_>, run: &CheckedRun<'_>) -> Option<Fix> {
     let guarantee = experimenter.anomaly.guarantee;
     let other = comparable_store(run.config).filter(|other| guarantees(run, other, guarantee))?;
@@ -195,7 +198,11 @@ fn find_other_store(experimenter: &mut Experimenter<'_>, run: &CheckedRun<'_>) -
         }
     }
 
-    let experiment = test_change(experimenter, &other, &skipped)?;
+    let variant = RunVariant {
+        config: &other,
+        skipped_steps: &skipped,
+    };
+    let experiment = test_change(experimenter, &variant)?;
     Some(Fix {
         change: FixKind::Store {
             store: *other.info(),
@@ -206,25 +213,26 @@ fn find_other_store(experimenter: &mut Experimenter<'_>, run: &CheckedRun<'_>) -
     })
 }
 
-/// Replays the run on a changed store, without the `skipped` steps. If the change prevents the anomaly with every
-/// seed, returns the replay with the original seed.
-fn test_change(experimenter: &mut Experimenter<'_>, changed: &ClusterConfig, skipped: &[usize]) -> Option<Experiment> {
+/// Replays a variant of the run with several seeds. If none of the replays has the anomaly, returns the one with the
+/// original seed, to be shown to the user.
+fn test_change(experimenter: &mut Experimenter<'_>, variant: &RunVariant<'_>) -> Option<Experiment> {
     let anomaly = experimenter.anomaly;
     // The budget would not be enough to replay a long run often.
     let seeds = if experimenter.is_small { SEEDS } else { 1 };
 
     let mut shown = None;
     for seed_offset in 0..seeds {
-        let replay = experimenter.replay(changed.clone(), skipped, seed_offset, None);
-        let ending = experimenter.compare(&replay);
-        if experimenter.is_exhausted || ending == ExperimentResult::Recurs {
+        let replay = experimenter.replay(variant, Randomness::SeedOffset(seed_offset));
+        let result = experimenter.compare(&replay);
+        if experimenter.is_exhausted || result == ExperimentResult::Recurs {
             return None;
         }
 
-        // A different wrong answer is tolerated if the faults of the run excuse it, except in the replay that is shown.
+        // The replay may have a different wrong answer instead. That disqualifies the change if the changed store
+        // claims the guarantee under these faults, or if it happens in the replay that the user will see.
         let is_shown = seed_offset == 0;
         let must_keep_guarantee = anomaly.kind == AnomalyKind::WrongAnswer
-            && (is_shown || guarantees(&replay.checked_run(), changed, anomaly.guarantee));
+            && (is_shown || guarantees(&replay.checked_run(), variant.config, anomaly.guarantee));
         if must_keep_guarantee && experimenter.breaks_guarantee(&replay) {
             return None;
         }
@@ -232,7 +240,7 @@ fn test_change(experimenter: &mut Experimenter<'_>, changed: &ClusterConfig, ski
             shown = Some(Experiment {
                 at: replay.world().now(),
                 recording: replay.runner.finish().0,
-                result: ending,
+                result,
             });
         }
     }

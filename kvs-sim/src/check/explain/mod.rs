@@ -42,15 +42,15 @@ use crate::{Fate, Input, Operation, Recording};
 /// What is wrong with a run, and what prevents it.
 #[derive(Clone, Debug)]
 pub struct Explanation {
-    /// The anomaly.
+    /// The anomaly that is being explained.
     pub anomaly: Anomaly,
-    /// What contradicts the reply.
+    /// The simplest fact that shows the anomaly, such as a confirmed write that a read has missed.
     pub contradiction: Contradiction,
     /// The messages between the client that wrote a value and the client that got the wrong answer.
     pub path: Vec<Hop>,
     /// The option or store that prevents the anomaly, if one was found.
     pub fix: Option<Fix>,
-    /// Whether the run [is small](is_small).
+    /// Whether the run is [small enough](is_small) to be described step by step.
     pub is_small: bool,
     /// The faults of the run that end the store's claim to the guarantee. `None` if the store makes no such claim.
     claim_ended_by: Option<SortedSet<Fault>>,
@@ -105,19 +105,27 @@ pub struct Experiment {
 pub enum ExperimentResult {
     /// The same anomaly happens again.
     Recurs,
-    /// The anomaly is gone because replies have changed. Each pair is the index of an operation in the original run,
-    /// and its outcome in the replay, or `None` if its client is still waiting.
-    Replies(Vec<(usize, Option<Outcome>)>),
-    /// The client of this operation never sends it, because it waits for an earlier reply.
+    /// The anomaly is gone because clients get different replies. Holds the one or two replies that best show this.
+    Replies(Vec<ReplayedReply>),
+    /// The operation with this index is never sent in the replay, because its client still waits for an earlier reply.
     Unsent(usize),
     /// The replies are the same, but they are in an order that the guarantee allows.
     Allowed,
     /// The anomaly is gone, but the replies can't be compared, because the requests differ or end early.
     Gone,
-    /// The write is not lost.
+    /// The write that the original run has lost survives in the replay.
     Kept,
-    /// The replicas are equal.
+    /// The replicas, which differ in the original run, end up equal in the replay.
     Converged,
+}
+
+/// What an operation of the original run returns in a replay.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ReplayedReply {
+    /// The index of the operation in the history of the original run.
+    pub operation: usize,
+    /// Its outcome in the replay, or `None` if its client is still waiting.
+    pub outcome: Option<Outcome>,
 }
 
 impl ExperimentResult {
@@ -126,7 +134,7 @@ impl ExperimentResult {
         match self {
             Self::Replies(replies) => replies
                 .iter()
-                .any(|(_, outcome)| !matches!(outcome, Some(Outcome::Ok(_)))),
+                .any(|reply| !matches!(reply.outcome, Some(Outcome::Ok(_)))),
             Self::Unsent(_) => true,
             _ => false,
         }
@@ -159,7 +167,7 @@ impl Explanation {
         let outline = Self::without_fix(recording, &original, anomaly)?;
         let fix = fix::find(&mut Experimenter::new(&original, &outline));
         Some(Self {
-            fix: fix,
+            fix,
             routes: original.routes,
             ..outline
         })
@@ -175,6 +183,8 @@ impl Explanation {
         })
     }
 
+    /// Builds an explanation whose `fix` and `routes` are still empty. The caller moves the routes over from `original`
+    /// once it no longer needs that.
     fn without_fix(recording: &Recording, original: &OriginalRun, anomaly: &Anomaly) -> Option<Self> {
         let config = &recording.config;
         let run = original.run.checked_run();

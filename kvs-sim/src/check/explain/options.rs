@@ -6,7 +6,7 @@ use alloc::vec::Vec;
 use kvs_process::options::{OptionKind, OptionSpec, OptionValue};
 use kvs_process::store::{ClaimChange, ClusterConfig, Guarantee};
 
-/// The maximum number of values that are tried for a count. That is enough for every quorum size.
+/// The maximum number of values that are tried for a numeric option. That is enough for every quorum size.
 const COUNTS_MAX: usize = 10;
 
 /// An option that differs from its default in a way that may have weakened the store.
@@ -56,7 +56,8 @@ fn costs_a_claim(config: &ClusterConfig, option: &OptionSpec, default: OptionVal
         .any(|other| config.claim_changes(&other).iter().any(ClaimChange::is_gain))
 }
 
-/// Whether resetting an option leaves all keys on their servers, and doesn't merely take guarantees away.
+/// Whether `reset`, which is `config` with one option back at its default, could be a fix. It must keep each key on the
+/// same servers, and must not just be a store with fewer guarantees.
 fn is_no_weaker(config: &ClusterConfig, reset: &ClusterConfig, guarantee: Guarantee) -> bool {
     if reset.initial_shard_map() != config.initial_shard_map() {
         return false;

@@ -33,7 +33,7 @@ pub(super) struct OriginalRun {
 impl OriginalRun {
     pub(super) fn new(recording: &Recording, anomaly: &Anomaly) -> Self {
         let mut run = Rerun::new(recording.clone(), Span::ZERO, u64::MAX);
-        // Following an empty timing changes nothing, but makes the world record its own.
+        // Make the world record its random draws. The timing to follow is empty, so the run itself is unaffected.
         run.runner.world_mut().follow_timing(Arc::default());
 
         let mut routes = RequestRoutes {
@@ -116,11 +116,13 @@ pub(super) struct ReceivedRequest {
 /// Observes where the requests of a run go, and where their answers come from.
 #[derive(Clone, Debug, Default)]
 pub(super) struct RequestRoutes {
+    /// The number of servers. They have the lowest node IDs, and the clients follow.
     servers: u32,
     /// The last arrival of each request before its client got an answer.
     pub(super) requests: SortedMap<RequestId, ReceivedRequest>,
     /// The answer that each server has most recently sent or received for each request.
     known: SortedMap<(RequestId, NodeId), ServerAnswer>,
+    /// The answers that have been sent but not delivered, by message ID.
     in_flight: SortedMap<Sequence, ServerAnswer>,
     /// The answers that have reached the client of each request.
     received: SortedMap<RequestId, Vec<ReceivedAnswer>>,

@@ -147,6 +147,9 @@ fn causal_evidence(operations: &[Operation], anomaly: &Anomaly, key: &Key, write
 }
 
 /// Whether `read` lacks `write`, and found only what had already been written by the `cutoff`.
+///
+/// The cutoff is the start of an operation that made or saw `write`. Anything that was written before then has been
+/// replaced by `write`, whereas a value that was written later could legitimately be the newer one.
 fn is_stale(operations: &[Operation], read: &Operation, key: &Key, write: &Operation, cutoff: Time) -> bool {
     let Some((read_ended, _)) = successful_reply(read) else {
         return false;

@@ -29,7 +29,7 @@ use crate::world::{Observer, World};
 pub struct Invariants {
     all: InvariantList,
     facts: RunFacts,
-    /// Every answer that a server gave.
+    /// The responses that have already been checked, by request.
     answers: SortedMap<RequestId, Vec<Arc<Response>>>,
     /// The number of servers. They have the lowest node IDs, and the clients follow.
     servers: usize,
@@ -47,7 +47,7 @@ struct ActiveServer {
 }
 
 impl Invariants {
-    /// Creates the invariants that this configuration keeps.
+    /// Collects the invariants that apply to a store with this configuration.
     pub fn new(config: &ClusterConfig) -> Self {
         let mut all = InvariantList::default();
         all.add(requests::RequestInvariants::new(config));
@@ -65,7 +65,7 @@ impl Invariants {
         }
     }
 
-    /// Returns the elections and dropped entries so far, in all shards.
+    /// Returns how many elections and dropped log entries the invariants have seen so far, summed over all shards.
     pub fn counts(&self) -> ConsensusCounts {
         self.all
             .iter()

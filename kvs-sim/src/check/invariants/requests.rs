@@ -2,7 +2,7 @@
 //!
 //! - **valid replies**: every answer belongs to a request and has the right type, and every operation ends at most
 //!   once.
-//! - **reads return written values**: every value read was written, if the store has registers.
+//! - **reads return written values**: every value that is read was written, unless the store may combine values.
 //! - **atomic batches**: a batch is executed completely or not at all.
 
 use alloc::sync::Arc;
@@ -23,7 +23,8 @@ pub(super) struct RequestInvariants {
     /// Whether the store has transactions. If so, a server may refuse any request because of a conflict, or because the
     /// request is not part of a transaction.
     has_transactions: bool,
-    /// Whether values come back as they were written. A store that only converges may combine them.
+    /// Whether each key is a register, which returns values exactly as they were written. A store that claims nothing
+    /// but convergence may merge several writes into a new value instead.
     has_registers: bool,
     /// Every value that a client has tried to write.
     written: SortedSet<(Key, Value)>,

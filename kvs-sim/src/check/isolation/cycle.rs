@@ -111,9 +111,9 @@ impl<'a> DependencyCycle<'a> {
 
     /// Whether the transaction that must come second had already committed when the first one began.
     fn contradicts_real_time(&self, step: &CycleStep) -> bool {
-        let first = self.transaction(step.from);
+        let first_began = self.transaction(step.from).first_event;
         let second = self.transaction(step.to);
-        matches!(second.outcome, CommitStatus::Committed { ended } if ended < first.began)
+        matches!(second.outcome, CommitStatus::Committed { ended } if ended < first_began)
     }
 
     fn is_lost_update(&self, step: &CycleStep) -> bool {

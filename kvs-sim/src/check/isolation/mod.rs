@@ -125,7 +125,7 @@ fn translate<'a>(
         });
     }
     Transaction {
-        began: transaction.began,
+        began: transaction.first_event,
         outcome: transaction.outcome,
         timestamp: transaction.timestamp,
         requests,

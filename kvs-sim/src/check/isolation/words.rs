@@ -2,6 +2,9 @@
 //!
 //! Lost updates and writes in the wrong order have sentences of their own. Any other anomaly is described one
 //! dependency at a time. Descriptions are embedded in other sentences, so they have no final period.
+//!
+//! This file adds methods to [`DependencyCycle`]. Each [`CycleStep`] says why the transaction `from` must come before
+//! the transaction `to`, and a `number` identifies a transaction.
 
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -132,7 +135,8 @@ impl DependencyCycle<'_> {
         let writer = self.name(step.from);
         let reader = self.name(step.to);
         if step.from == step.to {
-            // No other transaction explains the value. `false` sorts first, so this prefers an uncommitted read.
+            // A step from a transaction to itself means that it read a value which no other transaction explains. If it
+            // read the key several times, pick a read of an uncommitted value (`false` sorts first).
             let read = self
                 .transaction(step.to)
                 .external_reads(key)

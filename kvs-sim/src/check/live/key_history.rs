@@ -4,6 +4,9 @@
 //! still affect a future read: writes whose value may be the current one, and writes that may yet take effect. All
 //! others are forgotten.
 //!
+//! For example, after `put 1`, `get`, a `put 2` that timed out, and `put 3`, only the last two are kept. A read may now
+//! return 3, or 2 if that request arrives late.
+//!
 //! In this file, an `index` counts all operations of the run, and a `position` only those that are still kept.
 
 use alloc::vec::Vec;
@@ -21,6 +24,8 @@ const SEARCH_BUDGET: Budget = Budget {
 };
 /// If more operations than this have to be kept, the key is no longer checked.
 const OPERATIONS_MAX: usize = 200;
+/// The checker can divide a history into independent parts. A single key needs just one.
+const ONLY_PART: u32 = 0;
 
 /// What a client knows about the effect of its operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -92,7 +97,7 @@ impl KeyHistory {
             return;
         }
 
-        self.search().call(0, StoreOp::One(access));
+        self.search().call(ONLY_PART, StoreOp::One(access));
         self.events.push(KeyEvent::Call(self.operations.len()));
         self.operations.push(KeyOperation {
             index,
@@ -148,10 +153,11 @@ impl KeyHistory {
         self.operations.len()
     }
 
+    /// Converts the checker's proof that the read at `read_position` is wrong.
     fn contradiction(&self, read_position: usize, proof_positions: &[u32]) -> KeyContradiction {
         let mut proof: Vec<&KeyOperation> = Vec::new();
-        // The put of a deleted value is forgotten, so a read of that value seems to be wrong all by itself. Add the
-        // deletes, which are the real reason.
+        // If the proof consists of the read alone, it returned a value that no remaining write has. Compaction may have
+        // forgotten that value's put because the key was deleted. So add the deletes, which show why the read is wrong.
         if proof_positions.len() == 1 {
             proof.extend(self.operations[..read_position].iter().filter(|operation| {
                 operation.access.change == Modification::Delete && operation.outcome == ClientOutcome::Done
@@ -200,7 +206,7 @@ impl KeyHistory {
                     } else {
                         StoreOp::One(access)
                     };
-                    search.call(0, op);
+                    search.call(ONLY_PART, op);
                 }
                 KeyEvent::Return(position) if omitted.contains(&position) => {}
                 KeyEvent::Return(position) => {
@@ -245,6 +251,7 @@ impl KeyHistory {
             return;
         }
         let is_done = self.done_operations();
+        // If we can't tell which writes may be the last, it is not safe to forget any.
         let Some(last_writes) = self.last_writes(&is_done) else {
             return;
         };
@@ -271,8 +278,9 @@ impl KeyHistory {
             .map(|position| self.has_taken_effect(position))
             .collect();
 
-        // If a read saw a value that several unanswered writes have, one of them took effect, but it is unknown which.
-        // Omit them, newest first, as long as the reads can still be explained. That leaves the earliest as done.
+        // If a read saw a value that several unanswered writes have, none of them is needed by itself, although one of
+        // them must have taken effect. So omit one after the other, newest first. If the reads can no longer be
+        // explained, put that write back and treat it as done.
         let mut omitted = Vec::new();
         for (position, operation) in self.operations.iter().enumerate().rev() {
             if operation.outcome == ClientOutcome::Unknown && !is_done[position] && self.last_seen(position).is_some() {
@@ -297,7 +305,7 @@ impl KeyHistory {
         self.search_without(omitted).judge(SEARCH_BUDGET).is_broken()
     }
 
-    /// Returns the last event in which a read returned the value of the write at this position.
+    /// Returns the position in `events` at which a read last returned the value of the write at `position`.
     fn last_seen(&self, position: usize) -> Option<usize> {
         let read = self.operations[position].access.read_after()?;
         self.events
@@ -307,19 +315,7 @@ impl KeyHistory {
 
     /// Returns the positions of the writes that may have taken effect last, or `None` if a search runs out of budget.
     fn last_writes(&mut self, is_done: &[bool]) -> Option<Vec<usize>> {
-        // Keep one of several writes of the same value, preferably one that has certainly taken effect.
-        let mut candidates = self.unreplaced_writes(is_done);
-        candidates.sort_by_key(|position| (!is_done[*position], Reverse(*position)));
-        let mut distinct: Vec<usize> = Vec::new();
-        for position in candidates {
-            if distinct
-                .iter()
-                .all(|other| self.operations[*other].access != self.operations[position].access)
-            {
-                distinct.push(position);
-            }
-        }
-        distinct.sort_unstable();
+        let distinct = self.without_duplicates(self.unreplaced_writes(is_done), is_done);
         if distinct.len() < 2 {
             return Some(distinct);
         }
@@ -331,7 +327,7 @@ impl KeyHistory {
                 continue;
             };
             let mut search = self.search().clone();
-            let number = search.call(0, StoreOp::nothing());
+            let number = search.call(ONLY_PART, StoreOp::nothing());
             search.returned(number, StoreOp::One(read));
             match search.judge(SEARCH_BUDGET) {
                 Verdict::Holds => readable.push(position),
@@ -342,7 +338,25 @@ impl KeyHistory {
         Some(readable)
     }
 
-    /// Returns the positions of the writes that have ended, except those that ended before a done write began.
+    /// Keeps one of several writes of the same value, preferably one that is done, and then the newest. Returns the
+    /// positions in ascending order.
+    fn without_duplicates(&self, mut writes: Vec<usize>, is_done: &[bool]) -> Vec<usize> {
+        writes.sort_by_key(|position| (!is_done[*position], Reverse(*position)));
+        let mut distinct: Vec<usize> = Vec::new();
+        for position in writes {
+            if distinct
+                .iter()
+                .all(|other| self.operations[*other].access != self.operations[position].access)
+            {
+                distinct.push(position);
+            }
+        }
+        distinct.sort_unstable();
+        distinct
+    }
+
+    /// Returns the positions of the writes that have ended and may not have been overwritten. A write is certainly
+    /// overwritten if another write began after it had ended, and is done.
     fn unreplaced_writes(&self, is_done: &[bool]) -> Vec<usize> {
         let count = self.operations.len();
         let mut called_at = vec![0; count];
@@ -357,13 +371,13 @@ impl KeyHistory {
         let mut writes: Vec<usize> = (0..count)
             .filter(|position| self.operations[*position].is_write())
             .collect();
-        let mut last_call = None;
+        let mut last_done_call = None;
         for &write in writes.iter().filter(|write| is_done[**write]) {
             // A write without a reply had taken effect by the time that a read returned its value.
             ended_at[write] = ended_at[write].or_else(|| self.last_seen(write));
-            last_call = last_call.max(Some(called_at[write]));
+            last_done_call = last_done_call.max(Some(called_at[write]));
         }
-        writes.retain(|write| ended_at[*write].is_some() && ended_at[*write] > last_call);
+        writes.retain(|write| ended_at[*write].is_some() && ended_at[*write] > last_done_call);
         writes
     }
 }

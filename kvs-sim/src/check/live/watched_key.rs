@@ -11,7 +11,7 @@ use super::key_history::{ClientOutcome, KeyHistory};
 pub(super) enum WriteOrder {
     /// It is enough that the earlier write has ended.
     RealTime,
-    /// The client must also know about the earlier write. Otherwise, either write can win.
+    /// The client of the later write must also have made or read the earlier one. Otherwise, either write can win.
     Causal,
 }
 
@@ -73,6 +73,7 @@ pub(super) struct LastWrite {
     is_acknowledged: bool,
     /// The number of writes without an answer. They may still take effect.
     unanswered: usize,
+    /// The client that wrote the key most recently.
     writer: Option<ClientId>,
     has_several_writers: bool,
 }

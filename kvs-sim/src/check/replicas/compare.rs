@@ -97,6 +97,9 @@ fn contents(world: &World, node: NodeId) -> Vec<(Key, Vec<Value>)> {
 }
 
 /// Returns a key for which two servers have different data.
+///
+/// If the servers use a built-in storage, only values that merge (CRDTs) are compared. Otherwise, this compares what a
+/// read of each key would return.
 fn differing_key(world: &World, one: NodeId, other: NodeId) -> Option<Key> {
     let server = world.node(one).as_server()?;
     let other_server = world.node(other).as_server()?;

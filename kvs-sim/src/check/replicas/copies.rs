@@ -138,7 +138,8 @@ fn message_carries(config: &ClusterConfig, message: &Message, key: &Key, value: 
         Message::Sharding(sharding::Message::Handoff { parcels, .. }) => parcels
             .iter()
             .any(|(parcel_key, parcel)| parcel_key == key && parcel.values().contains(value)),
-        // Servers that act as a single copy must have a write before they confirm it, so their messages don't count.
+        // If requests go through a quorum or a shared log, servers must store a write before they confirm it. So in
+        // such a store, a copy that only exists in a message doesn't count.
         Message::Peer(message) if !config.acts_as_one_copy() => message.label().carries(&Write {
             key: key.clone(),
             value: Some(value.clone()),

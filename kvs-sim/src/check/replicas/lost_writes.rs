@@ -3,6 +3,9 @@
 //! A put is lost if the cluster has no copy of its value. A delete is lost if the deleted value is still there and
 //! nothing remembers the deletion. To avoid false alarms, a write is not reported if any other write of its key may
 //! have replaced it.
+//!
+//! Some stores are allowed to lose writes in a fault such as a crash. `excused_until` is the time of the last such
+//! fault, and only the writes that are called from then on have to survive.
 
 use alloc::vec::Vec;
 

@@ -9,11 +9,11 @@ use crate::check::run::{CheckedRun, is_running};
 /// The number of protocol rounds that replicas get to converge. Gossip with random peers takes about 20 rounds to
 /// bring an update to all of 1,000 replicas.
 const SETTLING_ROUNDS: u64 = 30;
-/// How many times longer shards with their own consensus groups may take. Many shard maps may follow each other, and
-/// each takes several agreements.
+/// The settling time is multiplied by this if each shard runs its own consensus. The shards may have to work through
+/// many shard maps in a row, and must reach agreement several times for each.
 const SHARD_GROUPS_SLOWDOWN: u64 = 3;
-/// How many times faster servers that act as a single copy must be. They don't depend on meeting random peers, so they
-/// need a few elections at most.
+/// The settling time is divided by this if requests go through a quorum or a shared log. Unlike gossip, such a protocol
+/// doesn't depend on meeting random peers, and needs a few elections at most.
 const ONE_COPY_SPEEDUP: u64 = 3;
 
 /// Returns how long replicas may take to converge if nothing disturbs them. This is a fixed number of rounds of the

@@ -1,4 +1,6 @@
 //! Describes a [`Fix`]: what to change, and what happens when the run is replayed with that change.
+//!
+//! This file adds methods to [`Explanation`]. Operations are indices into the history of the original run.
 
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
@@ -8,7 +10,7 @@ use kvs_process::options::{OptionKind, OptionSpec, OptionValue};
 
 use super::{conditions, describe_values, guarantee_term};
 use crate::check::explain::operations::write_of;
-use crate::check::explain::{Contradiction, Experiment, ExperimentResult, Explanation, Fix, FixKind};
+use crate::check::explain::{Contradiction, Experiment, ExperimentResult, Explanation, Fix, FixKind, ReplayedReply};
 
 impl Fix {
     /// Returns a title for the replay with this fix, such as `With “Journal” on`.
@@ -65,8 +67,9 @@ impl Explanation {
         };
 
         let guarantee = guarantee_term(self.anomaly.guarantee);
+        // Some results still look wrong at first sight, so add a note on why they are acceptable.
         let note = match &experiment.result {
-            ending if ending.lacks_answer() => " A missing answer is not a wrong one.".into(),
+            result if result.lacks_answer() => " A missing answer is not a wrong one.".into(),
             ExperimentResult::Replies(replies) if replies.len() > 1 => format!(" These replies satisfy {guarantee}."),
             ExperimentResult::Replies(replies) if replies.iter().any(|reply| self.still_lacks_write(reply)) => {
                 format!(" That reply satisfies {guarantee}.")
@@ -91,7 +94,7 @@ impl Explanation {
             ExperimentResult::Replies(replies) => {
                 let replies: Vec<String> = replies
                     .iter()
-                    .map(|(index, outcome)| self.describe_reply(*index, outcome.as_ref()))
+                    .map(|reply| self.describe_reply(reply.operation, reply.outcome.as_ref()))
                     .collect();
                 match &*replies {
                     [one, other] if one == other => format!("{one} both times"),
@@ -114,13 +117,13 @@ impl Explanation {
     }
 
     /// Whether this is the stale read's reply in the replay, and it still doesn't contain the missed write.
-    fn still_lacks_write(&self, (index, outcome): &(usize, Option<Outcome>)) -> bool {
+    fn still_lacks_write(&self, reply: &ReplayedReply) -> bool {
         if let Contradiction::Missed { key, write, .. } = &self.contradiction
-            && let Some(Outcome::Ok(response)) = outcome
+            && let Some(Outcome::Ok(response)) = &reply.outcome
             && let Some(found) = response.values()
             && let Some(write) = write_of(&self.operations[*write], key)
         {
-            return *index == self.anomaly.subject && !write.is_reflected_in(found);
+            return reply.operation == self.anomaly.subject && !write.is_reflected_in(found);
         }
         false
     }

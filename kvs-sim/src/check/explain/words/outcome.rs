@@ -1,7 +1,8 @@
 //! Describes an anomaly as the clients saw it, for example "C1's write of x=1 was confirmed, but a moment later C2
 //! found no value for x".
 //!
-//! Each kind of [`Contradiction`] has its own sentence. Operations are passed around as indices into the history.
+//! This file adds [`Explanation::outcome`], which has a sentence for each kind of [`Contradiction`]. Operations are
+//! indices into the history, and the *subject* is the one that got the wrong answer or whose write is missing.
 
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
@@ -28,20 +29,7 @@ impl Explanation {
         let subject = self.anomaly.subject;
         let what = match &self.contradiction {
             Contradiction::Missed { key, write, known } => self.describe_stale_read(key, *write, *known),
-            // These guarantees allow several values, so the number of values is not what is wrong here.
-            Contradiction::Siblings(key)
-                if matches!(
-                    self.anomaly.guarantee,
-                    Guarantee::ReadYourWrites | Guarantee::MonotonicReads
-                ) =>
-            {
-                format!(
-                    "{}, which breaks the guarantee “{}”",
-                    self.describe_read(subject, key),
-                    self.anomaly.guarantee.title()
-                )
-            }
-            Contradiction::Siblings(key) => format!("{}: several values for one key", self.describe_read(subject, key)),
+            Contradiction::Siblings(key) => self.describe_siblings(key),
             Contradiction::Refused { key, write } => {
                 format!(
                     "{}, although {}'s write of that value was refused",
@@ -80,23 +68,35 @@ impl Explanation {
                 format!("{heading}: {description}")
             }
             Contradiction::WrongRead(wrong_read) => self.describe_wrong_read(wrong_read),
-            Contradiction::Unspecified if self.anomaly.kind == AnomalyKind::Divergence => {
-                format!(
-                    "Replicas have different data after {}, although they had time to converge",
-                    self.describe_write(subject)
-                )
-            }
-            Contradiction::Unspecified if self.anomaly.operations == [subject] => {
-                format!(
-                    "{}, which a single copy could not have returned",
-                    self.describe_operation(subject)
-                )
-            }
-            Contradiction::Unspecified => {
-                format!("No order of the requests explains these replies: {}", self.list_proof())
-            }
+            Contradiction::Unspecified => self.describe_proof(),
         };
         format!("{what}.")
+    }
+
+    /// Describes a read that has returned several values for `key`.
+    fn describe_siblings(&self, key: &Key) -> String {
+        let read = self.describe_read(self.anomaly.subject, key);
+        match self.anomaly.guarantee {
+            // These guarantees allow several values, so the number of values is not what is wrong here.
+            guarantee @ (Guarantee::ReadYourWrites | Guarantee::MonotonicReads) => {
+                format!("{read}, which breaks the guarantee “{}”", guarantee.title())
+            }
+            _ => format!("{read}: several values for one key"),
+        }
+    }
+
+    /// Describes an anomaly about which we only know which operations prove it.
+    fn describe_proof(&self) -> String {
+        let subject = self.anomaly.subject;
+        if self.anomaly.kind == AnomalyKind::Divergence {
+            let write = self.describe_write(subject);
+            format!("Replicas have different data after {write}, although they had time to converge")
+        } else if self.anomaly.operations == [subject] {
+            let operation = self.describe_operation(subject);
+            format!("{operation}, which a single copy could not have returned")
+        } else {
+            format!("No order of the requests explains these replies: {}", self.list_proof())
+        }
     }
 
     /// Lists the last operations of the proof.
@@ -209,7 +209,7 @@ impl Explanation {
         String::new()
     }
 
-    /// Returns the server that answered an operation, after a preposition. Empty if it is unknown.
+    /// Names the server that answered an operation, as in ` from S2`. Returns an empty string if the server is unknown.
     fn answering_server(&self, preposition: &str, index: usize, key: Option<&Key>) -> String {
         let received = self.routes.answer(self.operations[index].id, key);
         received

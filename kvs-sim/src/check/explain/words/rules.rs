@@ -2,6 +2,8 @@
 //! works, such as "the later timestamp wins".
 //!
 //! Each rule is true of every run of its store, so stating it makes no claim about the cause of this anomaly.
+//!
+//! This file adds [`Explanation::background`] and its helpers.
 
 use alloc::string::String;
 
@@ -77,13 +79,8 @@ impl Explanation {
         let resolution = self.config().conflict_resolution()?;
         let op = self.operations[write].op();
         let key = self.contradiction.key().or(op.key())?;
-        if self
-            .operations
-            .iter()
-            .filter(|operation| operation.op().writes(key))
-            .count()
-            < 2
-        {
+        let writes = self.operations.iter().filter(|operation| operation.op().writes(key));
+        if writes.count() < 2 {
             return None;
         }
 

@@ -1,0 +1,77 @@
+//! The methods of [`Collector`] that tidy up the facts once the whole run has been replayed.
+
+use alloc::string::String;
+
+use kvs_process::process::NodeId;
+
+use super::{CollectedFacts, Collector, is_aborted};
+use crate::Runner;
+use crate::story::facts::{FactKind, count_repeats, describe_rare_fields};
+use crate::world::{Moment, World};
+
+/// The maximum number of messages that are printed in full below the story.
+const FULL_MESSAGES_MAX: usize = 2;
+
+impl Collector<'_> {
+    /// Removes repetitive facts, points out where disabled safety rules would have acted, and makes sure that the story
+    /// reaches the moment of the violation.
+    pub(super) fn finish(mut self, runner: &Runner) -> CollectedFacts {
+        let world = runner.world();
+        // The order matters: `count_repeats` compares the finished texts, and must not count across a disabled rule.
+        self.point_out_lost_replies(runner);
+        describe_rare_fields(&mut self.facts, self.names);
+        self.missed_rules.insert_facts(&mut self.facts, self.names);
+        count_repeats(&mut self.facts);
+        self.add_ending(world);
+
+        let servers = self
+            .config
+            .server_ids()
+            .map(|server| self.final_state(server, world))
+            .collect();
+        let first_shown = self.unusual_messages.len().saturating_sub(FULL_MESSAGES_MAX);
+        let messages = self.unusual_messages.split_off(first_shown);
+        CollectedFacts {
+            facts: self.facts,
+            messages,
+            servers,
+        }
+    }
+
+    /// Makes the last fact end where the run ends. Adds a fact if none has happened at the time of the violation.
+    fn add_ending(&mut self, world: &World) {
+        let reaches_violation = self
+            .facts
+            .last()
+            .is_some_and(|last| last.at.time == self.counterexample.at);
+        if !reaches_violation && !is_aborted(world) {
+            let is_at_server = self.counterexample.violation.node.is_some();
+            match self.fallback_ending.take() {
+                Some(text) if is_at_server => self.add_fact(FactKind::Change, text),
+                _ => {
+                    self.at = self.at.max(Moment {
+                        time: self.counterexample.at,
+                        events: 0,
+                    });
+                    self.add_fact(FactKind::Fault, "Time passes".into());
+                }
+            }
+        }
+        if let Some(last) = self.facts.last_mut() {
+            last.at = self.at;
+            last.progress = self.progress;
+        }
+    }
+
+    /// Describes a server at the end of the run, or as it last was if it is no longer running.
+    fn final_state(&self, server: NodeId, world: &World) -> String {
+        let note = if world.first_panic().is_some_and(|(failed, _)| *failed == server) {
+            ", before it failed"
+        } else if !world.is_up(server) {
+            ", before it crashed"
+        } else {
+            ""
+        };
+        format!("{}{note}: {}", self.names.name(server), self.servers.summary(server))
+    }
+}
