@@ -54,8 +54,8 @@ pub trait AgreementProgress: Send + Sync + 'static {
         true
     }
 
-    /// Whether this server is responsible for sending keys to their new shard. If so, its machine must contain only
-    /// decided requests.
+    /// Whether this server is responsible for sending keys to their new shard when the shards change. Return true only
+    /// if the machine has executed nothing that could still be undone.
     fn hands_over(&self) -> bool {
         self.orders_requests()
     }

@@ -53,8 +53,8 @@ impl<'a, R: Protocol> ReplicaContext<'a, R> {
         cx.replies
     }
 
-    /// For a node with several roles: calls `act` with the context of the role `Q`. Returns the IDs of the requests
-    /// that were answered during the call.
+    /// Lets a node that plays several roles, such as proposer and replica, run one of them: calls `act` with a context
+    /// for the role `Q`. Returns the IDs of the requests that were answered during the call.
     pub(crate) fn as_role<Q: Protocol<Message = R::Message, Timer = R::Timer>>(
         &mut self,
         act: impl FnOnce(&mut ReplicaContext<'_, Q>),

@@ -87,7 +87,7 @@ pub const KEEPS_TAG: Mark = Mark("repeated write: continues with the same tag");
 /// An update was not stored, because its tag is older.
 pub const HAS_NEWER: Mark = Mark("keeps its newer value");
 
-/// After how many records the journal is usually replaced with a checkpoint.
+/// The minimum number of journal records between checkpoints, unless the `limits` option lowers it.
 const CHECKPOINT_AFTER_RECORDS: u32 = 64;
 
 /// The configuration with which a replica boots.
@@ -120,6 +120,7 @@ pub struct Abd {
     rounds: u32,
 }
 
+/// A client's request that this replica is coordinating.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 struct QuorumOperation {
     request: Arc<Request>,
@@ -160,8 +161,9 @@ impl Process for Abd {
     fn on_request(&mut self, request: Request, cx: &mut Context<'_, Self>) {
         let request = &Arc::new(request);
         let id = request.id;
-        let subject = u64::from(id.sequence);
+        let sequence = u64::from(id.sequence);
 
+        // A retried write must keep its tag. With a newer one, it could overwrite a write that came in between.
         let mut earlier_tag = None;
         if self.dedupe {
             let running = self
@@ -171,28 +173,28 @@ impl Process for Abd {
             if running == Some(id) {
                 return;
             }
-            let last_write = self.registers.last_tag_of(id.client);
-            if running > Some(id) || last_write.is_some_and(|(sequence, _)| sequence > id.sequence) {
-                return cx.mark(OUTDATED, subject);
+            let last_write = self.registers.last_write_of(id.client);
+            if running > Some(id) || last_write.is_some_and(|write| write.sequence > id.sequence) {
+                return cx.mark(OUTDATED, sequence);
             }
             earlier_tag = last_write
-                .filter(|(sequence, _)| *sequence == id.sequence)
-                .map(|(_, tag)| tag);
+                .filter(|write| write.sequence == id.sequence)
+                .map(|write| write.tag);
         }
 
         let Some(write) = as_write(&request.op) else {
             return match &request.op {
-                KVSOperation::Get(_) | KVSOperation::MGet(_) | KVSOperation::GetAll => self.query(request, cx),
+                KVSOperation::Get(_) | KVSOperation::MGet(_) | KVSOperation::GetAll => self.start_query(request, cx),
                 _ => self.reply(request, KVSResponse::UNSUPPORTED, cx),
             };
         };
         if let Some(tag) = earlier_tag {
-            cx.mark(KEEPS_TAG, subject);
-            self.update(request, [write.tagged(tag)].into(), cx);
+            cx.mark(KEEPS_TAG, sequence);
+            self.start_update(request, [write.tagged(tag)].into(), cx);
         } else if cx.rule(Rule::WriteAsksFirst, true) {
-            self.query(request, cx);
+            self.start_query(request, cx);
         } else {
-            self.choose_tag(request, write, None, cx);
+            self.tag_and_write(request, write, None, cx);
         }
     }
 
@@ -204,7 +206,7 @@ impl Process for Abd {
             }
             Message::QueryReply { round, entries } => self.on_query_reply(from, round, entries, cx),
             Message::Update { round, entries, .. } => {
-                self.store(&entries, cx);
+                self.store_newer(&entries, cx);
                 cx.durably().send(from, Message::UpdateAck { round });
             }
             Message::UpdateAck { round } => self.on_update_ack(from, round, cx),
@@ -269,7 +271,7 @@ impl Abd {
     }
 
     /// Changes the registers, in memory and on disk.
-    fn write(&mut self, record: &Record, cx: &mut Context<'_, Self>) {
+    fn persist(&mut self, record: &Record, cx: &mut Context<'_, Self>) {
         self.registers.apply(record);
         self.journal.append(cx.disk(), record);
         if self
@@ -281,15 +283,15 @@ impl Abd {
     }
 
     /// Stores the values whose tags are newer.
-    fn store(&mut self, entries: &[Register], cx: &mut Context<'_, Self>) {
+    fn store_newer(&mut self, entries: &[Register], cx: &mut Context<'_, Self>) {
         for entry in entries {
             match self.tags().get(&entry.key) {
                 Some(tag) if *tag > entry.tag => cx.mark(HAS_NEWER, tag.number),
                 Some(tag) if *tag == entry.tag => {}
-                _ => self.write(
+                _ => self.persist(
                     &Record {
                         entry: entry.clone(),
-                        given_to: None,
+                        coordinated_write: None,
                     },
                     cx,
                 ),
@@ -298,12 +300,14 @@ impl Abd {
     }
 
     /// Starts the first phase: asks for the newest tags and values.
-    fn query(&mut self, request: &Arc<Request>, cx: &mut Context<'_, Self>) {
+    fn start_query(&mut self, request: &Arc<Request>, cx: &mut Context<'_, Self>) {
         let round = self.start_phase(request, QuorumPhase::Query(SortedMap::new()), cx);
         let own_entries = self.registers.entries(requested_keys(&request.op).as_deref());
         self.on_query_reply(self.me, round, own_entries, cx);
     }
 
+    /// Counts a reply to the first phase, unless that phase is over. With a read quorum, a write goes on to the second
+    /// phase, and a read is answered or first writes its value back.
     fn on_query_reply(&mut self, from: NodeId, round: Round, entries: RegisterList, cx: &mut Context<'_, Self>) {
         let Some(QuorumOperation {
             request,
@@ -323,22 +327,24 @@ impl Abd {
         let replies = core::mem::take(replies);
         let newest = newest_entries(&replies);
         if let Some(write) = as_write(&request.op) {
-            return self.choose_tag(&request, write, newest.first().map(|entry| entry.tag), cx);
+            return self.tag_and_write(&request, write, newest.first().map(|entry| entry.tag), cx);
         }
 
         // A read may only return a value that a write quorum has. Otherwise a later read could return an older value.
         let up_to_date = replies.values().filter(|entries| **entries == newest).count();
         if cx.rule(Rule::ReadWritesBack, up_to_date < quorums.write as usize) {
             cx.mark(WRITES_BACK, u64::from(request.id.sequence));
-            self.update(&request, newest, cx);
+            self.start_update(&request, newest, cx);
         } else {
             self.reply(&request, response_for(&request.op, &newest), cx);
         }
     }
 
-    /// Gives a write a tag above `newest` and above this replica's tag for the key, which covers the earlier writes
-    /// that it has coordinated.
-    fn choose_tag(
+    /// Chooses the tag of a write, and starts the second phase.
+    ///
+    /// The tag is above `newest`, the highest one that the first phase found. It is also above this replica's current
+    /// tag for the key, so that two concurrent writes that it coordinates can't get the same tag.
+    fn tag_and_write(
         &mut self,
         request: &Arc<Request>,
         write: UntaggedWrite<'_>,
@@ -351,19 +357,19 @@ impl Abd {
             replica: self.me,
         };
         let entry = write.tagged(tag);
-        self.write(
+        self.persist(
             &Record {
                 entry: entry.clone(),
-                given_to: Some(request.id),
+                coordinated_write: Some(request.id),
             },
             cx,
         );
-        self.update(request, [entry].into(), cx);
+        self.start_update(request, [entry].into(), cx);
     }
 
     /// Starts the second phase: stores values at a majority.
-    fn update(&mut self, request: &Arc<Request>, entries: RegisterList, cx: &mut Context<'_, Self>) {
-        self.store(&entries, cx);
+    fn start_update(&mut self, request: &Arc<Request>, entries: RegisterList, cx: &mut Context<'_, Self>) {
+        self.store_newer(&entries, cx);
         let round = self.start_phase(request, QuorumPhase::Update(entries, SortedSet::new()), cx);
         self.on_update_ack(self.me, round, cx);
     }
@@ -536,6 +542,7 @@ fn response_for(op: &KVSOperation, entries: &[Register]) -> KVSResponse {
             context: Default::default(),
         },
         KVSOperation::MGet(keys) => KVSResponse::Items(keys.iter().map(key_entry).collect()),
+        // `GetAll` is the only other operation that `on_request` accepts.
         _ => {
             let items = entries
                 .iter()

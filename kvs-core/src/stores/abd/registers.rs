@@ -17,7 +17,15 @@ pub(super) struct Record {
     pub(super) entry: Register,
     /// The client's write for which this replica chose the tag, if it was the coordinator. This shares a record with
     /// the value, because if a crash lost only the value, another write could get the same tag.
-    pub(super) given_to: Option<RequestId>,
+    pub(super) coordinated_write: Option<RequestId>,
+}
+
+/// The tag that this replica chose for a client's write. A retry of the write must get the same tag.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct LastWrite {
+    /// The sequence number of the client's request.
+    pub(super) sequence: u32,
+    pub(super) tag: Tag,
 }
 
 /// The newest value of each key, with its tag.
@@ -26,15 +34,15 @@ pub(super) struct Registers {
     values: KVSCore,
     /// The tag of each key. Deleted keys keep their tags, so that a delayed update can't bring an old value back.
     tags: SortedMap<Key, Tag>,
-    /// For each client, the sequence number and the tag of its last write that this replica coordinated.
-    given: SortedMap<ClientId, (u32, Tag)>,
+    /// Each client's last write that this replica coordinated.
+    last_writes: SortedMap<ClientId, LastWrite>,
 }
 
 impl Registers {
     pub(super) fn apply(&mut self, record: &Record) {
         let Record {
             entry: Register { key, tag, value },
-            given_to,
+            coordinated_write,
         } = record;
         let command = match value {
             Some(value) => KVSOperation::Put(key.clone(), value.clone()),
@@ -42,8 +50,14 @@ impl Registers {
         };
         self.values.apply_command(&command);
         self.tags.insert(key.clone(), *tag);
-        if let Some(id) = given_to {
-            self.given.insert(id.client, (id.sequence, *tag));
+        if let Some(id) = coordinated_write {
+            self.last_writes.insert(
+                id.client,
+                LastWrite {
+                    sequence: id.sequence,
+                    tag: *tag,
+                },
+            );
         }
     }
 
@@ -55,9 +69,9 @@ impl Registers {
         &self.tags
     }
 
-    /// Returns the sequence number and the tag of the client's last write that this replica coordinated.
-    pub(super) fn last_tag_of(&self, client: ClientId) -> Option<(u32, Tag)> {
-        self.given.get(&client).copied()
+    /// Returns the client's last write that this replica coordinated.
+    pub(super) fn last_write_of(&self, client: ClientId) -> Option<LastWrite> {
+        self.last_writes.get(&client).copied()
     }
 
     /// Returns the registers of `keys`, or all registers if `keys` is `None`.

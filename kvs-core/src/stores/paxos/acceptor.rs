@@ -62,7 +62,7 @@ impl Durable {
 
     /// Returns what every journal record repeats, so that it survives damage to other records: the two parts of the
     /// promised ballot, and [`next_slot`](Self::next_slot).
-    fn promise(&self) -> [u64; 3] {
+    fn hard_state(&self) -> [u64; 3] {
         [
             self.promised.num.into(),
             self.promised.proposer_id.into(),
@@ -166,11 +166,12 @@ impl Acceptor {
     /// Recovers the promises and votes from the journal. If the journal is so damaged that even the promised ballot is
     /// lost, the acceptor refuses to start.
     pub(super) fn on_boot(&mut self, cx: &mut Context<'_, Self>) {
+        // With this safety rule switched off, a restarted acceptor has forgotten everything.
         if cx.incarnation() > 0 && !cx.rule(Rule::AcceptorJournal, true) {
             return;
         }
 
-        let (recovered, salvaged_promise) = match self.journal.recover(cx.disk()) {
+        let (recovered, salvaged_hard_state) = match self.journal.recover(cx.disk()) {
             Ok(recovered) => (recovered, None),
             Err(damaged) => match damaged.promise {
                 Some(promise) => (damaged.before, Some(promise)),
@@ -183,7 +184,9 @@ impl Acceptor {
             self.durable.apply(record);
         }
 
-        if let Some([num, proposer_id, next_slot]) = salvaged_promise {
+        // The journal is damaged, but a copy of `Durable::hard_state` has survived. So the acceptor can keep its
+        // promise, and knows in which slots it may have lost votes.
+        if let Some([num, proposer_id, next_slot]) = salvaged_hard_state {
             self.durable.promised = Ballot {
                 num: u32::try_from(num).unwrap_or(u32::MAX),
                 proposer_id: u32::try_from(proposer_id).unwrap_or(u32::MAX),
@@ -328,7 +331,7 @@ impl Acceptor {
     fn persist(&mut self, record: &Record, cx: &mut Context<'_, Self>) {
         self.durable.apply(record.clone());
         if self.config.rules.is_on(Rule::AcceptorJournal) {
-            self.journal.promise(self.durable.promise());
+            self.journal.promise(self.durable.hard_state());
             self.journal.append(cx.disk(), record);
         }
 
@@ -342,7 +345,7 @@ impl Acceptor {
 
     fn checkpoint(&mut self, cx: &mut Context<'_, Self>) {
         if self.config.rules.is_on(Rule::AcceptorJournal) {
-            self.journal.promise(self.durable.promise());
+            self.journal.promise(self.durable.hard_state());
             self.journal.checkpoint(cx.disk(), &self.durable);
         }
     }

@@ -87,7 +87,7 @@ impl AgreementProgress for AllRoles {
             .log
             .into_iter()
             .flatten()
-            .chain(self.acceptor.entries_from(self.replica.end()));
+            .chain(self.acceptor.entries_from(self.replica.chosen_end()));
         ServerStatus {
             log: Some(Box::new(log)),
             next_to_apply: replica.next_to_apply,
@@ -96,7 +96,7 @@ impl AgreementProgress for AllRoles {
     }
 
     fn applied(&self) -> Option<u64> {
-        Some(self.replica.applied())
+        Some(self.replica.next_slot())
     }
 }
 

@@ -43,7 +43,7 @@ pub(super) struct PaxosInvariants {
     promised: SortedMap<NodeId, Ballot>,
     /// The acceptors that have promised each ballot in phase 1.
     supporters: SortedMap<Ballot, SortedSet<NodeId>>,
-    /// The highest ballot that each acceptor knew after its last step.
+    /// The ballot that each acceptor had promised after its last step, whether or not it has told anyone.
     last_promised: PreviousStates<Ballot>,
     /// The proposed command for each slot and ballot. This is a tree because each new ballot inserts in the middle.
     proposed: BTreeMap<(u64, Ballot), LogCommand>,

@@ -49,11 +49,11 @@ struct Proposal {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
 struct ReplicaProgress {
     /// The first slot that the replica has not executed.
-    slot_out: u64,
+    next_slot: u64,
     /// The first slot that the replica's snapshot on disk does not cover.
-    snapshot: u64,
+    snapshot_slot: u64,
     /// The commit index at the last heartbeat. The replica should have executed all slots before it by now.
-    owed: u64,
+    expected_slot: u64,
 }
 
 /// A read that bypasses the log, and waits for confirmation that this proposer still leads.
@@ -74,7 +74,7 @@ struct Leases {
     /// The number of the latest lease request.
     round: u32,
     /// When the leader sent the latest lease request.
-    asked: Instant,
+    requested_at: Instant,
     /// The acceptors that have granted the latest request.
     grants: Votes,
     /// When the leader stops trusting its lease. None until a majority has granted one.
@@ -95,7 +95,7 @@ pub(super) struct Leader {
     commit: u64,
     /// The first slot after those that earlier leaders may have used. Once `commit` has passed it, this leader knows
     /// all commands that were chosen before it led.
-    own_slot: u64,
+    first_own_slot: u64,
     /// Requests that wait for room in the window of open slots.
     queue: VecDeque<Arc<Request>>,
     reads: SortedMap<Sender, Read>,
@@ -104,14 +104,15 @@ pub(super) struct Leader {
     /// Enough replicas have snapshots of all slots before this one, so acceptors may delete those slots.
     truncated: u64,
     /// Whether the resend timer is set.
-    is_resending: bool,
+    is_resend_timer_set: bool,
     /// The value of `next_slot` when the resend timer last fired. Only earlier slots are old enough to be resent.
-    looked_at: u64,
+    resend_before: u64,
     /// The round-robin position that picks the replica for the next read.
-    turn: u32,
+    replica_cursor: u32,
 }
 
 impl Leader {
+    /// Creates the leader of `ballot`. All slots before `first` are already chosen and truncated.
     pub(super) fn new(config: Arc<PaxosConfig>, cluster: Arc<PaxosNodes>, ballot: Ballot, first: u64) -> Self {
         let replicas = cluster
             .replicas
@@ -126,20 +127,20 @@ impl Leader {
             log: SortedMap::new(),
             next_slot: first,
             commit: first,
-            own_slot: first,
+            first_own_slot: first,
             queue: VecDeque::new(),
             reads: SortedMap::new(),
             replicas,
             leases: Leases {
                 round: 0,
-                asked: Instant::START,
+                requested_at: Instant::START,
                 grants,
                 until: None,
             },
             truncated: first,
-            is_resending: false,
-            looked_at: 0,
-            turn: 0,
+            is_resend_timer_set: false,
+            resend_before: 0,
+            replica_cursor: 0,
         }
     }
 
@@ -149,7 +150,7 @@ impl Leader {
 
     /// Whether the leader knows all commands that were chosen before it led.
     pub(super) fn has_recovered_log(&self) -> bool {
-        self.commit > self.own_slot
+        self.commit > self.first_own_slot
     }
 
     /// Whether the leader holds a lease: a majority of acceptors follows no one else for now. `now` is this node's
@@ -165,22 +166,22 @@ impl Leader {
     // ---- phase 2
 
     /// Proposes a command that an acceptor may have accepted in an earlier ballot, or a no-op that fills a gap.
-    pub(super) fn propose(&mut self, slot: u64, command: LogCommand, cx: &mut Context<'_, Proposer>) {
+    pub(super) fn propose_recovered(&mut self, slot: u64, command: LogCommand, cx: &mut Context<'_, Proposer>) {
         if command == LogCommand::Noop {
             cx.mark(FILLED, slot);
         }
         self.send_p2a(slot, command, cx);
     }
 
-    /// Skips a slot without a proposal.
+    /// Leaves a slot of an earlier leader without a proposal. This happens only with unsafe options.
     pub(super) fn skip_slot(&mut self, slot: u64) {
         self.next_slot = self.next_slot.max(slot + 1);
     }
 
     /// Proposes a no-op after the slots of earlier leaders. Reads wait until it is committed.
     pub(super) fn propose_first_noop(&mut self, cx: &mut Context<'_, Proposer>) {
-        self.own_slot = self.next_slot;
-        self.send_p2a(self.own_slot, LogCommand::Noop, cx);
+        self.first_own_slot = self.next_slot;
+        self.send_p2a(self.first_own_slot, LogCommand::Noop, cx);
     }
 
     fn send_p2a(&mut self, slot: u64, command: LogCommand, cx: &mut Context<'_, Proposer>) {
@@ -202,7 +203,7 @@ impl Leader {
             },
         );
         self.next_slot = self.next_slot.max(slot + 1);
-        self.resend_later(cx);
+        self.set_resend_timer(cx);
     }
 
     /// Queues a request for the next free slot. Ignores it if it is queued or proposed already.
@@ -248,6 +249,7 @@ impl Leader {
         cx: &mut Context<'_, Proposer>,
     ) {
         if truncated > slot {
+            // This is not a vote: the slot was chosen long ago, and the acceptor has deleted it.
             self.skip_to(truncated, cx);
             return;
         }
@@ -303,17 +305,17 @@ impl Leader {
         }
     }
 
-    fn resend_later(&mut self, cx: &mut Context<'_, Proposer>) {
-        if !self.is_resending {
-            self.is_resending = true;
+    fn set_resend_timer(&mut self, cx: &mut Context<'_, Proposer>) {
+        if !self.is_resend_timer_set {
+            self.is_resend_timer_set = true;
             cx.set_timer(Timer::Resend, self.config.resend_after());
         }
     }
 
     /// Resends proposals that were already open at the last resend, and all open reads.
     pub(super) fn on_resend(&mut self, cx: &mut Context<'_, Proposer>) {
-        self.is_resending = false;
-        let open = self.log.range(self.commit..self.looked_at.max(self.commit));
+        self.is_resend_timer_set = false;
+        let open = self.log.range(self.commit..self.resend_before.max(self.commit));
         for (slot, proposal) in open.filter(|(_, proposal)| !proposal.is_chosen) {
             for acceptor in self.missing_voters(&proposal.votes) {
                 let proposal = P2a {
@@ -333,9 +335,9 @@ impl Leader {
             }
         }
 
-        self.looked_at = self.next_slot;
+        self.resend_before = self.next_slot;
         if self.commit < self.next_slot || !self.reads.is_empty() {
-            self.resend_later(cx);
+            self.set_resend_timer(cx);
         }
     }
 
@@ -375,7 +377,7 @@ impl Leader {
 
     fn renew_lease(&mut self, cx: &mut Context<'_, Proposer>) {
         self.leases.round += 1;
-        self.leases.asked = cx.now();
+        self.leases.requested_at = cx.now();
         self.leases.grants = Votes::new(self.config.counted);
         for acceptor in self.cluster.acceptors.iter() {
             cx.send(
@@ -392,7 +394,9 @@ impl Leader {
     fn resend_chosen(&mut self, cx: &mut Context<'_, Proposer>) {
         let limit = self.config.limits.records(RESENT_AT_ONCE) as usize;
         for (replica, progress) in self.replicas.iter_mut() {
-            let missing = self.log.range(progress.slot_out..progress.owed.max(progress.slot_out));
+            let missing = self
+                .log
+                .range(progress.next_slot..progress.expected_slot.max(progress.next_slot));
             for (slot, proposal) in missing.filter(|(_, proposal)| proposal.is_chosen).take(limit) {
                 cx.send(
                     *replica,
@@ -402,26 +406,33 @@ impl Leader {
                     },
                 );
             }
-            progress.owed = self.commit;
+            progress.expected_slot = self.commit;
         }
     }
 
     /// Records a replica's progress, and truncates the slots that enough replicas now have in snapshots.
-    pub(super) fn on_applied(&mut self, from: NodeId, slot_out: u64, snapshot: u64, cx: &mut Context<'_, Proposer>) {
+    pub(super) fn on_applied(
+        &mut self,
+        from: NodeId,
+        next_slot: u64,
+        snapshot_slot: u64,
+        cx: &mut Context<'_, Proposer>,
+    ) {
         let Some(progress) = self.replicas.get_mut(&from) else {
             return;
         };
         // A replica that crashed may have executed less than it reported before.
-        progress.slot_out = slot_out;
-        progress.snapshot = progress.snapshot.max(snapshot);
+        progress.next_slot = next_slot;
+        progress.snapshot_slot = progress.snapshot_slot.max(snapshot_slot);
 
-        let mut snapshots: Vec<u64> = self.replicas.values().map(|progress| progress.snapshot).collect();
-        snapshots.sort_unstable();
+        // Find the highest slot that the snapshots of `copies_needed` replicas have reached.
+        let mut snapshot_slots: Vec<u64> = self.replicas.values().map(|progress| progress.snapshot_slot).collect();
+        snapshot_slots.sort_unstable();
         let copies_needed = match self.config.truncates_at {
             TruncatesAt::Quorum => self.config.f as usize + 1,
             TruncatesAt::One => 1,
         };
-        let upto = snapshots
+        let upto = snapshot_slots
             .into_iter()
             .nth_back(copies_needed - 1)
             .unwrap_or(0)
@@ -485,8 +496,8 @@ impl Leader {
         }
     }
 
-    /// Fixes the slots that a waiting read must see. Then asks the acceptors whether this proposer still leads, unless
-    /// a lease guarantees that.
+    /// Records the current commit index as the part of the log that a waiting read must see. Then asks the acceptors
+    /// whether this proposer still leads, unless a lease guarantees that.
     fn begin_read(&mut self, sender: Sender, cx: &mut Context<'_, Proposer>) {
         let has_lease = self.has_lease(cx.now());
         let Some(read) = self.reads.get_mut(&sender) else {
@@ -505,7 +516,7 @@ impl Leader {
         for acceptor in self.cluster.acceptors.iter() {
             cx.send(*acceptor, Message::ReadIndex { id: read.request.id });
         }
-        self.resend_later(cx);
+        self.set_resend_timer(cx);
     }
 
     /// Counts an acceptor's reply to a read. If `f + 1` acceptors had promised no higher ballot when they replied, no
@@ -547,7 +558,7 @@ impl Leader {
         if self.cluster.replicas.contains(&proxy) {
             // A server with all roles answers its clients from its own replica.
             cx.send(proxy, Message::ReadAt { slot, request });
-        } else if let Some(replica) = super::next_in_turn(&self.cluster.replicas, &mut self.turn) {
+        } else if let Some(replica) = super::next_round_robin(&self.cluster.replicas, &mut self.replica_cursor) {
             cx.send(replica, Message::ReadAt { slot, request });
         }
     }
@@ -562,7 +573,7 @@ impl Leader {
         let grants = self.leases.grants.add(from);
         if grants > self.config.f {
             let trusted = Span::from_us(self.config.lease.as_us() / 10 * TRUSTED_LEASE_TENTHS);
-            self.leases.until = Some(self.leases.asked + trusted);
+            self.leases.until = Some(self.leases.requested_at + trusted);
         }
     }
 

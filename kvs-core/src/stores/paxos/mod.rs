@@ -24,13 +24,13 @@
 
 mod acceptor;
 mod all_roles;
-mod enforcer;
 mod invariants;
 mod leader;
 mod message;
 mod options;
 mod proposer;
 mod proxy;
+mod reorder_buffer;
 mod replica;
 mod store;
 
@@ -38,7 +38,6 @@ use alloc::sync::Arc;
 
 pub use acceptor::{Acceptor, LEASED, LOST_VOTES, STALE_BALLOT};
 pub use all_roles::AllRoles;
-pub use enforcer::SlotOrderEnforcer;
 use kvs_process::process::NodeId;
 use kvs_process::status::Ballot;
 pub use leader::{FILLED, NO_LEASE, QUEUED, STALE_VOTE};
@@ -46,6 +45,7 @@ pub use message::{LogValue, Message, P2a, Timer};
 pub use options::{Adopts, GapBuffer, PaxosConfig, PaxosNodes, PaxosRole, Reproposes, Roles, Rule, TruncatesAt};
 pub use proposer::{LEADS, Proposer, STEPPED_DOWN};
 pub use proxy::Proxy;
+pub use reorder_buffer::ReorderBuffer;
 pub use replica::{ASKED, BEHIND, CAUGHT_UP, CHECKPOINT, LOST_SNAPSHOT, Replica};
 
 pub use self::store::store;
@@ -57,10 +57,10 @@ pub struct PaxosGroup {
     cluster: Arc<PaxosNodes>,
 }
 
-/// Returns the next node in round-robin order, and advances `turn`. None if there are no nodes.
-fn next_in_turn(nodes: &[NodeId], turn: &mut u32) -> Option<NodeId> {
+/// Returns the next node in round-robin order, and advances `cursor`. None if there are no nodes.
+fn next_round_robin(nodes: &[NodeId], cursor: &mut u32) -> Option<NodeId> {
     let count = u32::try_from(nodes.len()).ok().filter(|count| *count > 0)?;
-    let node = nodes[(*turn % count) as usize];
-    *turn = turn.wrapping_add(1);
+    let node = nodes[(*cursor % count) as usize];
+    *cursor = cursor.wrapping_add(1);
     Some(node)
 }

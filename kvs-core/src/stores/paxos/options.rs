@@ -30,8 +30,7 @@ options! {
         #[option(CLUSTER.named("f", "Tolerated failures").between(1, 2))]
         pub f: u32 = 1,
         /// How many servers store a copy of each key.
-        // At least `f + 1`.
-        // With shards, it equals the number of replicas of each shard.
+        // Must be at least `f + 1`. In a sharded store, this counts the replicas of one shard.
         #[option(CLUSTER.named("replicas", "Replicas").between(1, 1_000).needs(Needs::NoGroups).only_with(SEPARATE))]
         pub replicas: u32 = 3,
         /// How many nodes can become leader. Only one leads at a time.

@@ -79,19 +79,19 @@ pub struct Proposer {
 
     // On disk.
     /// The number of the proposer's last ballot, kept so that it never uses a ballot twice.
-    max_num: u32,
+    last_ballot_num: u32,
     journal: Journal<u32, (), 1>,
 
     // In memory.
     /// The proposer's last ballot.
     ballot: Ballot,
     /// The highest ballot it has seen.
-    seen: Ballot,
+    highest_ballot: Ballot,
     phase: ProposerPhase,
     /// Whether a heartbeat has arrived since the last check.
-    has_heard: bool,
+    has_heartbeat: bool,
     /// How many of its attempts were preempted since it last heard a heartbeat or led.
-    attempts: u32,
+    failed_elections: u32,
     /// Enough replicas have snapshots of all slots before this one, so acceptors may delete those slots.
     truncated: u64,
 }
@@ -159,7 +159,7 @@ impl Process for Proposer {
 
     fn on_timer(&mut self, timer: Timer, cx: &mut Context<'_, Self>) {
         match timer {
-            Timer::CheckIAmLeader => self.on_check(cx),
+            Timer::CheckIAmLeader => self.on_heartbeat_check(cx),
             Timer::SendIAmLeader => self.with_leader(cx, Leader::on_send_i_am_leader),
             Timer::Resend => self.on_resend(cx),
             _ => debug_assert!(false, "{timer:?} is a timer of another role"),
@@ -168,7 +168,7 @@ impl Process for Proposer {
 
     fn status(&self) -> ServerStatus<'_> {
         let (role, ballot) = match &self.phase {
-            ProposerPhase::Follower => (ServerRole::Follower, self.seen),
+            ProposerPhase::Follower => (ServerRole::Follower, self.highest_ballot),
             ProposerPhase::Prepare(_) => (ServerRole::Candidate, self.ballot),
             ProposerPhase::Lead(_) => (ServerRole::Leader, self.ballot),
         };
@@ -176,12 +176,13 @@ impl Process for Proposer {
             ProposerPhase::Prepare(prepare) => Some((prepare.votes.count(), self.config.f + 1)),
             ProposerPhase::Follower | ProposerPhase::Lead(_) => None,
         };
-        let longest = self.config.i_am_leader_check_timeout.saturating_mul(2) + self.config.stagger(self.proposer_id);
+        let longest_timeout =
+            self.config.i_am_leader_check_timeout.saturating_mul(2) + self.config.stagger(self.proposer_id);
         ServerStatus {
             term: ballot.as_term(),
             log: self.leader().map(Leader::entries),
             votes,
-            timer: (role == ServerRole::Follower).then(|| (Timer::CheckIAmLeader.into(), longest)),
+            timer: (role == ServerRole::Follower).then(|| (Timer::CheckIAmLeader.into(), longest_timeout)),
             ..ServerStatus::new(role)
         }
     }
@@ -207,25 +208,26 @@ impl Proposer {
             config: config.clone(),
             cluster: cluster.clone(),
             proposer_id: u32::try_from(index + 1).unwrap_or(u32::MAX),
-            max_num: 0,
+            last_ballot_num: 0,
             journal: Journal::with_prefix("journal-ballot-"),
             ballot: Ballot::default(),
-            seen: Ballot::default(),
+            highest_ballot: Ballot::default(),
             phase: ProposerPhase::Follower,
-            has_heard: false,
-            attempts: 0,
+            has_heartbeat: false,
+            failed_elections: 0,
             truncated: 0,
         }
     }
 
-    /// In a new store the first proposer tries to lead at once. All others first wait for a heartbeat.
+    /// Recovers the last ballot number. In a new store, the first proposer then tries to lead at once. In every other
+    /// case, the proposer first waits for a heartbeat.
     pub(super) fn on_boot(&mut self, cx: &mut Context<'_, Self>) {
         if self.config.rules.is_on(Rule::BallotJournal) {
-            self.max_num = match self.journal.recover(cx.disk()) {
-                Ok(recovered) => recovered.map_or(0, |(max_num, _)| max_num),
+            self.last_ballot_num = match self.journal.recover(cx.disk()) {
+                Ok(recovered) => recovered.map_or(0, |(num, _)| num),
                 // The journal keeps a second copy of the number, which may have survived the damage.
-                Err(damaged) => match damaged.promise.and_then(|[max_num]| u32::try_from(max_num).ok()) {
-                    Some(max_num) => max_num,
+                Err(damaged) => match damaged.promise.and_then(|[num]| u32::try_from(num).ok()) {
+                    Some(num) => num,
                     None => return cx.refuse_to_start(damaged.fault),
                 },
             };
@@ -240,17 +242,17 @@ impl Proposer {
     }
 
     fn persist_ballot(&mut self, cx: &mut Context<'_, Self>) {
-        self.journal.promise([self.max_num.into()]);
-        self.journal.checkpoint(cx.disk(), &self.max_num);
+        self.journal.promise([self.last_ballot_num.into()]);
+        self.journal.checkpoint(cx.disk(), &self.last_ballot_num);
     }
 
     /// Sets the timer that checks for a heartbeat. Its length varies, so that proposers rarely compete for the lead.
     fn await_heartbeat(&mut self, cx: &mut Context<'_, Self>) {
-        self.has_heard = false;
+        self.has_heartbeat = false;
 
         let timeout = self.config.i_am_leader_check_timeout;
         let jitter_us = timeout.as_us() * u64::from(cx.random_below(JITTER_STEPS)) / u64::from(JITTER_STEPS);
-        let backoff = Span::from_us(jitter_us << self.attempts.min(DOUBLINGS_MAX));
+        let backoff = Span::from_us(jitter_us << self.failed_elections.min(DOUBLINGS_MAX));
         cx.set_timer(
             Timer::CheckIAmLeader,
             timeout + self.config.stagger(self.proposer_id) + backoff,
@@ -258,12 +260,12 @@ impl Proposer {
     }
 
     /// Tries to lead if no heartbeat has arrived since the last check.
-    fn on_check(&mut self, cx: &mut Context<'_, Self>) {
+    fn on_heartbeat_check(&mut self, cx: &mut Context<'_, Self>) {
         if !matches!(self.phase, ProposerPhase::Follower) {
             return;
         }
-        if self.has_heard {
-            self.attempts = 0;
+        if self.has_heartbeat {
+            self.failed_elections = 0;
             self.await_heartbeat(cx);
         } else {
             self.start_election(cx);
@@ -273,15 +275,15 @@ impl Proposer {
     // ---- phase 1
 
     fn start_election(&mut self, cx: &mut Context<'_, Self>) {
-        self.max_num = self.max_num.max(self.seen.num).saturating_add(1);
+        self.last_ballot_num = self.last_ballot_num.max(self.highest_ballot.num).saturating_add(1);
         if cx.rule(Rule::BallotJournal, true) {
             self.persist_ballot(cx);
         }
         self.ballot = Ballot {
-            num: self.max_num,
+            num: self.last_ballot_num,
             proposer_id: self.proposer_id,
         };
-        self.seen = self.seen.max(self.ballot);
+        self.highest_ballot = self.highest_ballot.max(self.ballot);
 
         let votes = Votes::new(self.config.counted);
         self.phase = ProposerPhase::Prepare(Prepare {
@@ -362,13 +364,13 @@ impl Proposer {
         ));
         for slot in first..next {
             match self.command_to_adopt(slot, &promises, cx) {
-                Some(command) => leader.propose(slot, command, cx),
+                Some(command) => leader.propose_recovered(slot, command, cx),
                 None => leader.skip_slot(slot),
             }
         }
         leader.propose_first_noop(cx);
         leader.on_send_i_am_leader(cx);
-        self.attempts = 0;
+        self.failed_elections = 0;
         self.phase = ProposerPhase::Lead(leader);
     }
 
@@ -384,6 +386,8 @@ impl Proposer {
             .values()
             .filter_map(|promise| promise.accepted_in(slot))
             .collect();
+        // `WhatLooksOpen` is a deliberate bug: it skips a command that a majority reports, although the replicas may
+        // never have learned of it.
         let count_reports = |value: &LogValue| reported.iter().filter(|other| other.value == value.value).count();
         let looks_chosen = reported
             .iter()
@@ -405,7 +409,8 @@ impl Proposer {
 
     // ---- leading
 
-    /// Calls `act` with the leader state, if this proposer leads.
+    /// Calls `act` with the leader state, if this proposer leads. Also copies how far the leader has truncated the log,
+    /// because the leader state is dropped on stepping down, and the next election starts from that slot.
     fn with_leader(&mut self, cx: &mut Context<'_, Self>, act: impl FnOnce(&mut Leader, &mut Context<'_, Self>)) {
         if let ProposerPhase::Lead(leader) = &mut self.phase {
             act(leader, cx);
@@ -429,7 +434,7 @@ impl Proposer {
                     from,
                     Message::NotLeader {
                         id: request.id,
-                        ballot: self.seen,
+                        ballot: self.highest_ballot,
                     },
                 );
             }
@@ -449,22 +454,22 @@ impl Proposer {
     fn on_i_am_leader(&mut self, ballot: Ballot, cx: &mut Context<'_, Self>) {
         self.observe_ballot(ballot, cx);
         // Heartbeats of a leader that has been replaced must not delay an election.
-        if ballot >= self.seen {
-            self.has_heard = true;
+        if ballot >= self.highest_ballot {
+            self.has_heartbeat = true;
         }
     }
 
     /// Records a ballot. Steps down if it is higher than the proposer's own; without `backoff`, tries to lead again at
     /// once.
     fn observe_ballot(&mut self, ballot: Ballot, cx: &mut Context<'_, Self>) {
-        self.seen = self.seen.max(ballot);
+        self.highest_ballot = self.highest_ballot.max(ballot);
         if ballot <= self.ballot || matches!(self.phase, ProposerPhase::Follower) {
             return;
         }
 
         cx.mark(STEPPED_DOWN, u64::from(ballot.num));
         if matches!(self.phase, ProposerPhase::Prepare(_)) {
-            self.attempts = self.attempts.saturating_add(1);
+            self.failed_elections = self.failed_elections.saturating_add(1);
         }
         self.phase = ProposerPhase::Follower;
         cx.cancel_timer(Timer::SendIAmLeader);

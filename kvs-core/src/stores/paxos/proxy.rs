@@ -27,14 +27,14 @@ pub struct Proxy {
     /// The open request of each client; a client has one at a time.
     pending: SortedMap<Sender, Arc<Request>>,
     /// The highest ballot seen. Its proposer is assumed to lead.
-    leader: Ballot,
+    leader_ballot: Ballot,
     /// The offset from the assumed leader to the proposer that gets the requests. It is 0 until a timeout.
-    turn: u32,
-    /// How often the proxy has retried. Unlike `turn`, it is not reset when a proposer names a leader. So the search
-    /// does not start over if that leader is down.
-    tries: u32,
+    target_offset: u32,
+    /// How often the retry timer has moved on to another proposer. Unlike `target_offset`, this is not reset when a
+    /// proposer names a leader, so the search doesn't start over if that leader is down.
+    retries: u32,
     /// The round-robin position that picks the replica for the next local read.
-    reader: u32,
+    replica_cursor: u32,
 }
 
 impl Process for Proxy {
@@ -81,7 +81,7 @@ impl Process for Proxy {
 
     fn status(&self) -> ServerStatus<'_> {
         ServerStatus {
-            term: self.leader.as_term(),
+            term: self.leader_ballot.as_term(),
             ..ServerStatus::new(ServerRole::Proxy)
         }
     }
@@ -105,10 +105,10 @@ impl Proxy {
             config: group.config.clone(),
             cluster: group.cluster.clone(),
             pending: SortedMap::new(),
-            leader: Ballot::default(),
-            turn: 0,
-            tries: 0,
-            reader: 0,
+            leader_ballot: Ballot::default(),
+            target_offset: 0,
+            retries: 0,
+            replica_cursor: 0,
         }
     }
 
@@ -140,7 +140,8 @@ impl Proxy {
         let is_local_read = !request.op.is_write() && self.config.reads == ReadMode::Local;
         if !is_local_read {
             cx.send(self.target(), Message::Propose { request });
-        } else if let Some(replica) = super::next_in_turn(&self.cluster.replicas, &mut self.reader) {
+        } else if let Some(replica) = super::next_round_robin(&self.cluster.replicas, &mut self.replica_cursor) {
+            // With slot 0, the replica has no slots to wait for, and answers at once.
             cx.send(replica, Message::ReadAt { slot: 0, request });
         }
     }
@@ -148,19 +149,23 @@ impl Proxy {
     /// Returns the proposer that probably leads, or the next one after a timeout.
     fn target(&self) -> NodeId {
         let proposers = &self.cluster.proposers;
-        let index = self.leader.proposer_id.saturating_sub(1).wrapping_add(self.turn) as usize;
+        let index = self
+            .leader_ballot
+            .proposer_id
+            .saturating_sub(1)
+            .wrapping_add(self.target_offset) as usize;
         proposers[index % proposers.len()]
     }
 
     /// Sends requests to the proposer of this ballot from now on.
     fn follow(&mut self, ballot: Ballot) {
-        self.leader = ballot;
-        self.turn = 0;
+        self.leader_ballot = ballot;
+        self.target_offset = 0;
     }
 
     /// Handles the reply of a proposer that does not lead. It names the highest ballot that it has seen.
     fn on_not_leader(&mut self, from: NodeId, id: RequestId, ballot: Ballot, cx: &mut Context<'_, Self>) {
-        if ballot < self.leader {
+        if ballot < self.leader_ballot {
             return;
         }
         self.follow(ballot);
@@ -179,13 +184,13 @@ impl Proxy {
             return;
         }
 
-        self.tries = self.tries.wrapping_add(1);
-        let is_back_at_leader = (self.tries as usize).is_multiple_of(self.cluster.proposers.len());
-        if self.turn == 0 && is_back_at_leader {
+        self.retries = self.retries.wrapping_add(1);
+        let is_back_at_leader = (self.retries as usize).is_multiple_of(self.cluster.proposers.len());
+        if self.target_offset == 0 && is_back_at_leader {
             // The assumed leader was asked just now, because another proposer named it. Skip it.
-            self.tries = self.tries.wrapping_add(1);
+            self.retries = self.retries.wrapping_add(1);
         }
-        self.turn = self.tries;
+        self.target_offset = self.retries;
 
         self.forward_all(cx);
         cx.set_timer(Timer::ProxyRetry, self.config.i_am_leader_check_timeout);
@@ -193,7 +198,7 @@ impl Proxy {
 
     /// Handles a heartbeat that another role of this server has received. A new leader gets the open requests at once.
     pub(super) fn on_i_am_leader(&mut self, ballot: Ballot, cx: &mut Context<'_, Self>) {
-        if ballot > self.leader {
+        if ballot > self.leader_ballot {
             self.follow(ballot);
             self.forward_all(cx);
         }

@@ -1,8 +1,8 @@
 //! The replica of Multi-Paxos, which holds the data.
 //!
 //! The leader tells it which command was chosen for each slot of the log. These messages can be lost or reordered, so
-//! the replica buffers early slots, and asks the leader or another replica for missing ones. It writes only snapshots
-//! to disk: after a crash, it learns the later slots again.
+//! the replica buffers early slots, and asks the leader or another replica for missing ones. It doesn't write
+//! commands to disk, only an occasional [`Checkpoint`]: after a crash, it learns the later slots again.
 
 use alloc::boxed::Box;
 use alloc::sync::Arc;
@@ -20,7 +20,7 @@ use serde::{Deserialize, Serialize};
 
 use super::message::SLOTS_AT_ONCE;
 use super::options::LOST_ORDER;
-use super::{Ballot, GapBuffer, Message, PaxosConfig, PaxosGroup, PaxosNodes, Rule, SlotOrderEnforcer, Timer};
+use super::{Ballot, GapBuffer, Message, PaxosConfig, PaxosGroup, PaxosNodes, ReorderBuffer, Rule, Timer};
 use crate::consensus::{Agreement, AgreementProgress, ReplicaContext, ReplyRoute};
 use crate::storage::MachineSnapshot;
 
@@ -35,15 +35,23 @@ pub const LOST_SNAPSHOT: Mark = Mark("its snapshot is damaged: asks another repl
 /// A client contacted the replica directly; it forwards the request to the proxy.
 pub const ASKED: Mark = Mark("direct request: forwards it to the proxy");
 
-/// The prefix of the names of snapshot files.
+/// The prefix of the names of checkpoint files.
 const FILE_PREFIX: &str = "journal-snapshot-";
 
-/// A snapshot of the state after all slots before `slot_out`.
+/// What a replica keeps on disk: a snapshot of its state machine, and the place in the log where it was taken.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 struct Checkpoint {
     /// The first slot that has not been executed.
-    slot_out: u64,
+    next_slot: u64,
     machine: MachineSnapshot,
+}
+
+/// A read that has to wait until the replica has executed more of the log.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+struct WaitingRead {
+    /// The read must see the effects of all slots before this one.
+    slot: u64,
+    request: Arc<Request>,
 }
 
 /// A replica: executes the chosen commands in slot order and answers clients.
@@ -54,25 +62,26 @@ pub struct Replica {
     #[serde(skip)]
     cluster: Arc<PaxosNodes>,
 
-    // On disk: a snapshot of the machine.
-    snapshots: Journal<Checkpoint, ()>,
-    /// The first slot that the snapshot does not cover.
-    snapshot: u64,
+    // On disk.
+    journal: Journal<Checkpoint, ()>,
+    /// The first slot that the latest checkpoint does not cover.
+    checkpoint_slot: u64,
 
     // In memory.
-    enforcer: SlotOrderEnforcer,
-    /// The commands executed since the snapshot, for replicas that lack them.
+    /// Chosen commands that wait for earlier slots. The buffer also tracks which slot is executed next.
+    buffer: ReorderBuffer,
+    /// The commands executed since the latest checkpoint, kept for replicas that lack them.
     executed: SortedMap<u64, LogCommand>,
     /// The leader's commit index: all slots before it are chosen.
     commit: u64,
     /// The highest ballot in a heartbeat so far.
-    leader: Ballot,
-    /// Each client's waiting read, with the number of slots that must be executed before it is answered.
-    reads: SortedMap<Sender, (u64, Arc<Request>)>,
+    leader_ballot: Ballot,
+    /// The waiting read of each client.
+    reads: SortedMap<Sender, WaitingRead>,
     /// Whether the timer that checks for missing slots is set.
-    is_looking: bool,
+    is_gap_timer_set: bool,
     /// The round-robin position that picks the next node to ask for missing slots.
-    turn: u32,
+    peer_cursor: u32,
 }
 
 impl Protocol for Replica {
@@ -84,7 +93,7 @@ impl Agreement for Replica {
     fn step(&mut self, event: Event<Message, Timer>, cx: &mut ReplicaContext<'_, Self>) {
         match event {
             Event::Boot => self.on_boot(cx),
-            Event::Timer(Timer::Gap) => self.on_gap(cx),
+            Event::Timer(Timer::Gap) => self.on_gap_timer(cx),
             Event::Timer(_) => {}
             Event::Receive { from, message } => match message {
                 Message::Decide { slot, command } => self.on_decide(slot, command, cx),
@@ -139,29 +148,30 @@ impl AgreementProgress for Replica {
             .iter()
             .map(|(slot, command)| LogEntry::new(*slot, command, None, EntryState::Applied));
         let waiting = self
-            .enforcer
+            .buffer
             .waiting()
             .iter()
             .map(|(slot, command)| LogEntry::new(*slot, command, None, EntryState::Chosen));
-        let missing = self.enforcer.next();
-        let has_hole = self.enforcer.has_gap() && self.config.gap_buffer == GapBuffer::Kept;
+
+        // Show the missing slot as a hole in the log. The unsafe kinds of buffer don't know which slot that is.
+        let has_hole = self.buffer.has_gap() && self.config.gap_buffer == GapBuffer::Kept;
         let hole = has_hole.then_some(LogEntry {
-            index: missing,
+            index: self.next_slot(),
             command: None,
             term: None,
             state: EntryState::Hole,
         });
 
         ServerStatus {
-            term: self.leader.as_term(),
+            term: self.leader_ballot.as_term(),
             log: Some(Box::new(executed.chain(hole).chain(waiting))),
-            next_to_apply: missing,
+            next_to_apply: self.next_slot(),
             ..ServerStatus::new(ServerRole::Replica)
         }
     }
 
     fn applied(&self) -> Option<u64> {
-        Some(Self::applied(self))
+        Some(self.next_slot())
     }
 
     fn reply_route(&self) -> ReplyRoute<'_> {
@@ -172,92 +182,95 @@ impl AgreementProgress for Replica {
 impl Replica {
     /// Creates a replica that has not booted.
     pub(super) fn new(PaxosGroup { config, cluster }: &PaxosGroup) -> Self {
-        let enforcer = SlotOrderEnforcer::new(config.gap_buffer);
         Self {
             config: config.clone(),
             cluster: cluster.clone(),
-            snapshots: Journal::with_prefix(FILE_PREFIX),
-            snapshot: 0,
-            enforcer,
+            journal: Journal::with_prefix(FILE_PREFIX),
+            checkpoint_slot: 0,
+            buffer: ReorderBuffer::new(config.gap_buffer),
             executed: SortedMap::new(),
             commit: 0,
-            leader: Ballot::default(),
+            leader_ballot: Ballot::default(),
             reads: SortedMap::new(),
-            is_looking: false,
-            turn: 0,
+            is_gap_timer_set: false,
+            peer_cursor: 0,
         }
     }
 
+    /// Restores the latest checkpoint, or starts empty at slot 0 if there is none. The leader's next heartbeat reveals
+    /// which slots have been chosen since, and the replica then asks for them.
     fn on_boot(&mut self, cx: &mut ReplicaContext<'_, Self>) {
-        // A replica casts no votes, so it can safely start empty if its snapshot is damaged. It can catch up from the
-        // others, because acceptors delete only slots that `f + 1` replicas have in snapshots.
-        let recovered = self.snapshots.recover(cx.disk()).unwrap_or_else(|_| {
+        // A replica casts no votes, so it can safely start empty if its checkpoint is damaged. It can catch up from the
+        // others, because acceptors delete only slots that `f + 1` replicas have in checkpoints.
+        let recovered = self.journal.recover(cx.disk()).unwrap_or_else(|_| {
             cx.mark(LOST_SNAPSHOT, 0);
             None
         });
-        let (snapshot, _) = recovered.unwrap_or_default();
-        if !cx.restore(&snapshot.machine) {
+        let (checkpoint, _) = recovered.unwrap_or_default();
+        let is_restored = cx.restore(&checkpoint.machine);
+        if !is_restored {
+            // The snapshot can't be decoded, so `restore` has made the server refuse to start.
             return;
         }
 
-        self.snapshots.checkpoint(cx.disk(), &snapshot);
-        if snapshot.slot_out > 0 {
-            self.enforcer.skip_to(snapshot.slot_out);
-            self.snapshot = snapshot.slot_out;
-        }
+        // A journal must begin a new file after recovery, because the old one may be torn or damaged.
+        self.journal.checkpoint(cx.disk(), &checkpoint);
+        self.buffer.skip_to(checkpoint.next_slot);
+        self.checkpoint_slot = checkpoint.next_slot;
     }
 
     /// Takes a chosen command. It is executed after all earlier slots.
     fn on_decide(&mut self, slot: u64, command: LogCommand, cx: &mut ReplicaContext<'_, Self>) {
         self.enqueue(slot, command, cx);
         self.execute_ready(cx);
-        self.check_for_gaps(cx);
+        self.set_gap_timer_if_behind(cx);
     }
 
     fn enqueue(&mut self, slot: u64, command: LogCommand, cx: &mut ReplicaContext<'_, Self>) {
-        let is_order_kept = self.enforcer.push(slot, command);
+        let is_order_kept = self.buffer.push(slot, command);
         if !is_order_kept {
             cx.mark(LOST_ORDER, slot);
         }
     }
 
-    /// Executes the commands that are next in order, answers the reads that waited for them, and writes a snapshot if
+    /// Executes the commands that are next in order, answers the reads that waited for them, and writes a checkpoint if
     /// one is due.
     fn execute_ready(&mut self, cx: &mut ReplicaContext<'_, Self>) {
-        while let Some((slot, command)) = self.enforcer.pop() {
+        while let Some((slot, command)) = self.buffer.pop() {
             cx.execute(&command);
             self.executed.insert(slot, command);
         }
 
-        let next = self.enforcer.next();
+        let next_slot = self.next_slot();
         let (ready, waiting): (SortedMap<_, _>, _) = core::mem::take(&mut self.reads)
             .into_iter()
-            .partition(|(_, (slot, _))| *slot <= next);
+            .partition(|(_, read)| read.slot <= next_slot);
         self.reads = waiting;
-        for (_, request) in ready.values() {
-            self.read(request, cx);
+        for read in ready.values() {
+            self.read(&read.request, cx);
         }
 
-        if next >= self.snapshot + u64::from(self.config.checkpoint_frequency.max(1)) {
-            self.write_snapshot(cx);
+        if next_slot >= self.checkpoint_slot + u64::from(self.config.checkpoint_frequency.max(1)) {
+            self.write_checkpoint(cx);
         }
     }
 
-    fn write_snapshot(&mut self, cx: &mut ReplicaContext<'_, Self>) {
-        cx.mark(CHECKPOINT, self.enforcer.next());
-        self.snapshot = self.enforcer.next();
-        self.executed = self.executed.split_off(&self.snapshot);
+    fn write_checkpoint(&mut self, cx: &mut ReplicaContext<'_, Self>) {
+        cx.mark(CHECKPOINT, self.next_slot());
+        self.checkpoint_slot = self.next_slot();
+        self.executed = self.executed.split_off(&self.checkpoint_slot);
         let machine = Self::machine_snapshot(cx);
-        self.snapshots.checkpoint(
+        self.journal.checkpoint(
             cx.disk(),
             &Checkpoint {
-                slot_out: self.snapshot,
+                next_slot: self.checkpoint_slot,
                 machine,
             },
         );
     }
 
-    /// Returns a snapshot of the machine, which normally includes the last response to each client.
+    /// Returns a snapshot of the state machine. If [`Rule::TableInSnapshot`] is switched off, the snapshot lacks the
+    /// last response to each client. That is a deliberate bug: whoever restores it can execute a retry again.
     fn machine_snapshot(cx: &mut ReplicaContext<'_, Self>) -> MachineSnapshot {
         let snapshot = cx.machine.snapshot();
         if cx.rule(Rule::TableInSnapshot, true) {
@@ -271,40 +284,41 @@ impl Replica {
         }
     }
 
+    /// Handles the leader's heartbeat, and answers with this replica's progress.
     fn on_i_am_leader(&mut self, from: NodeId, ballot: Ballot, commit: u64, cx: &mut ReplicaContext<'_, Self>) {
-        self.leader = self.leader.max(ballot);
+        self.leader_ballot = self.leader_ballot.max(ballot);
         self.commit = self.commit.max(commit);
-        // The message leaves once the snapshot is on disk. Acceptors must not delete slots because of a snapshot that
-        // is only in memory.
+        // The leader lets acceptors delete the slots that checkpoints cover, so this report must not leave before the
+        // checkpoint is on disk.
         let applied = Message::Applied {
-            slot_out: self.enforcer.next(),
-            snapshot: self.snapshot,
+            slot_out: self.next_slot(),
+            snapshot: self.checkpoint_slot,
         };
         cx.durably().send(from, applied);
-        self.check_for_gaps(cx);
+        self.set_gap_timer_if_behind(cx);
     }
 
     fn is_behind(&self) -> bool {
-        self.enforcer.has_gap() || self.enforcer.next() < self.commit
+        self.buffer.has_gap() || self.next_slot() < self.commit
     }
 
     /// Sets a timer if slots are missing. They may still be in flight, so the replica doesn't ask for them at once.
-    fn check_for_gaps(&mut self, cx: &mut ReplicaContext<'_, Self>) {
-        if self.is_behind() && !self.is_looking {
-            self.is_looking = true;
+    fn set_gap_timer_if_behind(&mut self, cx: &mut ReplicaContext<'_, Self>) {
+        if self.is_behind() && !self.is_gap_timer_set {
+            self.is_gap_timer_set = true;
             cx.set_timer(Timer::Gap, self.config.i_am_leader_send_timeout);
         }
     }
 
     /// Asks another node for the missing slots if they are still missing. Each attempt asks a different node.
-    fn on_gap(&mut self, cx: &mut ReplicaContext<'_, Self>) {
-        self.is_looking = false;
+    fn on_gap_timer(&mut self, cx: &mut ReplicaContext<'_, Self>) {
+        self.is_gap_timer_set = false;
         if !self.is_behind() {
             return;
         }
 
-        cx.mark(BEHIND, self.enforcer.next());
-        let leader = self.cluster.proposer(self.leader.proposer_id);
+        cx.mark(BEHIND, self.next_slot());
+        let leader = self.cluster.proposer(self.leader_ballot.proposer_id);
         let others = self
             .cluster
             .replicas
@@ -312,24 +326,20 @@ impl Replica {
             .copied()
             .filter(|replica| *replica != cx.me());
         let others: Vec<NodeId> = leader.into_iter().chain(others).collect();
-        if let Some(other) = super::next_in_turn(&others, &mut self.turn) {
-            cx.send(
-                other,
-                Message::Learn {
-                    from: self.enforcer.next(),
-                },
-            );
+        if let Some(other) = super::next_round_robin(&others, &mut self.peer_cursor) {
+            cx.send(other, Message::Learn { from: self.next_slot() });
         }
-        self.check_for_gaps(cx);
+        self.set_gap_timer_if_behind(cx);
     }
 
-    /// Sends the commands from a slot on, or a snapshot if they are no longer available.
+    /// Helps another replica catch up: sends the commands from `slot` on, or a snapshot if they have been discarded.
     fn on_learn(&self, from: NodeId, slot: u64, cx: &mut ReplicaContext<'_, Self>) {
-        if slot >= self.enforcer.next() {
+        if slot >= self.next_slot() {
+            // This replica is no further along. The sender will ask another node when its timer fires.
             return;
         }
-        if slot < self.snapshot {
-            let snapshot = Some((self.enforcer.next(), Arc::new(Self::machine_snapshot(cx))));
+        if slot < self.checkpoint_slot {
+            let snapshot = Some((self.next_slot(), Arc::new(Self::machine_snapshot(cx))));
             cx.send(
                 from,
                 Message::LearnReply {
@@ -361,39 +371,52 @@ impl Replica {
         cx: &mut ReplicaContext<'_, Self>,
     ) {
         if let Some((slot, machine)) = snapshot
-            && slot > self.enforcer.next()
-            && cx.install(&machine)
+            && slot > self.next_slot()
         {
-            cx.mark(CAUGHT_UP, slot);
-            self.enforcer.skip_to(slot);
-            self.write_snapshot(cx);
+            self.install_snapshot(slot, &machine, cx);
         }
 
         for (slot, command) in decisions {
             self.enqueue(*slot, command.clone(), cx);
         }
         self.execute_ready(cx);
-        self.check_for_gaps(cx);
+        self.set_gap_timer_if_behind(cx);
+    }
+
+    /// Skips ahead to `slot` with another replica's snapshot of all earlier slots, unless it can't be decoded.
+    fn install_snapshot(&mut self, slot: u64, snapshot: &MachineSnapshot, cx: &mut ReplicaContext<'_, Self>) {
+        let is_installed = cx.install(snapshot);
+        if is_installed {
+            cx.mark(CAUGHT_UP, slot);
+            self.buffer.skip_to(slot);
+            self.write_checkpoint(cx);
+        }
     }
 
     /// Answers a read once all slots before `slot` are executed.
     fn on_read_at(&mut self, slot: u64, request: &Arc<Request>, cx: &mut ReplicaContext<'_, Self>) {
-        if slot <= self.enforcer.next() {
+        if slot <= self.next_slot() {
             self.read(request, cx);
         } else {
-            self.reads.insert(request.id.client.sender(), (slot, request.clone()));
+            self.reads.insert(
+                request.id.client.sender(),
+                WaitingRead {
+                    slot,
+                    request: request.clone(),
+                },
+            );
         }
     }
 
-    /// Answers a read from this replica's state. If the state machine requires the read to go through the log, sends it
-    /// to the leader instead.
+    /// Answers a read from this replica's state. A read that must go through the log, such as that of an expired value,
+    /// is sent to the leader instead. If no leader is known yet, it is dropped and has to be retried.
     fn read(&self, request: &Arc<Request>, cx: &mut ReplicaContext<'_, Self>) {
         if !cx.machine.needs_slot(request) {
             if self.config.reads == ReadMode::Local {
                 cx.mark(READ_LOCALLY, u64::from(request.id.sequence));
             }
             cx.read(request);
-        } else if let Some(leader) = self.cluster.proposer(self.leader.proposer_id) {
+        } else if let Some(leader) = self.cluster.proposer(self.leader_ballot.proposer_id) {
             cx.send(
                 leader,
                 Message::NeedsSlot {
@@ -404,24 +427,24 @@ impl Replica {
     }
 
     /// Returns the first slot that is not executed.
-    pub(super) fn applied(&self) -> u64 {
-        self.enforcer.next()
+    pub(super) fn next_slot(&self) -> u64 {
+        self.buffer.next_slot()
     }
 
     /// Returns the slot after the last one that the replica knows to be chosen.
-    pub(super) fn end(&self) -> u64 {
-        self.enforcer
+    pub(super) fn chosen_end(&self) -> u64 {
+        self.buffer
             .waiting()
             .last_key_value()
-            .map_or(self.enforcer.next(), |(slot, _)| slot + 1)
+            .map_or(self.next_slot(), |(slot, _)| slot + 1)
     }
 
-    /// Returns the first slot that the snapshot on a disk does not cover; 0 if there is no snapshot.
+    /// Returns the first slot that the checkpoint on a disk does not cover, or 0 if there is no intact checkpoint.
     pub(super) fn durable_slot(disk: &Disk) -> u64 {
-        let kept = Journal::<Checkpoint, ()>::with_prefix(FILE_PREFIX)
+        let recovered = Journal::<Checkpoint, ()>::with_prefix(FILE_PREFIX)
             .recover(disk)
             .ok()
             .flatten();
-        kept.map_or(0, |(snapshot, _)| snapshot.slot_out)
+        recovered.map_or(0, |(checkpoint, _)| checkpoint.next_slot)
     }
 }

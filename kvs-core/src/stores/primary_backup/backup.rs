@@ -1,4 +1,4 @@
-//! The backup's side of the protocol.
+//! What a [`PrimaryBackup`] server does as a backup in its [view](super::PrimaryView).
 //!
 //! At the start of each view, a backup replaces its state with the primary's. It then applies the primary's operations
 //! in the order of their numbers (`opn`), and acknowledges each one. It doesn't buffer operations that arrive early,
@@ -16,10 +16,12 @@ use crate::storage::MachineSnapshot;
 impl PrimaryBackup {
     /// Handles the next operation from the primary. Acknowledges duplicates again, and asks for missing operations.
     pub(super) fn on_replicate(&mut self, from: NodeId, view: u32, opn: u64, request: &Arc<Request>, cx: &mut Cx<'_>) {
-        if !self.check_view(from, view, cx) {
+        if !self.accepts_view(view, cx) {
+            self.on_view_mismatch(from, view, cx);
             return;
         }
-        if !self.follows() || self.complete_in != self.view.number {
+        // Operations build on the state with which the view starts, so they are useless until that has arrived.
+        if !self.follows() || self.state_view != self.view.number {
             return;
         }
 
@@ -41,17 +43,17 @@ impl PrimaryBackup {
     }
 
     /// Handles the primary's report that all members have applied the operations up to `opn`.
-    pub(super) fn on_done(&mut self, from: NodeId, view: u32, opn: u64) {
+    pub(super) fn on_completed(&mut self, from: NodeId, view: u32, opn: u64) {
         if view == self.view.number && self.view.primary.is_some_and(|primary| primary.node == from) {
-            let done = self.has.entry(from).or_insert(opn);
-            *done = opn.max(*done);
+            let completed = self.acked_ops.entry(from).or_insert(opn);
+            *completed = opn.max(*completed);
         }
     }
 
     /// Asks `from` to resend the operations after `last_op`, unless this server has already asked for them.
     pub(super) fn request_missing(&mut self, from: NodeId, cx: &mut Cx<'_>) {
-        if self.asked_after != Some(self.last_op) {
-            self.asked_after = Some(self.last_op);
+        if self.gap_reported_at != Some(self.last_op) {
+            self.gap_reported_at = Some(self.last_op);
             cx.mark(GAP, self.last_op + 1);
             cx.durably().send(
                 from,
@@ -72,13 +74,21 @@ impl PrimaryBackup {
         state: Option<&MachineSnapshot>,
         cx: &mut Cx<'_>,
     ) {
-        if !self.check_view(from, view, cx) || view != self.view.number {
+        if !self.accepts_view(view, cx) {
+            self.on_view_mismatch(from, view, cx);
+            return;
+        }
+        if view != self.view.number {
             return;
         }
 
-        if self.leads() && self.complete_in < view && !self.is_in_place {
+        if self.leads() && self.state_view < view && !self.is_in_place {
             // This server is a new primary that lacked the state, and has requested it in `ask_for_state`.
-            if !self.has_state_for(&self.view) && self.install(opn, self.view.from, state, cx) {
+            if self.has_state_for(&self.view) {
+                return;
+            }
+            let is_installed = self.install(opn, self.view.from, state, cx);
+            if is_installed {
                 self.take_over(cx);
                 self.enter_known_views(cx);
             }
@@ -88,18 +98,21 @@ impl PrimaryBackup {
         if !self.follows() {
             return;
         }
-        if self.complete_in < view && !self.install(opn, view, state, cx) {
-            return;
+        if self.state_view < view {
+            let is_installed = self.install(opn, view, state, cx);
+            if !is_installed {
+                return;
+            }
         }
         cx.durably().send(from, Message::StateTransferAck { view });
     }
 
-    /// Replaces this server's state with a snapshot taken after operation `opn`. `state` is `None` if state transfer is
-    /// switched off. Returns false, and changes nothing, if the snapshot can't be decoded.
+    /// Replaces this server's state with that of view `state_view` after operation `opn`, and tells the view service.
+    /// `state` is `None` if state transfer is switched off. Returns false, and changes nothing, if it can't be decoded.
     pub(super) fn install(
         &mut self,
         opn: u64,
-        complete_in: u32,
+        state_view: u32,
         state: Option<&MachineSnapshot>,
         cx: &mut Cx<'_>,
     ) -> bool {
@@ -109,12 +122,13 @@ impl PrimaryBackup {
             }
             cx.mark(INSTALLED, u64::from(self.view.number));
         } else if self.view.number > 1 {
+            // The first view starts empty, so only in a later view does a backup miss anything.
             cx.mark(JOINED_WITHOUT_STATE, u64::from(self.view.number));
         }
 
-        self.complete_in = complete_in;
+        self.state_view = state_view;
         self.last_op = opn;
-        self.asked_after = None;
+        self.gap_reported_at = None;
         self.recent.clear();
         self.checkpoint(cx);
         self.ping(cx);
@@ -129,7 +143,7 @@ impl PrimaryBackup {
             return;
         }
 
-        if self.complete_in < view && view <= self.has_all_until() + 1 {
+        if self.state_view < view && view <= self.up_to_date_view() + 1 {
             // This server has all operations that were completed before `view`.
             let state = Some(Arc::new(cx.machine.snapshot()));
             cx.durably().send(
@@ -140,7 +154,7 @@ impl PrimaryBackup {
                     state,
                 },
             );
-        } else if self.complete_in >= view {
+        } else if self.state_view >= view {
             // `view` or a later view has already started, so the sender is out of date.
             self.refuse(from, view, cx);
         }

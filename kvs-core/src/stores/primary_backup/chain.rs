@@ -21,6 +21,8 @@
 //! The paper's servers are *fail-stop*: a removed server has stopped, so the tail can answer queries from its own
 //! memory. Here a server can be removed because its pings got lost, and keep running. So queries go down the chain like
 //! updates, unless [`Reads`](super::Reads) says otherwise.
+//!
+//! This module adds the methods that are specific to a chain to [`PrimaryBackup`].
 
 use alloc::sync::Arc;
 
@@ -78,8 +80,8 @@ impl PrimaryBackup {
             return;
         }
 
-        // A move from another shard brings that shard's cached responses along. A crash can undo the move until it
-        // reaches the tail, so don't repeat any response while a move is pending.
+        // When keys move here from another shard, the `Move` operation also brings that shard's responses to clients. A
+        // crash can undo it until it reaches the tail, so don't answer retries from stored responses meanwhile.
         let is_moving = || {
             self.pending
                 .values()
@@ -102,7 +104,7 @@ impl PrimaryBackup {
             return;
         }
         self.pending.insert(opn, request.clone());
-        for next in self.receivers().filter(|next| self.has.contains_key(next)) {
+        for next in self.receivers().filter(|next| self.acked_ops.contains_key(next)) {
             self.forward(next, opn - 1, cx);
         }
         self.arm_resend_timer(cx);
@@ -114,7 +116,7 @@ impl PrimaryBackup {
             Message::Replicate { view, opn, request } => self.on_chain_replicate(from, view, opn, &request, cx),
             Message::ReplicateAck { view, opn } => self.on_chain_ack(from, view, opn, cx),
             Message::GetOperations { view, opn } => {
-                if self.has.contains_key(&from) && self.is_of_this_view(view, cx) {
+                if self.acked_ops.contains_key(&from) && self.accepts_view(view, cx) {
                     self.forward(from, opn, cx);
                 }
             }
@@ -128,7 +130,11 @@ impl PrimaryBackup {
 
     /// Handles the next operation from the predecessor.
     fn on_chain_replicate(&mut self, from: NodeId, view: u32, opn: u64, request: &Arc<Request>, cx: &mut Cx<'_>) {
-        if !self.check_view(from, view, cx) || !self.follows() || self.complete_in != self.view.number {
+        if !self.accepts_view(view, cx) {
+            self.on_view_mismatch(from, view, cx);
+            return;
+        }
+        if !self.follows() || self.state_view != self.view.number {
             return;
         }
 
@@ -151,14 +157,16 @@ impl PrimaryBackup {
         }
     }
 
-    /// Handles an acknowledgment: the tail has everything up to `opn`. Removes these operations from Sent and passes
-    /// the acknowledgment on.
+    /// Handles an acknowledgment: the tail has everything up to `opn`. Removes these operations from `pending` and
+    /// passes the acknowledgment on.
     fn on_chain_ack(&mut self, from: NodeId, view: u32, opn: u64, cx: &mut Cx<'_>) {
-        if !self.is_of_this_view(view, cx) {
+        if !self.accepts_view(view, cx) {
             return;
         }
-        let Some(has) = self.has.get_mut(&from) else { return };
-        *has = opn.max(*has);
+        let Some(acked_op) = self.acked_ops.get_mut(&from) else {
+            return;
+        };
+        *acked_op = opn.max(*acked_op);
 
         let before = self.last_op_at_tail();
         self.pending = self.pending.split_off(&opn.saturating_add(1));
@@ -187,12 +195,17 @@ impl PrimaryBackup {
         state: Option<&MachineSnapshot>,
         cx: &mut Cx<'_>,
     ) {
-        if !self.check_view(from, view, cx) || view != self.view.number || !self.follows() {
+        if !self.accepts_view(view, cx) {
+            self.on_view_mismatch(from, view, cx);
+            return;
+        }
+        if view != self.view.number || !self.follows() {
             return;
         }
 
-        if self.complete_in < view {
-            if !self.install(opn, view, state, cx) {
+        if self.state_view < view {
+            let is_installed = self.install(opn, view, state, cx);
+            if !is_installed {
                 return;
             }
             self.transfer_state(cx);
@@ -206,8 +219,9 @@ impl PrimaryBackup {
     /// Handles the confirmation that the next server and all after it have the state.
     fn on_chain_transfer_ack(&mut self, from: NodeId, view: u32, cx: &mut Cx<'_>) {
         let is_next = self.receivers().any(|next| next == from);
-        if view == self.view.number && self.complete_in == view && is_next && !self.is_in_place {
-            self.has.insert(from, 0);
+        if view == self.view.number && self.state_view == view && is_next && !self.is_in_place {
+            // The entry says that the successor has the state. It has acknowledged no operation in this view yet.
+            self.acked_ops.insert(from, 0);
             self.try_activate(cx);
         }
     }
@@ -221,6 +235,7 @@ impl PrimaryBackup {
                 .send(predecessor, Message::StateTransferAck { view: self.view.number });
         }
         for next in self.receivers() {
+            // Operations count from 1, so this sends all pending ones.
             self.forward(next, 0, cx);
         }
         if self.is_tail() {

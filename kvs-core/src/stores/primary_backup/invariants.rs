@@ -39,9 +39,9 @@ const FIRST_VIEW: u32 = 1;
 #[derive(Clone, Copy)]
 struct ObservedReplica {
     view: u32,
-    complete_in: u32,
+    state_view: u32,
     last_op: u64,
-    is_in_place: bool,
+    is_active_primary: bool,
     applies_last: bool,
 }
 
@@ -49,14 +49,15 @@ impl ObservedReplica {
     fn new(replica: &PrimaryBackup) -> Self {
         Self {
             view: replica.view.number,
-            complete_in: replica.complete_in,
+            state_view: replica.state_view,
             last_op: replica.last_op,
-            is_in_place: replica.is_in_place(),
+            is_active_primary: replica.is_active_primary(),
             applies_last: replica.applies_last(),
         }
     }
 }
 
+/// What the checks remember about one group of servers over the course of a run.
 #[derive(Clone, Default)]
 pub(super) struct PrimaryBackupInvariants {
     /// The node IDs of the group.
@@ -75,13 +76,13 @@ pub(super) struct PrimaryBackupInvariants {
     /// The server that completed operations in each view.
     primaries: SortedMap<u32, NodeId>,
     /// The views that have been active.
-    in_place: SortedSet<u32>,
+    active_views: SortedSet<u32>,
     /// The view service, if there is one.
     service: Option<NodeId>,
     /// By view and operation: the state after that operation on the first server that had applied it.
     states: SortedMap<(u32, u64), (NodeId, Arc<MachineSnapshot>)>,
     /// The sequence number of each client's last answered request, by the view that completed it.
-    complete: SortedMap<(u32, ClientId), u32>,
+    last_answered: SortedMap<(u32, ClientId), u32>,
     /// The first reply to each request.
     answers: SortedMap<RequestId, Arc<Response>>,
     /// The replies of the current step, each with its server.
@@ -117,15 +118,15 @@ impl Invariant for PrimaryBackupInvariants {
         let before = self.previous.replace(step, now);
 
         if let Some(before) = before
-            && (before.complete_in != now.complete_in || before.last_op != now.last_op)
+            && (before.state_view != now.state_view || before.last_op != now.last_op)
         {
             check_order(before, replica)?;
         }
         self.check_state(step.node, machine, replica)?;
 
         let in_this_view = before.filter(|before| before.view == now.view);
-        if now.is_in_place && !in_this_view.is_some_and(|before| before.is_in_place) {
-            self.in_place.insert(replica.view.number);
+        if now.is_active_primary && !in_this_view.is_some_and(|before| before.is_active_primary) {
+            self.active_views.insert(replica.view.number);
             self.check_new_primary(machine, replica)?;
             check_members(replica, step.cluster, &self.servers)?;
         }
@@ -163,19 +164,24 @@ impl PrimaryBackupInvariants {
                 || (options.form == Form::Chain && options.reads != Reads::InOrder),
             trusts_clocks: options.reads == Reads::Lease,
             // The first view has no earlier state to take over.
-            in_place: [FIRST_VIEW].into(),
+            active_views: [FIRST_VIEW].into(),
             service: config.view_service(NodeId(servers.start)),
             ..Self::default()
         }
     }
 
-    /// Checks that the newest active primary knows every request that was answered in this step, unless its view
-    /// is older than the one in which the operation was completed. The answering server may have waited for its disk
-    /// and moved on to a view that isn't active yet.
+    /// Checks that the newest active primary knows every request that was answered in this step.
+    ///
+    /// A primary is exempt if its view is older than the one that completed the request. That can happen because a
+    /// reply waits for the disk: by the time it leaves, its sender may be in a view that isn't active yet, which leaves
+    /// a replaced primary as the newest active one.
     fn check_answers(&mut self, cluster: &dyn ClusterView) -> InvariantResult {
         for (node, response) in core::mem::take(&mut self.new_answers) {
             let completing_view = completed_in(cluster, node, response.id);
-            let last = self.complete.entry((completing_view, response.id.client)).or_insert(0);
+            let last = self
+                .last_answered
+                .entry((completing_view, response.id.client))
+                .or_insert(0);
             *last = response.id.sequence.max(*last);
 
             if !self.dedupe {
@@ -204,12 +210,12 @@ impl PrimaryBackupInvariants {
         }
 
         // A server that has restarted may have the state of the view on its disk, but is not a member any more.
-        let is_complete = |replica: &PrimaryBackup| replica.is_member() && replica.complete_in == replica.view.number;
+        let has_view_state = |replica: &PrimaryBackup| replica.is_member() && replica.state_view == replica.view.number;
         for LiveReplica { node, replica, .. } in live_replicas(cluster, &self.servers) {
             let Some(Member { node: tail, .. }) = replica.view.members().last() else {
                 continue;
             };
-            if tail == node || !is_complete(replica) {
+            if tail == node || !has_view_state(replica) {
                 continue;
             }
             let Some(tail_state) = find_replica(cluster, &self.servers, tail) else {
@@ -218,7 +224,7 @@ impl PrimaryBackupInvariants {
 
             let finished = replica.last_op_at_tail();
             let applied = tail_state.last_op;
-            if is_complete(tail_state) && tail_state.view == replica.view && applied < finished {
+            if has_view_state(tail_state) && tail_state.view == replica.view && applied < finished {
                 let what =
                     format!("it treats operation {finished} as complete, but the tail {tail} has only {applied}");
                 return violated_at("complete tail", node, what);
@@ -238,7 +244,7 @@ impl PrimaryBackupInvariants {
             return Ok(());
         };
         let view = service.view().number;
-        if service.acked() && !self.in_place.contains(&view) {
+        if service.acked() && !self.active_views.contains(&view) {
             let what = format!("it counts view {view} as acknowledged, but the primary was never active");
             return violated_at("acknowledged views", node, what);
         }
@@ -247,10 +253,10 @@ impl PrimaryBackupInvariants {
 
     /// Checks that servers that have applied the same operation of the same view have equal states.
     fn check_state(&mut self, node: NodeId, machine: &Machine, replica: &PrimaryBackup) -> InvariantResult {
-        if replica.complete_in == 0 {
+        if replica.state_view == 0 {
             return Ok(());
         }
-        let view = replica.complete_in;
+        let view = replica.state_view;
         let opn = replica.last_op;
         let machine = machine.snapshot();
         let (other, known) = self
@@ -262,11 +268,13 @@ impl PrimaryBackupInvariants {
         })
     }
 
-    /// Checks that a primary that becomes active knows every request that its view or an earlier one has answered. If a
-    /// late acknowledgment makes it active after a later view has begun, it can't complete anything any more.
+    /// Checks that a primary that becomes active knows every request that its view or an earlier one has answered.
+    ///
+    /// Later views don't count. A delayed acknowledgment can activate a primary that has already been replaced, but
+    /// that is harmless, because it can't complete any operation.
     fn check_new_primary(&self, machine: &Machine, replica: &PrimaryBackup) -> InvariantResult {
         let view = replica.view.number;
-        for ((completing_view, client), sequence) in &self.complete {
+        for ((completing_view, client), sequence) in &self.last_answered {
             if self.dedupe && *completing_view <= view && machine.served.last_sequence(*client) < *sequence {
                 let what = format!("it leads view {view} without request {sequence} of {}", client.node);
                 return violated("primary completeness", what);
@@ -281,7 +289,7 @@ impl PrimaryBackupInvariants {
         if !self.trusts_clocks {
             return Ok(());
         }
-        let newest = self.in_place.last().copied().unwrap_or(FIRST_VIEW);
+        let newest = self.active_views.last().copied().unwrap_or(FIRST_VIEW);
         let service = self
             .service
             .filter(|node| cluster.is_up(*node))
@@ -330,7 +338,7 @@ impl PrimaryBackupInvariants {
             ..
         } in live_replicas(cluster, &self.servers)
         {
-            let is_of_view = backup.is_member() && backup.view.number == view && backup.complete_in == view;
+            let is_of_view = backup.is_member() && backup.view.number == view && backup.state_view == view;
             if is_of_view && backup.last_op < replica.last_op {
                 let opn = replica.last_op;
                 return violated(
@@ -366,14 +374,14 @@ impl PrimaryBackupInvariants {
 /// an older view.
 fn check_order(before: ObservedReplica, now: &PrimaryBackup) -> InvariantResult {
     let ObservedReplica {
-        complete_in, last_op, ..
+        state_view, last_op, ..
     } = before;
-    let view = now.complete_in;
+    let view = now.state_view;
     let opn = now.last_op;
-    check(view >= complete_in, "operations in order", || {
-        format!("its state went back from view {complete_in} to view {view}")
+    check(view >= state_view, "operations in order", || {
+        format!("its state went back from view {state_view} to view {view}")
     })?;
-    check(view > complete_in || opn >= last_op, "operations in order", || {
+    check(view > state_view || opn >= last_op, "operations in order", || {
         format!("its state went back from operation {view}.{last_op} to {view}.{opn}")
     })?;
 
@@ -389,7 +397,7 @@ fn check_order(before: ObservedReplica, now: &PrimaryBackup) -> InvariantResult 
 fn check_members(primary: &PrimaryBackup, cluster: &dyn ClusterView, servers: &Range<u32>) -> InvariantResult {
     let view = &primary.view;
     for LiveReplica { node, replica, .. } in live_replicas(cluster, servers) {
-        if replica.follows() && replica.view == *view && replica.complete_in < view.number {
+        if replica.follows() && replica.view == *view && replica.state_view < view.number {
             return violated(
                 "state transfer",
                 format!("it leads view {}, whose state {node} lacks", view.number),
@@ -441,7 +449,7 @@ fn completed_in(cluster: &dyn ClusterView, node: NodeId, id: RequestId) -> u32 {
 /// Returns the active primary with the newest view.
 fn newest_primary<'a>(cluster: &'a dyn ClusterView, servers: &Range<u32>) -> Option<LiveReplica<'a>> {
     live_replicas(cluster, servers)
-        .filter(|live| live.replica.is_in_place())
+        .filter(|live| live.replica.is_active_primary())
         .max_by_key(|live| live.replica.view.number)
 }
 
@@ -464,7 +472,7 @@ fn is_stuck_with_service(service: &ViewService, servers: &Range<u32>, cluster: &
     // A crash isn't enough, because a server with a journal recovers its state.
     let has_lost_state = |member: Member, view: u32| {
         let has_crashed = cluster.incarnation(member.node) > member.incarnation;
-        has_crashed && find_replica(cluster, servers, member.node).is_none_or(|replica| replica.complete_in < view)
+        has_crashed && find_replica(cluster, servers, member.node).is_none_or(|replica| replica.state_view < view)
     };
 
     let view = service.view();
@@ -478,17 +486,17 @@ fn is_stuck_with_service(service: &ViewService, servers: &Range<u32>, cluster: &
     }
 }
 
-/// Servers go through an administrator's views one by one. So they are stuck if the primary of the first view that has
-/// not started has crashed since that view was announced.
+/// Whether servers that get their views from an administrator are stuck. They go through those views one by one, so
+/// they are stuck if the primary of the first view that has not started has crashed since it was announced.
 fn is_stuck_with_external_views(servers: &Range<u32>, cluster: &dyn ClusterView) -> bool {
     let replicas = || live_replicas(cluster, servers).map(|live| live.replica);
     let newest = replicas().map(|replica| replica.view.number).max().unwrap_or(0);
-    let complete_in = replicas().map(PrimaryBackup::has_all_until).max().unwrap_or(0);
-    if complete_in >= newest {
+    let up_to_date_view = replicas().map(PrimaryBackup::up_to_date_view).max().unwrap_or(0);
+    if up_to_date_view >= newest {
         return false;
     }
 
-    let next = complete_in + 1;
+    let next = up_to_date_view + 1;
     let next_view = replicas().find_map(|replica| replica.known_view(next));
     let Some(primary) = next_view.and_then(|view| view.primary) else {
         return true;
@@ -507,7 +515,7 @@ impl LogProtocol for Options {
     }
 
     fn view(&self, server: &Server) -> u32 {
-        agreement(server).map_or(0, |replica: &PrimaryBackup| replica.complete_in)
+        agreement(server).map_or(0, |replica: &PrimaryBackup| replica.state_view)
     }
 
     fn decided(&self, server: &Server) -> Option<DecidedPosition> {

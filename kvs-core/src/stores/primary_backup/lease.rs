@@ -1,4 +1,4 @@
-//! Leases: which server may answer reads on its own, and for how long.
+//! Leases: which [`PrimaryBackup`] server may answer reads on its own, and for how long.
 //!
 //! A lease is a promise of the view service. After a ping from the server that answers reads, the service creates no
 //! view without that server for the time of the lease. The server counts from the moment at which it *sent* the ping,
@@ -56,7 +56,7 @@ impl PrimaryBackup {
                 }
                 has_lease
             }
-            Reads::Anywhere => self.complete_in > 0 && self.is_member(),
+            Reads::Anywhere => self.state_view > 0 && self.is_member(),
         }
     }
 }

@@ -38,7 +38,7 @@ pub enum Message {
         /// If this answers a ping: the clock value in the ping.
         asked_at: Option<Instant>,
     },
-    /// With external views: asks for all views after this one.
+    /// Server to server: asks for the views that an administrator has announced after this one.
     GetView {
         /// The newest view that the sender knows.
         view: u32,
@@ -86,7 +86,8 @@ pub enum Message {
         /// The number of the view that the message belongs to.
         view: u32,
     },
-    /// With external views, from a primary that lacks the state: asks for the state before this view.
+    /// New primary to the other servers: asks for the state with which its view starts. This is needed only if an
+    /// administrator has named a primary that lacks the state.
     GetViewState {
         /// The number of the view that the message belongs to.
         view: u32,

@@ -14,7 +14,7 @@
 //!
 //! The rules behind the guarantee:
 //! - A primary leads its view only if it has every operation done in earlier views. It transfers its state to every
-//!   backup before it replies to any request in the new view. The view is then *in place*.
+//!   backup before it replies to any request in the new view. The view is then *in place*, and its primary *active*.
 //! - A backup only acknowledges operations from the primary of its own view. A replaced primary gets no
 //!   acknowledgments.
 //! - Every backup applies an operation before the primary applies it and replies. Reads take the same path.
@@ -32,6 +32,7 @@
 
 mod backup;
 mod chain;
+mod durable;
 mod invariants;
 mod lease;
 mod message;
@@ -51,20 +52,20 @@ use kvs_process::data::SortedMap;
 use kvs_process::disk::journal::Journal;
 use kvs_process::message::Label;
 use kvs_process::model::{KVStoreError, Request, Response};
-use kvs_process::process::{Event, Mark, NodeId, Protocol, StoreContext};
+use kvs_process::process::{Event, Mark, NodeId, Protocol};
 use kvs_process::routing::view::ShardView;
 use kvs_process::status::StatusSnapshot;
 use kvs_process::time::Instant;
 pub use lease::{LEASED, NO_LEASE};
 pub use message::{Message, Timer};
 pub use options::{AnsweredBy, Form, Options, Reads, Resends, Rule, Views};
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 pub use view::{Member, PrimaryView};
 pub use view_service::{STUCK, VIEW_CHANGED, ViewService};
 
+use self::durable::{Checkpoint, Record};
 pub use self::store::store;
 use crate::consensus::{Agreement, ReplicaContext};
-use crate::storage::MachineSnapshot;
 
 /// The server enters a new view.
 pub const ENTERED: Mark = Mark("enters a new view");
@@ -89,24 +90,6 @@ pub const LOST_STATE: Mark = Mark("its disk is damaged: begins without its state
 /// The primary gave up an operation. Its number stays unused.
 pub const ABANDONED: Mark = Mark("gave up an operation that a backup had not acknowledged");
 
-/// A journal record between checkpoints.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-struct Record {
-    opn: u64,
-    request: Arc<Request>,
-}
-
-/// A checkpoint in the journal.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-struct Durable {
-    complete_in: u32,
-    last_op: u64,
-    state: MachineSnapshot,
-}
-
-/// After how many records the journal is usually replaced with a checkpoint.
-const CHECKPOINT_AFTER_RECORDS: u32 = 64;
-
 type Cx<'a> = ReplicaContext<'a, PrimaryBackup>;
 
 /// The state of a server that is primary, backup or idle.
@@ -124,7 +107,7 @@ pub struct PrimaryBackup {
     me: NodeId,
     // With a journal, these are also on disk, together with the machine:
     /// The newest view for which this server has the complete state.
-    complete_in: u32,
+    state_view: u32,
     /// The number of the last operation applied here.
     last_op: u64,
     // In memory:
@@ -132,14 +115,15 @@ pub struct PrimaryBackup {
     incarnation: u32,
     view: Arc<PrimaryView>,
     /// With external views: all known views, in order. The server enters them one by one.
-    known: Vec<Arc<PrimaryView>>,
-    /// With external views: the last view announced before this incarnation started. The incarnation is not a member of
-    /// this view or earlier ones. None after a restart, until the first announcement arrives.
-    born_in: Option<u32>,
-    /// With external views: no operation was done in the views after `complete_in`, up to and including this one. The
-    /// server knows that because it was a member of each of them and never got the state: no request is answered in a
-    /// view before all its members have the state.
-    idle_until: u32,
+    known_views: Vec<Arc<PrimaryView>>,
+    /// The newest view that an administrator had announced before this incarnation started. Such views don't name
+    /// incarnations, so the server counts itself as a member only of later ones. None after a restart, until the first
+    /// announcement arrives.
+    view_at_boot: Option<u32>,
+    /// The views after `state_view`, up to and including this one, completed no operations, so this server's state is
+    /// still current. It knows that because it was a member of each and never got the state: a view answers no request
+    /// before all its members have it. Only used with external views.
+    unused_views_until: u32,
     /// At the primary: whether all backups have the state. In a chain: whether all later servers have it.
     is_in_place: bool,
     /// At the primary: the number of the next operation.
@@ -152,14 +136,14 @@ pub struct PrimaryBackup {
     /// - A primary has an entry for each backup that has confirmed the state transfer.
     /// - A server in a chain stores the tail's progress under its successor's ID.
     /// - A backup stores the primary's progress, if clients can subscribe to changes.
-    has: SortedMap<NodeId, u64>,
+    acked_ops: SortedMap<NodeId, u64>,
     /// With leases: when this server sent the ping that last renewed its lease. None without a lease in this view.
     leased_at: Option<Instant>,
-    /// At a backup: the last operation it had when it asked for missing ones, so that it asks for them only once.
-    asked_after: Option<u64>,
+    /// The value of `last_op` when this backup last asked for missing operations, so that it asks only once per gap.
+    gap_reported_at: Option<u64>,
     /// The most recently applied operations, for display and for the invariants.
     recent: Vec<AppliedOperation>,
-    journal: Journal<Durable, Record>,
+    journal: Journal<Checkpoint, Record>,
 }
 
 /// An operation with its number, and the number of the view in which this server applied it.
@@ -216,19 +200,19 @@ impl PrimaryBackup {
             service,
             has_subscriptions: false,
             me,
-            complete_in: 0,
+            state_view: 0,
             last_op: 0,
             incarnation: 0,
             view: Arc::new(PrimaryView::none()),
-            known: Vec::new(),
-            born_in: None,
-            idle_until: 0,
+            known_views: Vec::new(),
+            view_at_boot: None,
+            unused_views_until: 0,
             is_in_place: false,
             next_op: 1,
             pending: SortedMap::new(),
-            has: SortedMap::new(),
+            acked_ops: SortedMap::new(),
             leased_at: None,
-            asked_after: None,
+            gap_reported_at: None,
             recent: Vec::new(),
             journal: Journal::default(),
         }
@@ -239,7 +223,7 @@ impl PrimaryBackup {
             Message::ViewReply { views, asked_at, .. } => self.on_view_reply(&views, asked_at, cx),
             Message::GetView { view } => self.on_get_view(from, view, cx),
             Message::Replicate { view, opn, request } => self.on_replicate(from, view, opn, &request, cx),
-            Message::ReplicateAck { view, opn } if self.follows() => self.on_done(from, view, opn),
+            Message::ReplicateAck { view, opn } if self.follows() => self.on_completed(from, view, opn),
             Message::ReplicateAck { view, opn } => self.on_replicate_ack(from, view, opn, cx),
             Message::GetOperations { view, opn } => self.on_get_operations(from, view, opn, cx),
             Message::OldView { views } => self.on_old_view(&views, cx),
@@ -257,8 +241,11 @@ impl PrimaryBackup {
     /// because views name incarnations; with a journal it recovers its state, but not its place in the view.
     fn on_boot(&mut self, cx: &mut Cx<'_>) {
         self.incarnation = cx.incarnation();
-        if self.options.journal && !self.recover(cx) {
-            return;
+        if self.options.journal {
+            let may_start = self.recover(cx);
+            if !may_start {
+                return;
+            }
         }
         if self.incarnation == 0 {
             self.enter_first_view();
@@ -277,72 +264,26 @@ impl PrimaryBackup {
             Views::External => &self.servers,
         };
         self.view = Arc::new(PrimaryView::first(members));
-        self.known = [self.view.clone()].into();
-        self.born_in = Some(0);
+        self.known_views = [self.view.clone()].into();
+        self.view_at_boot = Some(0);
 
-        self.complete_in = if self.is_member() { self.view.number } else { 0 };
+        self.state_view = if self.is_member() { self.view.number } else { 0 };
         self.is_in_place = match self.options.form {
             Form::PrimaryBackup => self.leads(),
             Form::Chain => self.is_member(),
         };
         if self.is_in_place {
-            self.has = self.receivers().map(|receiver| (receiver, 0)).collect();
+            self.acked_ops = self.receivers().map(|receiver| (receiver, 0)).collect();
         }
     }
 
-    /// Reads the state from the journal. Returns false if the server refuses to start.
-    fn recover(&mut self, cx: &mut Cx<'_>) -> bool {
-        // A server with a damaged journal has lost its state, as every server without a journal has after a crash. It
-        // is idle until a later view names it, and then gets the state from the primary.
-        let recovered = self.journal.recover(cx.disk()).unwrap_or_else(|_| {
-            cx.mark(LOST_STATE, 0);
-            None
-        });
-        let Some((
-            Durable {
-                complete_in,
-                last_op,
-                state,
-            },
-            records,
-        )) = recovered
-        else {
-            return true;
-        };
-
-        self.complete_in = complete_in;
-        self.last_op = last_op;
-        if !cx.restore(&state) {
-            return false;
-        }
-        for Record { opn, request } in records {
-            self.last_op = opn;
-            cx.begin_slot(core::slice::from_ref(&request));
-            cx.machine.execute(&request);
-        }
-        true
-    }
-
-    /// Writes the whole state to disk, if the journal is on.
-    fn checkpoint(&mut self, cx: &mut Cx<'_>) {
-        if self.options.journal {
-            let Self {
-                complete_in, last_op, ..
-            } = *self;
-            let durable = Durable {
-                complete_in,
-                last_op,
-                state: cx.machine.snapshot(),
-            };
-            self.journal.checkpoint(cx.disk(), &durable);
-        }
-    }
-
-    /// Applies the next operation. Messages that reveal it must be sent with `durably()`.
+    /// Executes `request` as operation number `opn`, and replies if that is this server's job. Send any message that
+    /// depends on the operation with `durably()`, so that it waits for the journal.
     fn apply(&mut self, opn: u64, request: &Arc<Request>, cx: &mut Cx<'_>) {
         self.last_op = opn;
         cx.begin_slot(core::slice::from_ref(request));
-        if let Some(response) = cx.machine.execute(request)
+        let response = cx.machine.execute(request);
+        if let Some(response) = response
             && self.should_reply(&response)
         {
             cx.answer(response);
@@ -356,21 +297,7 @@ impl PrimaryBackup {
             view: self.view.number,
             request: request.clone(),
         });
-        if self.options.journal {
-            self.journal.append(
-                cx.disk(),
-                &Record {
-                    opn,
-                    request: request.clone(),
-                },
-            );
-            if self
-                .journal
-                .is_checkpoint_due(self.options.limits.records(CHECKPOINT_AFTER_RECORDS), cx.disk())
-            {
-                self.checkpoint(cx);
-            }
-        }
+        self.persist_operation(opn, request, cx);
     }
 
     /// Whether this incarnation of the server is the primary of its view.
@@ -383,13 +310,13 @@ impl PrimaryBackup {
         self.view.backups.iter().any(|backup| self.is_me(*backup))
     }
 
-    /// Whether this incarnation of the server is in its view. Otherwise it is idle, and its state may be old.
+    /// Whether a member of the current view is this incarnation of the server, and not one from before a crash.
     fn is_member(&self) -> bool {
         self.leads() || self.follows()
     }
 
     /// Whether the server is primary and all its backups have the state, so that it replies to clients.
-    fn is_in_place(&self) -> bool {
+    fn is_active_primary(&self) -> bool {
         self.leads() && self.is_in_place
     }
 
@@ -424,29 +351,32 @@ impl PrimaryBackup {
     /// for the tail of a chain, because they apply last.
     fn applies_last(&self) -> bool {
         match self.options.form {
-            Form::PrimaryBackup => self.is_in_place(),
-            Form::Chain => self.is_tail() && self.complete_in == self.view.number,
+            Form::PrimaryBackup => self.is_active_primary(),
+            Form::Chain => self.is_tail() && self.state_view == self.view.number,
         }
     }
 
     /// Returns the newest view up to which this server has all completed operations.
-    fn has_all_until(&self) -> u32 {
-        self.complete_in.max(self.idle_until)
+    fn up_to_date_view(&self) -> u32 {
+        self.state_view.max(self.unused_views_until)
     }
 
     /// Whether the server has the state with which a view starts.
     fn has_state_for(&self, view: &PrimaryView) -> bool {
-        self.has_all_until() >= view.from
+        self.up_to_date_view() >= view.from
     }
 
     /// Returns the external view with this number, if the server knows it.
     fn known_view(&self, number: u32) -> Option<&PrimaryView> {
-        self.known.iter().find(|view| view.number == number).map(|view| &**view)
+        self.known_views
+            .iter()
+            .find(|view| view.number == number)
+            .map(|view| &**view)
     }
 
     /// Whether this incarnation of the server was running when an external view was announced.
     fn was_up_before(&self, number: u32) -> bool {
-        self.born_in.is_some_and(|born_in| born_in < number)
+        self.view_at_boot.is_some_and(|view_at_boot| view_at_boot < number)
     }
 
     fn is_me(&self, member: Member) -> bool {
@@ -458,7 +388,7 @@ impl PrimaryBackup {
     }
 
     /// Whether to treat a message from `view` as current. Always true if [`Rule::ViewFencing`] is off.
-    fn is_of_this_view(&self, view: u32, cx: &mut Cx<'_>) -> bool {
+    fn accepts_view(&self, view: u32, cx: &mut Cx<'_>) -> bool {
         !cx.rule(Rule::ViewFencing, view != self.view.number)
     }
 }

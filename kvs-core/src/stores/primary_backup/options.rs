@@ -11,6 +11,7 @@ pub(super) const PING_CHECK_INTERVAL: Span = Span::from_ms(300);
 /// The view service considers a server dead after this many checks in a row without a ping from it.
 pub(super) const DEAD_AFTER_CHECKS: u32 = 2;
 
+// Some options have an effect only under one of these conditions.
 const VIEW_SERVICE: &[Condition] = &[Condition::Is("views", "service")];
 const JOURNAL: &[Condition] = &[Condition::Is("journal", "on")];
 const LEASES: &[Condition] = &[Condition::Is("primary-reads", "lease")];

@@ -1,8 +1,10 @@
-//! The primary's side of the protocol.
+//! What a [`PrimaryBackup`] server does as the primary of its [view](PrimaryView).
 //!
 //! A new primary first transfers its state to all backups. Once they have confirmed it, the view is *in place*. From
 //! then on, the primary gives each request an operation number (`opn`) and forwards it to the backups. When all of them
 //! have acknowledged the operation, the primary applies it and replies to the client.
+//!
+//! The servers of a [chain](super::chain) share the methods that transfer the state and forward operations.
 
 use alloc::sync::Arc;
 
@@ -48,6 +50,7 @@ impl PrimaryBackup {
                 RequestStatus::New => {}
             }
         }
+        // A retry of a pending request needs no new operation, because the first one will produce the reply.
         if self.pending.values().any(|pending| pending.id == request.id) {
             return;
         }
@@ -78,7 +81,7 @@ impl PrimaryBackup {
             return;
         }
 
-        self.complete_in = self.view.number;
+        self.state_view = self.view.number;
         self.checkpoint(cx);
         if self.options.form == Form::PrimaryBackup {
             let pending = core::mem::take(&mut self.pending);
@@ -100,7 +103,10 @@ impl PrimaryBackup {
     /// state with which the view starts.
     pub(super) fn transfer_state(&self, cx: &mut Cx<'_>) {
         let state = self.options.transfers_state.then(|| Arc::new(cx.machine.snapshot()));
-        for receiver in self.receivers().filter(|receiver| !self.has.contains_key(receiver)) {
+        for receiver in self
+            .receivers()
+            .filter(|receiver| !self.acked_ops.contains_key(receiver))
+        {
             let transfer = Message::StateTransfer {
                 view: self.view.number,
                 opn: self.last_op,
@@ -113,7 +119,7 @@ impl PrimaryBackup {
     /// Handles a backup's confirmation that it has the state.
     pub(super) fn on_state_transfer_ack(&mut self, from: NodeId, view: u32, cx: &mut Cx<'_>) {
         if view == self.view.number && self.leads() && self.view.is_backup(from) && !self.is_in_place {
-            self.has.insert(from, self.last_op);
+            self.acked_ops.insert(from, self.last_op);
             self.try_activate(cx);
         }
     }
@@ -121,7 +127,7 @@ impl PrimaryBackup {
     /// Puts the view in place once all backups have the state: forwards the waiting operations and tells the view
     /// service.
     pub(super) fn try_activate(&mut self, cx: &mut Cx<'_>) {
-        if self.is_in_place || self.has.len() < self.receivers().count() {
+        if self.is_in_place || self.acked_ops.len() < self.receivers().count() {
             return;
         }
 
@@ -137,7 +143,7 @@ impl PrimaryBackup {
         for receiver in self.receivers() {
             self.forward(receiver, self.last_op, cx);
         }
-        self.report_done(cx);
+        self.report_completed(cx);
         self.apply_acknowledged(cx);
     }
 
@@ -155,25 +161,26 @@ impl PrimaryBackup {
 
     /// Handles a backup's acknowledgment of all operations up to `opn`.
     pub(super) fn on_replicate_ack(&mut self, from: NodeId, view: u32, opn: u64, cx: &mut Cx<'_>) {
-        if !self.is_in_place() || !self.is_of_this_view(view, cx) {
+        if !self.is_active_primary() || !self.accepts_view(view, cx) {
             return;
         }
-        if let Some(has) = self.has.get_mut(&from) {
-            *has = opn.max(*has);
+        if let Some(acked_op) = self.acked_ops.get_mut(&from) {
+            *acked_op = opn.max(*acked_op);
             self.apply_acknowledged(cx);
         }
     }
 
     /// Resends operations that a backup is missing.
     pub(super) fn on_get_operations(&mut self, from: NodeId, view: u32, opn: u64, cx: &mut Cx<'_>) {
-        if self.is_in_place() && self.has.contains_key(&from) && self.is_of_this_view(view, cx) {
+        if self.is_active_primary() && self.acked_ops.contains_key(&from) && self.accepts_view(view, cx) {
             self.forward(from, opn, cx);
         }
     }
 
     /// Applies the operations that all backups have applied, and replies to the clients.
     fn apply_acknowledged(&mut self, cx: &mut Cx<'_>) {
-        let acknowledged_by_all = self.has.values().min().copied().unwrap_or(u64::MAX);
+        // Without backups, every operation counts as acknowledged.
+        let acknowledged_by_all = self.acked_ops.values().min().copied().unwrap_or(u64::MAX);
         while self
             .pending
             .first_key_value()
@@ -181,13 +188,13 @@ impl PrimaryBackup {
             && let Some((opn, request)) = self.pending.pop_first()
         {
             self.apply(opn, &request, cx);
-            self.report_done(cx);
+            self.report_completed(cx);
         }
     }
 
     /// Tells the backups which operations all members have applied, so that they can notify their subscribers. A lost
     /// report isn't resent, because the next report covers it.
-    fn report_done(&self, cx: &mut Cx<'_>) {
+    fn report_completed(&self, cx: &mut Cx<'_>) {
         if self.has_subscriptions {
             for backup in self.receivers() {
                 cx.durably().send(
@@ -215,7 +222,7 @@ impl PrimaryBackup {
     /// Resends what has not been acknowledged. With [`Resends::Never`], gives up the pending operations instead.
     pub(super) fn on_resend(&mut self, cx: &mut Cx<'_>) {
         // In a chain, every server that has the state resends to its successor.
-        let forwards_in_chain = self.options.form == Form::Chain && self.complete_in >= self.view.number;
+        let forwards_in_chain = self.options.form == Form::Chain && self.state_view >= self.view.number;
         if !self.leads() && !forwards_in_chain {
             return;
         }
@@ -229,8 +236,8 @@ impl PrimaryBackup {
                 cx.mark(ABANDONED, opn);
             }
         } else {
-            for (backup, has) in self.has.clone() {
-                self.forward(backup, has, cx);
+            for (backup, acked_op) in self.acked_ops.clone() {
+                self.forward(backup, acked_op, cx);
             }
         }
         self.arm_resend_timer(cx);

@@ -15,7 +15,7 @@ impl AgreementProgress for PrimaryBackup {
     fn status(&self) -> ServerStatus<'_> {
         let term = (self.view.number > 0).then_some(Term::View(self.view.number));
         ServerStatus {
-            leads: self.is_in_place(),
+            leads: self.is_active_primary(),
             term,
             log: Some(Box::new(self.log_entries())),
             next_to_apply: self.last_op + 1,
@@ -24,6 +24,7 @@ impl AgreementProgress for PrimaryBackup {
     }
 
     fn applied(&self) -> Option<u64> {
+        // Backups execute operations before they are decided, in which case this method must return None.
         None
     }
 
@@ -36,12 +37,13 @@ impl AgreementProgress for PrimaryBackup {
                 0
             });
         }
-        let done = self.has.get(&self.view.primary?.node)?;
-        Some(self.last_op.saturating_sub(*done))
+        // A backup knows which operations all members have applied only from its primary's reports.
+        let completed = self.acked_ops.get(&self.view.primary?.node)?;
+        Some(self.last_op.saturating_sub(*completed))
     }
 
     fn orders_requests(&self) -> bool {
-        self.is_in_place()
+        self.is_active_primary()
     }
 
     /// In a chain, the tail hands keys over, because the head executes requests that a crash can still undo.

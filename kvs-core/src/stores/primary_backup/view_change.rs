@@ -1,4 +1,4 @@
-//! How a server learns of new views, and moves from one view to the next.
+//! How a [`PrimaryBackup`] server learns of new views, and moves from one view to the next.
 //!
 //! With a view service, the reply to each ping names the current view, and the server jumps straight to it. *External*
 //! views are announced by an administrator, who doesn't know which servers have the state. A server goes through those
@@ -27,9 +27,9 @@ impl PrimaryBackup {
     pub(super) fn ping(&self, cx: &mut Cx<'_>) {
         let is_waiting = self.leads() && !self.is_in_place;
         let view = if is_waiting {
-            self.complete_in.min(self.view.from)
+            self.state_view.min(self.view.from)
         } else {
-            self.complete_in
+            self.state_view
         };
         if let Some(service) = self.service {
             let at = cx.now();
@@ -51,12 +51,12 @@ impl PrimaryBackup {
             .iter()
             .map(|view| Arc::new(PrimaryView::announced(view)))
             .collect();
-        if self.born_in.is_none()
+        if self.view_at_boot.is_none()
             && let Some(newest) = views.last()
         {
-            self.born_in = Some(newest.number);
+            self.view_at_boot = Some(newest.number);
             self.view = newest.clone();
-            self.known = views;
+            self.known_views = views;
         } else {
             self.on_views(&views, cx);
         }
@@ -70,14 +70,19 @@ impl PrimaryBackup {
                     self.enter_view(newest.clone(), cx);
                 }
             }
-            Views::External if self.born_in.is_some() => {
+            Views::External if self.view_at_boot.is_some() => {
                 for view in views {
-                    if self.known.last().is_none_or(|newest| newest.number + 1 == view.number) {
-                        self.known.push(view.clone());
+                    if self
+                        .known_views
+                        .last()
+                        .is_none_or(|newest| newest.number + 1 == view.number)
+                    {
+                        self.known_views.push(view.clone());
                     }
                 }
                 self.enter_known_views(cx);
             }
+            // A restarted server can't tell which views include it until the administrator's next announcement.
             Views::External => {}
         }
     }
@@ -104,11 +109,11 @@ impl PrimaryBackup {
 
     /// Whether this server is the primary of its view, but doesn't have the view's state yet.
     fn awaits_state(&self) -> bool {
-        self.leads() && self.complete_in < self.view.number
+        self.leads() && self.state_view < self.view.number
     }
 
     fn next_known_view(&self) -> Option<Arc<PrimaryView>> {
-        self.known
+        self.known_views
             .iter()
             .find(|view| view.number == self.view.number + 1)
             .cloned()
@@ -118,15 +123,15 @@ impl PrimaryBackup {
         cx.mark(ENTERED, u64::from(view.number));
         let was_primary = self.leads();
         // If a member leaves a view without ever getting its state, no operation can have completed in that view.
-        if self.options.views == Views::External && self.is_member() && self.has_all_until() + 1 == self.view.number {
-            self.idle_until = self.view.number;
+        if self.options.views == Views::External && self.is_member() && self.up_to_date_view() + 1 == self.view.number {
+            self.unused_views_until = self.view.number;
         }
 
         self.view = view;
         self.is_in_place = false;
         self.leased_at = None;
-        self.has.clear();
-        self.asked_after = None;
+        self.acked_ops.clear();
+        self.gap_reported_at = None;
         cx.cancel_timer(Timer::Resend);
 
         if self.leads() {
@@ -140,19 +145,14 @@ impl PrimaryBackup {
         }
     }
 
-    /// Returns whether a message belongs to the current view. If its view is newer, asks for that view. If its view is
-    /// older, sends a rejection.
-    pub(super) fn check_view(&mut self, from: NodeId, view: u32, cx: &mut Cx<'_>) -> bool {
-        if self.is_of_this_view(view, cx) {
-            return true;
-        }
+    /// Handles a message from another view: asks for that view if it is newer, and rejects the message otherwise.
+    pub(super) fn on_view_mismatch(&self, from: NodeId, view: u32, cx: &mut Cx<'_>) {
         if view > self.view.number {
             cx.mark(BEHIND, u64::from(view));
             self.ask_for_views(from, cx);
         } else {
             self.refuse(from, view, cx);
         }
-        false
     }
 
     pub(super) fn ask_for_views(&self, from: NodeId, cx: &mut Cx<'_>) {
@@ -162,7 +162,7 @@ impl PrimaryBackup {
                 cx.send(
                     from,
                     Message::GetView {
-                        view: self.known.last().map_or(0, |view| view.number),
+                        view: self.known_views.last().map_or(0, |view| view.number),
                     },
                 );
             }
@@ -175,7 +175,7 @@ impl PrimaryBackup {
             from,
             Message::ViewReply {
                 views: self.views_after(view),
-                acked: self.is_in_place(),
+                acked: self.is_active_primary(),
                 asked_at: None,
             },
         );
@@ -185,7 +185,12 @@ impl PrimaryBackup {
     pub(super) fn views_after(&self, view: u32) -> Arc<[Arc<PrimaryView>]> {
         match self.options.views {
             Views::Service => Arc::new([self.view.clone()]),
-            Views::External => self.known.iter().filter(|known| known.number > view).cloned().collect(),
+            Views::External => self
+                .known_views
+                .iter()
+                .filter(|known| known.number > view)
+                .cloned()
+                .collect(),
         }
     }
 

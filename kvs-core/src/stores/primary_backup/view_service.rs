@@ -30,13 +30,13 @@ struct LastPing {
     /// How often the server has crashed.
     incarnation: u32,
     /// The newest view for which the server has the complete state, by its own report.
-    complete_in: u32,
+    state_view: u32,
     /// How many checks in a row the server has missed.
-    missed: u32,
+    missed_checks: u32,
     /// Whether the server has pinged since the last check.
     has_pinged: bool,
     /// When the last ping arrived.
-    heard_at: Instant,
+    received_at: Instant,
 }
 
 /// The state on disk.
@@ -69,7 +69,7 @@ pub struct ViewService {
     acked: bool,
     journal: Journal<Durable, ()>,
     // In memory:
-    heard: SortedMap<NodeId, LastPing>,
+    last_pings: SortedMap<NodeId, LastPing>,
 }
 
 impl Process for ViewService {
@@ -140,7 +140,7 @@ impl ViewService {
             view,
             acked: true,
             journal: Journal::default(),
-            heard: SortedMap::new(),
+            last_pings: SortedMap::new(),
         }
     }
 
@@ -167,18 +167,18 @@ impl ViewService {
         }
         self.persist(cx);
 
-        let heard_at = cx.now();
-        let heard = |incarnation| LastPing {
+        let received_at = cx.now();
+        let assumed_ping = |incarnation| LastPing {
             incarnation,
-            complete_in: 0,
-            missed: 0,
+            state_view: 0,
+            missed_checks: 0,
             has_pinged: true,
-            heard_at,
+            received_at,
         };
-        self.heard = self
+        self.last_pings = self
             .view
             .members()
-            .map(|member| (member.node, heard(member.incarnation)))
+            .map(|member| (member.node, assumed_ping(member.incarnation)))
             .collect();
         cx.set_timer(Timer::PingCheck, PING_CHECK_INTERVAL);
     }
@@ -197,24 +197,25 @@ impl ViewService {
     fn on_ping(&mut self, from: NodeId, view: u32, incarnation: u32, at: Instant, cx: &mut Context<'_, Self>) {
         let new = LastPing {
             incarnation,
-            complete_in: view,
-            missed: 0,
+            state_view: view,
+            missed_checks: 0,
             has_pinged: true,
-            heard_at: cx.now(),
+            received_at: cx.now(),
         };
         if !self.servers.contains(&from) {
             return;
         }
-        let heard = self.heard.entry(from).or_insert(new);
-        if incarnation < heard.incarnation {
+        let ping = self.last_pings.entry(from).or_insert(new);
+        if incarnation < ping.incarnation {
             return;
         }
-        let complete_in = if incarnation == heard.incarnation {
-            heard.complete_in.max(view)
+        // Pings can arrive out of order, so keep the highest view. Only a restart can make a server lose its state.
+        let state_view = if incarnation == ping.incarnation {
+            ping.state_view.max(view)
         } else {
             view
         };
-        *heard = LastPing { complete_in, ..new };
+        *ping = LastPing { state_view, ..new };
 
         let is_from_primary = self.view.primary
             == Some(Member {
@@ -237,13 +238,13 @@ impl ViewService {
     /// Checks which servers have pinged, and announces a new view if one is needed. A server that has missed two checks
     /// in a row is considered dead.
     fn on_ping_check(&mut self, cx: &mut Context<'_, Self>) {
-        for heard in self.heard.values_mut() {
-            heard.missed = if heard.has_pinged {
+        for ping in self.last_pings.values_mut() {
+            ping.missed_checks = if ping.has_pinged {
                 0
             } else {
-                heard.missed.saturating_add(1)
+                ping.missed_checks.saturating_add(1)
             };
-            heard.has_pinged = false;
+            ping.has_pinged = false;
         }
 
         let now = cx.now();
@@ -274,20 +275,20 @@ impl ViewService {
         }
         // Normally only the primary holds a lease. In a chain, any member may still hold one from an earlier view in
         // which it was the tail.
-        let holders = match self.options.form {
+        let holders_max = match self.options.form {
             Form::PrimaryBackup => 1,
             Form::Chain => usize::MAX,
         };
         self.view
             .members()
-            .take(holders)
+            .take(holders_max)
             .filter(|holder| !self.is_alive(*holder))
             .any(|holder| {
-                let heard = self
-                    .heard
+                let ping = self
+                    .last_pings
                     .get(&holder.node)
-                    .filter(|heard| heard.incarnation == holder.incarnation);
-                heard.is_some_and(|heard| now < heard.heard_at + self.options.lease)
+                    .filter(|ping| ping.incarnation == holder.incarnation);
+                ping.is_some_and(|ping| now < ping.received_at + self.options.lease)
             })
     }
 
@@ -297,7 +298,7 @@ impl ViewService {
         let Some(primary) = self.view.primary else {
             return ViewDecision::Keep;
         };
-        let alive: Vec<Member> = self
+        let live_backups: Vec<Member> = self
             .view
             .backups
             .iter()
@@ -305,18 +306,18 @@ impl ViewService {
             .filter(|backup| self.is_alive(*backup))
             .collect();
         let primary = if self.is_alive(primary) {
-            if !self.acked && alive.len() == self.view.backups.len() {
+            if !self.acked && live_backups.len() == self.view.backups.len() {
                 return ViewDecision::Keep;
             }
             primary
         } else {
-            let Some(successor) = self.successor(&alive) else {
+            let Some(successor) = self.successor(&live_backups) else {
                 return ViewDecision::Stuck;
             };
             successor
         };
 
-        let mut backups: Vec<Member> = alive.into_iter().filter(|backup| *backup != primary).collect();
+        let mut backups: Vec<Member> = live_backups.into_iter().filter(|backup| *backup != primary).collect();
         if self.acked {
             let is_new = |member: &Member| *member != primary && !backups.contains(member);
             let room = (self.options.backups as usize).saturating_sub(backups.len());
@@ -332,7 +333,7 @@ impl ViewService {
         if self.view.primary == Some(primary) && *self.view.backups == *backups {
             return ViewDecision::Keep;
         }
-        let from = if self.acked { self.view.number } else { self.view.from };
+        let from = self.last_acked_view();
         ViewDecision::Change(PrimaryView {
             number: self.view.number + 1,
             primary: Some(primary),
@@ -344,21 +345,21 @@ impl ViewService {
     /// Returns the server that replaces a dead primary. If the view was confirmed, all its members had the complete
     /// state: the first live backup takes over, or else a restarted member that still has the state. If it was not
     /// confirmed, only the primary is known to have the state, so it must have kept it through its crash.
-    fn successor(&self, alive: &[Member]) -> Option<Member> {
+    fn successor(&self, live_backups: &[Member]) -> Option<Member> {
         if self.acked
-            && let Some(backup) = alive.first()
+            && let Some(backup) = live_backups.first()
         {
             return Some(*backup);
         }
 
-        let needed = if self.acked { self.view.number } else { self.view.from };
+        let needed = self.last_acked_view();
         let backups: &[Member] = if self.acked { &self.view.backups } else { &[] };
         for member in self.view.primary.iter().chain(backups) {
             let has_kept_state = needed > 0
                 && self
-                    .heard
+                    .last_pings
                     .get(&member.node)
-                    .is_some_and(|heard| heard.complete_in >= needed);
+                    .is_some_and(|ping| ping.state_view >= needed);
             if has_kept_state && let Some(restarted) = self.live_incarnation(member.node) {
                 return Some(restarted);
             }
@@ -366,12 +367,20 @@ impl ViewService {
         None
     }
 
+    /// Returns the number of the newest view that its primary has confirmed. The next view starts from its state.
+    fn last_acked_view(&self) -> u32 {
+        if self.acked { self.view.number } else { self.view.from }
+    }
+
     /// Returns the current incarnation of a server, if it has pinged recently.
     fn live_incarnation(&self, node: NodeId) -> Option<Member> {
-        let heard = self.heard.get(&node).filter(|heard| heard.missed < DEAD_AFTER_CHECKS)?;
+        let ping = self
+            .last_pings
+            .get(&node)
+            .filter(|ping| ping.missed_checks < DEAD_AFTER_CHECKS)?;
         Some(Member {
             node,
-            incarnation: heard.incarnation,
+            incarnation: ping.incarnation,
         })
     }
 

@@ -60,7 +60,7 @@ pub enum AgreementStep {
     /// Send a message to all replicas.
     Broadcast {
         /// The message.
-        said: SlotMessage,
+        message: SlotMessage,
         /// Whether the coin chose the value.
         by_coin: bool,
     },
@@ -124,19 +124,24 @@ pub struct SlotAgreement {
     proposals: SortedMap<NodeId, LogCommand>,
     phases: SortedMap<u32, PhaseMessages>,
     /// The request that a majority has proposed, as learned from another replica's state or recovered from disk.
-    held: Option<LogCommand>,
+    learned_request: Option<LogCommand>,
 }
 
 impl SlotAgreement {
     /// Restores the state after a crash from the replica's own messages and the request it had stored.
-    pub fn restore(me: NodeId, sent: &[SlotMessage], held: Option<LogCommand>, parameters: Parameters<'_>) -> Self {
+    pub fn restore(
+        me: NodeId,
+        sent: &[SlotMessage],
+        learned_request: Option<LogCommand>,
+        parameters: Parameters<'_>,
+    ) -> Self {
         let mut agreement = Self {
-            held,
+            learned_request,
             ..Self::default()
         };
-        for said in sent {
-            agreement.record(me, said.clone(), parameters);
-            agreement.stage = match said {
+        for message in sent {
+            agreement.record(me, message.clone(), parameters);
+            agreement.stage = match message {
                 SlotMessage::Proposal(_) => AgreementStage::Proposals,
                 SlotMessage::State { phase, .. } => AgreementStage::States(*phase),
                 SlotMessage::Vote { phase, .. } => AgreementStage::Votes(*phase),
@@ -159,9 +164,9 @@ impl SlotAgreement {
     }
 
     /// Records a message of any replica, this one included. Duplicates change nothing.
-    pub fn record(&mut self, from: NodeId, said: SlotMessage, parameters: Parameters<'_>) {
+    pub fn record(&mut self, from: NodeId, message: SlotMessage, parameters: Parameters<'_>) {
         let is_final = parameters.options.votes_are_frozen;
-        match said {
+        match message {
             SlotMessage::Proposal(command) => {
                 self.proposals.entry(from).or_insert(command);
             }
@@ -176,6 +181,7 @@ impl SlotAgreement {
             SlotMessage::Vote { phase, vote } => {
                 let votes = &mut self.phases.entry(phase).or_default().votes;
                 let known = votes.entry(from).or_insert(vote);
+                // Only the unsafe option that lets replicas change their votes makes a later vote replace the first.
                 if !is_final {
                     *known = vote;
                 }
@@ -183,9 +189,10 @@ impl SlotAgreement {
         }
     }
 
-    /// Records the request that came with a state of 1.
+    /// Records the request that a majority has proposed. Another replica attaches it whenever its state is 1 ("fill the
+    /// slot"), in case this one has missed the proposals.
     pub fn record_request(&mut self, request: LogCommand) {
-        self.held = Some(request);
+        self.learned_request = Some(request);
     }
 
     /// Returns the next message to send, or the decision, if enough messages have arrived. `toss` tosses the replica's
@@ -199,7 +206,7 @@ impl SlotAgreement {
             AgreementStage::Proposals => {
                 let has_majority = self.majority_proposal(parameters).is_some();
                 Some(AgreementStep::Broadcast {
-                    said: self.begin_phase(1, has_majority),
+                    message: self.begin_phase(1, has_majority),
                     by_coin: false,
                 })
             }
@@ -251,7 +258,7 @@ impl SlotAgreement {
             Coin::Private => toss(),
         });
         Some(AgreementStep::Broadcast {
-            said: self.begin_phase(phase + 1, value),
+            message: self.begin_phase(phase + 1, value),
             by_coin: voted_value.is_none(),
         })
     }
@@ -265,7 +272,7 @@ impl SlotAgreement {
             WithoutMajority::Random => majority_state.or_else(|| Some(toss())),
         };
         AgreementStep::Broadcast {
-            said: SlotMessage::Vote { phase, vote },
+            message: SlotMessage::Vote { phase, vote },
             by_coin: false,
         }
     }
@@ -290,7 +297,7 @@ impl SlotAgreement {
 
     /// Returns the request that a majority has proposed, as far as this replica knows.
     pub fn majority_request(&self, parameters: Parameters<'_>) -> Option<&LogCommand> {
-        self.majority_proposal(parameters).or(self.held.as_ref())
+        self.majority_proposal(parameters).or(self.learned_request.as_ref())
     }
 
     /// Returns the request that this replica has itself received in the proposals of a majority.
@@ -301,7 +308,7 @@ impl SlotAgreement {
         })
     }
 
-    /// Returns the slot's request if 1 is decided; None if this replica does not have it.
+    /// Returns the request to execute if the decision is to fill the slot, or None if this replica doesn't have it.
     pub fn request(&self, me: NodeId, parameters: Parameters<'_>) -> Option<&LogCommand> {
         match parameters.options.agree_on {
             AgreeOn::Request => self.majority_request(parameters),

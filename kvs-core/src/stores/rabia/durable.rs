@@ -3,6 +3,8 @@
 //! A replica must never contradict itself. So besides its decisions, it stores each message that it sends about its
 //! *open slot*, the first slot of the log that it has not decided. The journal holds a [`Checkpoint`], followed by a
 //! [`Record`] for each later change.
+//!
+//! This module adds the methods that recover and checkpoint that state to [`Rabia`].
 
 use alloc::vec::Vec;
 
@@ -19,9 +21,9 @@ use crate::storage::MachineSnapshot;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) enum Record {
     /// A message that the replica is about to send.
-    Said { slot: u64, said: SlotMessage },
+    Sent { slot: u64, message: SlotMessage },
     /// The request that a majority has proposed. Once the replica knows it, it is stored before the next message.
-    Held { slot: u64, command: LogCommand },
+    MajorityRequest { slot: u64, command: LogCommand },
     /// The final content of a slot.
     Decided { slot: u64, command: LogCommand },
 }
@@ -35,9 +37,9 @@ pub(super) struct Checkpoint {
     /// Past decisions, kept for replicas that lack them.
     decided: SortedMap<u64, LogCommand>,
     /// The replica's own messages about the open slot.
-    said: Vec<SlotMessage>,
+    sent: Vec<SlotMessage>,
     /// The request that a majority has proposed for the open slot, if known.
-    held: Option<LogCommand>,
+    majority_request: Option<LogCommand>,
     /// After damage to its disk, the replica takes no part in slots before this one.
     silent_until: u64,
 }
@@ -61,24 +63,18 @@ impl Rabia {
 
         let mut majority_request = None;
         if let Some((checkpoint, records)) = recovered {
-            if !cx.restore(&checkpoint.machine) {
+            let is_restored = cx.restore(&checkpoint.machine);
+            if !is_restored {
                 return;
             }
             majority_request = self.replay(checkpoint, records, cx);
         }
 
         if self.is_silent() {
-            self.said.clear();
+            // The recovered messages may be incomplete, so the replica must not continue from them.
+            self.sent.clear();
         }
-        if let Some(SlotMessage::Proposal(mine)) = self.said.first() {
-            cx.mark(RESUMED, self.slot);
-            self.pending.add(mine, cx.machine);
-            let parameters = Parameters {
-                options: &self.options,
-                ..self.parameters()
-            };
-            self.agreement = SlotAgreement::restore(self.me, &self.said, majority_request, parameters);
-        }
+        self.resume_open_slot(majority_request, cx);
         self.checkpoint(cx);
 
         // Messages written before the crash may not have been sent.
@@ -87,7 +83,20 @@ impl Rabia {
             self.send_to_all(&Message::CatchUp { from: self.slot }, cx);
         } else {
             // This is the first boot, so assume that the others start at slot 0 too.
-            self.levels = self.others().map(|other| (other, 0)).collect();
+            self.peer_slots = self.others().map(|other| (other, 0)).collect();
+        }
+    }
+
+    /// Continues the agreement on the open slot, if the replica had made a proposal for it before the crash.
+    fn resume_open_slot(&mut self, majority_request: Option<LogCommand>, cx: &mut Cx<'_>) {
+        if let Some(SlotMessage::Proposal(mine)) = self.sent.first() {
+            cx.mark(RESUMED, self.slot);
+            self.pending.add(mine, cx.machine);
+            let parameters = Parameters {
+                options: &self.options,
+                ..self.parameters()
+            };
+            self.agreement = SlotAgreement::restore(self.me, &self.sent, majority_request, parameters);
         }
     }
 
@@ -96,22 +105,22 @@ impl Rabia {
     fn replay(&mut self, checkpoint: Checkpoint, records: Vec<Record>, cx: &mut Cx<'_>) -> Option<LogCommand> {
         self.slot = checkpoint.slot;
         self.decided = checkpoint.decided;
-        self.said = checkpoint.said;
+        self.sent = checkpoint.sent;
         self.silent_until = self.silent_until.max(checkpoint.silent_until);
 
-        let mut held = checkpoint.held;
+        let mut majority_request = checkpoint.majority_request;
         for record in records {
             match record {
-                Record::Said { slot, said } if slot == self.slot => self.said.push(said),
-                Record::Held { slot, command } if slot == self.slot => held = Some(command),
+                Record::Sent { slot, message } if slot == self.slot => self.sent.push(message),
+                Record::MajorityRequest { slot, command } if slot == self.slot => majority_request = Some(command),
                 Record::Decided { slot, command } if slot == self.slot => {
-                    held = None;
+                    majority_request = None;
                     self.execute(command, cx);
                 }
-                Record::Said { .. } | Record::Held { .. } | Record::Decided { .. } => {}
+                Record::Sent { .. } | Record::MajorityRequest { .. } | Record::Decided { .. } => {}
             }
         }
-        held
+        majority_request
     }
 
     /// Whether the replica must stay out of the open slot, because its damaged disk may have lost messages that it has
@@ -127,18 +136,44 @@ impl Rabia {
             .promise([self.slot.max(self.silent_until.saturating_sub(1))]);
     }
 
+    /// Writes a message about the open slot to the journal.
+    #[track_caller]
+    pub(super) fn persist_message(&mut self, message: &SlotMessage, cx: &mut Cx<'_>) {
+        // Store the majority's request too. After a crash, this replica may have to send it with a state of 1 while
+        // all other replicas that know it are down.
+        if !self.has_stored_request
+            && let Some(command) = self.agreement.majority_request(self.parameters()).cloned()
+        {
+            self.journal.append(
+                cx.disk(),
+                &Record::MajorityRequest {
+                    slot: self.slot,
+                    command,
+                },
+            );
+            self.has_stored_request = true;
+        }
+        self.journal.append(
+            cx.disk(),
+            &Record::Sent {
+                slot: self.slot,
+                message: message.clone(),
+            },
+        );
+    }
+
     pub(super) fn checkpoint(&mut self, cx: &mut Cx<'_>) {
         let mut checkpoint = Checkpoint {
             slot: self.slot,
             machine: cx.machine.snapshot(),
             decided: self.decided.clone(),
-            said: Vec::new(),
-            held: None,
+            sent: Vec::new(),
+            majority_request: None,
             silent_until: self.silent_until,
         };
         if self.options.rules.is_on(Rule::PersistVotes) {
-            checkpoint.said = self.said.clone();
-            checkpoint.held = self.agreement.majority_request(self.parameters()).cloned();
+            checkpoint.sent = self.sent.clone();
+            checkpoint.majority_request = self.agreement.majority_request(self.parameters()).cloned();
         }
 
         self.promise_slot();
@@ -162,10 +197,10 @@ impl Rabia {
 
     /// Returns the highest slot that a majority of the replicas is known to have reached.
     fn slot_reached_by_majority(&self) -> u64 {
-        let mut levels: Vec<u64> = self.levels.values().copied().chain([self.slot]).collect();
-        levels.sort_unstable();
+        let mut slots: Vec<u64> = self.peer_slots.values().copied().chain([self.slot]).collect();
+        slots.sort_unstable();
         let quorum = majority(self.parameters().replicas);
-        levels
+        slots
             .into_iter()
             .rev()
             .nth(quorum.saturating_sub(1) as usize)

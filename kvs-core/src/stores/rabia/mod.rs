@@ -107,12 +107,12 @@ pub struct Rabia {
 
     // On disk:
     journal: Journal<Checkpoint, Record, 1>,
-    /// The first slot that is not decided here. All earlier slots are executed.
+    /// The open slot: the first one that is not decided here. All earlier slots are executed.
     slot: u64,
     /// Past decisions, kept for replicas that lack them.
     decided: SortedMap<u64, LogCommand>,
     /// This replica's own messages about the open slot.
-    said: Vec<SlotMessage>,
+    sent: Vec<SlotMessage>,
     /// After damage to its disk, the replica takes no part in slots before this one, because it could contradict
     /// messages that it has sent and forgotten.
     #[serde(skip)]
@@ -123,16 +123,16 @@ pub struct Rabia {
     /// The messages received about the open slot.
     agreement: SlotAgreement,
     /// The messages received about later slots.
-    later: SortedMap<u64, SlotAgreement>,
+    later_agreements: SortedMap<u64, SlotAgreement>,
     /// Decisions received for slots that are not executed yet.
-    early: SortedMap<u64, LogCommand>,
+    received_decisions: SortedMap<u64, LogCommand>,
     /// The open slot of each other replica, as far as known.
-    levels: SortedMap<NodeId, u64>,
+    peer_slots: SortedMap<NodeId, u64>,
     /// Requests that wait for the batch to fill.
-    gathering: Vec<Arc<Request>>,
+    batch: Vec<Arc<Request>>,
     /// Whether the journal has the request that a majority has proposed for the open slot.
     has_stored_request: bool,
-    resend_is_set: bool,
+    is_resend_timer_set: bool,
 }
 
 impl Protocol for Rabia {
@@ -147,24 +147,7 @@ impl Agreement for Rabia {
             Event::Timer(Timer::SendBatch) => self.send_batch(cx),
             Event::Timer(Timer::Resend) => self.on_resend(cx),
             Event::Receive { from, .. } if from == self.me || !self.replicas.contains(&from) => {}
-            Event::Receive { from, message } => match message {
-                Message::Forward { command } => self.on_forward(&command, cx),
-                Message::Proposal { slot, command } => self.on_proposal(from, slot, command, cx),
-                Message::State {
-                    slot,
-                    phase,
-                    value,
-                    request,
-                } => {
-                    self.on_state(from, slot, SlotMessage::State { phase, value }, request, cx);
-                }
-                Message::Vote { slot, phase, vote } => {
-                    self.on_slot_message(from, slot, SlotMessage::Vote { phase, vote }, cx)
-                }
-                Message::Decision { slot, command } => self.on_decision(from, slot, command, cx),
-                Message::CatchUp { from: slot } => self.on_catch_up(from, slot, cx),
-                Message::CatchUpReply { until, missed } => self.on_catch_up_reply(from, until, &missed, cx),
-            },
+            Event::Receive { from, message } => self.on_message(from, message, cx),
         }
         self.make_progress(cx);
         self.set_resend_timer(cx);
@@ -187,10 +170,10 @@ impl Agreement for Rabia {
         }
 
         if !self.is_pending(request.id) {
-            self.gathering.push(request.clone());
-            if self.gathering.len() >= self.options.batch_max as usize {
+            self.batch.push(request.clone());
+            if self.batch.len() >= self.options.batch_max as usize {
                 self.send_batch(cx);
-            } else if self.gathering.len() == 1 {
+            } else if self.batch.len() == 1 {
                 cx.set_timer(Timer::SendBatch, BATCH_WAIT);
             }
         }
@@ -219,11 +202,11 @@ impl AgreementProgress for Rabia {
         } else {
             EntryState::Accepted
         };
-        let open = match self.said.first() {
+        let open = match self.sent.first() {
             Some(SlotMessage::Proposal(command)) => Some(LogEntry::new(self.slot, command, None, state)),
             _ => None,
         };
-        let activity = if self.said.is_empty() {
+        let activity = if self.sent.is_empty() {
             None
         } else if phase == 0 {
             Some(Activity::new("slot", self.slot))
@@ -240,7 +223,7 @@ impl AgreementProgress for Rabia {
     }
 
     fn applied(&self) -> Option<u64> {
-        Some(Self::applied(self))
+        Some(self.slot)
     }
 }
 
@@ -254,16 +237,16 @@ impl Rabia {
             journal: Journal::default(),
             slot: 0,
             decided: SortedMap::new(),
-            said: Vec::new(),
+            sent: Vec::new(),
             silent_until: 0,
             pending: Pending::default(),
             agreement: SlotAgreement::default(),
-            later: SortedMap::new(),
-            early: SortedMap::new(),
-            levels: SortedMap::new(),
-            gathering: Vec::new(),
+            later_agreements: SortedMap::new(),
+            received_decisions: SortedMap::new(),
+            peer_slots: SortedMap::new(),
+            batch: Vec::new(),
             has_stored_request: false,
-            resend_is_set: false,
+            is_resend_timer_set: false,
         }
     }
 
@@ -277,13 +260,34 @@ impl Rabia {
         &self.agreement
     }
 
+    fn on_message(&mut self, from: NodeId, message: Message, cx: &mut Cx<'_>) {
+        match message {
+            Message::Forward { command } => self.on_forward(&command, cx),
+            Message::Proposal { slot, command } => self.on_proposal(from, slot, command, cx),
+            Message::State {
+                slot,
+                phase,
+                value,
+                request,
+            } => {
+                self.on_state(from, slot, SlotMessage::State { phase, value }, request, cx);
+            }
+            Message::Vote { slot, phase, vote } => {
+                self.on_slot_message(from, slot, SlotMessage::Vote { phase, vote }, cx)
+            }
+            Message::Decision { slot, command } => self.on_decision(from, slot, command, cx),
+            Message::CatchUp { from: slot } => self.on_catch_up(from, slot, cx),
+            Message::CatchUpReply { until, missed } => self.on_catch_up_reply(from, until, &missed, cx),
+        }
+    }
+
     fn is_pending(&self, id: RequestId) -> bool {
-        self.pending.includes(id) || self.gathering.iter().any(|known| known.id == id)
+        self.pending.includes(id) || self.batch.iter().any(|known| known.id == id)
     }
 
     /// Queues the gathered requests as one command, and forwards it so that the other replicas can propose it too.
     fn send_batch(&mut self, cx: &mut Cx<'_>) {
-        let command = LogCommand::from_requests(&core::mem::take(&mut self.gathering));
+        let command = LogCommand::from_requests(&core::mem::take(&mut self.batch));
         let is_new = self.pending.add(&command, cx.machine);
         if is_new {
             self.send_to_all(&Message::Forward { command }, cx);
@@ -296,11 +300,11 @@ impl Rabia {
 
     // ---- messages about a slot
 
-    /// Handles a proposal. An idle replica proposes the same request, because a slot needs the proposals of `n - f`
-    /// replicas.
+    /// Handles a proposal, and queues its request here too. A replica with no requests of its own then proposes the
+    /// same one, which it must do because a slot needs the proposals of `n - f` replicas.
     fn on_proposal(&mut self, from: NodeId, slot: u64, command: LogCommand, cx: &mut Cx<'_>) {
         if slot >= self.slot {
-            let is_idle = self.pending.is_empty() && self.said.is_empty();
+            let is_idle = self.pending.is_empty() && self.sent.is_empty();
             let is_new = self.pending.add(&command, cx.machine);
             if is_new && is_idle && slot == self.slot {
                 cx.mark(ADOPTED, slot);
@@ -309,12 +313,13 @@ impl Rabia {
         self.on_slot_message(from, slot, SlotMessage::Proposal(command), cx);
     }
 
+    /// Handles another replica's state. If that state is "fill the slot", `request` is the request to fill it with.
     fn on_state(&mut self, from: NodeId, slot: u64, state: SlotMessage, request: Option<LogCommand>, cx: &mut Cx<'_>) {
         self.on_slot_message(from, slot, state, cx);
         let agreement = if slot == self.slot {
             Some(&mut self.agreement)
         } else {
-            self.later.get_mut(&slot)
+            self.later_agreements.get_mut(&slot)
         };
         if let Some(agreement) = agreement
             && let Some(request) = request
@@ -333,8 +338,8 @@ impl Rabia {
 
     /// Passes a proposal, state or vote to the agreement on its slot. If that slot is already decided here, answers
     /// with the decision.
-    fn on_slot_message(&mut self, from: NodeId, slot: u64, said: SlotMessage, cx: &mut Cx<'_>) {
-        self.record_slot(from, slot);
+    fn on_slot_message(&mut self, from: NodeId, slot: u64, message: SlotMessage, cx: &mut Cx<'_>) {
+        self.record_peer_slot(from, slot);
         if slot < self.slot {
             self.send_decision(from, slot, cx);
             return;
@@ -343,7 +348,7 @@ impl Rabia {
         let is_open = slot == self.slot;
         let own_phase = if is_open { self.agreement.phase() } else { 0 };
         let ahead_max = self.ahead_max();
-        if slot - self.slot > u64::from(ahead_max) || said.phase() > own_phase.saturating_add(ahead_max) {
+        if slot - self.slot > u64::from(ahead_max) || message.phase() > own_phase.saturating_add(ahead_max) {
             cx.mark(TOO_FAR, slot);
             return;
         }
@@ -356,24 +361,24 @@ impl Rabia {
         let agreement = if is_open {
             &mut self.agreement
         } else {
-            self.later.entry(slot).or_default()
+            self.later_agreements.entry(slot).or_default()
         };
-        agreement.record(from, said, parameters);
+        agreement.record(from, message, parameters);
     }
 
     fn on_decision(&mut self, from: NodeId, slot: u64, command: LogCommand, cx: &mut Cx<'_>) {
-        self.record_slot(from, slot.saturating_add(1));
+        self.record_peer_slot(from, slot.saturating_add(1));
         if slot >= self.slot {
-            self.store_early_decision(slot, command, cx);
+            self.buffer_decision(slot, command, cx);
         }
     }
 
-    fn store_early_decision(&mut self, slot: u64, command: LogCommand, cx: &mut Cx<'_>) {
+    fn buffer_decision(&mut self, slot: u64, command: LogCommand, cx: &mut Cx<'_>) {
         if slot - self.slot > u64::from(self.ahead_max()) {
             cx.mark(TOO_FAR, slot);
             return;
         }
-        self.early.entry(slot).or_insert(command);
+        self.received_decisions.entry(slot).or_insert(command);
     }
 
     // ---- progress
@@ -381,7 +386,7 @@ impl Rabia {
     /// Sends, decides and executes everything that is possible now, slot by slot.
     fn make_progress(&mut self, cx: &mut Cx<'_>) {
         loop {
-            if let Some(command) = self.early.remove(&self.slot) {
+            if let Some(command) = self.received_decisions.remove(&self.slot) {
                 self.decide(&command, DecisionSource::OtherReplica, cx);
                 continue;
             }
@@ -389,12 +394,12 @@ impl Rabia {
                 return;
             }
 
-            if self.said.is_empty() {
+            if self.sent.is_empty() {
                 let Some(command) = self.pending.first().cloned() else {
                     return;
                 };
                 cx.set_timer(Timer::Resend, self.options.resend_after);
-                self.resend_is_set = true;
+                self.is_resend_timer_set = true;
                 self.send_durably(SlotMessage::Proposal(command), cx);
             }
 
@@ -405,11 +410,11 @@ impl Rabia {
             };
             let step = self.agreement.advance(parameters, &mut || cx.random_below(2) == 1);
             match step {
-                Some(AgreementStep::Broadcast { said, by_coin }) => {
+                Some(AgreementStep::Broadcast { message, by_coin }) => {
                     if by_coin {
                         cx.mark(TOSSED, self.slot);
                     }
-                    self.send_durably(said, cx);
+                    self.send_durably(message, cx);
                 }
                 // The next iteration picks up the decision through `outcome`.
                 Some(AgreementStep::Decide(_)) => {}
@@ -432,44 +437,24 @@ impl Rabia {
 
     /// Writes a message about the open slot to disk and sends it to all.
     #[track_caller]
-    fn send_durably(&mut self, said: SlotMessage, cx: &mut Cx<'_>) {
+    fn send_durably(&mut self, message: SlotMessage, cx: &mut Cx<'_>) {
         if cx.rule(Rule::PersistVotes, true) {
-            // Store the majority's request too. After a crash, this replica may have to send it with a state of 1 while
-            // all other replicas that know it are down.
-            if !self.has_stored_request
-                && let Some(command) = self.agreement.majority_request(self.parameters()).cloned()
-            {
-                self.journal.append(
-                    cx.disk(),
-                    &Record::Held {
-                        slot: self.slot,
-                        command,
-                    },
-                );
-                self.has_stored_request = true;
-            }
-            self.journal.append(
-                cx.disk(),
-                &Record::Said {
-                    slot: self.slot,
-                    said: said.clone(),
-                },
-            );
+            self.persist_message(&message, cx);
         }
 
-        self.send_to_all(&self.message(&said), cx);
+        self.send_to_all(&self.to_network_message(&message), cx);
         let parameters = Parameters {
             options: &self.options,
             ..self.parameters()
         };
-        self.agreement.record(self.me, said.clone(), parameters);
-        self.said.push(said);
+        self.agreement.record(self.me, message.clone(), parameters);
+        self.sent.push(message);
     }
 
     /// Builds the network message for this replica's proposal, state or vote for the open slot.
-    fn message(&self, said: &SlotMessage) -> Message {
+    fn to_network_message(&self, message: &SlotMessage) -> Message {
         let slot = self.slot;
-        match *said {
+        match *message {
             SlotMessage::Proposal(ref command) => Message::Proposal {
                 slot,
                 command: command.clone(),
@@ -515,7 +500,8 @@ impl Rabia {
             cx.mark(FORFEITED, slot);
         }
 
-        let proposed = self.said.first().cloned();
+        // Executing the slot clears `sent`, so take the proposal first. If it lost, it competes for a later slot.
+        let proposed = self.sent.first().cloned();
         self.execute(command.clone(), cx);
         if let Some(SlotMessage::Proposal(mine)) = proposed
             && mine != *command
@@ -540,11 +526,11 @@ impl Rabia {
     fn move_to_slot(&mut self, slot: u64) {
         self.slot = slot;
         self.promise_slot();
-        self.said.clear();
+        self.sent.clear();
         self.has_stored_request = false;
-        self.later = self.later.split_off(&slot);
-        self.early = self.early.split_off(&slot);
-        self.agreement = self.later.remove(&slot).unwrap_or_default();
+        self.later_agreements = self.later_agreements.split_off(&slot);
+        self.received_decisions = self.received_decisions.split_off(&slot);
+        self.agreement = self.later_agreements.remove(&slot).unwrap_or_default();
     }
 
     // ---- helpers

@@ -1,8 +1,8 @@
 //! Recovery from lost messages: resending, and helping replicas that are behind.
 //!
-//! A Rabia replica works on one slot of the log at a time, its *open slot*. From their messages, it learns the open
-//! slots of the others (`levels`). As long as its own slot is in progress, or another replica may be at a different
-//! one, a timer makes it resend its messages and ask for missed decisions.
+//! A [`Rabia`] replica works on one slot of the log at a time, its *open slot*. From their messages, it learns the open
+//! slots of the others. As long as its own slot is in progress, or another replica may be at a different one, a timer
+//! makes it resend its messages and ask for missed decisions.
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -13,14 +13,14 @@ use super::{CAUGHT_UP, Cx, LogCommand, Message, MissedSlots, Rabia, Rule, STRAGG
 
 impl Rabia {
     /// Records that another replica has reached at least this slot.
-    pub(super) fn record_slot(&mut self, node: NodeId, slot: u64) {
-        let level = self.levels.entry(node).or_insert(slot);
-        *level = slot.max(*level);
+    pub(super) fn record_peer_slot(&mut self, node: NodeId, slot: u64) {
+        let peer_slot = self.peer_slots.entry(node).or_insert(slot);
+        *peer_slot = slot.max(*peer_slot);
     }
 
     /// Sends a decision to a replica that is still working on a decided slot.
     pub(super) fn send_decision(&mut self, node: NodeId, slot: u64, cx: &mut Cx<'_>) {
-        let is_behind = self.levels.get(&node).is_none_or(|level| *level <= slot);
+        let is_behind = self.peer_slots.get(&node).is_none_or(|peer_slot| *peer_slot <= slot);
         // If the decision is already deleted here, the other replica will get a snapshot when it sends `CatchUp`.
         let Some(command) = self.decided.get(&slot) else { return };
         if cx.rule(Rule::AnswerStragglers, is_behind) {
@@ -37,7 +37,7 @@ impl Rabia {
 
     /// Sends a replica all decisions from slot `from` on, or a snapshot if some of them are already deleted.
     pub(super) fn on_catch_up(&mut self, node: NodeId, from: u64, cx: &mut Cx<'_>) {
-        self.record_slot(node, from);
+        self.record_peer_slot(node, from);
         if !cx.rule(Rule::AnswerStragglers, true) {
             return;
         }
@@ -62,16 +62,17 @@ impl Rabia {
     }
 
     pub(super) fn on_catch_up_reply(&mut self, node: NodeId, until: u64, missed: &MissedSlots, cx: &mut Cx<'_>) {
-        self.record_slot(node, until);
+        self.record_peer_slot(node, until);
         match missed {
             MissedSlots::Decisions { from, commands } => {
                 let slots = (*from..).zip(commands.iter());
                 for (slot, command) in slots.filter(|(slot, _)| *slot >= self.slot) {
-                    self.early.entry(slot).or_insert_with(|| command.clone());
+                    self.received_decisions.entry(slot).or_insert_with(|| command.clone());
                 }
             }
             MissedSlots::Snapshot(snapshot) if until > self.slot => {
-                if !cx.install(snapshot) {
+                let is_installed = cx.install(snapshot);
+                if !is_installed {
                     return;
                 }
                 self.decided.clear();
@@ -89,15 +90,16 @@ impl Rabia {
     /// and another replica may still wait for an early one. Also asks replicas for their progress if they may be ahead
     /// or behind.
     pub(super) fn on_resend(&mut self, cx: &mut Cx<'_>) {
-        self.resend_is_set = false;
+        self.is_resend_timer_set = false;
         self.resend_messages(cx);
 
-        let is_idle = self.said.is_empty();
+        let is_idle = self.sent.is_empty();
         for other in self.others() {
-            let should_ask = match self.levels.get(&other) {
-                // The resent messages already show the other replica that it is behind, unless there were none.
-                Some(level) if *level < self.slot => is_idle,
-                Some(level) => *level > self.slot,
+            let should_ask = match self.peer_slots.get(&other) {
+                // A replica that is behind finds that out from the messages that were just resent. If there were none,
+                // `CatchUp` tells it which slot this replica has reached.
+                Some(peer_slot) if *peer_slot < self.slot => is_idle,
+                Some(peer_slot) => *peer_slot > self.slot,
                 None => true,
             };
             if should_ask {
@@ -107,19 +109,22 @@ impl Rabia {
     }
 
     pub(super) fn resend_messages(&self, cx: &mut Cx<'_>) {
-        for said in &self.said {
-            self.send_to_all(&self.message(said), cx);
+        for message in &self.sent {
+            self.send_to_all(&self.to_network_message(message), cx);
         }
     }
 
     /// Whether there are messages to resend, or replicas that may be ahead or behind.
     fn needs_resend(&self) -> bool {
-        !self.said.is_empty() || self.others().any(|other| self.levels.get(&other) != Some(&self.slot))
+        !self.sent.is_empty()
+            || self
+                .others()
+                .any(|other| self.peer_slots.get(&other) != Some(&self.slot))
     }
 
     pub(super) fn set_resend_timer(&mut self, cx: &mut Cx<'_>) {
-        if self.needs_resend() && !self.resend_is_set {
-            self.resend_is_set = true;
+        if self.needs_resend() && !self.is_resend_timer_set {
+            self.is_resend_timer_set = true;
             cx.set_timer(Timer::Resend, self.options.resend_after);
         }
     }

@@ -3,6 +3,8 @@
 //!
 //! The state is kept in a journal: a checkpoint ([`Durable`]), followed by a [`Record`] for each later change. Every
 //! write also repeats the [`HardState`], so that the server can still vote safely if part of the journal is damaged.
+//!
+//! This module adds the methods that read and write the journal to [`Raft`].
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -32,13 +34,13 @@ pub(super) struct Durable {
     pub(super) log: Log,
     pub(super) snapshot: Arc<MachineSnapshot>,
     /// The last position of the log before the disk was damaged; zero if it was not.
-    pub(super) lost: Position,
+    pub(super) last_before_damage: Position,
 }
 
 impl Durable {
     /// Replays journal records on top of the checkpoint.
     fn replay(mut self, records: Vec<Record>) -> Self {
-        self.log.find_changes();
+        self.log.reindex_changes();
         for record in records {
             match record {
                 Record::Vote { term, voted_for } => {
@@ -92,7 +94,7 @@ impl Raft {
             .checked_sub(1)
             .and_then(|vote| u32::try_from(vote).ok())
             .map(NodeId);
-        durable.lost = Position {
+        durable.last_before_damage = Position {
             term: last_term,
             index: last_index,
         };
@@ -102,7 +104,7 @@ impl Raft {
 
     /// Returns the last position of the log, counting entries that a damaged disk has lost.
     pub(super) fn last_known(&self) -> Position {
-        self.log.last().max(self.lost)
+        self.log.last().max(self.last_before_damage)
     }
 
     fn hard_state(&self) -> HardState {
@@ -159,7 +161,7 @@ impl Raft {
 
         let min_records = self.options.limits.records(CHECKPOINT_AFTER_RECORDS);
         // A snapshot writes a checkpoint anyway, so don't write one now if a snapshot is about to be taken.
-        if !self.may_compact(self.commit) && self.journal.is_checkpoint_due(min_records, cx.disk()) {
+        if !self.is_compaction_due(self.commit) && self.journal.is_checkpoint_due(min_records, cx.disk()) {
             self.checkpoint(cx);
         }
     }
@@ -171,13 +173,15 @@ impl Raft {
             voted_for: self.vote_to_persist(),
             log: self.log.clone(),
             snapshot: self.snapshot.clone(),
-            lost: self.lost,
+            last_before_damage: self.last_before_damage,
         };
         self.journal.promise(self.hard_state());
         self.journal.checkpoint(cx.disk(), &durable);
         // Drop the copy first. While it shares its entries with the log, `keep_covered` would have to clone them.
         drop(durable);
 
+        // Keep some of the entries that a large snapshot covers, so that a follower that is only slightly behind can
+        // catch up without receiving the whole snapshot.
         let limits = self.options.limits;
         let is_large = self.journal.snapshot_bytes(cx.disk()) >= limits.records(LARGE_SNAPSHOT_BYTES) as usize;
         self.log.keep_covered(if is_large {
@@ -188,7 +192,7 @@ impl Raft {
     }
 
     /// Whether a snapshot up to this index would replace at least `snapshot_every` entries.
-    pub(super) fn may_compact(&self, upto: u64) -> bool {
+    pub(super) fn is_compaction_due(&self, upto: u64) -> bool {
         upto.saturating_sub(self.log.base().index) >= u64::from(self.options.snapshot_every)
     }
 

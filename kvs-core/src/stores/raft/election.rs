@@ -1,4 +1,4 @@
-//! Leader election.
+//! Leader election: the methods with which a [`Raft`] server runs for leader and votes.
 //!
 //! A server that stops hearing from its leader first asks for *pre-votes*, to find out whether it could win without
 //! disturbing anyone's term. If a majority agrees, it starts a new term and asks for real votes. See sections 5.2 and
@@ -25,6 +25,8 @@ impl Raft {
         cx.set_timer(Timer::Election, timeout + Span::from_us(u64::from(jitter_us)));
     }
 
+    /// Steps down if a message reveals a newer term, by this rule from figure 2 of the Raft paper:
+    ///
     /// "If RPC request or response contains term T > currentTerm: set currentTerm = T, convert to follower." Two kinds
     /// of messages don't count: pre-vote messages about a term that has not started, and vote requests that this server
     /// must ignore.
@@ -94,7 +96,8 @@ impl Raft {
         if let RaftRole::Leader(leadership) = &mut self.role {
             // A leader without contact to a majority can commit nothing, and clients should not wait for it. Thesis,
             // section 6.2.
-            if leadership.take_responsive(&members) < members.majority() {
+            let responsive = leadership.take_responsive(&members);
+            if responsive < members.majority() {
                 self.step_down(self.term, None, cx);
             } else {
                 cx.set_timer(Timer::Election, self.options.election_timeout);
@@ -115,7 +118,7 @@ impl Raft {
             return;
         }
         self.leader = None;
-        if self.log.last() < self.lost {
+        if self.log.last() < self.last_before_damage {
             // The entries that its damaged disk has lost may be committed, so the server must not lead without them.
             cx.mark(LOST_ENTRIES, self.log.last().index + 1);
             return;
@@ -182,6 +185,8 @@ impl Raft {
         }
     }
 
+    /// Becomes a candidate in a new term, by this rule from figure 2 of the Raft paper:
+    ///
     /// "On conversion to candidate, start election: increment currentTerm, vote for self, reset election timer, send
     /// RequestVote RPCs to all other servers."
     fn start_election(&mut self, cx: &mut Cx<'_>) {
@@ -205,6 +210,8 @@ impl Raft {
         }
     }
 
+    /// Grants or refuses a vote, by these rules from figure 2 of the Raft paper:
+    ///
     /// "1. Reply false if term < currentTerm. 2. If votedFor is null or candidateId, and candidate's log is at least as
     /// up-to-date as receiver's log, grant vote."
     pub(super) fn on_request_vote(&mut self, from: NodeId, term: u64, last: Position, cx: &mut Cx<'_>) {
@@ -213,13 +220,11 @@ impl Raft {
             return;
         }
 
+        let has_voted_for_another = self.voted_for.is_some_and(|candidate| candidate != from);
         let granted = if term < self.term {
             cx.mark(OLD_TERM, term);
             false
-        } else if cx.rule(
-            Rule::VoteOnce,
-            self.voted_for.is_some_and(|candidate| candidate != from),
-        ) {
+        } else if cx.rule(Rule::VoteOnce, has_voted_for_another) {
             cx.mark(REFUSED_VOTE, term);
             false
         } else {

@@ -69,7 +69,7 @@ impl RaftState {
 /// What the checks remember about one Raft group over the course of a run.
 #[derive(Clone, Default)]
 pub(super) struct RaftInvariants {
-    past: PreviousStates<RaftState>,
+    previous: PreviousStates<RaftState>,
     /// Every entry that any log has had. Maps its index and term to the previous entry's term and its own command.
     entries: SortedMap<(u64, u64), (u64, LogCommand)>,
     /// Committed entries by index.
@@ -90,7 +90,8 @@ pub(super) struct RaftInvariants {
     servers: Range<u32>,
     /// The members at the start: all servers except the spares.
     first_members: Members,
-    /// Servers that crashed in the current step and were the only member at some time.
+    /// Servers that crashed in the current step, and have been the cluster's only member. Such a server may lose
+    /// committed entries without violating anything; see [`Self::forget_lost_entries`].
     crashed_alone: Vec<NodeId>,
 }
 
@@ -109,7 +110,11 @@ impl Invariant for RaftInvariants {
                 Ok(())
             }
             WorldEvent::Crashed { node } => {
-                if self.past.get(*node).is_some_and(|known| was_alone(*node, &known.log)) {
+                if self
+                    .previous
+                    .get(*node)
+                    .is_some_and(|known| was_alone(*node, &known.log))
+                {
                     self.crashed_alone.push(*node);
                 }
                 Ok(())
@@ -123,9 +128,9 @@ impl Invariant for RaftInvariants {
         let Some(raft) = agreement::<Raft>(server) else {
             return Ok(());
         };
-        let before = self.past.replace(step, RaftState::new(raft));
+        let before = self.previous.replace(step, RaftState::new(raft));
         self.check_server(step.node, before.as_ref(), raft, step.cluster)?;
-        self.reference.check(server, AgreementProgress::applied(raft))
+        self.reference.check(server, raft.applied())
     }
 
     fn after_step(&mut self, cluster: &dyn ClusterView, _facts: &RunFacts) -> InvariantResult {
@@ -137,23 +142,23 @@ impl Invariant for RaftInvariants {
 
     /// Checks that the members are those of the last requested configuration.
     fn when_quiet(&self, cluster: &dyn ClusterView, _facts: &RunFacts) -> InvariantResult {
-        let asked = servers(cluster, &self.servers)
+        let requested = servers(cluster, &self.servers)
             .filter_map(|(_, raft)| raft.requested_members())
-            .max_by_key(|asked| asked.view);
-        let Some(asked) = asked else { return Ok(()) };
+            .max_by_key(|requested| requested.view);
+        let Some(requested) = requested else { return Ok(()) };
         let Some((leader, raft)) = leader(cluster, &self.servers) else {
             return Ok(());
         };
-        if raft.members().servers == asked.servers {
+        if raft.members().servers == requested.servers {
             return Ok(());
         }
         violated_at(
             "requested members",
             leader,
             format!(
-                "its members are {}, but view {} requests {asked}",
+                "its members are {}, but view {} requests {requested}",
                 raft.members(),
-                asked.view
+                requested.view
             ),
         )
     }
@@ -553,7 +558,7 @@ impl LogProtocol for RaftOptions {
         let Some(raft) = agreement::<Raft>(server) else {
             return false;
         };
-        raft.leads() && raft.knows_commit() && raft.applied() == raft.log().last().index
+        raft.leads() && raft.has_committed_own_entry() && raft.applied == raft.log().last().index
     }
 
     fn was_alone(&self, node: NodeId, server: &Server) -> bool {

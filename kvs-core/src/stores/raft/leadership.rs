@@ -22,31 +22,41 @@ pub(super) struct Leadership {
     /// The other members, and the learners.
     pub(super) followers: SortedMap<NodeId, FollowerProgress>,
     /// The servers that have replied since the last election timeout.
-    pub(super) heard: Votes,
+    pub(super) responsive: Votes,
     /// The number of the latest heartbeat round.
     pub(super) round: u64,
     /// The number and start time of each round, from the last confirmed one on. A lease counts from such a time.
-    pub(super) rounds: VecDeque<(u64, Instant)>,
+    pub(super) round_starts: VecDeque<TimedRound>,
     /// The last confirmed round, and when it was confirmed.
-    pub(super) confirmed: (u64, Instant),
+    pub(super) confirmed: TimedRound,
     /// Reads that wait for a round to be confirmed.
     pub(super) reads: Vec<WaitingRead>,
     /// The round that a majority of the remaining members must answer before the leader removes a running server.
     pub(super) removal_round: Option<u64>,
 }
 
+/// A heartbeat round, and a time from which a lease can count.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+pub(super) struct TimedRound {
+    pub(super) round: u64,
+    pub(super) at: Instant,
+}
+
 impl Leadership {
-    pub(super) fn new(me: NodeId, followers: impl Iterator<Item = NodeId>, last: u64, now: Instant) -> Self {
-        let progress = FollowerProgress::new(last, now);
-        let mut heard = Votes::default();
-        heard.add(me);
+    pub(super) fn new(me: NodeId, followers: impl Iterator<Item = NodeId>, last_index: u64, now: Instant) -> Self {
+        let progress = FollowerProgress::new(last_index, now);
+        let mut responsive = Votes::default();
+        responsive.add(me);
         Self {
             me,
             followers: followers.map(|follower| (follower, progress)).collect(),
-            heard,
+            responsive,
             round: 0,
-            rounds: VecDeque::new(),
-            confirmed: (0, Instant::START),
+            round_starts: VecDeque::new(),
+            confirmed: TimedRound {
+                round: 0,
+                at: Instant::START,
+            },
             reads: Vec::new(),
             removal_round: None,
         }
@@ -55,13 +65,13 @@ impl Leadership {
     /// Returns how many members have replied since the last call, the leader included.
     #[expect(clippy::cast_possible_truncation, reason = "nodes are numbered by u32")]
     pub(super) fn take_responsive(&mut self, members: &Members) -> u32 {
-        let heard = core::mem::take(&mut self.heard);
-        self.heard.add(self.me);
-        heard.voters().filter(|server| members.contains(*server)).count() as u32
+        let responsive = core::mem::take(&mut self.responsive);
+        self.responsive.add(self.me);
+        responsive.voters().filter(|server| members.contains(*server)).count() as u32
     }
 
-    /// Returns the greatest number that a majority of the members has reached. The leader itself has reached `mine`; it
-    /// counts only if it is a member.
+    /// Returns the greatest log index or round number that a majority of the members has reached. `number_of` reads
+    /// that number for a follower. The leader itself has reached `mine`, which counts only if it is a member.
     pub(super) fn reached_by_majority(
         &self,
         members: &Members,
@@ -103,23 +113,29 @@ impl Leadership {
     /// Starts the next round, and forgets the start times of the rounds before the last confirmed one.
     pub(super) fn begin_round(&mut self, members: &Members, now: Instant) {
         self.round += 1;
-        self.rounds.push_back((self.round, now));
+        self.round_starts.push_back(TimedRound {
+            round: self.round,
+            at: now,
+        });
 
         let confirmed = self.confirmed_round(members);
-        while self.rounds.front().is_some_and(|(round, _)| *round < confirmed) {
-            self.rounds.pop_front();
+        while self.round_starts.front().is_some_and(|start| start.round < confirmed) {
+            self.round_starts.pop_front();
         }
     }
 
     /// Records that a follower has answered a round.
-    pub(super) fn note_round(&mut self, from: NodeId, round: u64, members: &Members, now: Instant) {
+    pub(super) fn record_round(&mut self, from: NodeId, round: u64, members: &Members, now: Instant) {
         let Some(follower) = self.followers.get_mut(&from) else {
             return;
         };
         follower.round = follower.round.max(round);
         let confirmed = self.confirmed_round(members);
-        if confirmed > self.confirmed.0 {
-            self.confirmed = (confirmed, now);
+        if confirmed > self.confirmed.round {
+            self.confirmed = TimedRound {
+                round: confirmed,
+                at: now,
+            };
         }
     }
 
@@ -153,9 +169,11 @@ impl Leadership {
             .is_some_and(|progress| progress.catching_up.is_none())
     }
 
-    /// Checks whether a learner has just caught up. If it reached its goal but took longer than `timeout`, it gets a
-    /// new goal: `last`.
-    pub(super) fn note_catching_up(&mut self, server: NodeId, last: u64, now: Instant, timeout: Span) -> bool {
+    /// Updates a learner's goal after its reply, and returns true if it has just caught up.
+    ///
+    /// A learner has caught up if it reaches its goal within `timeout`. If it takes longer, the log may have grown a
+    /// lot in the meantime, so the current end of the log, `last_index`, becomes its new goal.
+    pub(super) fn update_learner(&mut self, server: NodeId, last_index: u64, now: Instant, timeout: Span) -> bool {
         let Some(progress) = self.followers.get_mut(&server) else {
             return false;
         };
@@ -170,7 +188,10 @@ impl Leadership {
         progress.catching_up = if is_quick {
             None
         } else {
-            Some(CatchingUp { upto: last, since: now })
+            Some(CatchingUp {
+                upto: last_index,
+                since: now,
+            })
         };
         is_quick
     }
@@ -184,7 +205,7 @@ pub(super) struct FollowerProgress {
     /// The last index that the follower is known to store.
     pub(super) matched: u64,
     /// The last index in flight: sent and not acknowledged.
-    pub(super) under_way: Option<u64>,
+    pub(super) in_flight: Option<u64>,
     /// The last heartbeat round that the follower has answered.
     round: u64,
     /// When the follower last replied. Until its first reply: when the leader started to replicate to it.
@@ -201,23 +222,26 @@ struct CatchingUp {
 }
 
 impl FollowerProgress {
-    /// Progress of a follower whose log is unknown. The leader first tries to send what follows `last`.
-    fn new(last: u64, now: Instant) -> Self {
+    /// Progress of a follower whose log is unknown. The leader first tries to send what follows `last_index`.
+    fn new(last_index: u64, now: Instant) -> Self {
         Self {
-            next: last + 1,
+            next: last_index + 1,
             matched: 0,
-            under_way: None,
+            in_flight: None,
             round: 0,
             heard_at: now,
             catching_up: None,
         }
     }
 
-    /// Progress of a learner: like [`new`](Self::new), with the goal to reach `last`.
-    pub(super) fn for_learner(last: u64, now: Instant) -> Self {
+    /// Progress of a learner: like [`new`](Self::new), with the goal to reach `last_index`.
+    pub(super) fn for_learner(last_index: u64, now: Instant) -> Self {
         Self {
-            catching_up: Some(CatchingUp { upto: last, since: now }),
-            ..Self::new(last, now)
+            catching_up: Some(CatchingUp {
+                upto: last_index,
+                since: now,
+            }),
+            ..Self::new(last_index, now)
         }
     }
 }

@@ -56,12 +56,12 @@ impl Log {
             covered: SharedVec::new(),
             changes: SharedVec::new(),
         };
-        log.find_changes();
+        log.reindex_changes();
         log
     }
 
-    /// Finds the membership changes again, after the log was read from disk.
-    pub(super) fn find_changes(&mut self) {
+    /// Rebuilds `changes`. Call this after reading a log from disk, because that field isn't stored.
+    pub(super) fn reindex_changes(&mut self) {
         let changes = self
             .iter()
             .filter(|(_, entry)| matches!(entry.command, LogCommand::Members(_)));
@@ -157,6 +157,7 @@ impl Log {
             return Some((position, self.after(index, at_most)));
         }
 
+        // The snapshot may cover `index`. The last entry of `covered` is the one at `base`, so count back from there.
         let from_end = usize::try_from(self.base.index.checked_sub(index)?).ok()?;
         let offset = self.covered.len().checked_sub(from_end)?;
         let term = self.covered.get(offset.checked_sub(1)?)?.term;

@@ -1,4 +1,4 @@
-//! Membership changes, as in sections 4.1 to 4.3 of Ongaro's thesis.
+//! How a [`Raft`] server changes the members of its cluster, as in sections 4.1 to 4.3 of Ongaro's thesis.
 //!
 //! An administrator requests a set of members in a numbered *view*. The leader gets there by adding or removing one
 //! server per log entry, so that the majorities before and after each change overlap. A new server starts as a
@@ -22,7 +22,7 @@ impl Raft {
 
     /// Returns the members that an administrator requested last, as far as this server knows.
     pub(super) fn requested_members(&self) -> Option<&Members> {
-        self.asked.as_ref()
+        self.requested.as_ref()
     }
 
     /// Whether this server is a voting member.
@@ -39,8 +39,12 @@ impl Raft {
 
     /// Takes an administrator's request for new members; ignores it if it is not newer than the last one.
     pub(super) fn request_members(&mut self, view: &ShardView, cx: &mut Cx<'_>) {
-        if self.asked.as_ref().is_none_or(|asked| asked.view < view.epoch) {
-            self.asked = Some(Members::new(view.epoch, view.nodes()));
+        if self
+            .requested
+            .as_ref()
+            .is_none_or(|requested| requested.view < view.epoch)
+        {
+            self.requested = Some(Members::new(view.epoch, view.nodes()));
             if let RaftRole::Leader(leadership) = &mut self.role {
                 leadership.removal_round = None;
             }
@@ -50,40 +54,42 @@ impl Raft {
 
     /// Takes the leader's next step towards the requested members.
     pub(super) fn change_members(&mut self, cx: &mut Cx<'_>) {
-        if !self.leads() || (self.asked.is_none() && self.is_member()) {
+        if !self.leads() || (self.requested.is_none() && self.is_member()) {
             return;
         }
 
         let is_last_change_committed = self.log.last_change_index() <= self.commit;
         let members = self.members().clone();
         // If the log already has members of a newer view, the known request is outdated.
-        let asked = match &self.asked {
-            Some(asked) if asked.view >= members.view => asked.clone(),
+        let requested = match &self.requested {
+            Some(requested) if requested.view >= members.view => requested.clone(),
             _ => members.clone(),
         };
 
-        self.add_learners(&asked, cx);
+        self.add_learners(&requested, cx);
         if is_last_change_committed {
-            self.remove_servers(&members, &asked, cx);
+            self.drop_removed_followers(&members, &requested, cx);
         }
         if is_last_change_committed && !self.is_member() {
             self.retire_from_lead(cx);
             return;
         }
-        if asked.servers == members.servers {
+        if requested.servers == members.servers {
             return;
         }
 
         let next = if cx.rule(Rule::OneChangeAtATime, true) {
-            if !is_last_change_committed || cx.rule(Rule::ChangeAfterOwnEntry, !self.knows_commit()) {
+            // Majorities are only sure to overlap if no other change is in progress. That includes a change by an
+            // earlier leader that this one never received, which is ruled out once an entry of this term is committed.
+            if !is_last_change_committed || cx.rule(Rule::ChangeAfterOwnEntry, !self.has_committed_own_entry()) {
                 return;
             }
-            let Some(next) = self.next_members(&members, &asked, cx) else {
+            let Some(next) = self.next_members(&members, &requested, cx) else {
                 return;
             };
             next
         } else {
-            asked
+            requested
         };
         if let RaftRole::Leader(leadership) = &mut self.role {
             leadership.removal_round = None;
@@ -99,14 +105,14 @@ impl Raft {
     ///
     /// A new server that does not reply blocks nothing: the others can leave without it, as long as a majority of the
     /// requested members are members already.
-    fn next_members(&mut self, members: &Members, asked: &Members, cx: &mut Cx<'_>) -> Option<Members> {
+    fn next_members(&mut self, members: &Members, requested: &Members, cx: &mut Cx<'_>) -> Option<Members> {
         let RaftRole::Leader(leadership) = &self.role else {
             return None;
         };
         let now = cx.now();
         let is_silent = |server: &NodeId| leadership.is_silent(*server, now, self.options.election_timeout);
         let joining = || {
-            asked
+            requested
                 .servers
                 .iter()
                 .copied()
@@ -117,28 +123,45 @@ impl Raft {
                 .servers
                 .iter()
                 .copied()
-                .filter(|server| !asked.contains(*server))
+                .filter(|server| !requested.contains(*server))
         };
 
         if let Some(dead) = leaving().find(is_silent) {
-            return Some(members.without(asked.view, dead));
+            return Some(members.without(requested.view, dead));
         }
 
         let has_caught_up = |server: &NodeId| leadership.has_caught_up(*server) && !is_silent(server);
         if let Some(new) = joining().find(|server| !self.options.catch_up || has_caught_up(server)) {
-            return Some(members.with(asked.view, new));
+            return Some(members.with(requested.view, new));
         }
 
         let awaits_learner = joining().any(|server| !is_silent(&server));
-        let staying = members.servers.iter().filter(|server| asked.contains(**server)).count();
-        if awaits_learner || staying < asked.majority() as usize {
+        let staying = members
+            .servers
+            .iter()
+            .filter(|server| requested.contains(**server))
+            .count();
+        if awaits_learner || staying < requested.majority() as usize {
             return None;
         }
 
-        let mut leaving: Vec<NodeId> = leaving().collect();
+        let leaving = leaving().collect();
+        self.without_running_server(members, requested.view, leaving, cx)
+    }
+
+    /// Returns `members` without one of the `leaving` servers, which all still reply. Returns None until a heartbeat
+    /// round has shown that one of them can be spared, and starts that round if necessary.
+    fn without_running_server(
+        &mut self,
+        members: &Members,
+        view: u32,
+        mut leaving: Vec<NodeId>,
+        cx: &mut Cx<'_>,
+    ) -> Option<Members> {
         if leaving.is_empty() {
             return None;
         }
+        // The leader goes last, because its removal causes an election.
         leaving.sort_by_key(|server| *server == self.me);
 
         // A removal that too few servers can commit would stay pending and block all later changes. So the leader first
@@ -149,7 +172,7 @@ impl Raft {
         };
         leaving
             .into_iter()
-            .map(|server| members.without(asked.view, server))
+            .map(|server| members.without(view, server))
             .find(|next| leadership.confirmed_round(next) >= round)
     }
 
@@ -171,10 +194,10 @@ impl Raft {
     }
 
     /// Starts to replicate the log to new servers. They are learners and do not vote yet.
-    fn add_learners(&mut self, asked: &Members, cx: &mut Cx<'_>) {
+    fn add_learners(&mut self, requested: &Members, cx: &mut Cx<'_>) {
         let me = self.me;
         let last = self.log.last().index;
-        for server in asked.servers.iter().copied().filter(|server| *server != me) {
+        for server in requested.servers.iter().copied().filter(|server| *server != me) {
             let RaftRole::Leader(leadership) = &mut self.role else {
                 return;
             };
@@ -188,11 +211,11 @@ impl Raft {
 
     /// Stops replicating to removed servers, after one last message that tells them. If it is lost, a removed server
     /// may request votes, which the members ignore.
-    fn remove_servers(&mut self, members: &Members, asked: &Members, cx: &mut Cx<'_>) {
+    fn drop_removed_followers(&mut self, members: &Members, requested: &Members, cx: &mut Cx<'_>) {
         let RaftRole::Leader(leadership) = &self.role else {
             return;
         };
-        let is_gone = |server: &NodeId| !members.contains(*server) && !asked.contains(*server);
+        let is_gone = |server: &NodeId| !members.contains(*server) && !requested.contains(*server);
         let gone: Vec<NodeId> = leadership.followers().filter(is_gone).collect();
         for server in gone {
             cx.mark(LEAVES, server_number(server));
@@ -221,12 +244,12 @@ impl Raft {
 
     /// Handles a learner's reply. The learner has caught up if it took less than one election timeout to receive
     /// everything that was in the log. Otherwise it must next receive what was added meanwhile.
-    pub(super) fn note_catching_up(&mut self, server: NodeId, cx: &mut Cx<'_>) {
+    pub(super) fn update_learner(&mut self, server: NodeId, cx: &mut Cx<'_>) {
         let last = self.log.last().index;
         let RaftRole::Leader(leadership) = &mut self.role else {
             return;
         };
-        let has_caught_up = leadership.note_catching_up(server, last, cx.now(), self.options.election_timeout);
+        let has_caught_up = leadership.update_learner(server, last, cx.now(), self.options.election_timeout);
         if has_caught_up {
             cx.mark(CATCHES_UP, server_number(server));
         }

@@ -30,7 +30,7 @@
 //!
 //! The newest membership entry in the log defines the members, committed or not. Without one, the snapshot defines
 //! them; without a snapshot, they are the first servers of the store. The members that an administrator has requested
-//! (`asked`) are in memory only, and a server that restarts has to be told again.
+//! (`requested`) are in memory only, and a server that restarts has to be told again.
 //!
 //! # Damaged disks
 //!
@@ -285,7 +285,7 @@ pub struct Raft {
     snapshot: Arc<MachineSnapshot>,
     /// The last position of the log before the disk was damaged; zero if it was not.
     #[serde(skip)]
-    lost: Position,
+    last_before_damage: Position,
 
     // In memory:
     /// The last index that is known to be committed.
@@ -296,7 +296,7 @@ pub struct Raft {
     /// When the last message from a leader arrived.
     heard_at: Option<Instant>,
     /// The members that an administrator requested last.
-    asked: Option<Members>,
+    requested: Option<Members>,
     role: RaftRole,
     #[serde(skip)]
     journal: RaftJournal,
@@ -377,7 +377,7 @@ impl AgreementProgress for Raft {
     }
 
     fn applied(&self) -> Option<u64> {
-        Some(Self::applied(self))
+        Some(self.applied)
     }
 
     fn orders_requests(&self) -> bool {
@@ -398,12 +398,12 @@ impl Raft {
             voted_for: None,
             log: Log::new(Position::default(), members, Vec::new()),
             snapshot: Arc::default(),
-            lost: Position::default(),
+            last_before_damage: Position::default(),
             commit: 0,
             applied: 0,
             leader: None,
             heard_at: None,
-            asked: None,
+            requested: None,
             role: RaftRole::Follower,
             journal: RaftJournal::default(),
         }
@@ -423,7 +423,10 @@ impl Raft {
                 commit,
                 round,
             } => {
-                if self.follow(from, term, round, cx) {
+                if term < self.term {
+                    self.reject_old_leader(from, term, round, cx);
+                } else {
+                    self.follow(from, term, cx);
                     self.on_append_entries(from, prev, &entries, commit, round, cx);
                 }
             }
@@ -437,7 +440,10 @@ impl Raft {
                 members,
                 round,
             } => {
-                if self.follow(from, term, round, cx) {
+                if term < self.term {
+                    self.reject_old_leader(from, term, round, cx);
+                } else {
+                    self.follow(from, term, cx);
                     self.on_install_snapshot(from, last, &machine, members, round, cx);
                 }
             }
@@ -455,8 +461,9 @@ impl Raft {
             self.voted_for = durable.voted_for;
             self.log = durable.log;
             self.snapshot = durable.snapshot;
-            self.lost = durable.lost;
-            if !cx.restore(&self.snapshot) {
+            self.last_before_damage = durable.last_before_damage;
+            let is_restored = cx.restore(&self.snapshot);
+            if !is_restored {
                 return;
             }
             // The server may have granted a lease before the crash, so it acts as if it had just heard from a leader.
@@ -526,10 +533,5 @@ impl Raft {
     /// Returns the commit index: the last index that this server knows to be committed.
     pub fn committed(&self) -> u64 {
         self.commit
-    }
-
-    /// Returns the index of the last executed entry.
-    fn applied(&self) -> u64 {
-        self.applied
     }
 }

@@ -1,4 +1,5 @@
-//! Client requests. A write always goes through the log, but a read can avoid that, depending on the [`ReadMode`].
+//! How a [`Raft`] server handles client requests. A write always goes through the log, but a read can avoid that,
+//! depending on the [`ReadMode`].
 //!
 //! To answer a read from its own state, a leader must be sure that it has not been replaced. It either waits until a
 //! majority has answered a new round of heartbeats, or relies on a *lease*: a majority has answered so recently that it
@@ -47,7 +48,7 @@ impl Raft {
 
     fn append_request(&mut self, request: &Arc<Request>, cx: &mut Cx<'_>) {
         // If retries were appended too, slow replies would cause more work, which would slow the replies even more.
-        if self.is_in_log(request) {
+        if self.is_uncommitted(request) {
             cx.mark(ALREADY_THERE, u64::from(request.id.sequence));
             return;
         }
@@ -58,7 +59,7 @@ impl Raft {
     }
 
     /// Whether this request is in the log and not committed yet.
-    fn is_in_log(&self, request: &Request) -> bool {
+    fn is_uncommitted(&self, request: &Request) -> bool {
         let waiting = self.log.iter().rev().take_while(|(index, _)| *index > self.commit);
         waiting
             .flat_map(|(_, entry)| entry.command.requests())
@@ -67,7 +68,7 @@ impl Raft {
 
     /// Whether this leader has committed an entry of its own term. Only then does it know which earlier entries are
     /// committed.
-    pub(super) fn knows_commit(&self) -> bool {
+    pub(super) fn has_committed_own_entry(&self) -> bool {
         self.log.term_at(self.commit) == Some(self.term)
     }
 
@@ -80,18 +81,18 @@ impl Raft {
         let confirmed = leadership.confirmed_round(self.members());
         let began = if self.options.lease_from_request {
             leadership
-                .rounds
+                .round_starts
                 .iter()
-                .find(|(round, _)| *round == confirmed)
-                .map(|(_, began)| *began)
+                .find(|start| start.round == confirmed)
+                .map(|start| start.at)
         } else if confirmed > 0 {
-            // A deliberate bug: the followers' timeouts began before their replies arrived here.
-            let (_, confirmed_at) = leadership.confirmed;
-            Some(confirmed_at)
+            // A deliberate bug: the lease counts from the arrival of the replies. The followers started their timeouts
+            // earlier, so they may vote for another leader while this one still trusts its lease.
+            Some(leadership.confirmed.at)
         } else {
             None
         };
-        self.knows_commit() && began.is_some_and(|began| now < began + self.options.lease())
+        self.has_committed_own_entry() && began.is_some_and(|began| now < began + self.options.lease())
     }
 
     /// Queues a read until a majority has answered a heartbeat round that starts after the read arrived. Reads that
@@ -128,13 +129,13 @@ impl Raft {
     /// nothing else to wait for.
     pub(super) fn serve_reads(&mut self, cx: &mut Cx<'_>) {
         let members = self.members().clone();
-        let knows_commit = self.knows_commit();
+        let has_committed_own_entry = self.has_committed_own_entry();
         let RaftRole::Leader(leadership) = &mut self.role else {
             return;
         };
         let confirmed = leadership.confirmed_round(&members);
         leadership.reads.retain(|read| {
-            let is_confirmed = knows_commit && read.round <= confirmed;
+            let is_confirmed = has_committed_own_entry && read.round <= confirmed;
             if is_confirmed {
                 cx.read(&read.request);
             }

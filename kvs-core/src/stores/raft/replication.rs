@@ -3,6 +3,9 @@
 //! A follower accepts entries only if its log matches the leader's at the position before them. Otherwise the leader
 //! backs up and tries again, or sends its snapshot if it no longer has the entries. See sections 5.3, 5.4.2 and 7 of
 //! the Raft paper. The quotations are from its figures 2 and 13.
+//!
+//! This module adds both the leader's and the follower's side to [`Raft`]. [`super::leadership`] explains the heartbeat
+//! *rounds* whose numbers the messages carry.
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -68,7 +71,7 @@ impl Raft {
         let Some(follower) = leadership.followers.get(&to) else {
             return;
         };
-        if follower.under_way.is_none() && follower.next <= self.log.last().index {
+        if follower.in_flight.is_none() && follower.next <= self.log.last().index {
             self.send_entries(to, cx);
         }
     }
@@ -87,7 +90,7 @@ impl Raft {
         let before = follower.next.saturating_sub(1);
         let Some((prev, entries)) = self.log.following(before, self.options.batch) else {
             let last = self.log.base();
-            follower.under_way = Some(last.index);
+            follower.in_flight = Some(last.index);
             let machine = self.snapshot.clone();
             let members = self.log.base_members().clone();
             cx.durably().send(
@@ -104,7 +107,7 @@ impl Raft {
         };
 
         if !entries.is_empty() {
-            follower.under_way = Some(before + entries.len() as u64);
+            follower.in_flight = Some(before + entries.len() as u64);
         }
         cx.durably().send(
             to,
@@ -118,29 +121,27 @@ impl Raft {
         );
     }
 
-    /// Checks the term of a leader's message. Returns true and follows the sender if the term is current; otherwise
-    /// rejects the message.
-    pub(super) fn follow(&mut self, leader: NodeId, term: u64, round: u64, cx: &mut Cx<'_>) -> bool {
-        if term < self.term {
-            cx.mark(OLD_TERM, term);
-            let result = AppendResult::TermIsOver;
-            cx.durably().send(
-                leader,
-                Message::AppendReply {
-                    term: self.term,
-                    round,
-                    result,
-                },
-            );
-            return false;
-        }
+    /// Tells the leader of an earlier `term` that its term is over.
+    pub(super) fn reject_old_leader(&self, leader: NodeId, term: u64, round: u64, cx: &mut Cx<'_>) {
+        cx.mark(OLD_TERM, term);
+        self.send_append_reply(leader, round, AppendResult::TermIsOver, cx);
+    }
 
+    /// Accepts the sender of a message as the leader of the current term, and postpones the next election.
+    pub(super) fn follow(&mut self, leader: NodeId, term: u64, cx: &mut Cx<'_>) {
         self.step_down(term, Some(leader), cx);
         self.heard_at = Some(cx.now());
         self.reset_election_timer(cx);
-        true
     }
 
+    #[track_caller]
+    fn send_append_reply(&self, leader: NodeId, round: u64, result: AppendResult, cx: &mut Cx<'_>) {
+        let term = self.term;
+        cx.durably().send(leader, Message::AppendReply { term, round, result });
+    }
+
+    /// Appends the leader's entries at a follower, by these rules from figure 2 of the Raft paper:
+    ///
     /// "2. Reply false if log doesn't contain an entry at prevLogIndex whose term matches prevLogTerm. 3. If an
     /// existing entry conflicts with a new one (same index but different terms), delete the existing entry and all that
     /// follow it. 4. Append any new entries not already in the log. 5. If leaderCommit > commitIndex, set commitIndex =
@@ -172,14 +173,7 @@ impl Raft {
             }
         };
         self.apply(cx);
-        cx.durably().send(
-            from,
-            Message::AppendReply {
-                term: self.term,
-                round,
-                result,
-            },
-        );
+        self.send_append_reply(from, round, result, cx);
     }
 
     /// Returns the rejection if this server's log has no matching entry at `prev`; None if the entries can be appended.
@@ -246,33 +240,34 @@ impl Raft {
         // `TermIsOver` answers a message that this server sent as the leader of an earlier term. Round numbers start
         // over in each term, so the reply's number confirms nothing.
         if result != AppendResult::TermIsOver {
-            leadership.note_round(from, round, self.log.members(), cx.now());
+            leadership.record_round(from, round, self.log.members(), cx.now());
         }
         let Some(follower) = leadership.followers.get_mut(&from) else {
             return;
         };
         follower.heard_at = cx.now();
-        leadership.heard.add(from);
+        leadership.responsive.add(from);
 
         match result {
             AppendResult::UpTo(index) => {
                 follower.matched = follower.matched.max(index.min(last));
                 follower.next = follower.matched + 1;
-                follower.under_way = follower.under_way.filter(|sent| *sent > follower.matched);
+                follower.in_flight = follower.in_flight.filter(|sent| *sent > follower.matched);
                 self.advance_commit(cx);
                 self.send_new_entries(from, cx);
-                self.note_catching_up(from, cx);
+                self.update_learner(from, cx);
                 self.change_members(cx);
             }
             AppendResult::Refused { term, index } => {
                 if term.is_none() {
-                    // A follower with a damaged disk has lost entries that it had acknowledged.
+                    // The follower's log ends before `index`. That can be less than it has acknowledged, if a damaged
+                    // disk has lost entries.
                     follower.matched = follower.matched.min(index.saturating_sub(1));
                 }
                 // Back up by a whole term instead of one entry at a time.
                 let after_term = term.and_then(|term| self.log.last_of_term(term)).map(|last| last + 1);
                 follower.next = after_term.unwrap_or(index).clamp(1, last + 1);
-                follower.under_way = None;
+                follower.in_flight = None;
                 self.send_entries(from, cx);
             }
             AppendResult::TermIsOver => {}
@@ -280,6 +275,8 @@ impl Raft {
         self.serve_reads(cx);
     }
 
+    /// Commits and executes the entries that a majority has stored, by this rule from figure 2 of the Raft paper:
+    ///
     /// "If there exists an N such that N > commitIndex, a majority of matchIndex[i] >= N, and log[N].term ==
     /// currentTerm: set commitIndex = N." The leader's own log counts too, because the leader writes entries to its
     /// disk before it sends them.
@@ -302,8 +299,8 @@ impl Raft {
         self.change_members(cx);
     }
 
-    /// Executes committed entries in order. Takes a snapshot once `snapshot_every` entries are executed and the
-    /// journal's records have grown as large as its last checkpoint.
+    /// Executes committed entries in order, and takes a snapshot after `snapshot_every` of them. A large snapshot is
+    /// expensive to write, so it also waits until the journal's records take as much space as the last one.
     pub(super) fn apply(&mut self, cx: &mut Cx<'_>) {
         while self.applied < self.commit {
             let Some(entry) = self.log.get(self.applied + 1) else {
@@ -314,7 +311,7 @@ impl Raft {
             self.applied += 1;
         }
 
-        if self.may_compact(self.applied)
+        if self.is_compaction_due(self.applied)
             && self.journal.is_checkpoint_due(0, cx.disk())
             && let Some(last) = self.log.position(self.applied)
         {
@@ -322,6 +319,8 @@ impl Raft {
         }
     }
 
+    /// Installs the leader's snapshot, unless all of it is already committed here. From figure 13 of the Raft paper:
+    ///
     /// "If existing log entry has same index and term as snapshot's last included entry, retain log entries following
     /// it and reply. [Otherwise] discard the entire log. Reset state machine using snapshot contents" (as well as
     /// cluster configuration).
@@ -335,7 +334,8 @@ impl Raft {
         cx: &mut Cx<'_>,
     ) {
         if last.index > self.commit {
-            if !cx.install(machine) {
+            let is_installed = cx.install(machine);
+            if !is_installed {
                 return;
             }
             if self.log.term_at(last.index) == Some(last.term) {
@@ -351,13 +351,6 @@ impl Raft {
         }
 
         let result = AppendResult::UpTo(last.index);
-        cx.durably().send(
-            from,
-            Message::AppendReply {
-                term: self.term,
-                round,
-                result,
-            },
-        );
+        self.send_append_reply(from, round, result, cx);
     }
 }

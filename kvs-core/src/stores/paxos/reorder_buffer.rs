@@ -10,25 +10,25 @@ use super::GapBuffer;
 
 /// Puts commands into slot order: holds back commands that arrive early, and drops duplicates.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
-pub struct SlotOrderEnforcer {
+pub struct ReorderBuffer {
     #[serde(skip)]
-    buffer: GapBuffer,
-    next: u64,
+    mode: GapBuffer,
+    next_slot: u64,
     waiting: SortedMap<u64, LogCommand>,
 }
 
-impl SlotOrderEnforcer {
-    /// Creates an enforcer that starts with slot 0.
-    pub fn new(buffer: GapBuffer) -> Self {
+impl ReorderBuffer {
+    /// Creates a buffer that starts with slot 0.
+    pub fn new(mode: GapBuffer) -> Self {
         Self {
-            buffer,
+            mode,
             ..Self::default()
         }
     }
 
     /// Returns the next slot to hand out.
-    pub fn next(&self) -> u64 {
-        self.next
+    pub fn next_slot(&self) -> u64 {
+        self.next_slot
     }
 
     /// Returns the commands that wait for earlier slots.
@@ -43,33 +43,33 @@ impl SlotOrderEnforcer {
 
     /// Continues from a slot, because earlier ones are covered by a snapshot.
     pub fn skip_to(&mut self, slot: u64) {
-        self.next = self.next.max(slot);
-        self.waiting = self.waiting.split_off(&self.next);
+        self.next_slot = self.next_slot.max(slot);
+        self.waiting = self.waiting.split_off(&self.next_slot);
     }
 
     /// Adds a command. Call [`pop`](Self::pop) until it returns None to get the commands that are ready.
     ///
-    /// Returns false if the command has made the enforcer lose the order of slots. That never happens with
+    /// Returns false if the command has made the buffer lose the order of slots. That never happens with
     /// [`GapBuffer::Kept`].
     pub fn push(&mut self, slot: u64, command: LogCommand) -> bool {
-        match self.buffer {
+        match self.mode {
             GapBuffer::Kept => {
-                if slot >= self.next {
+                if slot >= self.next_slot {
                     self.waiting.entry(slot).or_insert(command);
                 }
                 true
             }
             GapBuffer::Restarts => {
-                let next_before = self.next;
+                let next_before = self.next_slot;
                 self.waiting.insert(slot, command);
-                if !self.waiting.contains_key(&self.next) {
-                    self.next = 0;
+                if !self.waiting.contains_key(&self.next_slot) {
+                    self.next_slot = 0;
                 }
-                self.next == next_before
+                self.next_slot == next_before
             }
             GapBuffer::None => {
                 self.waiting.insert(slot, command);
-                let expected_slot = self.next + self.waiting.len() as u64 - 1;
+                let expected_slot = self.next_slot + self.waiting.len() as u64 - 1;
                 slot == expected_slot
             }
         }
@@ -77,11 +77,11 @@ impl SlotOrderEnforcer {
 
     /// Returns the next command in order, with its slot. None if it has not arrived.
     pub fn pop(&mut self) -> Option<(u64, LogCommand)> {
-        let ready = match self.buffer {
-            GapBuffer::Kept | GapBuffer::Restarts => (self.next, self.waiting.remove(&self.next)?),
+        let ready = match self.mode {
+            GapBuffer::Kept | GapBuffer::Restarts => (self.next_slot, self.waiting.remove(&self.next_slot)?),
             GapBuffer::None => self.waiting.pop_first()?,
         };
-        self.next += 1;
+        self.next_slot += 1;
         Some(ready)
     }
 }
@@ -93,12 +93,12 @@ mod tests {
     use super::*;
 
     /// Pushes these slots one by one and returns the slots that are handed out.
-    fn handed_out(buffer: GapBuffer, slots: &[u64]) -> Vec<u64> {
-        let mut enforcer = SlotOrderEnforcer::new(buffer);
+    fn handed_out(mode: GapBuffer, slots: &[u64]) -> Vec<u64> {
+        let mut buffer = ReorderBuffer::new(mode);
         let mut out = Vec::new();
         for slot in slots {
-            enforcer.push(*slot, LogCommand::Noop);
-            while let Some((slot, _)) = enforcer.pop() {
+            buffer.push(*slot, LogCommand::Noop);
+            while let Some((slot, _)) = buffer.pop() {
                 out.push(slot);
             }
         }
