@@ -1,4 +1,5 @@
-//! Checks assignments: `a = b`, the destructuring `(a, _) = pair`, and compound forms such as `a += b`.
+//! The part of the [`TypeChecker`] that checks assignments: `a = b`, the destructuring `(a, _) = pair`, and compound
+//! forms such as `a += b`.
 //!
 //! The left side is checked first, because it determines the type of the right side. But Rust evaluates the right side
 //! first. So the emitted code keeps the right side's value in a temporary slot, and any moves on the left side are
@@ -7,8 +8,9 @@
 use alloc::vec::Vec;
 
 use super::TypeChecker;
+use super::coercion::MutationKind;
 use super::moves::{PlaceId, UseKind};
-use super::place::{MutationKind, PlaceBase, TypedExpr};
+use super::place::{PlaceBase, TypedExpr};
 use super::types::{Type, TypeHead};
 use crate::error::{Result, SourcePosition};
 use crate::operator::Arithmetic;
@@ -73,7 +75,7 @@ impl<'a> TypeChecker<'a> {
             _ => {
                 let assignee = self.check_assignee(place)?;
                 self.expect_type(&assignee.ty, ty, place.at)?;
-                self.body.moves.set_use_kind(assignee.place, UseKind::None);
+                self.body.moves.set_use_kind(assignee.place, UseKind::Unread);
                 if let Some(place) = assignee.place {
                     assigned.push(place);
                 }
@@ -112,7 +114,7 @@ impl<'a> TypeChecker<'a> {
         self.body.moves.resume(moves_of_place);
 
         // An overloaded operator is an ordinary method call, which evaluates the place first.
-        if !self.is_primitive(operator, &place.ty)? {
+        if !self.is_built_in_operator(operator, &place.ty)? {
             let ty = place.ty.clone();
             let operand_type = operand.ty.clone();
             let place = self.borrow(place, Mutability::Mutable, at)?;

@@ -1,4 +1,4 @@
-//! Checks blocks and their statements.
+//! The part of the [`TypeChecker`] that checks blocks and their statements.
 //!
 //! A block becomes a list of steps, the last of which is its value. This is also where the checker recovers from
 //! errors: it skips a faulty statement and goes on, so that the reader sees several errors at once.
@@ -103,6 +103,8 @@ impl<'a> TypeChecker<'a> {
         let closure_count = self.body.closures.len();
         let target_count = self.body.targets.len();
         match self.check_statement(statement) {
+            // Skip the statement, unless the work budget is spent, or this error may only be a consequence of skipping
+            // an earlier statement.
             Err(error) if !self.types.is_exhausted() && (error.is_independent() || !self.body.has_errors) => {
                 self.errors.push(error);
                 self.body.has_errors = true;
@@ -150,28 +152,38 @@ impl<'a> TypeChecker<'a> {
                 otherwise,
             } => {
                 let value = self.check_initializer(value, ty, pattern)?;
-                let Some(otherwise) = otherwise else {
-                    return self.destructure(value, pattern);
-                };
-
-                // Check the `else` block first, because the variables of the pattern aren't in scope there.
-                let moved_before = self.body.moves.moved.clone();
-                let else_branch = self.check_branch(otherwise, &Type::unit())?;
-                if !else_branch.diverges {
-                    let message = "`else` clause of `let...else` does not diverge; end it with `return`";
-                    return Err(otherwise.at.error(message));
+                match otherwise {
+                    Some(otherwise) => self.check_let_else(pattern, value, otherwise),
+                    None => self.destructure(value, pattern),
                 }
-                self.body.moves.moved = moved_before;
-
-                let (value, pattern) = self.match_value(value, pattern)?;
-                self.body.moves.commit_pending();
-                Ok(Expr::branch(
-                    Expr::Matches(value.into(), pattern.into()),
-                    Expr::UNIT,
-                    else_branch.code,
-                ))
             }
         }
+    }
+
+    /// Checks `let pattern = value else { otherwise };`.
+    fn check_let_else(
+        &mut self,
+        pattern: &'a syntax::Pattern,
+        value: TypedExpr<'a>,
+        otherwise: &'a syntax::Expr,
+    ) -> Result<Expr> {
+        // Check the `else` block first, because the variables of the pattern aren't in scope there.
+        let moved_before = self.body.moves.moved.clone();
+        let else_branch = self.check_branch(otherwise, &Type::unit())?;
+        if !else_branch.diverges {
+            let message = "`else` clause of `let...else` does not diverge; end it with `return`";
+            return Err(otherwise.at.error(message));
+        }
+        // The code after the `let` runs only if the `else` block didn't, so that block's moves don't count.
+        self.body.moves.moved = moved_before;
+
+        let (value, pattern) = self.match_value(value, pattern)?;
+        self.body.moves.commit_pending();
+        Ok(Expr::branch(
+            Expr::Matches(value.into(), pattern.into()),
+            Expr::UNIT,
+            else_branch.code,
+        ))
     }
 
     /// Checks the initializer of a `let` against its type annotation.

@@ -1,9 +1,10 @@
-//! Turns trait bounds into obligations and assumptions.
+//! The part of the [`TypeChecker`] that turns trait bounds into obligations and assumptions.
 //!
 //! A bound such as `T: Ord` has two sides. For the caller of a generic function, it is an [`Obligation`], which `solve`
 //! proves once enough is known about `T`. Inside that function, it is an *assumption*. Generic code is checked with
 //! concrete types, so assumptions serve to pick the same methods and `impl` blocks that rustc would pick.
 
+use alloc::rc::Rc;
 use alloc::vec::Vec;
 use core::mem::take;
 
@@ -13,7 +14,7 @@ use super::scope::TypeScope;
 use super::types::{Parameter, Type, TypeHead};
 use crate::error::{Result, SourcePosition};
 use crate::operator::ComparisonOp;
-use crate::syntax::{self, Generics, TypeKind};
+use crate::syntax::{self, Bound, Generics, TypeKind};
 
 /// A bound that has to be proved, such as `T: Add<u8, Output = U>`.
 #[derive(Clone)]
@@ -43,9 +44,9 @@ impl<'a> Obligation<'a> {
         }
     }
 
-    /// Returns the name of the trait if the library defines it, and otherwise `""`.
-    pub(super) fn library_name(&self) -> &'a str {
-        self.trait_ref.map_or("", Trait::library_name)
+    /// Returns the name of the trait if the library defines it.
+    pub(super) fn library_name(&self) -> Option<&'a str> {
+        self.trait_ref?.library_name()
     }
 
     /// Returns the type, followed by the arguments of the trait.
@@ -82,17 +83,17 @@ impl<'a> TypeChecker<'a> {
         scope: &TypeScope<'a>,
         at: SourcePosition,
     ) -> Result<()> {
-        for (subject, bound) in &generics.bounds {
+        for Bound { subject, constraint } in &generics.bounds {
             let ty = self.lower_type(subject, scope, 0)?;
-            let Some(mut obligation) = self.lower_bound(&ty, bound, scope, at, 0)? else {
+            let Some(mut obligation) = self.lower_bound(&ty, constraint, scope, at, 0)? else {
                 // An `Fn` or `Iterator` bound is modeled as a type, so it is proved by unification.
-                let bound = self.lower_type(bound, scope, 0)?;
-                self.expect_type(&ty, &bound, at)?;
+                let expected = self.lower_type(constraint, scope, 0)?;
+                self.expect_type(&ty, &expected, at)?;
                 continue;
             };
-            if let TypeKind::Path(path) = &*bound.kind {
-                for (name, bound) in &path.last.bindings {
-                    obligation.bindings.push((name, self.lower_type(bound, scope, 0)?));
+            if let TypeKind::Path(path) = &*constraint.kind {
+                for (name, value) in &path.last.bindings {
+                    obligation.bindings.push((name, self.lower_type(value, scope, 0)?));
                 }
             }
             self.body.obligations.push(obligation);
@@ -118,14 +119,11 @@ impl<'a> TypeChecker<'a> {
         };
 
         // Hide the bounds. Otherwise, looking up `T::Part` in `T: From<T::Part>` would lower this same bound again.
-        let mut arguments = self.lower_types(
-            &path.last.arguments,
-            &TypeScope {
-                bounds: &[],
-                ..scope.clone()
-            },
-            depth,
-        )?;
+        let unbounded_scope = TypeScope {
+            bounds: &[],
+            ..scope.clone()
+        };
+        let mut arguments = self.lower_types(&path.last.arguments, &unbounded_scope, depth)?;
         // `T: Add` means `T: Add<T>`.
         arguments.resize(trait_ref.arity(), ty.clone());
         Ok(Some(Obligation {
@@ -164,35 +162,20 @@ impl<'a> TypeChecker<'a> {
         mut scope: TypeScope<'a>,
         at: SourcePosition,
     ) -> Result<TypeScope<'a>> {
+        // Lower the bounds as for a call, but keep the resulting obligations as facts instead of proving them.
         self.require_bounds(generics, &scope, at)?;
         self.body.assumptions = take(&mut self.body.obligations);
 
         // With `I: Iterator<Item = T>`, the items of `I` must count as the type parameter `T`, and not only as the
         // concrete type behind it. The same goes for the arguments and the result in an `Fn` bound.
-        for (subject, bound) in &generics.bounds {
-            if self.bound_trait(bound, scope.is_library)?.is_none()
-                && let Some(index) = scope
-                    .parameters
-                    .iter()
-                    .position(|(name, _)| Some(*name) == subject.name())
-            {
-                let stated = self.lower_type(bound, &scope, 0)?;
-                let concrete = &mut scope.parameters[index].1;
-                // An argument that the bound omits, such as the item in `I: Iterator`, is opaque to generic code.
-                let generic_argument = |(stated, concrete): (&Type, &Type)| match stated.head {
-                    TypeHead::Variable(_) => Type {
-                        parameter: Some(Parameter::PROJECTED),
-                        ..concrete.clone()
-                    },
-                    _ => stated.clone(),
-                };
+        for Bound { subject, constraint } in &generics.bounds {
+            let is_modeled_as_type = self.bound_trait(constraint, scope.is_library)?.is_none();
+            let is_subject = |(name, _): &(&str, Type)| Some(*name) == subject.name();
+            if is_modeled_as_type && let Some(index) = scope.parameters.iter().position(is_subject) {
+                let stated = self.lower_type(constraint, &scope, 0)?;
+                let (_, concrete) = &mut scope.parameters[index];
                 if self.types.unify(concrete, &stated) {
-                    concrete.arguments = stated
-                        .arguments
-                        .iter()
-                        .zip(&*concrete.arguments)
-                        .map(generic_argument)
-                        .collect();
+                    concrete.arguments = arguments_as_stated(&stated, concrete);
                 }
             }
         }
@@ -213,7 +196,7 @@ impl<'a> TypeChecker<'a> {
             .types
             .shallow_resolve(ty)
             .parameter
-            .filter(|parameter| *parameter != Parameter::PROJECTED);
+            .filter(|parameter| *parameter != Parameter::Projected);
         self.body
             .assumptions
             .iter()
@@ -226,14 +209,29 @@ impl<'a> TypeChecker<'a> {
         let binding = self
             .assumptions_about(owner)
             .flat_map(|assumed| &assumed.bindings)
-            .find(|(bound, ty)| *bound == name && self.types.deep_resolve(ty) == self.types.deep_resolve(concrete));
+            .find(|(other, ty)| *other == name && self.types.deep_resolve(ty) == self.types.deep_resolve(concrete));
         match binding {
             Some((_, stated)) => stated.clone(),
             None if self.types.shallow_resolve(owner).parameter.is_some() => Type {
-                parameter: Some(Parameter::PROJECTED),
+                parameter: Some(Parameter::Projected),
                 ..self.types.shallow_resolve(concrete)
             },
             None => concrete.clone(),
         }
     }
+}
+
+/// Returns the type arguments of `concrete` as they appear to generic code, which knows only the `stated` bound.
+fn arguments_as_stated(stated: &Type, concrete: &Type) -> Rc<[Type]> {
+    let pairs = stated.arguments.iter().zip(&*concrete.arguments);
+    pairs
+        .map(|(stated, concrete)| match stated.head {
+            // The bound omits this argument, as `I: Iterator` omits the item, so it is known only as `I::Item`.
+            TypeHead::Variable(_) => Type {
+                parameter: Some(Parameter::Projected),
+                ..concrete.clone()
+            },
+            _ => stated.clone(),
+        })
+        .collect()
 }

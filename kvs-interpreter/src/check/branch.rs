@@ -1,4 +1,4 @@
-//! Checks `if` and `match`.
+//! The part of the [`TypeChecker`] that checks `if` and `match`.
 //!
 //! Besides types, two facts flow through branches. The whole expression *diverges* if all of its branches jump away, as
 //! with `return`. And a value counts as moved afterward if any branch that reaches the end has moved it. So each branch
@@ -10,7 +10,6 @@ use core::mem::{replace, take};
 use super::TypeChecker;
 use super::moves::PlaceId;
 use super::pattern::{has_binding_alternatives, has_ref_mut};
-use super::place::TypedExpr;
 use super::types::{BOOL, MUT_REF, Type};
 use crate::error::{Error, Result, SourcePosition};
 use crate::program::{Arm, Expr, Pattern};
@@ -98,26 +97,22 @@ impl<'a> TypeChecker<'a> {
         // A `ref mut` needs the address of the scrutinee, so match on a `&mut` to it, which each arm dereferences.
         let is_borrowed = ty.head != MUT_REF && arms.iter().any(|arm| has_ref_mut(&arm.pattern));
         if is_borrowed {
-            scrutinee = self.borrow(
-                TypedExpr {
-                    place: None,
-                    ..scrutinee
-                },
-                Mutability::Mutable,
-                at,
-            )?;
+            scrutinee = self.borrow(scrutinee.untracked(), Mutability::Mutable, at)?;
         }
 
         let mut checked = Vec::new();
         let mut all_diverge = true;
+        // The end of the `match` counts as unreachable until an arm reaches it.
         let moved_before = self.body.moves.diverge();
         for arm in arms {
-            let after_others = replace(&mut self.body.moves.moved, moved_before.clone());
+            // Each arm starts with the moves from before the `match`, and its own are then joined with those of the
+            // earlier arms.
+            let after_earlier_arms = replace(&mut self.body.moves.moved, moved_before.clone());
             let CheckedBranch {
                 code: mut arm,
                 diverges,
             } = self.check_arm(arm, &ty, place, expected)?;
-            self.body.moves.moved.join(after_others);
+            self.body.moves.moved.join(after_earlier_arms);
             if is_borrowed {
                 arm.alternatives = arm
                     .alternatives
@@ -209,6 +204,7 @@ impl<'a> TypeChecker<'a> {
             .filter(|arm| arm.guard.is_none())
             .flat_map(|arm| &arm.alternatives)
         {
+            // A pattern that names no variant, such as `_` or a variable, may cover all remaining variants.
             let Pattern::Data(tag, _) = pattern else { return Ok(()) };
             tags.push(*tag);
         }

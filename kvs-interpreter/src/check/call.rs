@@ -1,4 +1,4 @@
-//! Checks calls of functions, tuple constructors and closures.
+//! The part of the [`TypeChecker`] that checks calls of functions, tuple constructors and closures.
 //!
 //! A call first instantiates its target as a [`Callee`], with inference variables for the type arguments. The expected
 //! type of the result is applied next, so that it can guide inference in the arguments. Then the arguments are checked

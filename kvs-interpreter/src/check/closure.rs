@@ -1,4 +1,4 @@
-//! Checks closures, and works out which variables they capture.
+//! The part of the [`TypeChecker`] that checks closures, and works out which variables they capture.
 //!
 //! A closure numbers its variables together with those of the enclosing function, so a variable is captured if its slot
 //! comes before the closure's first slot. A closure that only reads its captures gets copies of them. A closure that
@@ -18,8 +18,15 @@ pub(super) struct ClosureScope {
     /// The slot of the closure's first variable. All earlier slots belong to the enclosing code.
     first_slot: Slot,
     is_move: bool,
-    /// The variables to copy into the closure, or `None` if it has to run in the enclosing frame.
-    captures: Option<Vec<Slot>>,
+    captures: Captures,
+}
+
+/// How a closure gets at the variables of the enclosing code.
+enum Captures {
+    /// The closure gets its own copies of these variables.
+    Copied(Vec<Slot>),
+    /// The closure runs in the enclosing frame, because it mutates a variable there.
+    SharedFrame,
 }
 
 impl<'a> TypeChecker<'a> {
@@ -46,11 +53,14 @@ impl<'a> TypeChecker<'a> {
         self.body.closures.push(ClosureScope {
             first_slot,
             is_move: closure.is_move,
-            captures: Some(Vec::new()),
+            captures: Captures::Copied(Vec::new()),
         });
         let body = self.check_body(&closure.parameters, &types, &closure.body, &result)?;
         let body = self.probe(ProbeRole::Closure, at.line, body, &result);
-        let captures = self.body.closures.pop().and_then(|scope| scope.captures);
+        let captures = self.body.closures.pop().and_then(|scope| match scope.captures {
+            Captures::Copied(slots) => Some(slots),
+            Captures::SharedFrame => None,
+        });
         let closure = Closure {
             first_argument: first_slot,
             slots: self.body.slots,
@@ -64,7 +74,7 @@ impl<'a> TypeChecker<'a> {
     /// that closure.
     pub(super) fn capture(&mut self, slot: Slot) {
         for closure in &mut self.body.closures {
-            if let Some(captures) = &mut closure.captures
+            if let Captures::Copied(captures) = &mut closure.captures
                 && slot < closure.first_slot
                 && !captures.contains(&slot)
             {
@@ -75,15 +85,10 @@ impl<'a> TypeChecker<'a> {
 
     /// Records a mutation of a variable in the enclosing closures that capture it.
     pub(super) fn capture_mutably(&mut self, slot: Slot, at: SourcePosition) -> Result<()> {
-        for closure in self
-            .body
-            .closures
-            .iter_mut()
-            .rev()
-            .take_while(|closure| slot < closure.first_slot)
-        {
+        let innermost_first = self.body.closures.iter_mut().rev();
+        for closure in innermost_first.take_while(|closure| slot < closure.first_slot) {
             if !closure.is_move {
-                closure.captures = None;
+                closure.captures = Captures::SharedFrame;
             } else if self.body.scope.is_library {
                 break;
             } else {

@@ -1,4 +1,5 @@
-//! Lists the names that are valid at some point of a function, for completions and for "did you mean" suggestions.
+//! The part of the [`TypeChecker`] that lists the names that are valid at some point of a function, for completions and
+//! for "did you mean" suggestions.
 //!
 //! Variables, fields and types are simply enumerated. Each function goes through the same lookup as a real call, so a
 //! method is offered only if the receiver has it and its bounds may hold. Names that exist only in the interpreter's
@@ -18,7 +19,7 @@ use super::{FnInstance, TypeChecker};
 use crate::error::SourcePosition;
 use crate::program::Expr;
 use crate::suggestion::{Completion, CompletionKind};
-use crate::syntax::{Function, FunctionKind, ImplKind, PatternKind, Variant};
+use crate::syntax::{Function, FunctionKind, Generics, ImplKind, PatternKind, Variant};
 
 /// The maximum number of completions in a list.
 const NAMES_MAX: usize = 300;
@@ -55,18 +56,7 @@ impl<'a> TypeChecker<'a> {
                     offer(&mut names, &name, CompletionKind::Field, self.type_name(&ty));
                 }
             }
-            Namespace::Associated(owner) => {
-                if let Some(definition) = self.items.definition(owner.head)
-                    && definition.is_enum
-                {
-                    for variant in &definition.variants {
-                        if let Ok(callee) = self.instantiate_constructor(owner.clone(), variant, SourcePosition::HIDDEN)
-                        {
-                            self.offer_callee(&mut names, &callee);
-                        }
-                    }
-                }
-            }
+            Namespace::Associated(owner) => self.offer_variants(&mut names, owner),
             Namespace::Fields(owner, variant) => {
                 for (name, ty) in self.variant_fields(owner, variant) {
                     offer(&mut names, &name, CompletionKind::Field, self.type_name(&ty));
@@ -107,19 +97,28 @@ impl<'a> TypeChecker<'a> {
             .collect()
     }
 
+    fn offer_variants(&mut self, names: &mut Vec<Completion>, owner: &Type) {
+        if let Some(definition) = self.items.definition(owner.head)
+            && definition.is_enum
+        {
+            for variant in &definition.variants {
+                if let Ok(callee) = self.instantiate_constructor(owner.clone(), variant, SourcePosition::HIDDEN) {
+                    self.offer_callee(names, &callee);
+                }
+            }
+        }
+    }
+
     fn offer_types(&self, names: &mut Vec<Completion>) {
         // An `impl Trait` argument adds a type parameter that code can't name.
-        for (name, _) in self
-            .body
-            .scope
-            .parameters
-            .iter()
-            .filter(|(name, _)| !name.starts_with("impl "))
-        {
-            offer(names, name, CompletionKind::Type, "type".into());
+        for (name, _) in &self.body.scope.parameters {
+            if !name.starts_with(Generics::ANONYMOUS_PREFIX) {
+                offer(names, name, CompletionKind::Type, "type".into());
+            }
         }
         for ItemRef { syntax, is_library } in self.items.definitions.iter().rev() {
-            // The library's helper types are recognized by their lack of derives, or by a name that Rust doesn't have.
+            // Some library types exist only in the interpreter. They have no derives, or a made-up name such as
+            // `fmt_Error` or `Slice`.
             let is_internal =
                 syntax.derives.is_empty() || syntax.name.contains('_') || INTERNALS.contains(&syntax.name.as_str());
             if !(*is_library && is_internal) {
@@ -132,6 +131,7 @@ impl<'a> TypeChecker<'a> {
             }
         }
         for ItemRef { syntax, is_library } in &self.items.aliases {
+            // A name such as `Process::Message` belongs to an alias that the parser has generated.
             if !is_library && syntax.owner.is_none() && !syntax.name.contains("::") {
                 offer(names, &syntax.name, CompletionKind::Type, "type".into());
             }
@@ -240,6 +240,7 @@ fn is_hidden(function: ItemRef<'_, Function>) -> bool {
         // The declaration in the trait is offered instead.
         Some(ImplKind::OfTrait(_)) => return true,
         Some(ImplKind::Trait { name, .. }) => HIDDEN_TRAITS.iter().any(|prefix| name.starts_with(prefix)),
+        // An `index` that takes an argument implements `list[…]`, whereas `NodeId::index` is a real method.
         _ => INTERNALS.contains(&name) || (name == "index" && syntax.parameters.len() > 1),
     };
     syntax.describes || (is_library && (is_internal || !syntax.is_public))

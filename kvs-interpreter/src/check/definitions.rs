@@ -1,4 +1,4 @@
-//! Checks the structs and enums of user code.
+//! The part of the [`TypeChecker`] that checks the structs and enums of user code.
 //!
 //! A type must not contain itself, even behind a `Box` or a `Vec`, because the interpreter doesn't support recursive
 //! types. Its derives must also be valid: each needs its supertraits, and fields that implement the derived trait.

@@ -1,4 +1,5 @@
-//! Prints types, and words the errors about missing items, wrong arguments and unsatisfied trait bounds.
+//! The part of the [`TypeChecker`] that prints types, and words the errors about missing items, wrong arguments and
+//! unsatisfied trait bounds.
 //!
 //! The messages follow rustc's, and add advice for common mistakes. The interpreter's library covers only a part of
 //! `std`, so a message about a library type often adds that the code may be valid but unsupported.
@@ -75,8 +76,8 @@ impl<'a> TypeChecker<'a> {
         }
 
         // All items of a user type are known, except for those that blanket `impl` blocks of `std` add.
-        let is_sure = self.items.is_user_type(owner.head) && !matches!(name, "borrow" | "try_from");
-        let caveat = if is_sure {
+        let is_certainly_missing = self.items.is_user_type(owner.head) && !matches!(name, "borrow" | "try_from");
+        let caveat = if is_certainly_missing {
             ""
         } else {
             ", or the interpreter doesn't cover it"
@@ -132,8 +133,8 @@ impl<'a> TypeChecker<'a> {
 
         let advice = self.trait_advice(ty, trait_ref);
         match trait_ref.library_name() {
-            "Padded" => at.not_covered(&format!("a width or a radix in the format of `{type_name}`")),
-            "Debug" | "Display" => at.error(format!("`{type_name}` doesn't implement `{bound}`{advice}")),
+            Some("Padded") => at.not_covered(&format!("a width or a radix in the format of `{type_name}`")),
+            Some("Debug" | "Display") => at.error(format!("`{type_name}` doesn't implement `{bound}`{advice}")),
             _ => at.error(format!(
                 "the trait bound `{type_name}: {bound}` is not satisfied{advice}"
             )),
@@ -163,16 +164,18 @@ impl<'a> TypeChecker<'a> {
             }
             _ => self.trait_advice(ty, trait_ref),
         };
-        let sign = operator.symbol();
+        let symbol = operator.symbol();
         at.error(format!(
-            "binary operation `{sign}` cannot be applied to type `{}`{advice}",
+            "binary operation `{symbol}` cannot be applied to type `{}`{advice}",
             self.type_name(ty)
         ))
     }
 
     /// Returns the advice to append to an error about a missing trait. It may be empty.
     fn trait_advice(&self, ty: &Type, trait_ref: Trait<'a>) -> String {
-        let name = trait_ref.library_name();
+        let Some(name) = trait_ref.library_name() else {
+            return String::new();
+        };
         let is_user_type = self.items.is_user_type(self.types.peel_shared_refs(ty).head);
         let is_type = |name| self.items.is_library_type(self.types.head(ty), name);
         if name == "From" && is_type("Span") {
@@ -181,7 +184,7 @@ impl<'a> TypeChecker<'a> {
             format!("; write `{}::abridged(…)`", self.type_name(ty))
         } else if CARGO_ONLY_DERIVES.contains(&name) || (is_user_type && DERIVES.contains(&name)) {
             format!("; add `{name}` to the `derive` of your type")
-        } else if is_user_type || !trait_ref.is_library || name == "Copy" {
+        } else if is_user_type || name == "Copy" {
             String::new()
         } else {
             ", or the interpreter doesn't cover that".into()

@@ -1,4 +1,5 @@
-//! Checks a single function on behalf of the editor, to find completions or quick fixes.
+//! The part of the [`TypeChecker`] that checks a single function on behalf of the editor, to find completions or quick
+//! fixes.
 //!
 //! Both come out of an ordinary check that runs in a special [`CheckMode`]. For completions, the parser puts the
 //! placeholder name [`CURSOR`] at the cursor. Looking it up fails, and the checker then lists the names that would have
@@ -14,7 +15,8 @@ use crate::error::{Error, Result, SourcePosition};
 use crate::suggestion::{Completion, QuickFix};
 use crate::syntax::{self, CURSOR, File};
 
-/// The charge to the work budget for an ignored error. The editor's budget runs out after 100 of them.
+/// The charge to the work budget for each error that is ignored during completion. It makes the checker give up on a
+/// function after at most 100 errors.
 const ERROR_WORK: u32 = 5_000;
 
 /// What a check is meant to produce.
@@ -57,7 +59,7 @@ impl<'a> TypeChecker<'a> {
     }
 
     fn analyze_function(mut self, syntax: &'a syntax::Function) -> Option<EditorAnalysis> {
-        self.types.limit_to_one_function();
+        self.types.reset_budget_for_editor();
         let instance = self.fresh_instance(
             ItemRef {
                 syntax,

@@ -34,8 +34,8 @@ impl<'a> TypeChecker<'a> {
     /// may take only some of its fields, such as `..base` in a struct literal.
     pub(super) fn check_expr_in_place(&mut self, expr: &'a syntax::Expr, expected: &Type) -> Result<Expr> {
         let value = self.check_expr_with_hint(expr, expected)?;
-        self.body.moves.set_use_kind(value.place, UseKind::None);
-        self.coerce_or_suggest(TypedExpr { place: None, ..value }, expected, expr)
+        self.body.moves.set_use_kind(value.place, UseKind::Unread);
+        self.coerce_or_suggest(value.untracked(), expected, expr)
     }
 
     /// Checks an expression that may have any type.

@@ -1,4 +1,4 @@
-//! Guesses quick fixes for unknown names and mismatched types.
+//! The part of the [`TypeChecker`] that guesses quick fixes for unknown names and mismatched types.
 //!
 //! The guesses may be wrong: `assist` tries them out by checking the changed text. In the template of a [`QuickFix`],
 //! `…` stands for the original code, so `Some(…)` wraps an expression. In its advice, `…` stands for the new code.
@@ -26,18 +26,13 @@ impl<'a> TypeChecker<'a> {
             _ => {}
         }
 
-        // These names are habits from other languages, or from other types.
-        let translation = match name {
-            "null" | "nil" | "NULL" | "undefined" => "None",
+        match name {
             "True" => return self.suggest(QuickFix::new(span, "true")),
             "False" => return self.suggest(QuickFix::new(span, "false")),
-            "this" => "self",
-            "length" | "size" | "count" => "len",
-            "len" => "length",
-            "includes" | "has" => "contains",
-            "contains" => "contains_key",
-            _ => name,
-        };
+            _ => {}
+        }
+
+        let translation = translate_name(name);
         for Completion { label, kind, .. } in self.completions(namespace) {
             if label == translation || is_similar(name, &label) {
                 let advice = if label == name {
@@ -65,11 +60,8 @@ impl<'a> TypeChecker<'a> {
             let Some(variable) = self.use_variable(owner, span.start) else {
                 continue;
             };
-            if self
-                .completions(Namespace::Members(&variable.ty))
-                .iter()
-                .any(|member| member.label == name)
-            {
+            let members = self.completions(Namespace::Members(&variable.ty));
+            if members.iter().any(|member| member.label == name) {
                 self.suggest(QuickFix::new(span, &format!("{owner}.…")));
             }
             self.suggest_nested_field(name, span, &format!("{owner}."), &variable.ty);
@@ -101,41 +93,37 @@ impl<'a> TypeChecker<'a> {
 
         let PathSegment { name, at, .. } = method;
         let span = span_of(name, *at);
-        if self.visible_fields(owner).iter().any(|(field, _)| field == name) {
-            let fix = QuickFix::new(
-                SourceSpan {
-                    end: position_after(span.end, "()"),
-                    ..span
-                },
-                name,
-            );
+        if self.has_field(owner, name) {
+            let with_parentheses = SourceSpan {
+                end: position_after(span.end, "()"),
+                ..span
+            };
             self.suggest(QuickFix {
                 advice: "; write the field `…` without parentheses",
-                ..fix
+                ..QuickFix::new(with_parentheses, name)
             });
         }
-        if self
+
+        let is_free_function = self
             .items
             .functions_named(name)
-            .any(|function| !function.is_library && function.syntax.owner.is_none())
-        {
-            let fix = QuickFix::new(
-                SourceSpan {
-                    start: receiver.span.start,
-                    ..span
-                },
-                name,
-            );
+            .any(|function| !function.is_library && function.syntax.owner.is_none());
+        if is_free_function {
+            let with_receiver = SourceSpan {
+                start: receiver.span.start,
+                ..span
+            };
             self.suggest(QuickFix {
                 advice: "; call `…` as a plain function",
-                ..fix
+                ..QuickFix::new(with_receiver, name)
             });
         }
-        if self
+
+        let is_iterator_method = self
             .items
             .functions_named(name)
-            .any(|function| function.syntax.owner_name() == Some("Iterator"))
-        {
+            .any(|function| function.syntax.owner_name() == Some("Iterator"));
+        if is_iterator_method {
             self.suggest(QuickFix::new(span, "iter().…"));
         }
     }
@@ -260,6 +248,19 @@ impl TypeChecker<'_> {
             });
         }
         at.error("expected a condition, but `=` assigns a value")
+    }
+}
+
+/// Returns what the reader probably means by a name from another language or another type, or else `name` itself.
+fn translate_name(name: &str) -> &str {
+    match name {
+        "null" | "nil" | "NULL" | "undefined" => "None",
+        "this" => "self",
+        "length" | "size" | "count" => "len",
+        "len" => "length",
+        "includes" | "has" => "contains",
+        "contains" => "contains_key",
+        _ => name,
     }
 }
 

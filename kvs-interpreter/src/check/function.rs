@@ -1,4 +1,4 @@
-//! Checks one instance of a function, from its signature to its finished code.
+//! The part of the [`TypeChecker`] that checks one instance of a function, from its signature to its finished code.
 //!
 //! A function with a body goes through type inference, trait solving, the move check and writeback, in that order. A
 //! library function without a body is built in: the machine or its host implements it.
@@ -38,8 +38,8 @@ impl<'a> TypeChecker<'a> {
 
         let checked = self.check_body(&syntax.parameters, &parameters, block, &result);
         if let Some(first) = self.errors.get(earlier_errors) {
-            // A skipped statement leaves types unknown, so stop before that causes spurious errors. Repeating the first
-            // error is harmless, because only one error per line is reported.
+            // A faulty statement was skipped, which may leave types unknown, so the later phases would report spurious
+            // errors. If there is no new error to return, repeat the first: only one error per line is shown.
             return Err(match checked {
                 Err(error) if error.is_independent() => error,
                 _ => first.clone(),
@@ -74,7 +74,7 @@ impl<'a> TypeChecker<'a> {
         // parameter. So remember which parameter each argument stands for.
         if !is_library {
             for (index, ty) in (0..u8::MAX).zip(&mut instance.arguments) {
-                ty.parameter = Some(Parameter(index));
+                ty.parameter = Some(Parameter::Declared(index));
             }
         }
         let mut scope = self.scope_of(&instance)?;
@@ -87,7 +87,7 @@ impl<'a> TypeChecker<'a> {
         signature
     }
 
-    /// Checks the body of a function or a closure. Its arguments get the next slots.
+    /// Checks the body of a function or a closure. Its arguments take the next free slots of the frame, in order.
     pub(super) fn check_body(
         &mut self,
         parameters: &'a [(syntax::Pattern, syntax::Type)],
@@ -128,17 +128,20 @@ impl<'a> TypeChecker<'a> {
         } = instance;
         let name = &function.syntax.name;
         let native = Native::from_name(name);
+        // Values carry no types at run time, so a built-in that needs its type argument gets the layout of that type.
         let layout = match (arguments.last(), native.and_then(Native::overridable)) {
             (Some(ty), Some(overridable)) => self.layout_with_overrides(ty, overridable, *at)?,
             (Some(ty), None) if native.is_none_or(Native::needs_layout) => self.layout(ty)?,
             _ => Layout::Opaque,
         };
+        // In user code, only a required trait method has no body.
         if !function.is_library {
             return Err(at.error(format!("not all trait items implemented, missing: `{name}`")));
         }
 
         match (native, name.parse()) {
-            // Comparing is faster without a layout.
+            // Values without a `&mut` or a handwritten `impl` can be compared directly, which is faster than following
+            // a layout.
             (Some(native), _) if native.compares() && layout.is_plain() => Ok(Function::Native(native, Layout::Opaque)),
             (Some(native), _) => Ok(Function::Native(native, layout)),
             (None, Ok(call)) => Ok(Function::Host(call, layout.into())),

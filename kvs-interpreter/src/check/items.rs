@@ -76,10 +76,10 @@ impl<'a> Trait<'a> {
         })
     }
 
-    /// Returns the name of a library trait, or `""` for a user trait. This keeps the built-in rules for a trait such as
-    /// `Clone` from applying to a user trait with the same name.
-    pub(super) fn library_name(self) -> &'a str {
-        if self.is_library { self.name } else { "" }
+    /// Returns the trait's name if the library defines it. The built-in rules for a trait such as `Clone` go by this
+    /// name, so that they don't apply to a user trait that is also called `Clone`.
+    pub(super) fn library_name(self) -> Option<&'a str> {
+        self.is_library.then_some(self.name)
     }
 
     /// Returns the number of type parameters, not counting `Self`.
@@ -110,7 +110,7 @@ pub(super) struct Items<'a> {
     pub(super) imports: &'a [Import],
     /// The `pub` items of the file that the reader edits, each with its module.
     public_items: &'a [(ModuleId, SourceSpan)],
-    /// Whether the reader's file is all that cargo would compile, and so must have every import and derive it needs.
+    /// Whether the reader's file has to compile with cargo on its own. If so, a missing import or derive is an error.
     pub(super) is_standalone: bool,
     names: BTreeMap<(ModuleId, &'a str), Resolution<'a>>,
 }
@@ -284,6 +284,10 @@ impl<'a> Items<'a> {
         }
     }
 
+    pub(super) fn is_enum(&self, head: TypeHead) -> bool {
+        self.definition(head).is_some_and(|definition| definition.is_enum)
+    }
+
     /// Whether `head` is a struct or an enum that user code defines.
     pub(super) fn is_user_type(&self, head: TypeHead) -> bool {
         matches!(head, TypeHead::Named(id) if !self.definitions[id].is_library)
@@ -306,7 +310,8 @@ fn expect_few_types(file: &File) -> Result<()> {
     Ok(())
 }
 
-/// Rejects two methods with the same name in one block, or in two unconditional inherent `impl` blocks of one type.
+/// Rejects two methods with the same name in one block, or in two inherent `impl` blocks of one type. Blocks with
+/// bounds or type arguments are not compared, because `impl Id<u8>` and `impl Id<u16>` may share a method name.
 fn expect_distinct_methods(file: &File) -> Result<()> {
     let is_unconditional = |block: &Impl| {
         matches!(block.kind, ImplKind::Inherent) && block.generics.bounds.is_empty() && !block.ty.has_arguments()

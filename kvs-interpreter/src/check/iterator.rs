@@ -1,4 +1,4 @@
-//! Converts values into iterators, as `IntoIterator` does for a `for` loop.
+//! The part of the [`TypeChecker`] that converts values into iterators, as `IntoIterator` does for a `for` loop.
 //!
 //! The interpreter has a single iterator type, [`ITERATOR`], which has all adapters as inherent methods. A library
 //! collection is converted by calling its `iter`, `iter_mut` or `into_iter`. A user type with an `impl Iterator` is

@@ -1,4 +1,5 @@
-//! Checks loops and labeled blocks, and the jumps `break`, `continue`, `return` and `?`.
+//! The part of the [`TypeChecker`] that checks loops and labeled blocks, and the jumps `break`, `continue`, `return`
+//! and `?`.
 //!
 //! The checked program has only one kind of jump: [`Expr::Break`] leaves the enclosing [`Expr::Labeled`] that has the
 //! same label. A `break` leaves the loop, a `continue` leaves the loop's body, and a `return` leaves the function's
@@ -8,7 +9,7 @@ use alloc::vec::Vec;
 use core::mem::take;
 
 use super::TypeChecker;
-use super::moves::MoveSet;
+use super::moves::{MoveSet, MoveSnapshot};
 use super::place::TypedExpr;
 use super::types::{ITERATOR, OPTION, RESULT, Type};
 use crate::error::{Result, SourcePosition};
@@ -48,6 +49,18 @@ impl JumpTarget<'_> {
     }
 }
 
+/// The checked `pattern in iterable` of a `for` loop.
+struct ForHeader {
+    /// The code that creates the iterator, which runs once before the loop.
+    create_iterator: Expr,
+    /// The code that starts each iteration: it binds the next item, or leaves the loop.
+    next_item: Expr,
+    /// The moves that may have happened if the iterator is empty, so that the body never runs.
+    moved_if_empty: MoveSet,
+    /// The point at which each iteration starts, for the move check.
+    start: MoveSnapshot,
+}
+
 impl<'a> TypeChecker<'a> {
     pub(super) fn check_labeled_block(
         &mut self,
@@ -82,31 +95,18 @@ impl<'a> TypeChecker<'a> {
         } else {
             self.types.fresh()
         };
+
         let mut steps = Vec::new();
         let mut iteration = Vec::new();
-        let mut moved = MoveSet::UNREACHABLE;
-        let mut start = self.body.moves.snapshot(self.body.slots);
-
-        // A `for` creates its iterator once. Each iteration starts by binding the next item, or by leaving the loop.
-        if let Some((pattern, items)) = items {
-            let collection = self.infer_expr(items)?;
-            let items = self.iterator_over(collection, items.at)?;
-            let item_type = self.types.fresh();
-            let items = self.coerce(items, &ITERATOR.wrap(&item_type), at)?;
-            // The iterator may be empty, so the code after the loop is reachable from here.
-            moved = self.body.moves.moved.clone();
-            start = self.body.moves.snapshot(self.body.slots);
-
-            let iterator = self.new_slot();
-            let item = self.new_slot();
-            steps.push(Expr::set(iterator, items));
-            let bind = self.bind_slot(pattern, item, &item_type)?.unwrap_or(Expr::UNIT);
-            iteration.push(Expr::branch(
-                Expr::Next { iterator, item },
-                bind,
-                Expr::Break(label, Expr::UNIT.into()),
-            ));
-        }
+        let (start, moved) = match items {
+            Some((pattern, iterable)) => {
+                let header = self.check_for_header(pattern, iterable, label, at)?;
+                steps.push(header.create_iterator);
+                iteration.push(header.next_item);
+                (header.start, header.moved_if_empty)
+            }
+            None => (self.body.moves.snapshot(self.body.slots), MoveSet::UNREACHABLE),
+        };
 
         self.body.targets.push(JumpTarget {
             name,
@@ -116,17 +116,13 @@ impl<'a> TypeChecker<'a> {
             moved,
         });
         self.body.targets.push(JumpTarget::unnamed(&Type::unit()));
-        let pass = self.check_branch(body, &Type::unit())?.code;
-        iteration.push(Expr::Labeled(
-            body_label,
-            self.probe(ProbeRole::Pass, at.line, pass, &Type::unit()).into(),
-        ));
+        let body = self.check_branch(body, &Type::unit())?.code;
+        let body = self.probe(ProbeRole::Pass, at.line, body, &Type::unit());
+        iteration.push(Expr::Labeled(body_label, body.into()));
 
         // The end of the body and each `continue` lead to the next iteration. Each `break` leads past the loop.
-        self.body
-            .moves
-            .moved
-            .join(take(&mut self.body.targets[body_label].moved));
+        let moved_at_continue = take(&mut self.body.targets[body_label].moved);
+        self.body.moves.moved.join(moved_at_continue);
         self.body.moves.note_back_edge(&start);
         self.body.moves.moved = take(&mut self.body.targets[label].moved);
         self.body.diverges |= !self.body.targets[label].is_used;
@@ -138,6 +134,34 @@ impl<'a> TypeChecker<'a> {
             Expr::Loop(Expr::Block(iteration).into(), at).into(),
         ));
         Ok(TypedExpr::temporary(Expr::Block(steps), ty))
+    }
+
+    /// Checks the `pattern in iterable` of the loop with this `label`, and declares the pattern's variables.
+    fn check_for_header(
+        &mut self,
+        pattern: &'a syntax::Pattern,
+        iterable: &'a syntax::Expr,
+        label: usize,
+        at: SourcePosition,
+    ) -> Result<ForHeader> {
+        let collection = self.infer_expr(iterable)?;
+        let items = self.iterator_over(collection, iterable.at)?;
+        let item_type = self.types.fresh();
+        let items = self.coerce(items, &ITERATOR.wrap(&item_type), at)?;
+
+        // The iterable is evaluated only once, but the pattern is bound in each iteration.
+        let moved_if_empty = self.body.moves.moved.clone();
+        let start = self.body.moves.snapshot(self.body.slots);
+        let iterator = self.new_slot();
+        let item = self.new_slot();
+        let bind = self.bind_slot(pattern, item, &item_type)?.unwrap_or(Expr::UNIT);
+        let leave = Expr::Break(label, Expr::UNIT.into());
+        Ok(ForHeader {
+            create_iterator: Expr::set(iterator, items),
+            next_item: Expr::branch(Expr::Next { iterator, item }, bind, leave),
+            moved_if_empty,
+            start,
+        })
     }
 
     /// Checks a `break`, or a `continue` if `value` is `None`. A plain `break` has the value `()`.
@@ -223,13 +247,11 @@ impl<'a> TypeChecker<'a> {
         }
 
         let slot = self.new_slot();
-        let mut failure = Expr::Variable(slot);
-        // Only a `Result` has a second type argument: its error, which may need a conversion.
-        if let [_, error] = &*ty.arguments
-            && let [_, wanted] = &*returned.arguments
-        {
-            failure = self.convert_error(slot, error, wanted, at)?;
-        }
+        let failure = match (&*ty.arguments, &*returned.arguments) {
+            // Only a `Result` has a second type argument: its error, which may need a conversion.
+            ([_, error], [_, wanted]) => self.convert_error(slot, error, wanted, at)?,
+            _ => Expr::Variable(slot),
+        };
         let arm = |pattern, body| Arm {
             alternatives: vec![pattern],
             guard: None,

@@ -1,4 +1,4 @@
-//! Computes the [`Layout`] of a type.
+//! The part of the [`TypeChecker`] that computes the [`Layout`] of a type.
 //!
 //! Values don't carry their types at run time. A built-in function that encodes, prints or compares values gets a
 //! layout instead, which describes their fields and variants. Such a function acts like derived code, so a layout can
@@ -8,7 +8,9 @@ use alloc::string::ToString;
 use alloc::vec::Vec;
 
 use super::items::{ItemRef, LIBRARY, Resolution, Trait};
-use super::types::{ARRAY, BOX, CHAR, DEQUE, ITERATOR, MUT_REF, SHARED_REF, SLICE, STR, STRING, Type, TypeHead, VEC};
+use super::types::{
+    ARRAY, BOX, CHAR, DEQUE, DefinitionId, ITERATOR, MUT_REF, SHARED_REF, SLICE, STR, STRING, Type, TypeHead, VEC,
+};
 use super::{FnInstance, TypeChecker};
 use crate::builtin::Overridable;
 use crate::error::{Result, SourcePosition};
@@ -16,7 +18,7 @@ use crate::layout::{self, Layout};
 use crate::syntax::{Function, Variant};
 
 /// The charge to the work budget for each node of a layout. It is high because layouts stay in memory.
-const WORK_PER_PART: u32 = 30;
+const WORK_PER_NODE: u32 = 30;
 
 /// A trait whose handwritten `impl` blocks replace the derived behavior.
 #[derive(Clone, Copy)]
@@ -58,8 +60,8 @@ impl<'a> TypeChecker<'a> {
     }
 
     fn layout_at_depth(&mut self, ty: &Type, overrides: Option<Overrides<'a>>, depth: u32) -> Result<Layout> {
-        self.types.charge(WORK_PER_PART);
-        if !self.types.may_visit(depth) {
+        self.types.charge(WORK_PER_NODE);
+        if !self.types.try_visit(depth) {
             return Err(SourcePosition::HIDDEN.not_covered("a type that is so large, or contains itself"));
         }
 
@@ -99,37 +101,42 @@ impl<'a> TypeChecker<'a> {
             }
             TypeHead::Tuple => {
                 let tuple = Variant::for_struct(SourcePosition::HIDDEN, "", Vec::new());
-                Ok(Layout::Struct(self.variant_layout(
-                    &tuple,
-                    &ty.arguments,
-                    overrides,
-                    depth,
-                )?))
+                let variant = self.variant_layout(&tuple, &ty.arguments, overrides, depth)?;
+                Ok(Layout::Struct(variant))
             }
-            TypeHead::Named(id) => {
-                let ItemRef {
-                    syntax: definition,
-                    is_library,
-                } = self.items.definitions[id];
-                let has_own_debug = !is_library && !definition.derives("Debug");
-                let mut variants = Vec::new();
-                for variant in &definition.variants {
-                    let types = self.field_types(ty, variant)?;
-                    let layout = self
-                        .variant_layout(variant, &types, overrides, depth)
-                        .map_err(|error| error.or_at(variant.at))?;
-                    variants.push(layout::Variant {
-                        has_own_debug,
-                        ..layout
-                    });
-                }
-                Ok(if definition.is_enum {
-                    Layout::Enum(variants)
-                } else {
-                    Layout::Struct(variants.remove(0))
-                })
-            }
+            TypeHead::Named(id) => self.definition_layout(ty, id, overrides, depth),
         }
+    }
+
+    /// Returns the layout of `ty`, which is the struct or the enum `id` with its type arguments.
+    fn definition_layout(
+        &mut self,
+        ty: &Type,
+        id: DefinitionId,
+        overrides: Option<Overrides<'a>>,
+        depth: u32,
+    ) -> Result<Layout> {
+        let ItemRef {
+            syntax: definition,
+            is_library,
+        } = self.items.definitions[id];
+        let has_own_debug = !is_library && !definition.derives("Debug");
+        let mut variants = Vec::new();
+        for variant in &definition.variants {
+            let types = self.field_types(ty, variant)?;
+            let layout = self
+                .variant_layout(variant, &types, overrides, depth)
+                .map_err(|error| error.or_at(variant.at))?;
+            variants.push(layout::Variant {
+                has_own_debug,
+                ..layout
+            });
+        }
+        Ok(if definition.is_enum {
+            Layout::Enum(variants)
+        } else {
+            Layout::Struct(variants.remove(0))
+        })
     }
 
     /// Returns the layout of a variant whose fields have these `types`. A tuple's fields are named by their indexes.

@@ -1,4 +1,5 @@
-//! Finds the item that a path names, through modules and imports (The Rust Reference, "Name resolution").
+//! The part of the [`TypeChecker`] that finds the item that a path names, through modules and imports (The Rust
+//! Reference, "Name resolution").
 //!
 //! The library, which stands in for `std` and `kvs-zoo`, is a single flat module that is searched last, like Rust's
 //! prelude. A user item therefore shadows a library item, and the modules in a path such as `std::cmp::max` are mostly
@@ -327,7 +328,7 @@ impl<'a> NameResolver<'_, 'a> {
     /// Looks for a name through one import.
     fn follow_import(&mut self, import: &'a Import, name: &'a str, kind: NameKind) -> Option<Resolution<'a>> {
         let is_open = self.import_stack.iter().any(|open| core::ptr::eq(*open, import));
-        if is_open || !self.types.may_visit(self.import_stack.len().try_into().ok()?) {
+        if is_open || !self.types.try_visit(self.import_stack.len().try_into().ok()?) {
             return None;
         }
 

@@ -1,4 +1,4 @@
-//! Lowers the syntax of a type to a [`Type`].
+//! The part of the [`TypeChecker`] that lowers the syntax of a type to a [`Type`].
 //!
 //! Lowering substitutes type parameters, expands aliases, looks up associated types, and evaluates array lengths.
 //! Aliases and constants can refer to themselves, so most functions pass along a recursion `depth`, which is limited.
@@ -14,11 +14,12 @@ use super::types::{Type, TypeHead};
 use crate::error::{Result, SourcePosition};
 use crate::integer::Integer;
 use crate::syntax::{
-    self, Alias, ExprKind, Function, FunctionKind, Generics, ImplKind, Operator, Path, PathRoot, PathSegment, TypeKind,
-    Variant,
+    self, Alias, ExprKind, Function, FunctionKind, Generics, ImplKind, Operator, Path, PathOwner, PathRoot,
+    PathSegment, TypeKind, Variant,
 };
 
-/// Lowering the type of one field is charged to the work budget like a search through this many names.
+/// The cost of lowering one field's type, which counts toward the checker's work budget. It is expressed as the length
+/// of a linear search that costs the same.
 const SEARCH_LENGTH_PER_FIELD: usize = 400;
 
 /// The types of a function's parameters and of its result.
@@ -34,7 +35,7 @@ impl<'a> TypeChecker<'a> {
     }
 
     pub(super) fn lower_type(&mut self, ty: &'a syntax::Type, scope: &TypeScope<'a>, depth: u32) -> Result<Type> {
-        if !self.types.may_visit(depth) {
+        if !self.types.try_visit(depth) {
             return Err(ty.at.not_covered("a type that is so large, or contains itself"));
         }
         match &*ty.kind {
@@ -43,7 +44,11 @@ impl<'a> TypeChecker<'a> {
                 Ok(TypeHead::Reference(*kind).wrap(&self.lower_type(target, scope, depth + 1)?))
             }
             TypeKind::Tuple(parts) => Ok(TypeHead::Tuple.with_arguments(&self.lower_types(parts, scope, depth)?)),
-            TypeKind::Function(parts) => Ok(TypeHead::Function.with_arguments(&self.lower_types(parts, scope, depth)?)),
+            TypeKind::Function { parameters, result } => {
+                let mut types = self.lower_types(parameters, scope, depth)?;
+                types.push(self.lower_type(result, scope, depth + 1)?);
+                Ok(TypeHead::Function.with_arguments(&types))
+            }
             TypeKind::Length(length) => self.lower_length(length, scope),
             TypeKind::Path(path) => match &path.owner {
                 Some(owner) => self.lower_associated_type(path, owner, scope, ty.at, depth),
@@ -61,6 +66,21 @@ impl<'a> TypeChecker<'a> {
         types.iter().map(|ty| self.lower_type(ty, scope, depth + 1)).collect()
     }
 
+    /// Lowers the type before the last `::` of `path`.
+    pub(super) fn lower_path_owner(
+        &mut self,
+        path: &'a Path,
+        owner: &'a PathOwner,
+        scope: &TypeScope<'a>,
+        at: SourcePosition,
+        depth: u32,
+    ) -> Result<Type> {
+        match owner {
+            PathOwner::Named(segment) => self.lower_named_type(path, segment, scope, at, depth),
+            PathOwner::Qualified { ty, .. } => self.lower_type(ty, scope, depth + 1),
+        }
+    }
+
     /// Lowers the type that `segment` names. It must be the first segment of `path` after the modules.
     pub(super) fn lower_named_type(
         &mut self,
@@ -71,9 +91,6 @@ impl<'a> TypeChecker<'a> {
         depth: u32,
     ) -> Result<Type> {
         let name = &segment.name;
-        if name == PathSegment::QUALIFIED {
-            return self.lower_type(&segment.arguments[0], scope, depth + 1);
-        }
         let is_unqualified = path.modules.is_empty() && path.root == PathRoot::Here;
         if is_unqualified && let Some(ty) = scope.parameter(name) {
             return Ok(ty.clone());
@@ -85,10 +102,8 @@ impl<'a> TypeChecker<'a> {
         match self.lookup_name(path, name, NameKind::Type, scope.is_library, at)? {
             Some(Resolution::Definition(id)) => {
                 let generics = &self.items.definitions[id].syntax.generics;
-                Ok(
-                    TypeHead::Named(id)
-                        .with_arguments(&self.lower_type_arguments(segment, generics, scope, at, depth)?),
-                )
+                let arguments = self.lower_type_arguments(segment, generics, scope, at, depth)?;
+                Ok(TypeHead::Named(id).with_arguments(&arguments))
             }
             Some(Resolution::Alias(alias)) => {
                 let arguments = self.lower_type_arguments(segment, &alias.syntax.generics, scope, at, depth)?;
@@ -124,6 +139,8 @@ impl<'a> TypeChecker<'a> {
             arguments.push(self.lower_type(ty, scope, depth + 1)?);
         }
 
+        // In an expression, a name without any arguments leaves them all to inference. Otherwise, the defaults fill in
+        // for the last parameters, provided that every parameter without a default has an argument.
         let count = names.len();
         let uses_defaults = segment.is_in_type || !arguments.is_empty();
         if uses_defaults && let Some(first_default) = (arguments.len() + defaults.len()).checked_sub(count) {
@@ -151,18 +168,20 @@ impl<'a> TypeChecker<'a> {
     fn lower_associated_type(
         &mut self,
         path: &'a Path,
-        owner: &'a PathSegment,
+        owner: &'a PathOwner,
         scope: &TypeScope<'a>,
         at: SourcePosition,
         depth: u32,
     ) -> Result<Type> {
         let name = &path.last.name;
-        if scope.is_library && matches!(owner.name.as_str(), "Process" | "Crdt") {
-            return self.lower_exported_type(&owner.name, name, at, depth);
+        if scope.is_library
+            && let Some(trait_name @ ("Process" | "Crdt")) = owner.name()
+        {
+            return self.lower_exported_type(trait_name, name, at, depth);
         }
 
-        let ty = self.lower_named_type(path, owner, scope, at, depth + 1)?;
-        if owner.name == "Self"
+        let ty = self.lower_path_owner(path, owner, scope, at, depth + 1)?;
+        if owner.name() == Some("Self")
             && let Some(block) = scope.block
             && !matches!(block.kind, ImplKind::Trait { .. })
             && let Some(alias) = self.items.associated_type(block, name)
@@ -171,15 +190,12 @@ impl<'a> TypeChecker<'a> {
         }
 
         // A type may implement several traits that have an `Output`. Prefer the trait that the path or a bound names.
-        let bounds = scope
+        let bound_traits = scope
             .bounds
             .iter()
-            .filter(|(subject, _)| subject.name() == Some(&owner.name));
-        for bound in owner
-            .qualifying_trait()
-            .into_iter()
-            .chain(bounds.map(|(_, bound)| bound))
-        {
+            .filter(|bound| owner.name().is_some() && bound.subject.name() == owner.name())
+            .map(|bound| &bound.constraint);
+        for bound in owner.qualifying_trait().into_iter().chain(bound_traits) {
             if let Some(obligation) = self.lower_bound(&ty, bound, scope, at, depth)?
                 && self.declares_associated_type(&obligation, name)
             {
@@ -224,7 +240,7 @@ impl<'a> TypeChecker<'a> {
     /// Evaluates the length of an array. No code can run yet, so only arithmetic on constants is supported.
     fn eval_constant(&mut self, expr: &'a syntax::Expr, scope: &TypeScope<'a>, depth: u32) -> Result<i128> {
         let unsupported = || expr.at.not_covered("this length of an array; `vec!` takes any");
-        if !self.types.may_visit(depth) {
+        if !self.types.try_visit(depth) {
             return Err(unsupported());
         }
         match &*expr.kind {

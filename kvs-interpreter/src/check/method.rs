@@ -1,4 +1,5 @@
-//! Looks up methods and associated functions (The Rust Reference, "Method-call expressions").
+//! The part of the [`TypeChecker`] that looks up methods and associated functions (The Rust Reference, "Method-call
+//! expressions").
 //!
 //! A lookup first collects all visible functions with the right name as candidates, inherent methods before trait
 //! methods. It then dereferences the receiver step by step, and picks the first candidate whose `self` fits.
@@ -16,7 +17,7 @@ use super::types::{ITERATOR, MUT_REF, RANGE, SLICE, STR, Type, TypeHead};
 use super::{FnInstance, TypeChecker};
 use crate::error::{Result, SourcePosition};
 use crate::program::Expr;
-use crate::syntax::{self, ExprKind, Function, FunctionKind, ImplKind, Mutability, PathSegment};
+use crate::syntax::{self, Bound, ExprKind, Function, FunctionKind, ImplKind, Mutability, PathSegment};
 
 /// The adapters whose result is not an `ExactSizeIterator`, and so has no `len`.
 const INEXACT_ADAPTERS: [&str; 8] = [
@@ -49,7 +50,8 @@ struct MethodCandidate<'a> {
 /// The kinds of candidates, in the order in which they are tried.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum MethodRank {
-    /// A method of `Process` or `Crdt`, if the library calls it.
+    /// A method of an `impl Process` or an `impl Crdt`, when called from the library. It ranks first so that an
+    /// inherent method with the same name cannot take its place.
     Handler,
     Inherent,
     Trait,
@@ -138,9 +140,10 @@ impl<'a> TypeChecker<'a> {
         at: SourcePosition,
     ) -> Result<(Callee<'a>, Expr)> {
         let candidates = self.collect_candidates(&receiver.ty, name, LookupMode::MethodCall, at)?;
-        // An error names the first type on the way that isn't a reference.
-        let mut owner = None;
-        let mut is_range_in_place = false;
+        // If no method is found, the error names the receiver's type without its references: `Vec<u8>` for a
+        // `&Vec<u8>`, even though the search goes on to `[u8]`.
+        let mut reported_type = None;
+        let mut is_stored_range = false;
         loop {
             let ty = self.resolve_type(&receiver.ty, at)?;
             for borrow in [None, Some(Mutability::Shared), Some(Mutability::Mutable)] {
@@ -152,7 +155,7 @@ impl<'a> TypeChecker<'a> {
                     continue;
                 };
                 // A `&mut self` method would advance a temporary iterator, and leave the range itself unchanged.
-                if is_range_in_place && borrow == Some(Mutability::Mutable) {
+                if is_stored_range && borrow == Some(Mutability::Mutable) {
                     return Err(at.not_covered("advancing a range in a variable: add `.into_iter()` to the range"));
                 }
                 match borrow {
@@ -163,37 +166,40 @@ impl<'a> TypeChecker<'a> {
             }
 
             if !matches!(ty.head, TypeHead::Reference(_)) {
-                owner.get_or_insert(ty.clone());
+                reported_type.get_or_insert(ty.clone());
             }
             if ty.head == RANGE {
-                is_range_in_place = receiver.base != PlaceBase::Temporary;
+                is_stored_range = receiver.base != PlaceBase::Temporary;
                 // In Rust, a range is an iterator by itself, so this step moves nothing.
-                receiver = self.iterator_over(
-                    TypedExpr {
-                        place: None,
-                        ..receiver
-                    },
-                    at,
-                )?;
+                receiver = self.iterator_over(receiver.untracked(), at)?;
             } else if self.is_user_iterator(&ty) {
-                // A method such as `find` takes `&mut self`, so it must advance the original iterator, and not a copy.
-                let borrows = |candidate: &MethodCandidate<'a>| {
-                    candidate.ty.head == MUT_REF && candidate.ty.inner().head == ITERATOR
-                };
-                if candidates.iter().any(borrows) || receiver.base == PlaceBase::Deref(Mutability::Mutable) {
-                    receiver = self.borrow(receiver, Mutability::Mutable, at)?;
-                }
-                receiver = self.iterator_over(receiver, at)?;
+                receiver = self.wrap_user_iterator(receiver, &candidates, at)?;
             } else if !self.dereference(&mut receiver) {
-                return Err(self.missing_item_error(&owner.unwrap_or(ty), "method", name, at));
+                return Err(self.missing_item_error(&reported_type.unwrap_or(ty), "method", name, at));
             }
         }
+    }
+
+    /// Wraps a receiver that has an `impl Iterator` in the built-in iterator type, which has the methods such as `map`.
+    fn wrap_user_iterator(
+        &mut self,
+        mut receiver: TypedExpr<'a>,
+        candidates: &[MethodCandidate<'a>],
+        at: SourcePosition,
+    ) -> Result<TypedExpr<'a>> {
+        // A method such as `find` takes `&mut self`, so it must advance the original iterator, and not a copy.
+        let borrows =
+            |candidate: &MethodCandidate<'a>| candidate.ty.head == MUT_REF && candidate.ty.inner().head == ITERATOR;
+        if candidates.iter().any(borrows) || receiver.base == PlaceBase::Deref(Mutability::Mutable) {
+            receiver = self.borrow(receiver, Mutability::Mutable, at)?;
+        }
+        self.iterator_over(receiver, at)
     }
 }
 
 /// Collecting and choosing candidates.
 impl<'a> TypeChecker<'a> {
-    /// Returns the visible functions called `name`, in the order in which to try them for the type `owner`.
+    /// Returns a candidate for each of the [ranked functions](Self::ranked_functions), in the same order.
     fn collect_candidates(
         &mut self,
         owner: &Type,
@@ -201,6 +207,24 @@ impl<'a> TypeChecker<'a> {
         mode: LookupMode,
         at: SourcePosition,
     ) -> Result<Vec<MethodCandidate<'a>>> {
+        let mut candidates = Vec::new();
+        for (_, function) in self.ranked_functions(owner, name, mode) {
+            let instance = self.fresh_instance(function, at);
+            let scope = self.scope_of(&instance)?;
+            let ty = match scope.parameter("Self") {
+                Some(self_type) if mode == LookupMode::Path => self_type.clone(),
+                _ => {
+                    let (_, receiver_type) = &function.syntax.parameters[0];
+                    self.lower_type(receiver_type, &scope, 0)?
+                }
+            };
+            candidates.push(MethodCandidate { instance, ty });
+        }
+        Ok(candidates)
+    }
+
+    /// Returns the visible functions called `name`, in the order in which to try them for the type `owner`.
+    fn ranked_functions(&self, owner: &Type, name: &str, mode: LookupMode) -> Vec<(MethodRank, ItemRef<'a, Function>)> {
         self.types.charge_for_search(self.items.functions.len());
         let is_generic = self.is_generic(owner);
         let mut ranked: Vec<(MethodRank, ItemRef<'a, Function>)> = Vec::new();
@@ -225,44 +249,29 @@ impl<'a> TypeChecker<'a> {
             let inherent = ranked.partition_point(|(rank, _)| *rank == MethodRank::Inherent);
             ranked.rotate_left(inherent);
         }
-
-        let mut candidates = Vec::new();
-        for (_, function) in ranked {
-            let instance = self.fresh_instance(function, at);
-            let scope = self.scope_of(&instance)?;
-            let ty = match scope.parameter("Self") {
-                Some(self_type) if mode == LookupMode::Path => self_type.clone(),
-                _ => self.lower_type(&function.syntax.parameters[0].1, &scope, 0)?,
-            };
-            candidates.push(MethodCandidate { instance, ty });
-        }
-        Ok(candidates)
+        ranked
     }
 
     /// Returns the rank of a candidate, or `None` if the current function can't call it. `is_generic` says whether the
     /// lookup is on a type parameter.
     fn rank(&self, function: ItemRef<'a, Function>, is_generic: bool) -> Option<MethodRank> {
-        let ItemRef { syntax, is_library } = function;
-        let is_in_library = self.body.scope.is_library;
-        let (rank, is_visible) = match (&syntax.owner.as_ref()?.kind, is_library) {
+        let is_called_by_library = self.body.scope.is_library;
+        let rank = match function.syntax.owner.as_ref()?.kind {
             // A call resolves to the declaration in the trait, and is dispatched to an `impl` later.
-            (ImplKind::OfTrait(_), _) => return None,
-            (ImplKind::Entry(_), _) => (
-                if is_in_library {
-                    MethodRank::Handler
-                } else {
-                    MethodRank::Trait
-                },
-                true,
-            ),
-            (ImplKind::Inherent, true) => (MethodRank::Inherent, syntax.is_public || is_in_library),
-            (ImplKind::Trait { .. }, true) => (MethodRank::Trait, syntax.is_public || is_in_library),
+            ImplKind::OfTrait(_) => return None,
+            ImplKind::Entry(_) if is_called_by_library => return Some(MethodRank::Handler),
+            ImplKind::Entry(_) => return Some(MethodRank::Trait),
+            ImplKind::Inherent => MethodRank::Inherent,
+            ImplKind::Trait { .. } => MethodRank::Trait,
+        };
+
+        let is_visible = if function.is_library {
+            function.syntax.is_public || is_called_by_library
+        } else if rank == MethodRank::Inherent {
             // Generic code that calls `max` means the trait method, even if the concrete type has an inherent `max`.
-            (ImplKind::Inherent, false) => (
-                MethodRank::Inherent,
-                self.body.is_entry || !(is_in_library || is_generic),
-            ),
-            (ImplKind::Trait { .. }, false) => (MethodRank::Trait, !is_in_library),
+            self.body.is_entry || !(is_called_by_library || is_generic)
+        } else {
+            !is_called_by_library
         };
         is_visible.then_some(rank)
     }
@@ -304,7 +313,7 @@ impl<'a> TypeChecker<'a> {
         Ok(Some(chosen.instance.clone()))
     }
 
-    /// Whether a candidate can be called on `ty`. This infers nothing.
+    /// Whether a candidate can be called on `ty`. This leaves all inference variables as they were.
     fn candidate_fits(&mut self, candidate: &MethodCandidate<'a>, ty: &Type, mode: LookupMode) -> Result<bool> {
         let function = candidate.instance.function;
         let is_method_call = mode == LookupMode::MethodCall;
@@ -337,9 +346,9 @@ impl<'a> TypeChecker<'a> {
             return Ok(true);
         }
 
-        for (subject, bound) in &block.generics.bounds {
+        for Bound { subject, constraint } in &block.generics.bounds {
             if subject.name() == block.ty.name()
-                && let Some(trait_ref) = self.bound_trait(bound, function.is_library)?
+                && let Some(trait_ref) = self.bound_trait(constraint, function.is_library)?
                 && !self.implements(ty, trait_ref)
             {
                 return Ok(false);

@@ -14,7 +14,8 @@
 //!   `lowering` turns type syntax into `types`, and `layout` describes types for use at run time.
 //! - Functions: `function` checks one function. `expression` hands each kind of expression to a module such as
 //!   `call` or `operator`, `moves` tracks ownership, and `writeback` records the inferred types.
-//! - Traits: `bounds` collects the obligations of generic code, `solve` proves them, and `traits` picks the `impl`.
+//! - Traits: `impls` checks `impl` blocks, `bounds` collects the obligations of generic code, `solve`
+//!   proves them, and `traits` picks the `impl`.
 //! - Feedback: `diagnostics` words errors, `editor` drives `completion` and `fixes`, and `probe` supports tracing.
 
 mod assignment;
@@ -23,6 +24,7 @@ mod bounds;
 mod branch;
 mod call;
 mod closure;
+mod coercion;
 mod completion;
 mod definitions;
 mod diagnostics;
@@ -30,6 +32,7 @@ mod editor;
 mod expression;
 mod fixes;
 mod function;
+mod impls;
 mod items;
 mod iterator;
 mod jump;
@@ -103,7 +106,7 @@ pub(crate) struct TypeChecker<'a> {
     /// The errors so far, in the order in which they were found.
     errors: Vec<Error>,
     /// The current recursion depth of trait solving.
-    nesting: u32,
+    solver_depth: u32,
 }
 
 /// A function together with its type arguments, such as `max::<u32>`.
@@ -111,7 +114,8 @@ pub(crate) struct TypeChecker<'a> {
 struct FnInstance<'a> {
     function: ItemRef<'a, syntax::Function>,
     arguments: Vec<Type>,
-    /// The first position that needs this instance. Errors inside library code are reported there.
+    /// The position of the first call of this instance. The reader can't see the library, so an error inside a library
+    /// function is reported at this call.
     at: SourcePosition,
 }
 
@@ -129,7 +133,8 @@ struct Body<'a> {
     at: SourcePosition,
     /// The number of expressions around the current one.
     depth: u32,
-    /// The innermost function or closure, then the loops and labeled blocks in it that enclose the current expression.
+    /// What a `return`, `break` or `continue` can leave from here: first the innermost function or closure, and then
+    /// the enclosing loops and labeled blocks inside it.
     targets: Vec<JumpTarget<'a>>,
     /// The closures that enclose the current expression, innermost last.
     closures: Vec<ClosureScope>,
@@ -168,14 +173,20 @@ impl<'a> TypeChecker<'a> {
             mode: CheckMode::Run,
             analysis: EditorAnalysis::default(),
             errors: Vec::new(),
-            nesting: 0,
+            solver_depth: 0,
         };
         for file in files {
             checker.add_impls(file)?;
         }
         checker.check_definitions()?;
 
-        // Queue the non-generic user functions in source order, so that they are checked even if nothing calls them.
+        checker.queue_user_functions(files);
+        Ok(checker)
+    }
+
+    /// Queues the non-generic functions of user code, so that they are checked even if nothing calls them. Functions
+    /// that only [describe](syntax::Function::describes) a server are left out.
+    fn queue_user_functions(&mut self, files: &[&'a File]) {
         for file in files.iter().rev().filter(|file| file.origin != SourceOrigin::Library) {
             for syntax in &file.functions {
                 if !syntax.generics.names.is_empty() || syntax.describes {
@@ -185,14 +196,13 @@ impl<'a> TypeChecker<'a> {
                     syntax,
                     is_library: false,
                 };
-                checker.instances.push(FnInstance {
+                self.instances.push(FnInstance {
                     function,
                     arguments: Vec::new(),
                     at: syntax.at,
                 });
             }
         }
-        Ok(checker)
     }
 
     /// Adds the library function `name` to the program, as an entry point that the machine can call.
@@ -243,6 +253,7 @@ impl<'a> TypeChecker<'a> {
             let earlier_errors = self.errors.len();
             let checked = self.check_function(&instance);
             if self.types.is_exhausted() {
+                // Running out of work budget causes false errors, so report only those of earlier functions.
                 let too_large = instance.at.not_covered("types as large as those of this function");
                 return Err(self.errors.drain(..earlier_errors).next().unwrap_or(too_large));
             }
@@ -250,6 +261,7 @@ impl<'a> TypeChecker<'a> {
             if let Err(error) = &checked {
                 self.errors.push(error.clone());
             }
+            // Move any errors in code that the reader can't see to the call site.
             for error in &mut self.errors[earlier_errors..] {
                 *error = error.clone().or_at(instance.at);
             }

@@ -1,4 +1,5 @@
-//! Finds two common ownership errors: a move out of a reference, and a use after a move.
+//! The part of the [`TypeChecker`] that finds two common ownership errors: a move out of a reference, and a use after a
+//! move.
 //!
 //! This is not a borrow checker, and the interpreter doesn't need one, because it copies values. The goal is that code
 //! which passes here also compiles with rustc. **The check may miss an error, but must never report a false one.**
@@ -20,7 +21,7 @@ use crate::syntax::Mutability;
 /// An index into [`MoveTracker::places`].
 pub(super) type PlaceId = usize;
 
-/// An index into [`MoveTracker::moves`].
+/// An index into [`MoveTracker::move_outs`].
 type MoveId = usize;
 
 // Limits on the moves and the suspect uses that are tracked in one function. The work grows with their product.
@@ -87,7 +88,7 @@ pub(super) enum UseKind {
     /// The next iteration of a loop runs the same move again.
     Repeated,
     /// The old value isn't needed, as on the left side of an `=`.
-    None,
+    Unread,
 }
 
 /// The moves that may have happened before some point of a function, sorted. `None` if the point is unreachable.
@@ -120,7 +121,8 @@ impl MoveSet {
     }
 }
 
-/// The numbers of slots, moves and assignments at the start of a loop or an assignment, to identify later ones.
+/// How many slots, moves and assignments existed at the start of a loop or an assignment. All three are numbered
+/// consecutively, so these counts tell what came before that point from what came after it.
 pub(super) struct MoveSnapshot {
     slots: Slot,
     moves: usize,
@@ -137,7 +139,7 @@ pub(super) struct MoveTracker {
     /// The moves into the variables of a pattern. They take effect only once the pattern has matched.
     pub(super) pending: Vec<MoveId>,
     places: Vec<TrackedPlace>,
-    moves: Vec<MoveOut>,
+    move_outs: Vec<MoveOut>,
     uses: Vec<SuspectUse>,
     /// The variable that each assignment so far has written to.
     assignments: Vec<Slot>,
@@ -260,7 +262,7 @@ impl MoveTracker {
     /// Records a use of a place if anything may have been moved out of the same variable.
     pub(super) fn note_use(&mut self, place: PlaceId, kind: UseKind) {
         let root = &self.places[place].root;
-        let is_related = |id: &&MoveId| self.places[self.moves[**id].place].root == *root;
+        let is_related = |id: &&MoveId| self.places[self.move_outs[**id].place].root == *root;
         let earlier_moves: Vec<MoveId> = self.moved.all().iter().filter(is_related).copied().collect();
         if !earlier_moves.is_empty() && self.uses.len() < USES_MAX {
             self.places[place].use_index = Some(self.uses.len());
@@ -288,12 +290,15 @@ impl MoveTracker {
     /// Records an assignment, which makes a moved place and all of its parts usable again.
     pub(super) fn note_assignment(&mut self, place: PlaceId) {
         let Self {
-            moved, moves, places, ..
+            moved,
+            move_outs,
+            places,
+            ..
         } = self;
         if let PlaceRoot::Variable(slot) = &places[place].root
             && let Some(moved) = &mut moved.0
         {
-            moved.retain(|&id| !places[place].contains(&places[moves[id].place]));
+            moved.retain(|&id| !places[place].contains(&places[move_outs[id].place]));
             self.assignments.push(*slot);
         }
     }
@@ -303,15 +308,17 @@ impl MoveTracker {
         replace(&mut self.moved, MoveSet::UNREACHABLE)
     }
 
+    /// Marks the current point of the function, at which `slots` frame slots have been allocated.
     pub(super) fn snapshot(&self, slots: Slot) -> MoveSnapshot {
         MoveSnapshot {
             slots,
-            moves: self.moves.len(),
+            moves: self.move_outs.len(),
             assignments: self.assignments.len(),
         }
     }
 
-    /// Removes and returns the moves since `start`. This is needed when the code that is checked next runs before them.
+    /// Removes and returns the moves since `start`. This is for code that is checked in a different order than it runs:
+    /// in `left = right`, the moves in `left` are seen first, but must not affect `right`.
     pub(super) fn postpone(&mut self, start: &MoveSnapshot) -> Vec<MoveId> {
         let Some(moved) = &mut self.moved.0 else {
             return Vec::new();
@@ -330,7 +337,7 @@ impl MoveTracker {
     /// is declared outside the loop and is never assigned inside it.
     pub(super) fn note_back_edge(&mut self, start: &MoveSnapshot) {
         for id in self.postpone(start) {
-            let place = self.moves[id].place;
+            let place = self.move_outs[id].place;
             if let PlaceRoot::Variable(slot) = self.places[place].root
                 && slot < start.slots
                 && !self.assignments[start.assignments..].contains(&slot)
@@ -349,7 +356,7 @@ impl TypeChecker<'_> {
     /// Records a move out of `place`, which stays pending until [`MoveTracker::commit_pending`].
     pub(super) fn add_pending_move(&mut self, place: Option<PlaceId>, ty: &Type) {
         let Some(place) = place else { return };
-        let moves = &mut self.body.moves;
+        let tracker = &mut self.body.moves;
         let is_harmless = match self.types.head(ty) {
             // A `&mut` is usually reborrowed. Some closures and ranges are `Copy`, but their types don't say so.
             TypeHead::Integer(_)
@@ -358,34 +365,38 @@ impl TypeChecker<'_> {
             | TypeHead::Reference(_)
             | TypeHead::Function
             | RANGE => true,
-            // A `&mut` to an iterator is an iterator, too.
-            ITERATOR => matches!(moves.places[place].root, PlaceRoot::Reference(_)),
+            // A `&mut` to an iterator is an iterator itself, so iterating through a reference moves nothing.
+            ITERATOR => matches!(tracker.places[place].root, PlaceRoot::Reference(_)),
             _ => false,
         };
-        if is_harmless || moves.moves.len() >= MOVES_MAX {
+        if is_harmless || tracker.move_outs.len() >= MOVES_MAX {
             return;
         }
 
-        moves.moves.push(MoveOut { place, ty: ty.clone() });
-        if matches!(moves.places[place].root, PlaceRoot::Variable(_)) {
-            moves.pending.push(moves.moves.len() - 1);
+        tracker.move_outs.push(MoveOut { place, ty: ty.clone() });
+        // Only a move out of a variable affects later uses. Any other move is an error in itself, unless it is a copy.
+        if matches!(tracker.places[place].root, PlaceRoot::Variable(_)) {
+            tracker.pending.push(tracker.move_outs.len() - 1);
         }
     }
 
     /// Returns the ownership errors of the current function, whose types must all be known.
     pub(super) fn ownership_errors(&mut self) -> Vec<Error> {
         let MoveTracker {
-            places, moves, uses, ..
+            places,
+            move_outs,
+            uses,
+            ..
         } = take(&mut self.body.moves);
         let mut errors = Vec::new();
-        for MoveOut { place, ty } in &moves {
+        for MoveOut { place, ty } in &move_outs {
             if !matches!(places[*place].root, PlaceRoot::Variable(_)) && !self.is_copy(ty) {
                 errors.push(self.move_out_of_borrow_error(&places[*place]));
             }
         }
 
         // As in rustc, each move is reported only once.
-        let mut is_handled = vec![false; moves.len()];
+        let mut is_handled = vec![false; move_outs.len()];
         for SuspectUse {
             place,
             kind,
@@ -394,9 +405,9 @@ impl TypeChecker<'_> {
         {
             let used = &places[place];
             for id in earlier_moves {
-                let moved = &places[moves[id].place];
+                let moved = &places[move_outs[id].place];
                 let is_conflict = match kind {
-                    UseKind::None => false,
+                    UseKind::Unread => false,
                     UseKind::Match => moved.contains(used),
                     UseKind::Value | UseKind::Borrow | UseKind::Repeated => {
                         moved.contains(used) || used.contains(moved)
@@ -406,7 +417,7 @@ impl TypeChecker<'_> {
                     continue;
                 }
                 is_handled[id] = true;
-                if !self.is_copy(&moves[id].ty) {
+                if !self.is_copy(&move_outs[id].ty) {
                     errors.push(self.use_after_move_error(used, kind, moved));
                 }
             }

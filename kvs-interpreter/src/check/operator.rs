@@ -1,4 +1,4 @@
-//! Checks unary and binary operators, and casts.
+//! The part of the [`TypeChecker`] that checks unary and binary operators, and casts.
 //!
 //! The interpreter computes directly with integers and `bool`. Arithmetic on any other type becomes a call of the
 //! operator's trait method, such as `Add::add`. The logical operators `!`, `&&` and `||` become branches.
@@ -87,7 +87,7 @@ impl<'a> TypeChecker<'a> {
         let is_fieldless_enum = self.items.definition(source).is_some_and(|definition| {
             definition.is_enum && definition.variants.iter().all(|variant| variant.fields.is_empty())
         });
-        // The interpreter numbers the variants of `Ordering` from 0, but Rust numbers them from -1.
+        // An `Ordering` can't be cast, because the interpreter numbers its variants from 0, but Rust from -1.
         source.is_integer() || source.is_unknown() || source == CHAR || (is_fieldless_enum && source != ORDERING)
     }
 
@@ -134,7 +134,7 @@ impl<'a> TypeChecker<'a> {
         mut right: TypedExpr<'a>,
         at: SourcePosition,
     ) -> Result<TypedExpr<'a>> {
-        if !self.is_primitive(operator, &left.ty)? || !self.is_primitive(operator, &right.ty)? {
+        if !self.is_built_in_operator(operator, &left.ty)? || !self.is_built_in_operator(operator, &right.ty)? {
             return self.call_overloaded(&operator.to_string(), &left.ty.clone(), left, right, at);
         }
 
@@ -144,7 +144,7 @@ impl<'a> TypeChecker<'a> {
         if let Arithmetic::Shl | Arithmetic::Shr = operator {
             self.require_trait(&right.ty, "Integer", None, at)?;
         } else {
-            self.expect_same(&left.ty, &right.ty, at)?;
+            self.expect_same_operand_types(&left.ty, &right.ty, at)?;
         }
 
         let integer = self.reserve_integer(&left.ty, at);
@@ -161,7 +161,7 @@ impl<'a> TypeChecker<'a> {
     }
 
     /// Whether the operator is built in for this type. A type that is still unknown is assumed to be an integer.
-    pub(super) fn is_primitive(&mut self, operator: Arithmetic, ty: &Type) -> Result<bool> {
+    pub(super) fn is_built_in_operator(&mut self, operator: Arithmetic, ty: &Type) -> Result<bool> {
         let head = self.try_resolve_type(&self.types.peel_refs(ty))?.head;
         let is_logic = head == BOOL && matches!(operator, Arithmetic::BitAnd | Arithmetic::BitOr | Arithmetic::BitXor);
         Ok(head.is_integer() || head.is_unknown() || is_logic)
@@ -203,7 +203,7 @@ impl<'a> TypeChecker<'a> {
     }
 
     /// Unifies the types of two operands, or reports both in an error.
-    fn expect_same(&mut self, left: &Type, right: &Type, at: SourcePosition) -> Result<()> {
+    fn expect_same_operand_types(&mut self, left: &Type, right: &Type, at: SourcePosition) -> Result<()> {
         if self.types.unify(left, right) {
             return Ok(());
         }
@@ -239,11 +239,12 @@ impl<'a> TypeChecker<'a> {
         // Errors name the types as they were before their references were removed.
         let left_type = left.ty.clone();
         let right_type = right.ty.clone();
+        // This only helps inference, so it may fail: `String` and `&str` differ, but can be compared.
         self.types.unify(&left.ty, &right.ty);
         let left_depth = self.follow_references(&mut left)?;
         let right_depth = self.follow_references(&mut right)?;
         if !self.are_comparable(&left.ty, &right.ty, left_depth == right_depth) {
-            self.expect_same(&left_type, &right_type, at)
+            self.expect_same_operand_types(&left_type, &right_type, at)
                 .inspect_err(|_| self.suggest_for_operands(left_syntax, &left_type, right_syntax, &right_type))?;
         }
 
@@ -280,7 +281,7 @@ impl<'a> TypeChecker<'a> {
                 let left_item = self.types.peel_shared_refs(left.inner());
                 let right_item = self.types.peel_shared_refs(right.inner());
                 self.types.unify(left.inner(), right.inner())
-                    || (self.types.may_visit(0) && self.are_comparable(&left_item, &right_item, false))
+                    || (self.types.try_visit(0) && self.are_comparable(&left_item, &right_item, false))
             }
             _ => have_same_depth && self.types.unify(left, right),
         }

@@ -1,4 +1,5 @@
-//! Resolves a path in an expression or a pattern, such as `max`, `Some`, `Vec::<u8>::new` or `Default::default`.
+//! The part of the [`TypeChecker`] that resolves a path in an expression or a pattern, such as `max`, `Some`,
+//! `Vec::<u8>::new` or `Default::default`.
 //!
 //! Unless it names a variable, such a path resolves to a [`Callee`]. That includes constants and unit variants, which
 //! are treated as calls without arguments. Type arguments start as inference variables, which a turbofish then binds.
@@ -13,7 +14,7 @@ use super::types::{Type, TypeHead, USIZE};
 use super::{FnInstance, TypeChecker};
 use crate::error::{Result, SourcePosition};
 use crate::program::{Closure, Expr};
-use crate::syntax::{Path, PathSegment, TypeKind, Variant};
+use crate::syntax::{Path, PathOwner, PathSegment, TypeKind, Variant};
 use crate::value::Value;
 
 impl<'a> TypeChecker<'a> {
@@ -41,7 +42,11 @@ impl<'a> TypeChecker<'a> {
             return self.finish_call(callee, Vec::new(), at);
         }
 
-        // A function that is used as a value becomes a closure that forwards its arguments.
+        self.function_as_closure(callee, at)
+    }
+
+    /// Turns a function that is used as a value into a closure that forwards its arguments.
+    fn function_as_closure(&mut self, callee: Callee<'a>, at: SourcePosition) -> Result<TypedExpr<'a>> {
         let slots = callee.parameters.len();
         let mut types = callee.parameters.clone();
         let arguments = (0..slots).map(Expr::Variable).collect();
@@ -90,7 +95,8 @@ impl<'a> TypeChecker<'a> {
         let scope = self.body.scope.clone();
 
         // The path may have the form `Trait::function`, which leaves `Self` to inference.
-        if scope.parameter(&owner.name).is_none()
+        if let PathOwner::Named(owner) = owner
+            && scope.parameter(&owner.name).is_none()
             && let Some(Resolution::Trait(trait_ref)) =
                 self.lookup_name(path, &owner.name, NameKind::Type, scope.is_library, at)?
         {
@@ -100,7 +106,7 @@ impl<'a> TypeChecker<'a> {
 
         // A path of the form `<Type as Trait>::function` names `Self` explicitly.
         let qualifying = owner.qualifying_trait();
-        let owner = self.lower_named_type(path, owner, &scope, at, 0)?;
+        let owner = self.lower_path_owner(path, owner, &scope, at, 0)?;
         if let Some(bound) = qualifying
             && let Some(trait_ref) = self.bound_trait(bound, scope.is_library)?
             && let TypeKind::Path(trait_path) = &*bound.kind
@@ -117,11 +123,7 @@ impl<'a> TypeChecker<'a> {
         }
         let Some(callee) = self.lookup_associated_function(&owner, name, at)? else {
             self.note_unknown_name(name, path.last.at, Namespace::Associated(&owner));
-            let is_enum = self
-                .items
-                .definition(owner.head)
-                .is_some_and(|definition| definition.is_enum);
-            let kind = if is_enum {
+            let kind = if self.items.is_enum(owner.head) {
                 "variant, associated function, or constant"
             } else {
                 "associated function or constant"

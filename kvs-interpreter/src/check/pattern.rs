@@ -1,4 +1,4 @@
-//! Checks patterns, and declares their variables.
+//! The part of the [`TypeChecker`] that checks patterns, and declares their variables.
 //!
 //! Patterns follow Rust's default binding modes (RFC 2005): matching `Some(x)` against a `&Option<T>` looks through the
 //! reference, and binds `x` as a `&T`. At run time, a `&T` is represented by the `T` itself, so only a `&mut` needs a
@@ -40,7 +40,7 @@ impl<'a> TypeChecker<'a> {
         let checked = self.check_pattern(pattern, &value.ty, value.place)?;
         // A `ref mut` needs the address of the value, so match on a `&mut` to it.
         if has_ref_mut(pattern) && self.types.head(&value.ty) != MUT_REF {
-            let borrowed = self.borrow(TypedExpr { place: None, ..value }, Mutability::Mutable, pattern.at)?;
+            let borrowed = self.borrow(value.untracked(), Mutability::Mutable, pattern.at)?;
             return Ok((borrowed.expr, Pattern::Deref(checked.into())));
         }
         Ok((value.expr, checked))
@@ -57,7 +57,7 @@ impl<'a> TypeChecker<'a> {
             .all(|pattern| matches!(*pattern.kind, PatternKind::Any));
         self.body
             .moves
-            .set_use_kind(place, if is_ignored { UseKind::None } else { UseKind::Match });
+            .set_use_kind(place, if is_ignored { UseKind::Unread } else { UseKind::Match });
     }
 
     /// Checks a pattern against a type, and declares its variables.
@@ -83,115 +83,119 @@ impl<'a> TypeChecker<'a> {
     ) -> Result<Pattern> {
         let ty = self.try_resolve_type(ty)?;
         let at = pattern.at;
-        match (&*pattern.kind, ty.head) {
-            (PatternKind::Any | PatternKind::Rest, _) => Ok(Pattern::Any),
-            (
-                PatternKind::Binding {
-                    name,
-                    is_mutable,
-                    by_reference,
-                    inner,
-                },
-                _,
-            ) => {
+        match &*pattern.kind {
+            PatternKind::Any | PatternKind::Rest => Ok(Pattern::Any),
+            PatternKind::Binding {
+                name,
+                is_mutable,
+                by_reference,
+                inner,
+            } => {
                 let binding_context = PatternContext {
                     by_reference: by_reference.or(context.by_reference),
                     ..context
                 };
                 let binding = self.check_binding(name, *is_mutable, &ty, binding_context, at)?;
                 let Some(inner) = inner else { return Ok(binding) };
-                Ok(Pattern::Both(
-                    [binding, self.check_subpattern(inner, &ty, context)?].into(),
-                ))
+                let inner = self.check_subpattern(inner, &ty, context)?;
+                Ok(Pattern::Both([binding, inner].into()))
             }
-            // An unknown capital letter is a variable, like the `N` in a paper's pseudocode. A longer unknown name is
-            // more likely a variant without its enum, and is reported below.
-            (PatternKind::Path(path), _)
+            // The parser takes every capitalized name for a path. But a single letter that names no item is a new
+            // variable, as in `let N = 3`. A longer unknown name is more likely a variant without its enum, so it
+            // remains an error.
+            PatternKind::Path(path)
                 if let Some(name) = path.as_name()
                     && name.len() == 1
                     && self.resolve_path(path, NameKind::Value, at).is_err() =>
             {
-                self.check_binding(name, false, &ty, context, at)
+                let is_mutable = false;
+                self.check_binding(name, is_mutable, &ty, context, at)
             }
-            (PatternKind::Either(alternatives), _) => self.check_or_pattern(alternatives, &ty, context),
-            (PatternKind::Literal(literal), _) => Ok(Pattern::Equal(self.check_expr(literal, &ty)?)),
-            (PatternKind::Reference(inner), MUT_REF) => {
-                let place = self.body.moves.deref_place(context.place, Mutability::Mutable, at);
-                let context = PatternContext { place, ..context };
-                Ok(Pattern::Deref(
-                    self.check_subpattern(inner, ty.inner(), context)?.into(),
-                ))
-            }
-            (PatternKind::Reference(inner), _) => {
-                let target = self.types.fresh();
-                self.expect_type(&SHARED_REF.wrap(&target), &ty, at)?;
-                let place = self.body.moves.deref_place(context.place, Mutability::Shared, at);
-                self.check_subpattern(
-                    inner,
-                    &target,
-                    PatternContext {
-                        by_reference: None,
-                        place,
-                        ..context
-                    },
-                )
-            }
+            PatternKind::Either(alternatives) => self.check_or_pattern(alternatives, &ty, context),
+            PatternKind::Literal(literal) => Ok(Pattern::Equal(self.check_expr(literal, &ty)?)),
+            PatternKind::Reference(inner) => self.check_reference_pattern(inner, &ty, context, at),
 
-            // All remaining patterns look through references, which changes the default binding mode.
-            (_, SHARED_REF) => {
-                let context = PatternContext {
-                    by_reference: Some(Mutability::Shared),
-                    place: None,
-                    ..context
-                };
-                self.check_subpattern(pattern, ty.inner(), context)
+            // All patterns below this arm look through references.
+            _ if let TypeHead::Reference(mutability) = ty.head => {
+                self.check_behind_reference(pattern, ty.inner(), mutability, context)
             }
-            (_, MUT_REF) => {
-                let by_reference = context.by_reference.or(Some(Mutability::Mutable));
-                let context = PatternContext {
-                    by_reference,
-                    place: None,
-                    ..context
-                };
-                Ok(Pattern::Deref(
-                    self.check_subpattern(pattern, ty.inner(), context)?.into(),
-                ))
-            }
-
-            (PatternKind::Range(range), _) => {
+            PatternKind::Range(range) => {
                 let integer = self.types.fresh_integer();
                 self.expect_type(&integer, &ty, at)?;
                 Ok(Pattern::Range(range.clone()))
             }
-            (PatternKind::CharRange(range), _) => {
+            PatternKind::CharRange(range) => {
                 self.expect_type(&CHAR.to_type(), &ty, at)?;
                 Ok(Pattern::Range(range.clone()))
             }
-            (PatternKind::Path(path), _) => self.check_path_pattern(path, &ty, at),
-            (PatternKind::Tuple(None, parts), TypeHead::Tuple) => {
+            PatternKind::Path(path) => self.check_path_pattern(path, &ty, at),
+            PatternKind::Tuple(None, parts) if ty.head == TypeHead::Tuple => {
                 self.check_tuple_pattern(&ty, None, parts, context, at)
             }
-            (PatternKind::Tuple(None, parts), _) => {
+            PatternKind::Tuple(None, parts) => {
                 let tuple = TypeHead::Tuple.with_arguments(&self.types.fresh_many(parts.len()));
                 self.expect_type(&tuple, &ty, at)?;
                 self.check_tuple_pattern(&tuple, None, parts, context, at)
             }
-            (PatternKind::Tuple(Some(path), parts), _) => {
+            PatternKind::Tuple(Some(path), parts) => {
                 let (variant, found) = self.resolve_variant(path, NameKind::Value, at)?;
                 self.expect_type(&found, &ty, at)?;
                 self.expect_tuple(variant, at)?;
                 self.check_tuple_pattern(&found, Some(variant), parts, context, at)
             }
-            (PatternKind::Struct { path, fields, has_rest }, _) => {
+            PatternKind::Struct { path, fields, has_rest } => {
                 self.check_struct_pattern(path, fields, *has_rest, &ty, context, at)
             }
-            (PatternKind::Slice(parts), SLICE | ARRAY) => {
+            PatternKind::Slice(parts) if matches!(ty.head, SLICE | ARRAY) => {
                 self.check_slice_pattern(parts, &ty, PatternContext { place: None, ..context }, at)
             }
-            (PatternKind::Slice(_), _) => {
+            PatternKind::Slice(_) => {
                 Err(at.error(format!("expected an array or slice, found `{}`", self.type_name(&ty))))
             }
         }
+    }
+
+    /// Checks `&inner` or `&mut inner` against the type `ty`.
+    fn check_reference_pattern(
+        &mut self,
+        inner: &'a syntax::Pattern,
+        ty: &Type,
+        mut context: PatternContext,
+        at: SourcePosition,
+    ) -> Result<Pattern> {
+        if ty.head == MUT_REF {
+            context.place = self.body.moves.deref_place(context.place, Mutability::Mutable, at);
+            let inner = self.check_subpattern(inner, ty.inner(), context)?;
+            return Ok(Pattern::Deref(inner.into()));
+        }
+
+        let target = self.types.fresh();
+        self.expect_type(&SHARED_REF.wrap(&target), ty, at)?;
+        context.place = self.body.moves.deref_place(context.place, Mutability::Shared, at);
+        context.by_reference = None;
+        self.check_subpattern(inner, &target, context)
+    }
+
+    /// Checks a pattern without a `&` against a reference to `target`. Its variables become references, so they move
+    /// nothing.
+    fn check_behind_reference(
+        &mut self,
+        pattern: &'a syntax::Pattern,
+        target: &Type,
+        mutability: Mutability,
+        mut context: PatternContext,
+    ) -> Result<Pattern> {
+        context.place = None;
+        // A `&mut` that is itself behind a `&` gives only shared access.
+        if context.by_reference != Some(Mutability::Shared) {
+            context.by_reference = Some(mutability);
+        }
+
+        let checked = self.check_subpattern(pattern, target, context)?;
+        Ok(match mutability {
+            Mutability::Shared => checked,
+            Mutability::Mutable => Pattern::Deref(checked.into()),
+        })
     }
 
     /// Declares a variable for a matched value of the type `ty`.
@@ -270,7 +274,8 @@ impl<'a> TypeChecker<'a> {
         let name = &path.last.name;
         let callee = self.resolve_path(path, NameKind::Value, at);
         if name == syntax::CURSOR {
-            // Offer only capitalized names, because any other name in a pattern would declare a new variable.
+            // The failed lookup of the cursor has just listed the completions. Keep only the capitalized names, because
+            // any other name in a pattern would declare a new variable.
             self.analysis
                 .completions
                 .retain(|completion| completion.label.starts_with(char::is_uppercase));
@@ -389,10 +394,7 @@ impl<'a> TypeChecker<'a> {
         variant: Option<&Variant>,
         index: usize,
     ) -> PatternContext {
-        let is_enum = self
-            .items
-            .definition(owner.head)
-            .is_some_and(|definition| definition.is_enum);
+        let is_enum = self.items.is_enum(owner.head);
         let place = match variant {
             Some(Variant { name, fields, .. }) => {
                 self.body

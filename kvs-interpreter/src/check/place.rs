@@ -1,19 +1,15 @@
-//! Checks place expressions (variables, fields and indexing), and borrows, dereferences and coerces values.
+//! The part of the [`TypeChecker`] that checks place expressions: variables, fields and indexing.
 //!
-//! At run time, a `&T` or a `Box<T>` is represented by the `T` itself, and only a `&mut T` is an address. So most
-//! borrows and dereferences change the type of a [`TypedExpr`] without emitting code. They also update its
-//! [`PlaceBase`], which decides whether the value may be mutated.
+//! Each results in a [`TypedExpr`], which records where the value lives. [`coercion`](super::coercion) uses that to
+//! decide whether the value may be mutated, and [`moves`](super::moves) to find a use after a move.
 
 use alloc::string::String;
 use alloc::vec::Vec;
-use core::mem::take;
 
 use super::TypeChecker;
 use super::lookup::Namespace;
 use super::moves::{PlaceId, UseKind};
-use super::types::{
-    ARRAY, BOX, DEQUE, ITERATOR, MUT_REF, OPTION, RANGE, SHARED_REF, SLICE, STR, STRING, Type, TypeHead, USIZE, VEC,
-};
+use super::types::{OPTION, RANGE, SHARED_REF, SLICE, Type, TypeHead, USIZE};
 use crate::error::{Error, Result, SourcePosition, SourceSpan};
 use crate::program::{Expr, Slot};
 use crate::suggestion::QuickFix;
@@ -41,6 +37,11 @@ impl TypedExpr<'_> {
             place: None,
         }
     }
+
+    /// Detaches the value from its place, so that the move check ignores what is done with it next.
+    pub(super) fn untracked(self) -> Self {
+        Self { place: None, ..self }
+    }
 }
 
 /// Where a value lives, which decides whether it can be mutated.
@@ -60,188 +61,6 @@ pub(super) enum PlaceBase<'a> {
     Subslice,
 }
 
-/// The way in which code mutates a place, for the wording of errors.
-#[derive(Clone, Copy)]
-pub(super) enum MutationKind {
-    Assignment,
-    Borrow,
-}
-
-/// Borrows, dereferences and coercions.
-impl<'a> TypeChecker<'a> {
-    /// Records that a value is moved or copied out of its place.
-    pub(super) fn consume(&mut self, value: &TypedExpr<'_>) {
-        // This move happens right away, but the moves of a pattern that hasn't matched yet must stay pending.
-        let pattern_moves = take(&mut self.body.moves.pending);
-        self.add_pending_move(value.place, &value.ty);
-        self.body.moves.commit_pending();
-        self.body.moves.pending = pattern_moves;
-    }
-
-    /// Applies `*` to a value. Returns false, and changes nothing, if its type can't be dereferenced.
-    pub(super) fn dereference(&mut self, value: &mut TypedExpr<'a>) -> bool {
-        let ty = self.types.shallow_resolve(&value.ty);
-        value.ty = match ty.head {
-            SHARED_REF | MUT_REF | BOX => self.types.shallow_resolve(ty.inner()),
-            ARRAY | VEC | DEQUE => SLICE.wrap(ty.inner()),
-            STRING => STR.to_type(),
-            _ => return false,
-        };
-
-        if ty.head == MUT_REF {
-            value.expr = Expr::Deref(core::mem::replace(&mut value.expr, Expr::UNIT).into());
-        }
-        if let TypeHead::Reference(mutability) = ty.head {
-            value.place = self.body.moves.deref_place(value.place, mutability, self.body.at);
-            if value.base != PlaceBase::Deref(Mutability::Shared) {
-                value.base = PlaceBase::Deref(mutability);
-            }
-        }
-        true
-    }
-
-    /// Dereferences a value until it is no longer a reference, and returns how many references it had.
-    pub(super) fn follow_references(&mut self, value: &mut TypedExpr<'a>) -> Result<usize> {
-        let mut count = 0;
-        loop {
-            value.ty = self.try_resolve_type(&value.ty)?;
-            if !matches!(value.ty.head, TypeHead::Reference(_)) {
-                return Ok(count);
-            }
-            self.dereference(value);
-            count += 1;
-        }
-    }
-
-    /// Dereferences a value until it is neither a reference nor a `Box`.
-    pub(super) fn follow_pointers(&mut self, value: &mut TypedExpr<'a>) -> Result<()> {
-        self.follow_references(value)?;
-        while value.ty.head == BOX {
-            self.dereference(value);
-            self.follow_references(value)?;
-        }
-        Ok(())
-    }
-
-    /// Checks that a place may be mutated, and records the mutation in any closure that captures it.
-    pub(super) fn expect_mutable(
-        &mut self,
-        place: &TypedExpr<'a>,
-        mutation: MutationKind,
-        at: SourcePosition,
-    ) -> Result<()> {
-        let message = match (place.base, mutation) {
-            (PlaceBase::Temporary | PlaceBase::Deref(Mutability::Mutable), _) => return Ok(()),
-            (
-                PlaceBase::Variable {
-                    slot, is_mutable: true, ..
-                },
-                _,
-            ) => return self.capture_mutably(slot, at),
-            (PlaceBase::Subslice, _) => return Err(at.not_covered("changing a range of a list in place")),
-            (PlaceBase::Variable { name, .. }, MutationKind::Borrow) => {
-                format!("cannot borrow `{name}` as mutable, as it is not declared as mutable; write `mut {name}`")
-            }
-            (PlaceBase::Variable { name, .. }, MutationKind::Assignment) => {
-                format!("cannot assign to `{name}`, as it is not declared as mutable; write `mut {name}`")
-            }
-            (PlaceBase::Deref(_), _) => {
-                let name = self.body.moves.quoted_name(place.place);
-                let advice = if name.starts_with("`self.") {
-                    "; the method needs `&mut self`"
-                } else {
-                    ""
-                };
-                match mutation {
-                    MutationKind::Borrow => {
-                        format!("cannot borrow {name} as mutable, as it is behind a `&` reference{advice}")
-                    }
-                    MutationKind::Assignment => {
-                        format!("cannot assign to {name}, which is behind a `&` reference{advice}")
-                    }
-                }
-            }
-        };
-        Err(at.error(message))
-    }
-
-    /// Applies `&` or `&mut` to a value.
-    pub(super) fn borrow(
-        &mut self,
-        place: TypedExpr<'a>,
-        mutability: Mutability,
-        at: SourcePosition,
-    ) -> Result<TypedExpr<'a>> {
-        self.body.moves.set_use_kind(place.place, UseKind::Borrow);
-        let ty = TypeHead::Reference(mutability).wrap(&place.ty);
-        if mutability == Mutability::Shared {
-            return Ok(TypedExpr::temporary(place.expr, ty));
-        }
-
-        self.expect_mutable(&place, MutationKind::Borrow, at)?;
-        let expr = match place.expr {
-            // The code for `&x` is the same as for `x`. The block forces a copy, so that `&mut &x` can't modify `x`.
-            temporary if place.base == PlaceBase::Temporary => Expr::Borrow(Expr::Block(vec![temporary]).into()),
-            Expr::Deref(reference) => *reference,
-            place => Expr::Borrow(place.into()),
-        };
-        Ok(TypedExpr::temporary(expr, ty))
-    }
-
-    /// Consumes a value, and coerces it to `expected` as Rust does with an argument: `&mut Vec<T>` becomes `&[T]`.
-    pub(super) fn coerce(&mut self, mut value: TypedExpr<'a>, expected: &Type, at: SourcePosition) -> Result<Expr> {
-        let found = self.types.shallow_resolve(&value.ty);
-        let expected = self.types.shallow_resolve(expected);
-        match (found.head, expected.head) {
-            (TypeHead::Reference(_), TypeHead::Reference(mutability)) => {
-                while self.dereference(&mut value) {
-                    if self.types.unify(&value.ty, expected.inner()) {
-                        return Ok(self.borrow(value, mutability, at)?.expr);
-                    }
-                }
-
-                // An earlier branch such as `&[]` may have set the expected type to an array or a `Vec`, although the
-                // branches have only a slice in common. Accept any list with the same items.
-                let target = self.types.shallow_resolve(expected.inner());
-                if matches!((expected.head, target.head), (SHARED_REF, ARRAY | VEC))
-                    && self.types.unify(&value.ty, &SLICE.wrap(target.inner()))
-                {
-                    return Ok(value.expr);
-                }
-                // No coercion applies. Restore the original type for the error message.
-                value.ty = found;
-            }
-            (TypeHead::Reference(_), TypeHead::Function) => {
-                self.follow_references(&mut value)?;
-            }
-            (RANGE, ITERATOR) => value = self.iterator_over(value, at)?,
-            (_, ITERATOR) if self.is_user_iterator(&self.types.peel_refs(&found)) => {
-                value = self.iterator_over(value, at)?;
-            }
-            _ => {}
-        }
-
-        self.expect_type(&value.ty, &expected, at)?;
-        self.consume(&value);
-        Ok(value.expr)
-    }
-
-    /// Coerces `value`, which is the result of checking `expr`. If that fails, suggests fixes for `expr`.
-    pub(super) fn coerce_or_suggest(
-        &mut self,
-        value: TypedExpr<'a>,
-        expected: &Type,
-        expr: &syntax::Expr,
-    ) -> Result<Expr> {
-        let found = value.ty.clone();
-        let coerced = self
-            .coerce(value, expected, expr.at)
-            .inspect_err(|_| self.suggest_conversion(expr, &found, expected));
-        self.recover(coerced, Expr::UNIT)
-    }
-}
-
-/// Variables, fields and indexing.
 impl<'a> TypeChecker<'a> {
     /// Looks up the innermost variable called `name`, and records its use.
     pub(super) fn use_variable(&mut self, name: &str, at: SourcePosition) -> Option<TypedExpr<'a>> {
@@ -276,13 +95,11 @@ impl<'a> TypeChecker<'a> {
         let value = self.infer_expr(owner).inspect_err(|_| {
             // The reader may have written `Role.Leader` for `Role::Leader`.
             if let ExprKind::Path(_) = *owner.kind {
-                let fix = QuickFix::new(
-                    SourceSpan {
-                        end: syntax::position_after(at, name),
-                        ..owner.span
-                    },
-                    &format!("…::{name}"),
-                );
+                let span = SourceSpan {
+                    end: syntax::position_after(at, name),
+                    ..owner.span
+                };
+                let fix = QuickFix::new(span, &format!("…::{name}"));
                 self.suggest(QuickFix {
                     kept: owner.span,
                     ..fix
@@ -306,7 +123,8 @@ impl<'a> TypeChecker<'a> {
         let ty = self.resolve_type(&owner.ty, at)?;
         let is_range_limit = ty.head == RANGE && matches!(name, "start" | "end");
         let (index, ty) = if is_range_limit && !self.body.scope.is_library {
-            // The library has one type for all ranges, so its limits are options. User code gets the value inside.
+            // The library has one type for all kinds of ranges, so it stores `start` and `end` as `Option`s. User code
+            // expects the plain value, which is field 0 of the `Some`.
             let limit = if name == "start" { RANGE_START } else { RANGE_END };
             owner.expr = Expr::Field(owner.expr.into(), limit);
             (0, ty.inner().clone())
@@ -369,15 +187,16 @@ impl<'a> TypeChecker<'a> {
         if self.is_completing() {
             self.note_unknown_name(name, at, Namespace::Fields(ty, variant));
         }
-        let mut others: Vec<String> = visible().map(|(_, field)| format!("`{}`", field.name)).collect();
         // If the name is a nested field, a quick fix will show the path to it, so don't list the other fields.
-        if self
+        let is_nested = self
             .visible_fields(ty)
             .iter()
-            .any(|(_, outer)| self.has_field(outer, name))
-        {
-            others.clear();
-        }
+            .any(|(_, outer)| self.has_field(outer, name));
+        let others: Vec<String> = if is_nested {
+            Vec::new()
+        } else {
+            visible().map(|(_, field)| format!("`{}`", field.name)).collect()
+        };
         Err(self.unknown_field_error(ty, name, &others.join(", "), at))
     }
 
@@ -413,6 +232,7 @@ impl<'a> TypeChecker<'a> {
         self.follow_pointers(&mut list)?;
         self.body.moves.set_use_kind(list.place, UseKind::Borrow);
         let place = self.body.moves.index_place(&list.ty, at);
+        // An array, a `Vec` or a `VecDeque` is indexed as a slice, and a `String` as a `str`.
         self.dereference(&mut list);
         if self.items.is_user_type(list.ty.head) {
             return Err(at.error(format!(

@@ -1,4 +1,5 @@
-//! Instruments a program, so that the playground can show what the reader's code did.
+//! The part of the [`TypeChecker`] that instruments a program, so that the playground can show what the reader's code
+//! did.
 //!
 //! There are two kinds of instrumentation. A *line marker* ([`Expr::OwnLine`]) reports that control has reached the
 //! reader's *own lines*: those that the reader wrote, as opposed to the given code around them. A *probe*
@@ -142,7 +143,8 @@ impl<'a> TypeChecker<'a> {
                 start = start.max(end);
             }
 
-            // The marker for the lines below the last statement runs last, so the block's value waits in a slot.
+            // Any lines between the last statement and the closing brace get a marker, too. It has to run after the
+            // block's value is computed, so that value is kept in a slot in the meantime.
             if index == last
                 && let Some(marker) = self.line_marker(start..=lines.inside.end - 1, last_code_line)
             {
@@ -155,7 +157,8 @@ impl<'a> TypeChecker<'a> {
         instrumented
     }
 
-    /// Returns a marker for the reader's own lines among `lines`, or `None` if they are all covered already.
+    /// Returns a marker for those of `lines` that the reader wrote, and records them as covered. Returns `None` if
+    /// earlier markers cover them all.
     ///
     /// The marker reports `code_line` if the reader wrote that line, because the first of `lines` may be a comment.
     fn line_marker(&mut self, lines: RangeInclusive<u32>, code_line: u32) -> Option<Expr> {
@@ -190,6 +193,7 @@ impl<'a> TypeChecker<'a> {
         };
         let body = self.probe(ProbeRole::Function(function.name.clone()), line, body, result);
 
+        // This function's probes are the last ones in the program, in the same order as their types.
         let first = self.program.probes.len() - self.instrumentation.types.len();
         for (index, ty) in take(&mut self.instrumentation.types).iter().enumerate() {
             self.program.probes[first + index].layout = self.shared_layout(self.types.finalize(ty))?;

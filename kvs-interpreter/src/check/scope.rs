@@ -9,7 +9,7 @@ use alloc::vec::Vec;
 use super::types::Type;
 use super::{FnInstance, TypeChecker};
 use crate::error::Result;
-use crate::syntax::{self, Generics, Impl};
+use crate::syntax::{Bound, Generics, Impl};
 
 /// The context that is needed to interpret the types written in an item.
 #[derive(Clone, Default)]
@@ -20,8 +20,8 @@ pub(super) struct TypeScope<'a> {
     pub(super) parameters: Vec<(&'a str, Type)>,
     /// The enclosing `impl` or trait.
     pub(super) block: Option<&'a Impl>,
-    /// The bounds on the type parameters, as pairs of a type and a trait.
-    pub(super) bounds: &'a [(syntax::Type, syntax::Type)],
+    /// The bounds on the type parameters.
+    pub(super) bounds: &'a [Bound],
 }
 
 impl<'a> TypeScope<'a> {

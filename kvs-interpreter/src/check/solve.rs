@@ -1,4 +1,4 @@
-//! Proves obligations: the trait bounds that the current function has to satisfy.
+//! The part of the [`TypeChecker`] that proves obligations: the trait bounds that the current function has to satisfy.
 //!
 //! Some obligations drive inference, as `FromIterator` does for `collect`. They are retried whenever the checker needs
 //! to know more about a type, and stay pending until their own types are known well enough. At the end of the function,
@@ -19,7 +19,8 @@ use super::types::{
 use crate::error::{Result, SourcePosition};
 use crate::program::Expr;
 
-/// The charge to the work budget for selecting an `impl`. It stops an `impl` whose bounds select it again forever.
+/// The charge to the work budget for selecting an `impl`. The bounds of an `impl` can require that same `impl` again,
+/// and this charge makes such a cycle run out of budget.
 const WORK_PER_IMPL: u32 = 200;
 
 impl<'a> TypeChecker<'a> {
@@ -36,6 +37,7 @@ impl<'a> TypeChecker<'a> {
                     waiting.push(obligation);
                 }
             }
+            // Solving may have registered new obligations, which must be kept, too.
             self.body.obligations.append(&mut waiting);
         }
         Ok(())
@@ -78,9 +80,9 @@ impl<'a> TypeChecker<'a> {
 
     /// Runs `step` one level deeper in trait solving. Bounds can be cyclic, so this returns `None` at the depth limit.
     pub(super) fn with_depth_limit<T>(&mut self, step: impl FnOnce(&mut Self) -> T) -> Option<T> {
-        self.nesting += 1;
-        let result = self.types.may_visit(self.nesting).then(|| step(self));
-        self.nesting -= 1;
+        self.solver_depth += 1;
+        let result = self.types.try_visit(self.solver_depth).then(|| step(self));
+        self.solver_depth -= 1;
         result
     }
 
@@ -93,7 +95,9 @@ impl<'a> TypeChecker<'a> {
     fn try_solve_inner(&mut self, obligation: &Obligation<'a>, depth: u32) -> Result<bool> {
         let ty = self.types.shallow_resolve(&obligation.ty);
         let at = obligation.at;
-        if !self.types.may_visit(depth)
+        // A bound that can't help inference is left for the end of the function, and a bound on an unknown type has to
+        // wait for that type.
+        if !self.types.try_visit(depth)
             || !obligation.may_infer_types()
             || self.types.peel_shared_refs(&ty).head.is_unknown()
         {
@@ -106,11 +110,11 @@ impl<'a> TypeChecker<'a> {
             &obligation.arguments[..],
             &obligation.bindings[..],
         ) {
-            ("FromIterator", [item], _) if !self.items.is_user_type(ty.head) => {
+            (Some("FromIterator"), [item], _) if !self.items.is_user_type(ty.head) => {
                 self.expect_collection(&ty, item, at)?;
             }
             // A `usize` selects one item, and a range selects a slice.
-            ("SliceIndex", [item, selected], _) => {
+            (Some("SliceIndex"), [item, selected], _) => {
                 let is_range = ty.head == RANGE;
                 let index = if is_range { ty.inner() } else { &ty };
                 self.expect_type(index, &USIZE.to_type(), at)?;
@@ -118,27 +122,27 @@ impl<'a> TypeChecker<'a> {
                 self.expect_type(&output, selected, at)?;
             }
             // `A: CopyOf<T>` is the library's way to say that `A` is either `T` or `&T`.
-            ("CopyOf", [original], _) if !self.types.head(original).is_unknown() => {
+            (Some("CopyOf"), [original], _) if !self.types.head(original).is_unknown() => {
                 self.expect_type(
                     &self.types.peel_shared_refs(&ty),
                     &self.types.peel_shared_refs(original),
                     at,
                 )?;
             }
-            ("CopyOf", [original], _) if ty.head != SHARED_REF => self.expect_type(&ty, original, at)?,
-            ("CopyOf", ..) => return Ok(false),
-            ("Borrow", [borrowed], _) => return self.expect_borrowed_form(&ty, borrowed, at),
-            ("From", [source], _) => return self.try_solve_conversion(source, &ty, at),
-            ("Into", [target], _) => {
+            (Some("CopyOf"), [original], _) if ty.head != SHARED_REF => self.expect_type(&ty, original, at)?,
+            (Some("CopyOf"), ..) => return Ok(false),
+            (Some("Borrow"), [borrowed], _) => return self.try_solve_borrow(&ty, borrowed, at),
+            (Some("From"), [source], _) => return self.try_solve_conversion(source, &ty, at),
+            (Some("Into"), [target], _) => {
                 return Ok(self.select_impl(obligation, depth)? || self.try_solve_conversion(&ty, target, at)?);
             }
             // The library's collections are iterable without an `impl IntoIterator`.
-            (_, _, [(name @ ("Item" | "IntoIter"), bound)]) if self.impl_candidates(obligation, depth).is_empty() => {
+            (_, _, [(name @ ("Item" | "IntoIter"), value)]) if self.impl_candidates(obligation, depth).is_empty() => {
                 let iterator = self.iterator_over(TypedExpr::temporary(Expr::UNIT, ty), at)?;
                 let expected = if *name == "Item" {
-                    ITERATOR.wrap(bound)
+                    ITERATOR.wrap(value)
                 } else {
-                    bound.clone()
+                    value.clone()
                 };
                 self.expect_type(&iterator.ty, &expected, at)?;
             }
@@ -199,9 +203,12 @@ impl<'a> TypeChecker<'a> {
     fn solve_or_report(&mut self, obligation: &Obligation<'a>) -> Result<()> {
         let Obligation { ty, at, .. } = obligation;
         match (obligation.library_name(), &obligation.arguments[..]) {
-            ("CopyOf" | "Borrow", [other]) => return self.expect_type(ty, other, *at),
+            // Nothing has called for a borrowed form, so assume that both types are the same.
+            (Some("CopyOf" | "Borrow"), [other]) => return self.expect_type(ty, other, *at),
             // The error type of a `?` that can't fail is unconstrained, so let it be the target type.
-            ("From", [source]) if self.types.head(source).is_unknown() => return self.expect_type(source, ty, *at),
+            (Some("From"), [source]) if self.types.head(source).is_unknown() => {
+                return self.expect_type(source, ty, *at);
+            }
             _ => {}
         }
 
@@ -215,10 +222,10 @@ impl<'a> TypeChecker<'a> {
             obligation.library_name(),
             &obligation.arguments[..],
         ) {
-            (_, "From", [source]) => self.expect_conversion(source, ty, *at),
-            (_, "Into", [target]) => self.expect_conversion(ty, target, *at),
+            (_, Some("From"), [source]) => self.expect_conversion(source, ty, *at),
+            (_, Some("Into"), [target]) => self.expect_conversion(ty, target, *at),
             (Some(trait_ref), _, []) if self.implements(ty, trait_ref) => Ok(()),
-            (_, "IntoIterator", _) => self
+            (_, Some("IntoIterator"), _) => self
                 .iterator_over(TypedExpr::temporary(Expr::UNIT, ty.clone()), *at)
                 .map(drop),
             (Some(trait_ref), ..) => match obligation.operator {
@@ -258,7 +265,7 @@ impl TypeChecker<'_> {
 
     /// Proves `key: Borrow<borrowed>`, which allows looking up a `String` key by a `&str`, for example. Returns false
     /// if `borrowed` has to be inferred first.
-    fn expect_borrowed_form(&mut self, key: &Type, borrowed: &Type, at: SourcePosition) -> Result<bool> {
+    fn try_solve_borrow(&mut self, key: &Type, borrowed: &Type, at: SourcePosition) -> Result<bool> {
         let has_other_forms = matches!(key.head, STRING | VEC | ARRAY | BOX | SHARED_REF);
         if has_other_forms && self.types.head(borrowed).is_unknown() {
             return Ok(false);

@@ -1,4 +1,5 @@
-//! Decides which types implement a trait, and which `impl` a call of a trait method runs.
+//! The part of the [`TypeChecker`] that decides which types implement a trait, and which `impl` a call of a trait
+//! method runs.
 //!
 //! A call first resolves to the declaration in the trait, whose signature is enough to infer types. Once the caller's
 //! types are all known, [`TypeChecker::dispatch`] replaces it with the method of the matching `impl`. If there is no
@@ -7,13 +8,13 @@
 
 use alloc::vec::Vec;
 
-use super::items::{ItemRef, LIBRARY, Resolution, Trait, TraitImpl};
+use super::items::{LIBRARY, Resolution, Trait, TraitImpl};
 use super::lookup::NameKind;
 use super::scope::TypeScope;
-use super::types::{BOOL, BOX, CHAR, ITERATOR, MUT_REF, SHARED_REF, SLICE, STR, STRING, Type, TypeHead};
+use super::types::{BOOL, BOX, CHAR, MUT_REF, SHARED_REF, SLICE, STR, STRING, Type, TypeHead};
 use super::{FnInstance, TypeChecker};
 use crate::error::{Result, SourcePosition};
-use crate::syntax::{self, File, Function, Generics, ImplKind, Path, SourceOrigin, TypeKind};
+use crate::syntax::{self, Bound, Generics, TypeKind};
 
 /// The derivable traits that affect what a program may do, and so are always enforced.
 pub(super) const DERIVES: [&str; 8] = [
@@ -27,7 +28,8 @@ pub(super) const DERIVES: [&str; 8] = [
     "Hash",
 ];
 
-/// The derivable traits that the interpreter can do without. They are enforced only in standalone files.
+/// The derivable traits that the interpreter can do without. They are enforced only in a file that also has to compile
+/// with cargo on its own.
 pub(super) const CARGO_ONLY_DERIVES: [&str; 3] = ["Debug", "Serialize", "Deserialize"];
 
 /// The library's name for the trait `Iterator`. It uses the name `Iterator` for the type of all built-in iterators.
@@ -47,13 +49,13 @@ const UNIVERSAL_TRAITS: [&str; 9] = [
 ];
 
 /// The header of an `impl`, with fresh inference variables for its type parameters.
-struct ImplHeader<'a> {
+pub(super) struct ImplHeader<'a> {
     scope: TypeScope<'a>,
     /// The `Self` type, followed by the type arguments of the trait.
     types: Vec<Type>,
 }
 
-/// Collecting and checking `impl` blocks.
+/// Looking up traits.
 impl<'a> TypeChecker<'a> {
     pub(super) fn library_trait(&self, name: &str) -> Result<Trait<'a>> {
         match self.items.get(LIBRARY, name) {
@@ -75,126 +77,11 @@ impl<'a> TypeChecker<'a> {
                 .error(format!("cannot find trait `{}` in this scope", path.last.name))),
         }
     }
-
-    /// Registers the trait `impl` blocks of a file. In user code, also checks each block against its trait.
-    pub(super) fn add_impls(&mut self, file: &'a File) -> Result<()> {
-        let is_library = file.origin == SourceOrigin::Library;
-        for block in &file.impls {
-            let (trait_ref, arguments) = match &block.kind {
-                ImplKind::Inherent | ImplKind::Trait { .. } => continue,
-                ImplKind::Entry("Crdt") if !block.generics.names.is_empty() => {
-                    let feature = "type parameters on this `impl`: name the types, as in `OrSet<u32>`";
-                    return Err(block.at.not_covered(feature));
-                }
-                ImplKind::Entry(name) => (self.library_trait(name)?, &[][..]),
-                ImplKind::OfTrait(path) => self.implemented_trait(path, is_library, block.at)?,
-            };
-
-            let trait_impl = TraitImpl {
-                block: ItemRef {
-                    syntax: block,
-                    is_library,
-                },
-                trait_ref,
-                arguments,
-            };
-            if !is_library && matches!(block.kind, ImplKind::OfTrait(_)) {
-                self.check_impl(trait_impl)?;
-            }
-            self.items.impls.push(trait_impl);
-        }
-        Ok(())
-    }
-
-    /// Resolves the `path` in `impl path for Type`. Returns the trait and its type arguments.
-    fn implemented_trait(
-        &self,
-        path: &'a Path,
-        is_in_library: bool,
-        at: SourcePosition,
-    ) -> Result<(Trait<'a>, &'a [syntax::Type])> {
-        let name = &path.last.name;
-        match self.lookup_name(path, name, NameKind::Type, is_in_library, at)? {
-            Some(Resolution::Trait(trait_ref)) => Ok((trait_ref, &path.last.arguments)),
-            Some(Resolution::Definition(id)) if TypeHead::Named(id) == ITERATOR => {
-                Ok((self.library_trait(ITERATOR_TRAIT)?, &[]))
-            }
-            Some(_) => Err(at.not_covered(&format!("an `impl` of `{name}`"))),
-            None => Err(at.error(format!("cannot find trait `{name}` in this scope"))),
-        }
-    }
-
-    /// Checks that user code may implement the trait, and that the block has all required methods and no unknown ones.
-    fn check_impl(&mut self, trait_impl: TraitImpl<'a>) -> Result<()> {
-        let TraitImpl {
-            block: ItemRef { syntax: block, .. },
-            trait_ref,
-            arguments,
-        } = trait_impl;
-        let name = if trait_ref.library_name() == ITERATOR_TRAIT {
-            "Iterator"
-        } else {
-            trait_ref.name
-        };
-        if matches!(trait_ref.block.kind, ImplKind::Trait { is_public: false, .. }) {
-            let advice = if CARGO_ONLY_DERIVES.contains(&name) {
-                "; derive it"
-            } else {
-                ""
-            };
-            return Err(block.at.not_covered(&format!("an `impl` of `{name}`{advice}")));
-        }
-        if arguments.len() > trait_ref.arity() {
-            return Err(block
-                .at
-                .not_covered(&format!("an `impl` of `{name}` with another type")));
-        }
-        // Lowering the header reports any unknown types in it.
-        self.fresh_impl_header(trait_impl, 0)?;
-
-        self.types.charge_for_search(self.items.functions.len());
-        let members = |block| {
-            self.items
-                .functions
-                .iter()
-                .map(|item| item.syntax)
-                .filter(move |item| item.is_in(block))
-        };
-        let has_member = |block, wanted: &Function| members(block).any(|member| member.name == wanted.name);
-        // The library copies values without calling `clone`, so a custom `clone` would be skipped.
-        if trait_ref.library_name() == "Clone" && !members(block).all(Function::only_copies_self) {
-            return Err(block
-                .at
-                .not_covered("an `impl Clone` that does more than clone each field; derive it"));
-        }
-        if let Some(extra) = members(block).find(|member| !has_member(trait_ref.block, member)) {
-            let caveat = if trait_ref.is_library {
-                ", or the interpreter doesn't cover it"
-            } else {
-                ""
-            };
-            return Err(extra.at.error(format!(
-                "method `{}` is not a member of trait `{name}`{caveat}",
-                extra.name
-            )));
-        }
-
-        // The first method of a library trait is required even if it has a body, which is only the derived code.
-        for (index, declared) in members(trait_ref.block).enumerate() {
-            let is_required = declared.body.is_none() || (trait_ref.is_library && index == 0);
-            if is_required && !has_member(block, declared) {
-                return Err(block
-                    .at
-                    .error(format!("not all trait items implemented, missing: `{}`", declared.name)));
-            }
-        }
-        Ok(())
-    }
 }
 
 /// Selecting an `impl`.
 impl<'a> TypeChecker<'a> {
-    fn fresh_impl_header(&mut self, trait_impl: TraitImpl<'a>, depth: u32) -> Result<ImplHeader<'a>> {
+    pub(super) fn fresh_impl_header(&mut self, trait_impl: TraitImpl<'a>, depth: u32) -> Result<ImplHeader<'a>> {
         let TraitImpl {
             block,
             trait_ref,
@@ -230,13 +117,13 @@ impl<'a> TypeChecker<'a> {
             return None;
         }
 
-        for (subject, bound) in &candidate.block.syntax.generics.bounds {
+        for Bound { subject, constraint } in &candidate.block.syntax.generics.bounds {
             let subject = self.lower_type(subject, &scope, depth).ok()?;
-            let holds = match self.bound_trait(bound, scope.is_library).ok()? {
+            let holds = match self.bound_trait(constraint, scope.is_library).ok()? {
                 Some(trait_ref) => self.implements_at_depth(&subject, trait_ref, depth + 1),
                 None => {
-                    let bound = self.lower_type(bound, &scope, depth).ok()?;
-                    self.types.unify(&subject, &bound)
+                    let expected = self.lower_type(constraint, &scope, depth).ok()?;
+                    self.types.unify(&subject, &expected)
                 }
             };
             if !holds {
@@ -298,10 +185,10 @@ impl<'a> TypeChecker<'a> {
         };
         let name = &called.function.syntax.name;
         let (header, method_arguments) = called.arguments.split_at(1 + trait_ref.arity());
-        let Some(&chosen) = self
-            .matching_impls(header, 0, &|_, candidate| candidate.trait_ref == trait_ref)
-            .last()
-        else {
+        let impls = self.matching_impls(header, 0, &|_, candidate| candidate.trait_ref == trait_ref);
+        // The library's blocks come first, so a block in user code takes precedence.
+        let Some(&chosen) = impls.last() else {
+            // Without an `impl`, a library trait runs its own method, which acts as the derived code.
             return if trait_ref.is_library {
                 Ok(called)
             } else {
@@ -314,6 +201,7 @@ impl<'a> TypeChecker<'a> {
             .functions_named(name)
             .find(|function| function.syntax.is_in(block))
         else {
+            // The `impl` doesn't override the trait's default method.
             return Ok(called);
         };
 
@@ -365,10 +253,14 @@ impl<'a> TypeChecker<'a> {
 
     fn implements_at_depth(&mut self, ty: &Type, trait_ref: Trait<'a>, depth: u32) -> bool {
         let ty = &self.types.shallow_resolve(ty);
-        if ty.head.is_unknown() || !self.types.may_visit(depth) || self.has_impl(ty, trait_ref, depth) {
+        if ty.head.is_unknown() || !self.types.try_visit(depth) || self.has_impl(ty, trait_ref, depth) {
             return true;
         }
-        match self.implicit_impl(ty, trait_ref.library_name()) {
+        // A user trait can only be implemented explicitly.
+        let Some(name) = trait_ref.library_name() else {
+            return false;
+        };
+        match self.implicit_impl(ty, name) {
             ImplicitImpl::Always => true,
             ImplicitImpl::Never => false,
             ImplicitImpl::IfArgumentsDo => ty

@@ -72,13 +72,13 @@ impl PartialEq for Type {
     }
 }
 
-/// The index of a type parameter.
+/// What a concrete type stands for in the generic function that is being checked.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Parameter(pub(super) u8);
-
-impl Parameter {
-    /// Stands for an associated type of any parameter.
-    pub(super) const PROJECTED: Self = Self(u8::MAX);
+pub(super) enum Parameter {
+    /// The type parameter with this index.
+    Declared(u8),
+    /// An associated type of one of the type parameters, such as `T::Item`.
+    Projected,
 }
 
 /// The outermost part of a type, without its arguments.
@@ -174,12 +174,12 @@ impl Unifier {
     }
 
     /// Sets the remaining budget to [`EDITOR_WORK_MAX`].
-    pub(super) fn limit_to_one_function(&self) {
+    pub(super) fn reset_budget_for_editor(&self) {
         self.work.set(WORK_MAX - EDITOR_WORK_MAX);
     }
 
     /// Charges for one step of a recursion, and returns whether it may go on. Going too deep uses up the whole budget.
-    pub(super) fn may_visit(&self, depth: u32) -> bool {
+    pub(super) fn try_visit(&self, depth: u32) -> bool {
         self.charge(if depth > DEPTH_MAX { WORK_MAX } else { 1 });
         !self.is_exhausted()
     }
@@ -217,7 +217,7 @@ impl Unifier {
 
     fn substitute(&self, ty: &Type, fallback: Fallback, depth: u32) -> Type {
         let ty = self.shallow_resolve(ty);
-        if !self.may_visit(depth) {
+        if !self.try_visit(depth) {
             return Type::unit();
         }
 
@@ -286,7 +286,7 @@ impl Unifier {
     fn equate(&mut self, one: &Type, other: &Type, depth: u32) -> bool {
         let one = self.shallow_resolve(one);
         let other = self.shallow_resolve(other);
-        if !self.may_visit(depth) {
+        if !self.try_visit(depth) {
             return false;
         }
 
@@ -315,7 +315,7 @@ impl Unifier {
     /// Whether the variable `index` occurs in a type. Also true if the budget runs out.
     fn occurs(&self, index: usize, ty: &Type, depth: u32) -> bool {
         let ty = self.shallow_resolve(ty);
-        !self.may_visit(depth)
+        !self.try_visit(depth)
             || ty.head == TypeHead::Variable(index)
             || ty.arguments.iter().any(|inner| self.occurs(index, inner, depth + 1))
     }

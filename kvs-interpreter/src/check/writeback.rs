@@ -1,4 +1,4 @@
-//! Writes the inferred types of a function into the program.
+//! The part of the [`TypeChecker`] that writes the inferred types of a function into the program.
 //!
 //! Code is emitted before inference has finished: at `a + b`, the integer type may still be unknown. Such an expression
 //! holds an index into one of the tables of the [program](crate::program::CheckedProgram), and the entry waits in
@@ -83,6 +83,7 @@ impl<'a> TypeChecker<'a> {
         for (ty, at) in &self.body.writeback.integers {
             self.program.integers.push(match self.types.finalize(ty).head {
                 TypeHead::Integer(integer) => integer,
+                // `&`, `|` and `^` also apply to a `bool`, which is stored as 0 or 1.
                 BOOL => Integer::U8,
                 _ => {
                     return Err(at.error(format!(

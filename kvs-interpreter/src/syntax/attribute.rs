@@ -1,4 +1,4 @@
-//! Parses attributes and visibility.
+//! The part of the [`Parser`] for attributes and visibility.
 //!
 //! An attribute is accepted only if the interpreter implements it, or if it doesn't affect what a program does.
 //! Ignoring any other attribute could make a program behave differently than it does when compiled.
@@ -128,7 +128,7 @@ impl Parser<'_> {
                 self.skip_past(")");
             }
             "test" => {
-                attributes.is_disabled |= !self.has_tests;
+                attributes.is_disabled |= !self.includes_tests;
                 attributes.is_test = true;
             }
             "ignore" => attributes.is_ignored = true,
@@ -143,7 +143,7 @@ impl Parser<'_> {
     fn evaluate_cfg(&mut self) -> Result<bool> {
         let name = self.advance();
         match name.text {
-            "test" => Ok(self.has_tests),
+            "test" => Ok(self.includes_tests),
             "debug_assertions" => Ok(true),
             "feature" => {
                 self.expect("=")?;

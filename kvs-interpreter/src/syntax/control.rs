@@ -1,4 +1,4 @@
-//! Parses blocks, statements and control flow.
+//! The part of the [`Parser`] for blocks, statements and control flow.
 //!
 //! An expression that ends with a block, such as an `if` or a `match`, is called *block-like*. As in Rust, it needs no
 //! `;` when used as a statement, and no `,` when used as the body of a match arm.
@@ -7,8 +7,8 @@ use alloc::vec::Vec;
 
 use super::lexer::{Token, TokenKind};
 use super::parser::Parser;
-use super::{Arm, BlockLines, Expr, ExprKind, Statement, TypeKind};
-use crate::error::Result;
+use super::{Arm, BlockLines, Expr, ExprKind, Statement};
+use crate::error::{Result, SourcePosition};
 
 impl Parser<'_> {
     pub(super) fn is_at_block_like(&self) -> bool {
@@ -42,16 +42,10 @@ impl Parser<'_> {
                 body: self.parse_block()?,
             }
         } else if self.eat("while") {
-            // Desugar to `loop { if condition { … } else { break } }`.
-            let leave = Expr::new(at, ExprKind::Break(None, Expr::unit(at)));
-            let body = Expr::new(
-                at,
-                ExprKind::If(self.parse_expr_before_block()?, self.parse_block()?, Some(leave)),
-            );
             ExprKind::Loop {
                 label,
                 items: None,
-                body,
+                body: self.parse_while(at)?,
             }
         } else if self.eat("for") {
             let pattern = self.parse_pattern()?;
@@ -67,6 +61,15 @@ impl Parser<'_> {
             return self.parse_block();
         };
         Ok(self.with_span(at, Expr::new(at, kind)))
+    }
+
+    /// Parses a `while` after its keyword, and returns the body of the equivalent
+    /// `loop { if condition { … } else { break } }`.
+    fn parse_while(&mut self, at: SourcePosition) -> Result<Expr> {
+        let condition = self.parse_expr_before_block()?;
+        let body = self.parse_block()?;
+        let leave = Expr::new(at, ExprKind::Break(None, Expr::unit(at)));
+        Ok(Expr::new(at, ExprKind::If(condition, body, Some(leave))))
     }
 
     fn parse_arms(&mut self) -> Result<Vec<Arm>> {
@@ -167,7 +170,7 @@ impl Parser<'_> {
     /// Parses a `let` statement, after its keyword.
     fn parse_let_statement(&mut self) -> Result<Statement> {
         let pattern = self.parse_pattern()?;
-        let ty = self.parse_type_after(":", TypeKind::Inferred)?;
+        let ty = self.parse_type_after(":")?;
         let value = if self.eat("=") { Some(self.parse_expr()?) } else { None };
         let otherwise = if self.eat("else") {
             Some(self.parse_block()?)

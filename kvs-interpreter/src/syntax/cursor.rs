@@ -1,4 +1,4 @@
-//! Parses a file in which the reader is still typing, for code completion.
+//! The part of the [`Parser`] for a file in which the reader is still typing, for code completion.
 //!
 //! The placeholder name [`CURSOR`] is inserted at the cursor, and the rest of the enclosing function is replaced by a
 //! single token, the *gap*. The parser accepts the gap in place of any name, punctuation or closing bracket that it

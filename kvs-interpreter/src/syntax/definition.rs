@@ -1,4 +1,5 @@
-//! Parses structs, enums and type aliases, as well as the generic parameters and `where` clauses of all items.
+//! The part of the [`Parser`] for structs, enums and type aliases, as well as the generic parameters and
+//! `where` clauses of all items.
 
 use alloc::string::ToString;
 use alloc::sync::Arc;
@@ -6,7 +7,7 @@ use alloc::vec::Vec;
 
 use super::attribute::Attributes;
 use super::parser::Parser;
-use super::{Alias, Definition, ExprKind, Field, Generics, Impl, SourceOrigin, TypeKind, Variant};
+use super::{Alias, Definition, ExprKind, Field, Generics, Impl, SourceOrigin, Variant};
 use crate::error::Result;
 use crate::value::Discriminant;
 
@@ -32,7 +33,7 @@ impl Parser<'_> {
         if self.eat(":") {
             self.parse_bounds()?;
         }
-        let ty = self.parse_type_after("=", TypeKind::Inferred)?;
+        let ty = self.parse_type_after("=")?;
         self.file.aliases.push(Alias {
             at,
             module: self.module,
@@ -57,6 +58,7 @@ impl Parser<'_> {
             self.parse_variants()?
         } else {
             let fields = self.parse_fields()?;
+            // In a tuple struct, the `where` clause comes after the fields.
             self.parse_where_clause(&mut generics)?;
             self.eat(";");
             vec![Variant::for_struct(at, &name, fields)]
@@ -141,11 +143,13 @@ impl Parser<'_> {
 
         while !self.eat_punct(closing) {
             let is_public = self.parse_non_item_attributes()?.is_public;
-            let mut name = fields.len().to_string();
-            if closing == '}' {
-                name = self.parse_name()?;
+            let name = if closing == '}' {
+                let name = self.parse_name()?;
                 self.expect(":")?;
-            }
+                name
+            } else {
+                fields.len().to_string()
+            };
             fields.push(Field {
                 name,
                 is_public,
@@ -169,6 +173,7 @@ impl Parser<'_> {
                     return Err(self.position().not_covered("other constant parameters than a `usize`"));
                 }
             } else {
+                // Only peek at the name, because `parse_predicate` reads it again as the subject of its bounds.
                 if self.is_at_name() {
                     generics.names.push(self.peek().text.into());
                 }
@@ -214,9 +219,7 @@ impl Parser<'_> {
             Vec::new()
         };
         if let Some(subject) = subject {
-            generics
-                .bounds
-                .extend(bounds.into_iter().map(|bound| (subject.clone(), bound)));
+            generics.add_bounds(&subject, bounds);
         }
         Ok(())
     }

@@ -1,4 +1,5 @@
-//! Parses operators and their operands. Blocks and control flow are in [`control`](super::control).
+//! The part of the [`Parser`] for operators and their operands. Blocks and control flow are in
+//! [`control`](super::control).
 //!
 //! Binary operators are parsed by precedence climbing: after an operator, the parser recurses for the right operand,
 //! and that call only accepts operators that bind more tightly. Range expressions and negation have no nodes of their
@@ -9,7 +10,7 @@ use alloc::vec::Vec;
 use super::lexer::{Token, TokenKind};
 use super::parser::Parser;
 use super::types::PathStyle;
-use super::{Closure, Expr, ExprKind, Operator, TypeKind};
+use super::{Closure, Expr, ExprKind, Operator};
 use crate::error::{Result, SourcePosition};
 use crate::operator::{Arithmetic, ComparisonOp};
 
@@ -329,10 +330,10 @@ impl Parser<'_> {
         }
         let parameters = self.parse_list('|', |parser| {
             let pattern = parser.parse_single_pattern()?;
-            let ty = parser.parse_type_after(":", TypeKind::Inferred)?;
+            let ty = parser.parse_type_after(":")?;
             Ok((pattern, ty))
         })?;
-        let result = self.parse_type_after("->", TypeKind::Inferred)?;
+        let result = self.parse_type_after("->")?;
         let body = self.parse_expr_above(Precedence::Lowest, brace)?;
         Ok(ExprKind::Closure(Closure {
             is_move,

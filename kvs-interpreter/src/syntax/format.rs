@@ -1,4 +1,4 @@
-//! Expands `format!` and `println!` (see "Syntax" in the documentation of `std::fmt`).
+//! The part of the [`Parser`] that expands `format!` and `println!` (see "Syntax" in the documentation of `std::fmt`).
 //!
 //! The format string is split into pieces, each of which becomes a call of the interpreter's library. For example,
 //! `format!("x = {x:?}")` becomes roughly `concat(&[display(&"x = "), debug(&x)])`. A *spec* is the text after the `:`
@@ -145,9 +145,13 @@ impl Piece {
 }
 
 impl FormatArgs {
-    /// Builds the expansion. `each` turns a reference to a piece's value, and its spec, into code. `join` combines that
-    /// code.
-    fn expand(self, each: impl Fn(Expr, &str) -> Result<Expr>, join: impl Fn(Vec<Expr>) -> Expr) -> Result<Expr> {
+    /// Builds the macro's expansion. `expand_piece` returns the code for one piece, given a reference to its value and
+    /// its spec. `join` combines the code of all pieces.
+    fn expand(
+        self,
+        expand_piece: impl Fn(Expr, &str) -> Result<Expr>,
+        join: impl Fn(Vec<Expr>) -> Expr,
+    ) -> Result<Expr> {
         let Self { at, pieces, arguments } = self;
         // Each argument must be evaluated exactly once, from left to right. If the placeholders use the arguments that
         // way, the arguments can be inlined.
@@ -165,7 +169,7 @@ impl FormatArgs {
                     (Expr::new(at, ExprKind::Field(all, index.to_string())), spec)
                 }
             };
-            results.push(each(value, &spec)?);
+            results.push(expand_piece(value, &spec)?);
         }
         let body = join(results);
         if is_in_order {

@@ -1,4 +1,4 @@
-//! Parses functions and constants.
+//! The part of the [`Parser`] for functions and constants.
 //!
 //! A constant is represented as a [`Function`] without parameters, whose body is the constant's value.
 
@@ -33,7 +33,7 @@ impl Parser<'_> {
             owner: owner.cloned(),
             generics: self.parse_generics(owner.map(|owner| owner.generics.clone()).unwrap_or_default())?,
             parameters: Vec::new(),
-            result: Type::new(at, TypeKind::Tuple(Vec::new())),
+            result: Type::unit(at),
             body: None,
         };
         if is_constant {
@@ -43,7 +43,8 @@ impl Parser<'_> {
         }
         self.parse_function_body(&mut function)?;
 
-        // During code completion, a gap token stands for the rest of the outermost function, which is now complete.
+        // During code completion, a single gap token replaces everything from the cursor to the end of the outermost
+        // function. `advance` never consumes it, so step over it now that this function has ended.
         if self.depth == 0 && self.is_at_gap() {
             self.index += 1;
         }
@@ -100,7 +101,7 @@ impl Parser<'_> {
         }
 
         // Lend the generics to the type parser, which adds a type parameter for each `impl Trait`.
-        self.generics = Some(core::mem::take(&mut function.generics));
+        self.signature_generics = Some(core::mem::take(&mut function.generics));
         while !self.eat(")") {
             self.parse_non_item_attributes()?;
             let pattern = self.parse_single_pattern()?;
@@ -108,7 +109,7 @@ impl Parser<'_> {
             function.parameters.push((pattern, self.parse_type()?));
             self.expect_comma(')')?;
         }
-        function.generics = self.generics.take().unwrap_or_default();
+        function.generics = self.signature_generics.take().unwrap_or_default();
 
         if self.eat("->") {
             function.result = self.parse_type()?;

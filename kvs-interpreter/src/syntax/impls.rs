@@ -1,4 +1,4 @@
-//! Parses `impl` blocks and traits.
+//! The part of the [`Parser`] for `impl` blocks and traits.
 //!
 //! The traits `Process` and `Crdt` of `kvs-zoo` get special handling, because the simulator calls into user code
 //! through them. Their types are *exported* as aliases such as `Process::Message`, so that the interpreter's library
@@ -8,7 +8,7 @@ use alloc::sync::Arc;
 
 use super::lexer::TokenKind;
 use super::parser::Parser;
-use super::{Alias, Generics, Impl, ImplKind, Path, PathRoot, SourceOrigin, Type, TypeKind};
+use super::{Alias, Bound, Generics, Impl, ImplKind, Path, PathRoot, SourceOrigin, Type, TypeKind};
 use crate::error::Result;
 
 /// The traits of `kvs-zoo` that only compiled code can implement.
@@ -56,12 +56,16 @@ impl Parser<'_> {
             return Err(at.not_covered("another default than `Self` for a parameter of a trait"));
         }
 
+        // Add the bound `Self: Name<A>`, whose arguments are all parameters except for the leading `Self`.
         let mut path = Path::new(PathRoot::Here, &name);
         path.last.arguments = generics.names[1..]
             .iter()
             .map(|parameter| Type::named(at, parameter))
             .collect();
-        generics.bounds.push((ty.clone(), Type::new(at, TypeKind::Path(path))));
+        generics.bounds.push(Bound {
+            subject: ty.clone(),
+            constraint: Type::new(at, TypeKind::Path(path)),
+        });
 
         // Supertraits can be ignored, because generic code is only checked with concrete types.
         if self.eat(":") {
@@ -84,21 +88,24 @@ impl Parser<'_> {
         let start = self.index;
         let at = self.advance().at;
         let mut generics = self.parse_generics(Generics::default())?;
-        let mut types = vec![self.parse_type()?];
-        let mut of_trait = None;
-        if self.eat("for") {
-            let TypeKind::Path(path) = *types.remove(0).kind else {
+
+        // Only a following `for` shows whether this is the trait or the `Self` type.
+        let trait_or_type = self.parse_type()?;
+        let (of_trait, self_type) = if self.eat("for") {
+            let TypeKind::Path(path) = *trait_or_type.kind else {
                 return Err(at.not_covered("an `impl` of this trait"));
             };
             if let Some(name) = self.zoo_trait(&path, &COMPILED_TRAITS) {
-                self.skip_item(start, at.not_covered(&format!("an `impl` of `{name}`")));
+                self.skip_unsupported_item(start, at.not_covered(&format!("an `impl` of `{name}`")));
                 return Ok(());
             }
-            of_trait = Some(path);
-            types.push(self.parse_type()?);
-        }
+            (Some(path), self.parse_type()?)
+        } else {
+            (None, trait_or_type)
+        };
 
         // The library can share a block among several types, as in `impl A | B`. The members are parsed once per type.
+        let mut types = vec![self_type];
         while self.file.origin == SourceOrigin::Library && self.eat("|") {
             types.push(self.parse_type()?);
         }
@@ -136,18 +143,18 @@ impl Parser<'_> {
             .imports
             .iter()
             .rfind(|import| import.name.as_ref() == Some(written));
-        let (first, last) = match import {
+        let (crate_name, original_name) = match import {
             Some(import) if path.modules.is_empty() => (import.path.first(), import.path.last()?),
             _ => (path.modules.first(), written),
         };
-        let name = *names.iter().find(|name| *name == last)?;
+        let name = *names.iter().find(|name| *name == original_name)?;
 
         // The file may define its own trait with the same name.
         let is_shadowed = self
             .tokens
             .windows(2)
             .any(|pair| pair[0].text == "trait" && pair[1].text == name);
-        let is_qualified = first.is_some_and(|first| first == "kvs_zoo");
+        let is_qualified = crate_name.is_some_and(|name| name == "kvs_zoo");
         (is_qualified || !is_shadowed).then_some(name)
     }
 
@@ -231,7 +238,7 @@ impl Parser<'_> {
             }
             MethodUse::NotCovered => {
                 let why = format!("method `{name}` is not a member of this trait, or the interpreter doesn't cover it");
-                self.skip_item(start, self.position().error(why));
+                self.skip_unsupported_item(start, self.position().error(why));
             }
         }
         Ok(())

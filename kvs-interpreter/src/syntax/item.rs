@@ -1,4 +1,4 @@
-//! Parses the structure of a file: its items, modules, imports and tests.
+//! The part of the [`Parser`] for the structure of a file: its items, modules, imports and tests.
 //!
 //! Items aren't returned to the caller. Each is added to the parser's [`File`], along with the module that it belongs
 //! to.
@@ -87,16 +87,18 @@ impl Parser<'_> {
         let name = self.look_ahead(1);
         let has_parameters = self.look_ahead(2).text != "(" || self.look_ahead(3).text != ")";
 
-        let mut error = self.parse_function(None, attributes.is_public).err();
-        if error.is_none() && has_parameters {
-            error = Some(name.at.error("functions used as tests can not have any arguments"));
-        } else if error.is_some() {
-            // Undo what the failed attempt did to the parser's state.
-            self.index = start;
-            self.module = module;
-            self.generics = None;
-            self.skip_to_end_of_item();
-        }
+        let error = match self.parse_function(None, attributes.is_public) {
+            Ok(()) if has_parameters => Some(name.at.error("functions used as tests can not have any arguments")),
+            Ok(()) => None,
+            Err(error) => {
+                // Undo what the failed attempt did to the parser's state.
+                self.index = start;
+                self.module = module;
+                self.signature_generics = None;
+                self.skip_to_end_of_item();
+                Some(error)
+            }
+        };
 
         let Attributes {
             is_ignored,
@@ -124,7 +126,7 @@ impl Parser<'_> {
                 parent: self.module,
                 span,
             });
-            self.skip_item(start, at.not_covered("a store in several files"));
+            self.skip_unsupported_item(start, at.not_covered("a store in several files"));
             return Ok(());
         }
         self.in_module(Some(name), |parser| {
@@ -211,9 +213,9 @@ impl Parser<'_> {
         Ok(())
     }
 
-    /// Skips an unsupported item that starts at token index `start`. `error` is reported later if the file has no
-    /// compiled version to provide the item.
-    pub(super) fn skip_item(&mut self, start: usize, error: Error) {
+    /// Skips an unsupported item that starts at token index `start`. The first such `error` is kept in
+    /// [`File::skipped`], because only the caller of the parser knows whether the item is needed.
+    pub(super) fn skip_unsupported_item(&mut self, start: usize, error: Error) {
         self.skip_to_end_of_item();
         self.file.skipped.get_or_insert(error);
         self.record_fixed_item(start);

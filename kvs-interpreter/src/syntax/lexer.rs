@@ -75,6 +75,7 @@ pub(super) fn tokenize_unbalanced(text: &str, origin: SourceOrigin) -> Result<Ve
                 text: &rest[..length],
                 at,
             });
+            // Each character of an operator gets its own token; see `TokenKind::Punct`.
             if kind == TokenKind::Punct { 1 } else { length }
         };
         if origin == SourceOrigin::Reader {
@@ -129,14 +130,8 @@ fn scan_token(first: char, text: &str, at: SourcePosition) -> Result<(TokenKind,
             Ok((TokenKind::Punct, operator.map_or(1, str::len)))
         }
         ("", _) => Err(at.error(format!("Rust has no sign `{first}`"))),
-        _ => Ok((
-            if first.is_ascii_digit() {
-                TokenKind::Number
-            } else {
-                TokenKind::Word
-            },
-            word,
-        )),
+        _ if first.is_ascii_digit() => Ok((TokenKind::Number, word)),
+        _ => Ok((TokenKind::Word, word)),
     }
 }
 

@@ -1,4 +1,4 @@
-//! Parses integer, character and string literals (The Rust Reference, "Literals").
+//! The part of the [`Parser`] for integer, character and string literals (The Rust Reference, "Literals").
 //!
 //! The lexer only finds where a literal ends. This module computes its value. A byte literal becomes a `u8`, and a byte
 //! string becomes a reference to an array. Floating-point numbers are unsupported.

@@ -1,4 +1,4 @@
-//! Expands the macros of the standard library while parsing.
+//! The part of the [`Parser`] that expands the macros of the standard library while parsing.
 //!
 //! There is no general macro system. Each supported macro has a function that parses its arguments, and builds an
 //! ordinary expression from them. These functions start after the opening bracket, and consume the `closing` one. `at`
@@ -115,8 +115,8 @@ impl Parser<'_> {
         let left = Expr::new(at, ExprKind::Deref(side("0")));
         let right = Expr::new(at, ExprKind::Deref(side("1")));
         let condition = Expr::new(at, ExprKind::Binary(Operator::Compare(comparison), left, right));
-        let words = Expr::library_call(at, "failed_comparison", vec![side("0"), side("1")]);
-        let failure = self.expand_panic(vec![words], at, closing)?;
+        let description = Expr::library_call(at, "failed_comparison", vec![side("0"), side("1")]);
+        let failure = self.expand_panic(vec![description], at, closing)?;
         let body = Expr::new(at, ExprKind::If(condition, Expr::unit(at), Some(failure)));
 
         let pattern = Pattern::variable(SourcePosition::HIDDEN, SIDES, Mutability::Shared);
@@ -129,19 +129,19 @@ impl Parser<'_> {
         Ok(Expr::new(at, ExprKind::Match(sides, vec![arm])))
     }
 
-    /// Parses a macro's optional message, and returns code that panics with the strings in `words` followed by that
+    /// Parses a macro's optional message, and returns code that panics with the strings in `parts` followed by that
     /// message.
-    fn expand_panic(&mut self, mut words: Vec<Expr>, at: SourcePosition, closing: char) -> Result<Expr> {
+    fn expand_panic(&mut self, mut parts: Vec<Expr>, at: SourcePosition, closing: char) -> Result<Expr> {
         if !self.eat_punct(closing) {
-            words.push(Expr::string(at, ": "));
-            // A prefix such as "the assertion fails" would be confusing if the macro is in code that the reader can't
-            // see.
             if at == SourcePosition::HIDDEN {
-                words.clear();
+                // The reader can't see this macro, so a prefix such as "the assertion fails" would be confusing.
+                parts.clear();
+            } else {
+                parts.push(Expr::string(at, ": "));
             }
-            words.push(self.expand_format(at, closing, "")?);
+            parts.push(self.expand_format(at, closing, "")?);
         }
-        let message = Expr::library_call(at, "concat", vec![Expr::new(at, ExprKind::Array(words)).borrowed()]);
+        let message = Expr::library_call(at, "concat", vec![Expr::new(at, ExprKind::Array(parts)).borrowed()]);
         // Wrapping the call in a `return` tells the type checker that it diverges.
         Ok(Expr::new(
             at,

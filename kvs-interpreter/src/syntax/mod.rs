@@ -44,7 +44,7 @@ impl File {
     pub(crate) fn parse_with_tests(text: &str) -> Result<Self> {
         let tokens = lexer::tokenize(text, SourceOrigin::Reader)?;
         let mut parser = Parser::new(tokens, SourceOrigin::Reader);
-        parser.has_tests = true;
+        parser.includes_tests = true;
         parser.parse_file()
     }
 }

@@ -28,15 +28,16 @@ pub(super) struct Parser<'a> {
     /// The items that have been parsed so far.
     pub(super) file: File,
     /// While parsing a function's parameters, the generics of that function. Each `impl Trait` adds a type parameter.
-    pub(super) generics: Option<Generics>,
+    pub(super) signature_generics: Option<Generics>,
     /// The innermost module or block.
     pub(super) module: ModuleId,
-    /// Whether `module` has to be recorded in the file. A block without items doesn't.
+    /// Whether `module` is a `mod`, or a block that declares items. Other blocks aren't listed in [`File::modules`].
     pub(super) module_has_items: bool,
     /// Whether to parse as with `cfg(test)`.
-    pub(super) has_tests: bool,
+    pub(super) includes_tests: bool,
     /// Whether the file is being parsed for code completion, in which case semicolons may be missing.
     pub(super) has_cursor: bool,
+    /// The depth in the syntax tree of the node that is being parsed.
     pub(super) depth: u32,
 }
 
@@ -46,10 +47,10 @@ impl<'a> Parser<'a> {
             tokens,
             index: 0,
             file: File::new(origin),
-            generics: None,
+            signature_generics: None,
             module: ROOT,
             module_has_items: false,
-            has_tests: false,
+            includes_tests: false,
             has_cursor: false,
             depth: 0,
         }
@@ -73,6 +74,8 @@ impl<'a> Parser<'a> {
         self.peek().at
     }
 
+    /// Whether the next token is `text`. The gap counts as any closing bracket or `;`, so that it ends all open lists
+    /// and blocks.
     pub(super) fn is_at(&self, text: &str) -> bool {
         self.peek().text == text || (self.is_at_gap() && matches!(text, ")" | "]" | "}" | ";"))
     }
@@ -157,7 +160,7 @@ impl<'a> Parser<'a> {
         found.at.error(format!("expected {what}, not `{}`", found.text))
     }
 
-    /// Returns an error if the parser has stopped at the syntax of another language.
+    /// Returns an error if the parser has stopped at the syntax of another language, such as Python's `and`.
     fn foreign_syntax(&self) -> Option<Error> {
         let earlier = self.look_behind(2);
         let previous = self.look_behind(1);
@@ -168,6 +171,7 @@ impl<'a> Parser<'a> {
             (_, "not", _) => (previous.at, "not", "!(…)"),
             (_, "elif", _) => (previous.at, "elif", "else if"),
             (_, "var", _) if found.at.line == previous.at.line => (previous.at, "var", "let mut"),
+            // Operator tokens overlap (see `TokenKind::Punct`), so `===` arrives as `==`, `==` and `=`.
             ("==", "==", "=") => (earlier.at, "===", "=="),
             ("!=", "==", "=") => (earlier.at, "!==", "!="),
             (_, "<", ">") => (previous.at, "<>", "!="),

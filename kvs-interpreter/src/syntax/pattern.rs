@@ -1,4 +1,4 @@
-//! Parses patterns.
+//! The part of the [`Parser`] for patterns.
 //!
 //! Names aren't resolved yet, so the parser relies on Rust's naming conventions: a capitalized name refers to a
 //! constant, a struct or a variant, and a lowercase name binds a new variable.

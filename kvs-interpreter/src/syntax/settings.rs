@@ -1,4 +1,4 @@
-//! Parses the macros `rules!` and `options!`, with which a store declares its settings.
+//! The part of the [`Parser`] for the macros `rules!` and `options!`, with which a store declares its settings.
 //!
 //! A *rule* is a part of the protocol that can be switched off, and an *option* is a parameter such as a timeout. Each
 //! macro becomes a plain type definition, plus a [`SettingDecl`] for each entry. The settings are read without running
@@ -18,11 +18,13 @@ use crate::value::Discriminant;
 
 /// The maximum number of rules in a [`RuleSet`](kvs_process::options::RuleSet).
 const RULES_MAX: Discriminant = 64;
-/// The number of strings that declare an option: its name and its label.
-const OPTION_STRINGS: usize = 2;
-/// The number of strings that declare a rule: its name, its label, and what a server did without the rule.
-const RULE_STRINGS: usize = 3;
 const MS_PER_SECOND: u64 = 1_000;
+
+#[derive(Clone, Copy)]
+enum SettingKind {
+    Rule,
+    Option,
+}
 
 impl Parser<'_> {
     /// Parses `rules! { … }` as an enum, or `options! { … }` as a struct.
@@ -85,7 +87,7 @@ impl Parser<'_> {
                 fields: Vec::new(),
             });
             self.expect("=")?;
-            let rule = self.parse_setting(RULE_STRINGS)?;
+            let rule = self.parse_setting(SettingKind::Rule)?;
             self.file.settings.push(rule);
             self.expect(",")?;
         }
@@ -99,7 +101,7 @@ impl Parser<'_> {
         let mut option = None;
         if self.eat("option") {
             self.expect_all("( option")?;
-            option = Some(self.parse_setting(OPTION_STRINGS)?);
+            option = Some(self.parse_setting(SettingKind::Option)?);
             self.expect(")")?;
         } else {
             self.skip_to(&["]"]);
@@ -131,13 +133,14 @@ impl Parser<'_> {
         })
     }
 
-    /// Parses `count` strings in parentheses, followed by builder calls such as `.between(1, 9)`.
-    fn parse_setting(&mut self, count: usize) -> Result<SettingDecl> {
+    /// Parses the parenthesized strings that declare a setting, followed by builder calls such as `.between(1, 9)`.
+    fn parse_setting(&mut self, kind: SettingKind) -> Result<SettingDecl> {
         let at = self.position();
         self.expect("(")?;
         let strings = self.parse_list(')', Self::parse_string)?;
-        let (name, label) = match &strings[..] {
-            [name, label, ..] if strings.len() == count => (name.clone(), label.clone()),
+        let (name, label, mark) = match (kind, &strings[..]) {
+            (SettingKind::Option, [name, label]) => (name, label, None),
+            (SettingKind::Rule, [name, label, mark]) => (name, label, Some(mark)),
             _ => {
                 let message = "an option has a name and a label, and a rule also says what a server did without it";
                 return Err(at.error(message));
@@ -146,10 +149,11 @@ impl Parser<'_> {
         let mut setting = SettingDecl {
             line: at.line,
             field: None,
-            name,
-            label,
+            name: name.clone(),
+            label: label.clone(),
+            // Rules are on by default. An option states its default later, after its type.
             default: OptionValue::Switch(true),
-            mark: strings.get(OPTION_STRINGS).cloned(),
+            mark: mark.cloned(),
             reason: None,
             range: None,
             varied: Vec::new(),

@@ -1,4 +1,4 @@
-//! Parses paths, types and trait bounds.
+//! The part of the [`Parser`] for paths, types and trait bounds.
 //!
 //! Names aren't resolved yet, so the parser relies on Rust's naming conventions to tell the types in a path from the
 //! modules. Lifetimes are parsed and dropped.
@@ -9,14 +9,14 @@ use alloc::vec::Vec;
 
 use super::lexer::TokenKind;
 use super::parser::Parser;
-use super::{Path, PathRoot, PathSegment, Type, TypeKind};
+use super::{Path, PathOwner, PathRoot, PathSegment, Type, TypeKind};
 use crate::error::Result;
 use crate::integer::Integer;
 
 /// The maximum number of tokens in a type.
 const TYPE_TOKENS_MAX: usize = 100;
 /// The maximum number of module names in a path.
-const PATH_MAX: usize = 10;
+const PATH_MODULES_MAX: usize = 10;
 /// The traits that the interpreter treats as concrete types; see [`Parser::parse_impl_trait`].
 const TYPE_TRAITS: [&str; 6] = [
     "Fn",
@@ -37,6 +37,7 @@ pub(super) enum PathStyle {
 }
 
 impl Parser<'_> {
+    /// Parses a path such as `std::cmp::Ordering::Less` or `<T as Default>::default`.
     pub(super) fn parse_path(&mut self, style: PathStyle) -> Result<Path> {
         self.eat("::");
         let owner = if self.is_at("<") {
@@ -52,16 +53,12 @@ impl Parser<'_> {
         };
         while self.eat("::") {
             let previous = core::mem::replace(&mut path.last, self.parse_segment(style)?);
-            let name = previous.name.as_str();
             if path.owner.is_some() {
                 return Err(self.position().not_covered("a path through two types"));
             }
 
-            // A name such as `str` is a type in `str::len`, but a module in `std::str::FromStr::from_str`.
-            let is_primitive = matches!(name, "bool" | "char" | "str") || name.parse::<Integer>().is_ok();
-            let is_primitive_owner = is_primitive && style == PathStyle::Expr && !self.is_at("::");
-            if name.starts_with(char::is_uppercase) || is_primitive_owner {
-                path.owner = Some(previous);
+            if self.is_owner_name(&previous.name, style) {
+                path.owner = Some(PathOwner::Named(previous));
             } else {
                 path.modules.push(previous.name);
                 self.expect_short_path(&path.modules)?;
@@ -70,18 +67,28 @@ impl Parser<'_> {
         Ok(path)
     }
 
-    /// Parses `<Type>::` or `<Type as Trait>::`.
-    fn parse_qualifier(&mut self) -> Result<PathSegment> {
-        let mut segment = PathSegment::new(self.advance().at, PathSegment::QUALIFIED);
-        segment.arguments.push(self.parse_type()?);
-        if self.eat("as") {
-            segment.arguments.push(self.parse_type()?);
+    /// Whether `name`, which precedes the segment that has just been parsed, is a type or a trait rather than a module.
+    fn is_owner_name(&self, name: &str, style: PathStyle) -> bool {
+        if name.starts_with(char::is_uppercase) {
+            return true;
         }
+
+        // A name such as `str` is a type in `str::len`, but a module in `std::str::FromStr::from_str`.
+        let is_primitive = matches!(name, "bool" | "char" | "str") || name.parse::<Integer>().is_ok();
+        let is_end_of_path = !self.is_at("::");
+        is_primitive && is_end_of_path && style == PathStyle::Expr
+    }
+
+    /// Parses `<Type>::` or `<Type as Trait>::`.
+    fn parse_qualifier(&mut self) -> Result<PathOwner> {
+        self.expect("<")?;
+        let ty = self.parse_type()?;
+        let as_trait = if self.eat("as") { Some(self.parse_type()?) } else { None };
         if !self.eat_punct('>') {
             return Err(self.expected("`>`"));
         }
         self.expect("::")?;
-        Ok(segment)
+        Ok(PathOwner::Qualified { ty, as_trait })
     }
 
     pub(super) fn is_at_path(&self) -> bool {
@@ -89,13 +96,14 @@ impl Parser<'_> {
     }
 
     pub(super) fn expect_short_path(&self, names: &[String]) -> Result<()> {
-        if names.len() > PATH_MAX {
+        if names.len() > PATH_MODULES_MAX {
             Err(self.position().not_covered("a path that is so long"))
         } else {
             Ok(())
         }
     }
 
+    /// Parses one name of a path, with its generic arguments.
     pub(super) fn parse_segment(&mut self, style: PathStyle) -> Result<PathSegment> {
         let mut segment = PathSegment::new(self.position(), &self.parse_name()?);
         segment.is_in_type = style == PathStyle::Type;
@@ -105,17 +113,23 @@ impl Parser<'_> {
         if is_turbofish {
             self.advance();
         }
-        if (segment.is_in_type || is_turbofish) && self.eat("<") {
-            while !self.eat_punct('>') {
-                if self.is_at_name() && self.look_ahead(1).text == "=" {
-                    let name = self.parse_name()?;
-                    self.advance();
-                    segment.bindings.push((name, self.parse_type()?));
-                } else if self.eat_lifetime().is_none() {
-                    segment.arguments.push(self.parse_type()?);
-                }
-                self.expect_comma('>')?;
+        let may_have_arguments = segment.is_in_type || is_turbofish;
+        if !may_have_arguments || !self.eat("<") {
+            return Ok(segment);
+        }
+
+        while !self.eat_punct('>') {
+            let is_binding = self.is_at_name() && self.look_ahead(1).text == "=";
+            if is_binding {
+                let name = self.parse_name()?;
+                self.expect("=")?;
+                segment.bindings.push((name, self.parse_type()?));
+            } else if self.peek().kind == TokenKind::Lifetime {
+                self.advance();
+            } else {
+                segment.arguments.push(self.parse_type()?);
             }
+            self.expect_comma('>')?;
         }
         Ok(segment)
     }
@@ -130,12 +144,12 @@ impl Parser<'_> {
         }
     }
 
-    /// Parses an optional annotation such as `: Type` or `-> Type`. Returns `otherwise` if `prefix` isn't next.
-    pub(super) fn parse_type_after(&mut self, prefix: &str, otherwise: TypeKind) -> Result<Type> {
+    /// Parses an optional annotation such as `: Type` or `-> Type`. Returns the type `_` if `prefix` isn't next.
+    pub(super) fn parse_type_after(&mut self, prefix: &str) -> Result<Type> {
         if self.eat(prefix) {
             self.parse_type()
         } else {
-            Ok(Type::new(self.position(), otherwise))
+            Ok(Type::new(self.position(), TypeKind::Inferred))
         }
     }
 
@@ -146,21 +160,14 @@ impl Parser<'_> {
         } else if self.eat("_") {
             Ok(TypeKind::Inferred)
         } else if self.eat("(") {
-            let mut types = self.parse_list(')', Self::parse_type)?;
-            Ok(if self.was_parenthesized(types.len()) {
-                *types.remove(0).kind
-            } else {
-                TypeKind::Tuple(types)
-            })
+            self.parse_tuple_or_parenthesized_type()
         } else if self.eat("[") {
-            self.parse_list_type()
+            self.parse_slice_or_array_type()
         } else if self.peek().kind == TokenKind::Number {
+            // A const generic argument, such as the `4` in `Buffer<4>`.
             Ok(TypeKind::Length(Arc::new(self.parse_literal()?)))
         } else if self.eat("fn") || self.eat("Fn") || self.eat("FnMut") || self.eat("FnOnce") {
-            self.expect("(")?;
-            let mut types = self.parse_list(')', Self::parse_type)?;
-            types.push(self.parse_type_after("->", TypeKind::Tuple(Vec::new()))?);
-            Ok(TypeKind::Function(types))
+            self.parse_function_type()
         } else if self.eat("impl") {
             self.parse_impl_trait()
         } else if self.is_at_path() {
@@ -172,26 +179,47 @@ impl Parser<'_> {
         }
     }
 
-    /// Parses the type of a slice or an array, after its `[`.
-    fn parse_list_type(&mut self) -> Result<TypeKind> {
-        let mut arguments = vec![self.parse_type()?];
-        if self.eat(";") {
-            let at = self.position();
-            let is_inferred = self.eat("_");
-            let length = if is_inferred {
-                TypeKind::Inferred
-            } else {
-                TypeKind::Length(Arc::new(self.parse_expr()?))
-            };
-            arguments.push(Type::new(at, length));
+    /// Parses `(A, B)` or `(A)`, after the `(`.
+    fn parse_tuple_or_parenthesized_type(&mut self) -> Result<TypeKind> {
+        let mut types = self.parse_list(')', Self::parse_type)?;
+        if self.was_parenthesized(types.len()) {
+            let inner = types.remove(0);
+            return Ok(*inner.kind);
         }
+        Ok(TypeKind::Tuple(types))
+    }
+
+    /// Parses the `(A, B) -> C` after `fn` or the name of a closure trait.
+    fn parse_function_type(&mut self) -> Result<TypeKind> {
+        self.expect("(")?;
+        let parameters = self.parse_list(')', Self::parse_type)?;
+        let result = if self.eat("->") {
+            self.parse_type()?
+        } else {
+            Type::unit(self.position())
+        };
+        Ok(TypeKind::Function { parameters, result })
+    }
+
+    /// Parses `[T]` or `[T; N]`, after the `[`.
+    fn parse_slice_or_array_type(&mut self) -> Result<TypeKind> {
+        let item = self.parse_type()?;
+        let kind = if self.eat(";") {
+            TypeKind::array(item, self.parse_array_length()?)
+        } else {
+            TypeKind::slice(item)
+        };
         self.expect("]")?;
-        let mut path = Path::new(
-            PathRoot::Expansion,
-            if arguments.len() == 1 { "Slice" } else { "Array" },
-        );
-        path.last.arguments = arguments;
-        Ok(TypeKind::Path(path))
+        Ok(kind)
+    }
+
+    fn parse_array_length(&mut self) -> Result<Type> {
+        let at = self.position();
+        if self.eat("_") {
+            return Ok(Type::new(at, TypeKind::Inferred));
+        }
+        let length = self.parse_expr()?;
+        Ok(Type::new(at, TypeKind::Length(Arc::new(length))))
     }
 
     /// Parses the bounds after `impl` in a type.
@@ -201,21 +229,18 @@ impl Parser<'_> {
     /// anonymous type parameter of the enclosing function.
     fn parse_impl_trait(&mut self) -> Result<TypeKind> {
         let at = self.position();
-        let is_type = TYPE_TRAITS.contains(&self.peek().text);
+        let is_concrete_type = TYPE_TRAITS.contains(&self.peek().text);
         let mut bounds = self.parse_bounds()?;
-        if is_type {
-            return Ok(*bounds.remove(0).kind);
+        if is_concrete_type {
+            // Any further bounds, such as `+ Clone`, are dropped.
+            let concrete = bounds.remove(0);
+            return Ok(*concrete.kind);
         }
 
-        let Some(generics) = &mut self.generics else {
+        let Some(generics) = &mut self.signature_generics else {
             return Err(at.not_covered("`impl` with this trait here"));
         };
-        let name = format!("impl {}", generics.names.len());
-        let parameter = Type::named(at, &name);
-        generics.names.push(name);
-        generics
-            .bounds
-            .extend(bounds.into_iter().map(|bound| (parameter.clone(), bound)));
+        let parameter = generics.add_anonymous_parameter(at, bounds);
         Ok(*parameter.kind)
     }
 
@@ -225,7 +250,10 @@ impl Parser<'_> {
         loop {
             if self.eat("use") {
                 self.skip_past(">");
-            } else if self.eat_lifetime().is_none() {
+            } else if self.peek().kind == TokenKind::Lifetime {
+                self.advance();
+            } else {
+                // `?Sized` is read as `Sized`, which the checker accepts for every type.
                 self.eat("?");
                 self.skip_binder();
                 bounds.push(self.parse_type()?);

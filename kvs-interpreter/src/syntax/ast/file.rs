@@ -43,8 +43,8 @@ pub(crate) struct File {
     pub(crate) settings: Vec<SettingDecl>,
     /// The items that the reader may not change when editing an existing store, such as `fn status`.
     pub(crate) fixed: Vec<FixedItem>,
-    /// The error for the first item that the interpreter can't run, such as an `impl Router`. It is reported if the
-    /// file has no compiled version to provide that item.
+    /// The error for the first item that the parser skipped because the interpreter can't run it, such as an
+    /// `impl Router`. It matters only for a new store: an edit of a built-in store can use that store's compiled item.
     pub(crate) skipped: Option<Error>,
     /// Empty unless the file is [parsed with its tests](Self::parse_with_tests).
     pub(crate) tests: Vec<TestFn>,
@@ -69,7 +69,8 @@ impl File {
         }
     }
 
-    /// Fails if a fixed item differs from the `original`. Such an edit would have no effect, or could fool the checks.
+    /// Fails if the reader has added or changed a [`FixedItem`], compared to those of the `original` file. Such an edit
+    /// would either have no effect, or could hide a bug from the checks of the store.
     pub(crate) fn expect_fixed(&self, original: &[FixedItem]) -> Result<()> {
         let is_unchanged = |item: &FixedItem| original.iter().any(|old| old.tokens == item.tokens);
         match self.fixed.iter().find(|item| !is_unchanged(item)) {

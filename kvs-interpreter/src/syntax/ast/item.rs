@@ -98,8 +98,9 @@ pub(crate) struct Variant {
     pub(crate) name: String,
     /// The discriminant.
     pub(crate) tag: Discriminant,
-    /// The number that `postcard` writes for this variant.
+    /// The number that identifies this variant in the `postcard` encoding, which is its index in the compiled enum.
     pub(crate) encoded_tag: Discriminant,
+    /// Whether a derived `Default` constructs this variant.
     pub(crate) is_default: bool,
     /// The fields. Tuple fields are named `0`, `1`, and so on.
     pub(crate) fields: Vec<Field>,
@@ -131,8 +132,39 @@ pub(crate) struct Generics {
     pub(crate) names: Vec<String>,
     /// The default types of the last parameters.
     pub(crate) defaults: Vec<Type>,
-    /// Pairs of a type and a trait that the type must implement.
-    pub(crate) bounds: Vec<(Type, Type)>,
+    pub(crate) bounds: Vec<Bound>,
+}
+
+impl Generics {
+    /// Starts the name of each anonymous type parameter. The space keeps it from clashing with a name in the source.
+    pub(crate) const ANONYMOUS_PREFIX: &str = "impl ";
+
+    /// Requires `subject` to implement each of `traits`.
+    pub(crate) fn add_bounds(&mut self, subject: &Type, traits: Vec<Type>) {
+        for constraint in traits {
+            self.bounds.push(Bound {
+                subject: subject.clone(),
+                constraint,
+            });
+        }
+    }
+
+    /// Adds the type parameter that an `impl Trait` argument stands for, and returns a type that refers to it.
+    pub(crate) fn add_anonymous_parameter(&mut self, at: SourcePosition, traits: Vec<Type>) -> Type {
+        let name = format!("{}{}", Self::ANONYMOUS_PREFIX, self.names.len());
+        let parameter = Type::named(at, &name);
+        self.names.push(name);
+        self.add_bounds(&parameter, traits);
+        parameter
+    }
+}
+
+/// A trait bound `subject: constraint`, such as `T: Ord`.
+#[derive(Clone)]
+pub(crate) struct Bound {
+    pub(crate) subject: Type,
+    /// The trait that `subject` must implement. Traits have the same syntax as types.
+    pub(crate) constraint: Type,
 }
 
 /// The header of an `impl` block or of a trait.
@@ -163,6 +195,7 @@ pub(crate) struct Function {
     pub(crate) at: SourcePosition,
     pub(crate) module: ModuleId,
     pub(crate) name: String,
+    /// Whether user code may call the function. This is false only for library functions without `pub`.
     pub(crate) is_public: bool,
     /// Whether the function only describes or checks a server, as `status` does. Such a function is type-checked only
     /// if the store has no compiled version to call instead.

@@ -16,9 +16,10 @@ pub(crate) use self::expression::{
 };
 pub(crate) use self::file::{File, FixedItem, SettingDecl, SourceOrigin, TestFn};
 pub(crate) use self::item::{
-    Alias, Definition, Field, Function, FunctionKind, Generics, Impl, ImplKind, Import, Module, ModuleId, ROOT, Variant,
+    Alias, Bound, Definition, Field, Function, FunctionKind, Generics, Impl, ImplKind, Import, Module, ModuleId, ROOT,
+    Variant,
 };
-pub(crate) use self::types::{Mutability, Path, PathRoot, PathSegment, Type, TypeKind};
+pub(crate) use self::types::{Mutability, Path, PathOwner, PathRoot, PathSegment, Type, TypeKind};
 use crate::error::{SourcePosition, SourceSpan};
 
 /// An expression, a pattern or a type, with its location in the source code.

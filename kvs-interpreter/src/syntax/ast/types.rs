@@ -19,15 +19,41 @@ pub(crate) enum TypeKind {
     Path(Path),
     Reference(Mutability, Type),
     Tuple(Vec<Type>),
-    /// A function or closure type: the parameter types, followed by the return type.
-    Function(Vec<Type>),
+    /// A function or closure type, such as `fn(u8) -> bool` or `Fn(u8) -> bool`.
+    Function {
+        parameters: Vec<Type>,
+        result: Type,
+    },
     /// The length of an array, or another const generic argument.
     Length(Arc<Expr>),
+}
+
+impl TypeKind {
+    /// Returns the type `[item]`.
+    pub(crate) fn slice(item: Type) -> Self {
+        Self::library_type("Slice", vec![item])
+    }
+
+    /// Returns the type `[item; length]`.
+    pub(crate) fn array(item: Type, length: Type) -> Self {
+        Self::library_type("Array", vec![item, length])
+    }
+
+    fn library_type(name: &str, arguments: Vec<Type>) -> Self {
+        let mut path = Path::new(PathRoot::Expansion, name);
+        path.last.arguments = arguments;
+        Self::Path(path)
+    }
 }
 
 impl Type {
     pub(crate) fn named(at: SourcePosition, name: &str) -> Self {
         Self::new(at, TypeKind::Path(Path::new(PathRoot::Here, name)))
+    }
+
+    /// Returns the type `()`.
+    pub(crate) fn unit(at: SourcePosition) -> Self {
+        Self::new(at, TypeKind::Tuple(Vec::new()))
     }
 
     /// Whether this is a path with generic arguments, such as `Vec<u8>`.
@@ -52,8 +78,34 @@ pub(crate) struct Path {
     /// The leading module names, such as `std` and `cmp`.
     pub(crate) modules: Vec<String>,
     /// The type or trait before the last `::`, such as `Ordering`.
-    pub(crate) owner: Option<PathSegment>,
+    pub(crate) owner: Option<PathOwner>,
     pub(crate) last: PathSegment,
+}
+
+/// The type or trait to which the last segment of a [`Path`] belongs.
+#[derive(Clone)]
+pub(crate) enum PathOwner {
+    /// A type or trait that is given by its name, such as the `Vec` in `Vec::new`.
+    Named(PathSegment),
+    /// `<Type>` or `<Type as Trait>`.
+    Qualified { ty: Type, as_trait: Option<Type> },
+}
+
+impl PathOwner {
+    pub(crate) fn name(&self) -> Option<&str> {
+        match self {
+            Self::Named(segment) => Some(&segment.name),
+            Self::Qualified { .. } => None,
+        }
+    }
+
+    /// Returns the trait of a `<Type as Trait>`.
+    pub(crate) fn qualifying_trait(&self) -> Option<&Type> {
+        match self {
+            Self::Named(_) => None,
+            Self::Qualified { as_trait, .. } => as_trait.as_ref(),
+        }
+    }
 }
 
 /// The scope in which a path is resolved.
@@ -80,9 +132,6 @@ pub(crate) struct PathSegment {
 }
 
 impl PathSegment {
-    /// The name of the segment `<Type>` or `<Type as Trait>`, whose arguments are that type and that trait.
-    pub(crate) const QUALIFIED: &str = "<";
-
     pub(crate) fn new(at: SourcePosition, name: &str) -> Self {
         Self {
             at,
@@ -90,15 +139,6 @@ impl PathSegment {
             arguments: Vec::new(),
             bindings: Vec::new(),
             is_in_type: false,
-        }
-    }
-
-    /// Returns the trait of a `<Type as Trait>`.
-    pub(crate) fn qualifying_trait(&self) -> Option<&Type> {
-        if self.name == Self::QUALIFIED {
-            self.arguments.get(1)
-        } else {
-            None
         }
     }
 }
