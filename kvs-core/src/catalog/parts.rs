@@ -27,12 +27,12 @@ pub struct BackendKind {
 
 /// Declares a constant for each backend, and the list of them all.
 macro_rules! backends {
-    ($($NAME:ident = ($type_name:literal, $about:literal, $store:ident, $selected_by:expr);)*) => {
+    ($($NAME:ident = ($type_name:literal, $description:literal, $store:ident, $selected_by:expr);)*) => {
         impl BackendKind {
             $(
-                #[doc = $about]
+                #[doc = $description]
                 pub const $NAME: Self = Self {
-                    menu: MenuEntry { type_name: $type_name, description: $about },
+                    menu: MenuEntry { type_name: $type_name, description: $description },
                     store: stores::$store::store,
                     selected_by: $selected_by,
                 };
@@ -72,6 +72,7 @@ impl BackendKind {
     /// Whether the backend can store this kind of values.
     pub fn takes(self, values: ValueKind) -> bool {
         let config = self.config();
+        // A backend that orders requests can run any state machine, and a backend that gossips can merge any CRDT.
         match values {
             ValueKind::KeyValue => config.is_ordered() || ValueKind::from_config(&config) == Some(ValueKind::KeyValue),
             ValueKind::Smr => config.is_ordered(),
@@ -226,6 +227,7 @@ impl Composition {
             config.set("shards", &format!("{shards}")).ok()?;
         }
 
+        // The store may lack an option for the backend or for the values, so check that the changes were enough.
         (Self::from_config(&config) == Some(self)).then_some(config)
     }
 
@@ -234,7 +236,7 @@ impl Composition {
     pub fn find_in(self, catalog: &Catalog) -> Option<ClusterConfig> {
         let stores = catalog.stores().iter().chain(catalog.unlisted());
         let variants = stores.filter_map(|store| self.select_in(store.page_config()));
-        // The number of shards says nothing about which store is closest.
+        // Every sharded store has an option for the number of shards, so changing it doesn't count as a difference.
         variants.min_by_key(|variant| {
             variant
                 .changes_since(&variant.with_page_options())

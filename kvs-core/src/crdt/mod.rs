@@ -9,8 +9,8 @@
 //! schedules and the search for bugs all use that entry.
 //!
 //! For Rust programs, export the type and its [`Crdt::Update`] in `src/values.rs`. A `KVSServer` keeps one value of the
-//! type under each key and takes typed updates, so an object's verbs are only for the playground and for schedules. The
-//! only verb that the `kvs` command can send to real processes is `add`.
+//! type under each key and takes typed updates, so an object's *verbs*, the names of its updates, are only for the
+//! playground and for schedules. The only verb that the `kvs` command can send to real processes is `add`.
 
 mod counter;
 mod registers;
@@ -166,7 +166,7 @@ pub struct CrdtType {
     pub is_lattice: bool,
     /// Returns the value before the first write.
     pub initial: fn() -> StoredCrdt,
-    /// The properties of its merge on which the checks may rely.
+    /// How its merge resolves conflicts and tracks causality. The consistency checks rely on this description.
     pub merging: Merging,
     /// Whether the store is a map with a register under each key, or a single object.
     pub workload: Workload,

@@ -2,6 +2,9 @@
 //!
 //! An exchange takes up to three messages. A replica sends a `Digest` of its store to a random peer. If the stores
 //! differ, the peer's `DigestReply` carries its own values and asks for the replica's, which follow as `MissingData`.
+//!
+//! This file adds these steps to [`EpidemicGossip`]. With [causal delivery](super::causal), replicas compare which
+//! updates they have applied, instead of the values of their keys.
 
 use alloc::boxed::Box;
 use alloc::sync::Arc;
@@ -84,7 +87,7 @@ struct StoreDifference {
     items: Arc<[Item]>,
     /// The values to request from the peer.
     want: Want,
-    /// The number of keys in `want`. Missing updates count as 1, however many there are.
+    /// The number of keys that `want` asks for. If it asks for updates instead: 1 if any are missing, and otherwise 0.
     wanted_count: usize,
 }
 

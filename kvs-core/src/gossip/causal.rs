@@ -30,8 +30,8 @@ pub struct Updates {
     applied: VectorClock,
     /// All applied updates, kept so that they can be sent to replicas that lack them.
     log: SortedMap<Dot, Item>,
-    /// The updates that this replica spreads as rumors, each with its number of *misses*: contacts that bring the
-    /// replica closer to dropping the rumor.
+    /// The updates that this replica spreads as rumors, each with its number of *misses*: how often it was sent to a
+    /// peer that, as far as this replica can tell, had no need for it. Too many misses end the [rumor](super::rumor).
     hot: SortedMap<Dot, u32>,
     /// The updates whose dependencies have not all arrived.
     waiting: SortedMap<Dot, Item>,
@@ -58,7 +58,8 @@ impl Updates {
         self.hot.len()
     }
 
-    /// Returns the causal context of `key` for a session: the merged contexts of the updates to that key in `seen`.
+    /// Returns the versions of `key` that a client knows of if it has seen the updates in `seen`. The client's next
+    /// write to the key replaces these versions.
     pub fn context_of(&self, key: &Key, seen: &VectorClock) -> VectorClock {
         let mut context = VectorClock::default();
         for (dot, item) in &self.log {

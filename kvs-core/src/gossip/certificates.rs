@@ -6,6 +6,8 @@
 //! deletion survive.
 //!
 //! Limit: a replica that was disconnected for longer than both periods together can resurrect a deleted value.
+//!
+//! This file has the options for expiry, and the methods of [`EpidemicGossip`] that implement it.
 
 use alloc::vec::Vec;
 
@@ -116,20 +118,21 @@ impl EpidemicGossip {
         Some(sites)
     }
 
-    /// Checks an incoming item against the death certificates, and returns whether to merge it. If the item is older
-    /// than a dormant certificate, awakens the certificate instead.
-    pub(super) fn check_certificates<R: Protocol>(
+    /// Awakens the dormant certificate of a key if `item` is older than the deletion, which shows that some replica has
+    /// missed it. Returns true in that case, and the item must then not be merged.
+    pub(super) fn awaken_against<R: Protocol>(
         &mut self,
         item: &Item,
         store: &mut LatticeKVSCore,
         cx: &mut Context<'_, R>,
     ) -> bool {
         let Some(incoming) = item.value.get::<LastWriteWins>() else {
-            return true;
+            return false;
         };
         let key = &item.id.key;
+        // If the key is in the store, an ordinary merge decides which value wins.
         if store.get(key).is_some() {
-            return true;
+            return false;
         }
 
         if let Some(dormant) = self.dormant.0.get(key)
@@ -143,11 +146,23 @@ impl EpidemicGossip {
             store.merge(key, &StoredCrdt::new(certificate));
             cx.mark(AWAKENED, 0);
             self.start_rumor(&item.id);
-            return false;
+            return true;
         }
+        false
+    }
 
-        // There is no value to delete here, so accepting an expired certificate would only make it spread again.
-        certificate_of(&item.value).is_none_or(|certificate| !self.has_expired(certificate, cx.wall_clock()))
+    /// Whether `item` is an expired certificate for a key that isn't stored here. It has no value left to delete, so
+    /// merging it would only make it spread again.
+    pub(super) fn is_obsolete_certificate<R: Protocol>(
+        &self,
+        item: &Item,
+        store: &LatticeKVSCore,
+        cx: &Context<'_, R>,
+    ) -> bool {
+        let Some(certificate) = certificate_of(&item.value) else {
+            return false;
+        };
+        store.get(&item.id.key).is_none() && self.has_expired(certificate, cx.wall_clock())
     }
 
     /// Moves the dormant certificates of some keys back into the store, so that they can be handed over to another
@@ -168,10 +183,10 @@ impl EpidemicGossip {
         let Some(lww) = stored.get::<LastWriteWins>() else {
             return stored;
         };
-        if lww
+        let can_expire = lww
             .certificate()
-            .is_none_or(|certificate| certificate.retained_by.is_none())
-        {
+            .is_some_and(|certificate| certificate.retained_by.is_some());
+        if !can_expire {
             return stored;
         }
 
@@ -210,11 +225,8 @@ impl EpidemicGossip {
             if let Some(lww) = stored.get::<LastWriteWins>()
                 && let Some(certificate) = lww.certificate()
             {
-                if certificate
-                    .retained_by
-                    .as_ref()
-                    .is_some_and(|sites| sites.contains(&cx.me()))
-                {
+                let sites = certificate.retained_by.as_deref().unwrap_or_default();
+                if sites.contains(&cx.me()) {
                     self.dormant.0.insert(key, lww.clone());
                 }
                 cx.mark(DROPPED, 0);

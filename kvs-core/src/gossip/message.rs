@@ -185,7 +185,7 @@ fn write_items(f: &mut fmt::Formatter<'_>, items: &[Item]) -> fmt::Result {
 /// A key with its value.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Item {
-    /// The rumor that carries the value. Direct mail and anti-entropy use version 0.
+    /// The key, and the rumor or the causal update that the value belongs to, if any.
     pub id: RumorId,
     /// The sender's value for the key. With causal delivery, the value at the replica that took the write.
     pub value: StoredCrdt,
@@ -220,7 +220,8 @@ pub struct RumorId {
     pub key: Key,
     /// The ID of the update, with [`Delivery::Causal`](super::Delivery::Causal).
     pub dot: Option<Dot>,
-    /// How many rumors that replica has started about the key. 0 for a causal update, or outside of a rumor.
+    /// Tells successive rumors about the same key apart: the sender numbers them from 1. It is 0 if `dot` identifies
+    /// the rumor instead, or if the item travels by direct mail or anti-entropy.
     pub version: u32,
 }
 

@@ -67,7 +67,7 @@ pub struct EpidemicGossip {
     /// The applied and the waiting updates. None unless delivery is [causal](Delivery::Causal).
     updates: Option<Box<Updates>>,
     /// With [`Ticks::Together`]: the changes that first reached this replica in the current round.
-    heard: SortedSet<Subject>,
+    new_this_round: SortedSet<Subject>,
 }
 
 impl Protocol for EpidemicGossip {
@@ -87,7 +87,7 @@ impl EpidemicGossip {
             rumors: Rumors::default(),
             dormant: Dormant::default(),
             updates,
-            heard: SortedSet::new(),
+            new_this_round: SortedSet::new(),
         }
     }
 
@@ -165,8 +165,8 @@ impl EpidemicGossip {
             start_at_random_phase(Timer::DcSweep, self.config.certificates.sweep_interval(), cx);
         }
         if self.config.rumor_mongering && self.config.ticks == Ticks::Together {
-            // All replicas start their rounds at the same wall-clock time. After that, the monotonic clock counts the
-            // rounds.
+            // Start at the next multiple of the interval on the wall clock, so that replicas that boot at different
+            // times still gossip together. Later rounds simply follow one interval apart.
             let interval = self.config.gossip_interval.as_us().max(1);
             let into_round = cx.wall_clock().as_us() % interval;
             cx.set_timer(Timer::GossipTick, Span::from_us(interval - into_round));
@@ -211,8 +211,8 @@ impl EpidemicGossip {
         }
 
         if self.config.certificates.is_limited() {
-            let may_merge = self.check_certificates(item, store, cx);
-            if !may_merge {
+            let has_awakened = self.awaken_against(item, store, cx);
+            if has_awakened || self.is_obsolete_certificate(item, store, cx) {
                 return false;
             }
         }
@@ -237,8 +237,8 @@ impl EpidemicGossip {
         }
     }
 
-    /// Merges values into the store. New ones become rumors, but nothing is sent yet, so sharding can call this with
-    /// its own context.
+    /// Merges values into the store. New ones become rumors for the next round. This sends no message and sets no
+    /// timer, so it works with the context of any protocol, such as that of sharding during a handoff.
     pub fn merge<R: Protocol>(&mut self, items: &[Item], store: &mut LatticeKVSCore, cx: &mut Context<'_, R>) {
         for item in items {
             self.apply_item(item, store, cx);

@@ -89,10 +89,10 @@ rules! {
 choices! {
     /// When replicas gossip.
     pub enum Ticks {
-        /// Each replica at its own phase.
+        /// Each replica on its own timer, which starts at a random offset.
         Apart = ("apart", "Independent"),
-        /// All replicas at once, in cycles. A contact counts as needed if the receiver did not know the rumor when the
-        /// cycle started. The paper's tables are measured like this. The latency must be shorter than a cycle.
+        /// All replicas at once, in rounds, as in the tables of Demers et al. A receiver reports a rumor as new if it
+        /// didn't know the rumor when the round started. The latency must be shorter than a round.
         Together = ("together", "In rounds"),
     }
 }
@@ -110,7 +110,8 @@ choices! {
 choices! {
     /// How a replica decides to stop spreading a rumor.
     pub enum Cooling {
-        /// After a number of contacts that count against the rumor; with feedback, in a row.
+        /// After a fixed number of [contacts that count](Contacts) against the rumor. With feedback, the count starts
+        /// over whenever the rumor is new to a receiver.
         Counter = ("counter", "Counter"),
         /// With some probability after each such contact.
         Coin = ("coin", "Coin"),

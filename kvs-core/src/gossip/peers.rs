@@ -12,7 +12,7 @@ use kvs_process::process::NodeId;
 pub(super) struct Peers {
     replicas: Arc<[NodeId]>,
     /// This replica's index in `replicas`, or the length of the list if it isn't in there.
-    me: u32,
+    own_index: u32,
 }
 
 impl Peers {
@@ -24,7 +24,7 @@ impl Peers {
             .unwrap_or(replicas.len());
         Self {
             replicas,
-            me: index as u32,
+            own_index: index as u32,
         }
     }
 
@@ -40,12 +40,12 @@ impl Peers {
 
     pub(super) fn count(&self) -> u32 {
         let all = u32::try_from(self.replicas.len()).unwrap_or(u32::MAX);
-        if self.me < all { all - 1 } else { all }
+        if self.own_index < all { all - 1 } else { all }
     }
 
     /// Returns the peer at an index below [`count`](Self::count).
     pub(super) fn at(&self, index: u32) -> NodeId {
-        let position = if index < self.me { index } else { index + 1 };
+        let position = if index < self.own_index { index } else { index + 1 };
         self.replicas[position as usize]
     }
 

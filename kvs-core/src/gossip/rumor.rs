@@ -3,6 +3,10 @@
 //! A change starts as a *hot* rumor, which the replica sends in every round. Sending it to one peer is a *contact*. A
 //! contact is a *miss* if the peer already knew the rumor; without feedback, every contact is. Misses make a rumor go
 //! *cold*, after a fixed number or by chance, and the replica then stops spreading it.
+//!
+//! This file has the table of [`Rumors`], and the methods of [`EpidemicGossip`] that send and receive them. With
+//! [causal delivery](super::causal), each rumor is about one update instead of a key, and [`Updates`](super::Updates)
+//! keeps it.
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -42,7 +46,8 @@ pub struct Rumor {
     pub is_removed: bool,
 }
 
-/// The rumor store: the newest rumor about each key, by key and version. The values are in the lattice store.
+/// The newest rumor about each key, identified by `(key, version)`. A rumor holds no value: that is read from the
+/// replica's store whenever the rumor is sent.
 ///
 /// The map has the hot rumors ("infective" in the paper), each with its number of misses. A rumor that goes cold
 /// ("removed") leaves a tombstone, so it never spreads from here again. The version is part of the ID so that a later
@@ -83,6 +88,7 @@ impl Rumors {
     pub(super) fn start_rumor(&mut self, key: &Key, identity: RumorIdentity) {
         let version = match self.get(key) {
             None => 1,
+            // A deliberate flaw: the new change is mistaken for the rumor that has gone cold, so it isn't spread.
             Some(Rumor { is_removed: true, .. }) if identity == RumorIdentity::KeyOnly => return,
             Some(Rumor { version, .. }) => {
                 self.0.forget(&(key.clone(), version));
@@ -120,7 +126,7 @@ impl EpidemicGossip {
     pub(super) fn on_gossip_tick(&mut self, store: &LatticeKVSCore, cx: &mut Cx<'_>) {
         cx.set_timer(Timer::GossipTick, self.config.gossip_interval);
         self.round = self.round.wrapping_add(1);
-        self.heard.clear();
+        self.new_this_round.clear();
 
         if self.hot_count() == 0 {
             return;
@@ -130,21 +136,17 @@ impl EpidemicGossip {
             return;
         }
 
-        let mut contacts = 0;
         self.for_distinct_peers(cx, |peer, cx| {
-            cx.send(
-                peer,
-                Message::Rumor {
-                    round: self.round,
-                    items: items.clone(),
-                },
-            );
-            contacts += 1;
+            let rumor = Message::Rumor {
+                round: self.round,
+                items: items.clone(),
+            };
+            cx.send(peer, rumor);
         });
 
         // Without feedback, each contact counts as a miss right away.
         if self.config.contacts == Contacts::Blind {
-            for _ in 0..contacts {
+            for _ in 0..self.fanout() {
                 for item in items.iter() {
                     self.count_miss(&item.id, cx);
                 }
@@ -195,13 +197,8 @@ impl EpidemicGossip {
                         needed,
                     });
                 }
-                cx.send(
-                    from,
-                    Message::RumorAck {
-                        round,
-                        heard: heard.into(),
-                    },
-                );
+                let heard = heard.into();
+                cx.send(from, Message::RumorAck { round, heard });
             }
         }
     }
@@ -215,9 +212,9 @@ impl EpidemicGossip {
         }
         let subject = item.id.subject();
         if is_new {
-            self.heard.insert(subject)
+            self.new_this_round.insert(subject)
         } else {
-            self.heard.contains(&subject)
+            self.new_this_round.contains(&subject)
         }
     }
 
@@ -260,10 +257,19 @@ impl EpidemicGossip {
         }
     }
 
-    /// Calls `send` for `gossip_fanout` different peers. All sets of peers are equally likely (Floyd's sampling).
+    /// Returns how many peers the replica contacts in each round.
+    fn fanout(&self) -> u32 {
+        self.config.gossip_fanout.min(self.peers.count()).min(FANOUT_MAX)
+    }
+
+    /// Calls `send` for [`fanout`](Self::fanout) different random peers.
+    ///
+    /// This is Floyd's sampling, which makes all sets of peers equally likely. Each draw is from a range that is one
+    /// larger than the previous one. If it hits a peer that is already chosen, the peer that has just joined the range
+    /// is taken instead.
     fn for_distinct_peers(&self, cx: &mut Cx<'_>, mut send: impl FnMut(NodeId, &mut Cx<'_>)) {
         let peers = self.peers.count();
-        let fanout = self.config.gossip_fanout.min(peers).min(FANOUT_MAX);
+        let fanout = self.fanout();
         let mut chosen = [u32::MAX; FANOUT_MAX as usize];
         for (index, last) in (peers - fanout..peers).enumerate() {
             let draw = cx.random_below(last + 1);

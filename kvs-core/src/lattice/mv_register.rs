@@ -50,7 +50,8 @@ impl<T: Clone> MvRegister<T> {
     /// Writes a value. Replaces the values that the writer had read and, if `by` is given, all earlier values of the
     /// same client.
     ///
-    /// A duplicate of a request writes nothing if the first copy's value is still here or has been replaced.
+    /// `by` is the client's request. If the register has already seen a write of that request, a retry doesn't add the
+    /// value a second time.
     pub fn put(&mut self, replica: ReplicaId, value: T, read: &VectorClock, by: Option<RequestId>) {
         self.delete(read, by);
 
@@ -130,7 +131,8 @@ impl<T: Clone + PartialEq> Merge for MvRegister<T> {
         let standing_changed = self.standing.merge(&other.standing);
         self.drop_replaced();
 
-        // Adding a value always changes the context, so the length only has to reveal removals.
+        // An added value always changes the context. If nothing was added, values can only have been removed, which
+        // shows in their number.
         context_changed || standing_changed || self.versions.len() != old_len
     }
 }

@@ -55,8 +55,8 @@ pub fn direct_servers(config: &ClusterConfig, gossip: Option<&GossipConfig>) -> 
     config.server_ids().map(build_server).collect()
 }
 
-/// Whether replicas hide a write from readers until its dependencies have reached their site. With only one site, the
-/// dependencies are always there, so no check is needed.
+/// Whether replicas hide a write from readers until its dependencies have reached their *site*: a data center with one
+/// replica of each shard. With only one site, the dependencies are always there, so no check is needed.
 pub fn checks_dependencies(config: &ClusterConfig) -> bool {
     config.causality_tracking() == Some(CausalityTracking::Dependencies) && config.sites() > 1
 }

@@ -50,13 +50,10 @@ impl Process for ShardProxy {
         let me = cx.me();
         let Some(parts) = self.route(&request, me) else {
             // The request's shard map is unknown. Drop the request and fetch the map, so that a retry can be routed.
+            // Servers reply with the maps that come after the given epoch.
+            let epoch = request.epoch.saturating_sub(1);
             for server in cx.servers().iter().filter(|server| **server != me) {
-                cx.send_common(
-                    *server,
-                    sharding::Message::ViewRequest {
-                        epoch: request.epoch.saturating_sub(1),
-                    },
-                );
+                cx.send_common(*server, sharding::Message::ViewRequest { epoch });
             }
             return;
         };

@@ -20,6 +20,7 @@ use super::{Forwarded, Sharding};
 pub struct Durable {
     /// The epoch of the shard map that the server has entered.
     epoch: u32,
+    /// The views of all known shard maps.
     known: Vec<Arc<ShardView>>,
     waiting_for: SortedSet<ShardName>,
     unacknowledged: Vec<NodeId>,
@@ -37,20 +38,20 @@ impl Durable {
 
 impl Sharding {
     /// Returns the state that must survive a crash. The keys to hand over and the forwarded requests are included only
-    /// if `keeps_values`.
-    pub fn durable(&self, keeps_values: bool) -> Durable {
+    /// if the server has a journal, and so keeps its values on disk, too.
+    pub fn durable(&self, has_journal: bool) -> Durable {
         Durable {
             epoch: self.epoch(),
-            known: self.known.iter().map(|map| map.view().clone()).collect(),
+            known: self.known_maps.iter().map(|map| map.view().clone()).collect(),
             waiting_for: self.waiting_for.clone(),
             unacknowledged: self.unacknowledged.keys().copied().collect(),
-            leaving: if keeps_values {
+            leaving: if has_journal {
                 self.parcels(|_| true)
             } else {
                 Vec::new()
             },
             lost: self.lost.clone(),
-            forwarded: if keeps_values {
+            forwarded: if has_journal {
                 self.forwarded.clone()
             } else {
                 SortedMap::new()
@@ -58,15 +59,16 @@ impl Sharding {
         }
     }
 
-    /// Restores the state after a crash. If the values were lost, the server asks for all handoffs of this view again.
-    pub fn recover(&mut self, durable: Durable, keeps_values: bool) {
+    /// Restores the state after a crash. Without a journal, the values are gone, so the server asks for all handoffs of
+    /// this view again.
+    pub fn recover(&mut self, durable: Durable, has_journal: bool) {
         self.forwarded = durable.forwarded;
         self.learn_views(&durable.known);
 
         let Some(map) = self.map_of(durable.epoch) else { return };
         self.map = map.clone();
         self.lost = durable.lost;
-        self.waiting_for = if keeps_values {
+        self.waiting_for = if has_journal {
             durable.waiting_for
         } else {
             self.sources()

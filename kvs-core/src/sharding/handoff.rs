@@ -3,6 +3,9 @@
 //! A server keeps the keys that it no longer owns in `leaving`. It resends them to each new owner until that server
 //! acknowledges them, and deletes a key once all its owners have it. *Stray* keys, which reach the wrong shard in a
 //! late handoff or in gossip, are passed on in the same way.
+//!
+//! This file adds both sides of a handoff to [`Sharding`]. The [parent module](super) explains views, epochs and lost
+//! shards.
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -35,7 +38,30 @@ pub(super) enum MissingHandoffs {
 impl Sharding {
     /// Sends the unacknowledged handoffs, and sets the retry timer if any handoff to or from this server is unfinished.
     pub(super) fn send_handoffs(&mut self, missing: MissingHandoffs, host: &mut HostState<'_>, cx: &mut Cx<'_>) {
-        let epoch = self.epoch();
+        let has_given_up = self.send_unacknowledged(cx);
+        if missing == MissingHandoffs::Request {
+            self.request_missing_handoffs(cx);
+        }
+
+        let is_done =
+            self.waiting_for.is_empty() && self.unacknowledged.keys().all(|node| self.is_in_lost_shard(*node));
+        if !is_done {
+            cx.set_timer(Timer::Handoff, RESEND_INTERVAL);
+        }
+        if has_given_up {
+            let has_dropped = self.drop_handed_over();
+            if has_dropped {
+                cx.mark(GAVE_AWAY, u64::from(self.epoch()));
+            }
+            self.enter_next_views(host, cx);
+        }
+    }
+
+    /// Sends a handoff to each server that hasn't acknowledged one. Returns true if it gave up on any of them instead.
+    ///
+    /// That only happens with [`HandoffEnds::AfterRetries`], which is unsafe on purpose: the receiver then counts as
+    /// having the keys, so they can get lost.
+    fn send_unacknowledged(&mut self, cx: &mut Cx<'_>) -> bool {
         let mut has_given_up = false;
         let receivers: Vec<NodeId> = self
             .unacknowledged
@@ -54,22 +80,7 @@ impl Sharding {
             // Wait for the disk: after a crash, this server must not serve the keys that it has handed over.
             cx.durably().send_common(node, self.handoff_to(node));
         }
-        if missing == MissingHandoffs::Request {
-            self.request_missing_handoffs(cx);
-        }
-
-        let is_done =
-            self.waiting_for.is_empty() && self.unacknowledged.keys().all(|node| self.is_in_lost_shard(*node));
-        if !is_done {
-            cx.set_timer(Timer::Handoff, RESEND_INTERVAL);
-        }
-        if has_given_up {
-            let has_dropped = self.drop_handed_over();
-            if has_dropped {
-                cx.mark(GAVE_AWAY, u64::from(epoch));
-            }
-            self.advance(host, cx);
-        }
+        has_given_up
     }
 
     fn request_missing_handoffs(&self, cx: &mut Cx<'_>) {
@@ -105,22 +116,17 @@ impl Sharding {
 
         let is_awaited = epoch == self.epoch() && shard.is_some_and(|shard| self.waiting_for.contains(shard));
         // Values that can't be merged are accepted only once: a late or repeated handoff would overwrite newer writes.
-        if self.merges || is_awaited {
+        if self.can_merge || is_awaited {
             self.take_over(parcels, host, cx);
         }
         if is_awaited && let Some(shard) = shard {
             self.waiting_for.remove(shard);
         }
-        host.is_changed |= is_awaited || !parcels.is_empty();
+        host.needs_checkpoint |= is_awaited || !parcels.is_empty();
 
+        let digest = digest(parcels);
         // Wait for the disk, because the acknowledgment allows the sender to delete its copy.
-        cx.durably().send_common(
-            from,
-            Message::HandoffAck {
-                epoch,
-                digest: digest(parcels),
-            },
-        );
+        cx.durably().send_common(from, Message::HandoffAck { epoch, digest });
     }
 
     /// Stores the received keys that this server owns, and forwards the others to their owners.
@@ -173,7 +179,7 @@ impl Sharding {
         let has_dropped = self.drop_handed_over();
         if has_dropped {
             cx.mark(HANDED_OVER, u64::from(epoch));
-            host.is_changed = true;
+            host.needs_checkpoint = true;
         }
     }
 
@@ -186,20 +192,15 @@ impl Sharding {
         if epoch == self.epoch() {
             cx.durably().send_common(from, self.handoff_to(from));
         } else if epoch < self.epoch() {
-            // This server has left that view, so the receiving shard has the keys. An empty handoff lets `from`
-            // continue.
+            // This server is past that view, so it has finished its handoff to the requester's shard. Send an empty
+            // one, so that the requester stops waiting.
             let before = self.map_of(epoch.saturating_sub(1));
             let shard = before
                 .and_then(|map| map.view().shard_of(self.me))
                 .map(|shard| shard.name.clone());
-            cx.durably().send_common(
-                from,
-                Message::Handoff {
-                    epoch,
-                    shard,
-                    parcels: Arc::default(),
-                },
-            );
+            let parcels = Arc::default();
+            cx.durably()
+                .send_common(from, Message::Handoff { epoch, shard, parcels });
         }
     }
 
@@ -211,6 +212,7 @@ impl Sharding {
         message: gossip::Message,
         cx: &mut Cx<'_>,
     ) -> Option<gossip::Message> {
+        // Fencing is the safety rule that a server only accepts the keys that it owns.
         if !self.options.fencing {
             return Some(message);
         }
@@ -220,27 +222,33 @@ impl Sharding {
             return Some(message);
         }
 
-        let (mine, mut strays): (Vec<gossip::Item>, Vec<_>) = message.items().iter().cloned().partition(is_mine);
+        let (mine, strays): (Vec<gossip::Item>, Vec<_>) = message.items().iter().cloned().partition(is_mine);
         // If a newer view is pending, forward only direct mail, which is sent once. Other gossip repeats, and would
         // keep starting new handoffs, so this server could never enter that view.
-        if self.newest_map().view().epoch > self.epoch() && !matches!(message, gossip::Message::Mail { .. }) {
-            strays.clear();
+        let has_pending_view = self.newest_map().view().epoch > self.epoch();
+        if !has_pending_view || matches!(message, gossip::Message::Mail { .. }) {
+            self.forward_strays(&strays, cx);
         }
-        for item in &strays {
+
+        // Rumors and anti-entropy make sense only within a shard. From other servers, only the values are accepted, as
+        // direct mail, which gets no reply.
+        let items: Arc<[gossip::Item]> = mine.into();
+        if is_member {
+            Some(message.with_items(items))
+        } else {
+            (!items.is_empty()).then_some(gossip::Message::Mail { items })
+        }
+    }
+
+    /// Queues gossiped values of other shards for a handoff, and makes the handoff timer fire at once.
+    fn forward_strays(&mut self, strays: &[gossip::Item], cx: &mut Cx<'_>) {
+        for item in strays {
             self.leaving.unpack(&item.id.key, &Parcel::Stored(item.value.clone()));
             self.queue_handoff(&item.id.key);
         }
         if !strays.is_empty() {
             cx.mark(STRAY, strays.len() as u64);
             cx.set_timer(Timer::Handoff, Span::ZERO);
-        }
-
-        // Rumors and anti-entropy make sense only within a shard. From other servers, only the values are accepted.
-        let items: Arc<[gossip::Item]> = mine.into();
-        if is_member {
-            Some(message.with_items(items))
-        } else {
-            (!items.is_empty()).then_some(gossip::Message::Mail { items })
         }
     }
 

@@ -7,8 +7,8 @@
 //! - When a server enters a view, it sends all keys that it keeps but no longer owns to their new owners. This is a
 //!   *handoff*. The server keeps its copy until the new owners have acknowledged it.
 //! - It waits for a handoff from each shard that owned some of its new keys before.
-//! - It enters the next view when these handoffs have arrived and, in each shard, another server has acknowledged the
-//!   handoff to it.
+//! - It enters the next view when these handoffs have arrived and at least one server of each receiving shard has
+//!   acknowledged the keys that it was sent.
 //!
 //! A new owner serves a key only after it has received the handoff. So **the handoff is the fence**: without
 //! replication, two servers never serve the same key at the same time. A server that sees a higher epoch in a message
@@ -93,7 +93,7 @@ pub struct HostState<'a> {
     entries: &'a mut Entries,
     gossip: Option<&'a mut EpidemicGossip>,
     /// Whether something has changed that must survive a crash. Then the server writes it to disk in the same step.
-    pub is_changed: bool,
+    pub needs_checkpoint: bool,
 }
 
 impl<'a> HostState<'a> {
@@ -102,7 +102,7 @@ impl<'a> HostState<'a> {
         Self {
             entries,
             gossip,
-            is_changed: false,
+            needs_checkpoint: false,
         }
     }
 }
@@ -121,7 +121,7 @@ pub struct Sharding {
     /// All known shard maps, from the first epoch. Cached, because building a hash ring for every request is too
     /// expensive.
     #[serde(skip)]
-    known: Vec<Arc<ShardMap>>,
+    known_maps: Vec<Arc<ShardMap>>,
     /// The shards whose handoffs have not arrived yet.
     waiting_for: SortedSet<ShardName>,
     /// The servers that have not acknowledged their handoff, and how often it was sent to each.
@@ -130,32 +130,33 @@ pub struct Sharding {
     leaving: Entries,
     /// The shards that were declared lost, each with the last epoch to which this applies.
     lost: SortedMap<ShardName, u32>,
-    /// Whether values can be merged.
+    /// Whether the values are CRDTs, so that a late or repeated handoff can be merged without overwriting newer writes.
     #[serde(skip)]
-    merges: bool,
+    can_merge: bool,
     /// For each client, the last request that was forwarded. A retry must go to the same server as the first copy.
     forwarded: SortedMap<ClientId, Forwarded>,
 }
 
-/// Sharding sends only the messages that all stores have in common. Its message type is that of the hosting server, so
-/// that the server can lend it a context.
+/// Sharding sends only the messages that all stores have in common, so it never uses its `Message` type. That is the
+/// server's own type only because [`Context::part`] needs one that converts into it.
 impl Protocol for Sharding {
     type Message = gossip::Message;
     type Timer = Timer;
 }
 
 impl Sharding {
-    /// Creates the state of a server in the first view. `empty` is an empty store of the right kind.
+    /// Creates the state of a server in the first view. `empty` is an empty store of the same kind as the server's,
+    /// which will hold the keys that wait to be handed over.
     pub fn new(options: Arc<ShardingOptions>, map: Arc<ShardMap>, me: NodeId, empty: Entries) -> Self {
-        let known = Vec::from([map.clone()]);
+        let known_maps = Vec::from([map.clone()]);
         Self {
             options,
             me,
             map,
-            known,
+            known_maps,
             waiting_for: SortedSet::new(),
             unacknowledged: SortedMap::new(),
-            merges: matches!(empty, Entries::Lattice(_)),
+            can_merge: matches!(empty, Entries::Lattice(_)),
             leaving: empty,
             lost: SortedMap::new(),
             forwarded: SortedMap::new(),
@@ -170,36 +171,49 @@ impl Sharding {
         host: &mut HostState<'_>,
         cx: &mut Cx<'_>,
     ) -> Option<Forwarded> {
-        let mut refused = None;
         match event {
             Event::Boot => {
                 self.limit_gossip(host);
                 self.send_handoffs(MissingHandoffs::Request, host, cx);
-                return None;
+                None
             }
             Event::Timer(Timer::Handoff) => {
                 self.send_handoffs(MissingHandoffs::Request, host, cx);
-                return None;
+                None
             }
-            Event::Timer(Timer::DepCheck) => return None,
-            Event::Receive { from, message } => match message {
-                Message::View { views } => self.on_views(from, &views, host, cx),
-                Message::ViewRequest { epoch } => self.on_view_request(from, epoch, cx),
-                Message::Handoff { epoch, shard, parcels } => {
-                    self.on_handoff(from, epoch, shard.as_ref(), &parcels, host, cx);
-                }
-                Message::HandoffAck { epoch, digest } => self.on_handoff_ack(from, epoch, digest, host, cx),
-                Message::HandoffRequest { epoch } => self.on_handoff_request(from, epoch, cx),
-                Message::Lost { shard, until } => self.on_lost(&shard, until, host),
-                Message::WrongShard { id, epoch, hint } => {
-                    refused = self.on_wrong_shard(from, id, epoch, &hint, host, cx);
-                }
-                // The server handles forwarded requests and dependency checks itself.
-                Message::Proxy(_) | Message::DepCheck | Message::DepReply(_) => {}
-            },
+            // The server handles dependency checks itself.
+            Event::Timer(Timer::DepCheck) => None,
+            Event::Receive { from, message } => {
+                let refused = self.on_message(from, message, host, cx);
+                // The message may have brought a new view, or finished the last handoff of the current one.
+                self.enter_next_views(host, cx);
+                refused
+            }
         }
-        self.advance(host, cx);
-        refused
+    }
+
+    /// Handles a message. Returns the forwarded request that the message refuses for good, if any.
+    fn on_message(
+        &mut self,
+        from: NodeId,
+        message: Message,
+        host: &mut HostState<'_>,
+        cx: &mut Cx<'_>,
+    ) -> Option<Forwarded> {
+        match message {
+            Message::View { views } => self.on_views(from, &views, host, cx),
+            Message::ViewRequest { epoch } => self.on_view_request(from, epoch, cx),
+            Message::Handoff { epoch, shard, parcels } => {
+                self.on_handoff(from, epoch, shard.as_ref(), &parcels, host, cx);
+            }
+            Message::HandoffAck { epoch, digest } => self.on_handoff_ack(from, epoch, digest, host, cx),
+            Message::HandoffRequest { epoch } => self.on_handoff_request(from, epoch, cx),
+            Message::Lost { shard, until } => self.on_lost(&shard, until, host),
+            Message::WrongShard { id, epoch, hint } => return self.on_wrong_shard(from, id, epoch, &hint, host, cx),
+            // The server handles forwarded requests and dependency checks itself.
+            Message::Proxy(_) | Message::DepCheck | Message::DepReply(_) => {}
+        }
+        None
     }
 
     /// Returns the current shard map.
@@ -209,12 +223,12 @@ impl Sharding {
 
     /// Returns the newest known shard map, which this server may not have entered yet.
     fn newest_map(&self) -> &Arc<ShardMap> {
-        debug_assert!(!self.known.is_empty(), "the first shard map is always known");
-        self.known.last().unwrap_or(&self.map)
+        debug_assert!(!self.known_maps.is_empty(), "the first shard map is always known");
+        self.known_maps.last().unwrap_or(&self.map)
     }
 
     fn map_of(&self, epoch: u32) -> Option<&Arc<ShardMap>> {
-        self.known.iter().find(|map| map.view().epoch == epoch)
+        self.known_maps.iter().find(|map| map.view().epoch == epoch)
     }
 
     /// Returns the shard map of the previous view. None in the first view.
@@ -254,11 +268,11 @@ impl Sharding {
         if !self.map.owns(self.me, key) {
             return Ownership::Elsewhere;
         }
-        let is_coming = self.previous_map().is_some_and(|before| {
+        let is_incoming = self.previous_map().is_some_and(|before| {
             let old_owner = before.shard_of(key);
             !old_owner.nodes.contains(&self.me) && self.waiting_for.contains(&old_owner.name)
         });
-        if is_coming || self.is_in_lost_shard(self.me) {
+        if is_incoming || self.is_in_lost_shard(self.me) {
             Ownership::Incoming
         } else {
             Ownership::Here
@@ -273,10 +287,10 @@ impl Sharding {
             .map_or_else(|| Arc::from([self.me]), |shard| shard.nodes.clone())
     }
 
-    /// Returns the server of `shard` that is at the same site as this server.
+    /// Returns the server of `shard` that is at the same site (data center) as this server.
     fn server_at_site(&self, shard: &Shard) -> Option<NodeId> {
         // In the first view, each shard has exactly one server at each site.
-        let sites = self.known.first()?.view().shards.first()?.nodes.len();
+        let sites = self.known_maps.first()?.view().shards.first()?.nodes.len();
         shard.server_at(self.me.0, u32::try_from(sites).ok()?)
     }
 

@@ -1,4 +1,4 @@
-//! Decides whether a server executes a request, lets it wait for a handoff, forwards it or refuses it.
+//! How [`Sharding`] decides whether a server executes a request, lets it wait for a handoff, forwards it or refuses it.
 //!
 //! A client may send several *copies* of a request, each with the epoch of the shard map that it used. Only the server
 //! that has executed a request recognizes its retries, so two servers must never both execute a copy. Therefore a
@@ -62,19 +62,7 @@ impl Sharding {
                 ShardAdmission::Wait
             }
             Ownership::Elsewhere if !self.may_forward(request, source) => {
-                cx.mark(WRONG_SHARD, u64::from(request.id.sequence));
-                let epoch = self.refused_until(request);
-                let hint = self.newest_map().view().clone();
-                // Wait for the disk: after a crash, this server must not be back in a view in which it would execute
-                // the request.
-                cx.durably().send_common(
-                    from,
-                    Message::WrongShard {
-                        id: request.id,
-                        epoch,
-                        hint,
-                    },
-                );
+                self.refuse(from, request, cx);
                 ShardAdmission::Done
             }
             Ownership::Elsewhere => {
@@ -82,6 +70,19 @@ impl Sharding {
                 self.forward(from, request, is_durable, cx)
             }
         }
+    }
+
+    /// Refuses a request, and sends the newest known shard map along so that the sender can find the owner.
+    fn refuse(&self, from: NodeId, request: &Request, cx: &mut Cx<'_>) {
+        cx.mark(WRONG_SHARD, u64::from(request.id.sequence));
+        let refusal = Message::WrongShard {
+            id: request.id,
+            epoch: self.refused_until(request),
+            hint: self.newest_map().view().clone(),
+        };
+        // Wait for the disk: after a crash, this server must not be back in a view in which it would execute the
+        // request.
+        cx.durably().send_common(from, refusal);
     }
 
     /// Whether this server forwards a request that isn't for its own keys. Otherwise it refuses the request.
@@ -119,7 +120,8 @@ impl Sharding {
         self.request_ownership(request, source) == Ownership::Incoming
     }
 
-    /// Handles a refusal from a server to which a request was forwarded. Returns the request if the refusal is final.
+    /// Handles a refusal from a server to which a request was forwarded. If that server will never execute the request,
+    /// returns it so that it can be routed again.
     pub(super) fn on_wrong_shard(
         &mut self,
         from: NodeId,
@@ -129,7 +131,7 @@ impl Sharding {
         host: &mut HostState<'_>,
         cx: &mut Cx<'_>,
     ) -> Option<Forwarded> {
-        host.is_changed |= self.learn_views(core::slice::from_ref(hint));
+        host.needs_checkpoint |= self.learn_views(core::slice::from_ref(hint));
         self.ask_if_newer(from, hint.epoch, cx);
 
         let forwarded = self.find_forwarded(id)?;
@@ -151,6 +153,7 @@ impl Sharding {
 
     /// Returns where a request belongs, considering all its keys and its epoch.
     fn request_ownership(&self, request: &Request, source: RequestSource) -> Ownership {
+        // Fencing is the safety rule that a server only serves the keys that it owns.
         if !self.options.fencing {
             return Ownership::Here;
         }
@@ -161,6 +164,7 @@ impl Sharding {
             // doesn't matter.
             self.find_forwarded(request.id).is_none()
         } else {
+            // If a key has had another owner since the request's epoch, that server may have executed a copy.
             request.epoch >= self.epoch() || keys.iter().all(|key| self.has_owned_since(key, request.epoch))
         };
         let has_shard = self.map.view().shard_of(self.me).is_some();
@@ -171,7 +175,7 @@ impl Sharding {
 
         let waits = if matches!(request.op, KVSOperation::GetAll) {
             !self.waiting_for.is_empty()
-        } else if self.merges && request.op.is_write() {
+        } else if self.can_merge && request.op.is_write() {
             // Values that can be merged may be written before the handoff arrives. They are merged with it later.
             false
         } else {
@@ -184,7 +188,7 @@ impl Sharding {
     /// older requests are refused.
     fn has_owned_since(&self, key: &Key, since: u32) -> bool {
         let mut between = self
-            .known
+            .known_maps
             .iter()
             .filter(|map| (since..self.epoch()).contains(&map.view().epoch));
         between.all(|map| map.owns(self.me, key))

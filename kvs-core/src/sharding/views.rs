@@ -3,6 +3,8 @@
 //! An administrator announces views, and a server that has missed some asks its peers for them. Knowing a view is not
 //! the same as being in it: a server enters the views one at a time, each after the handoffs of keys in the previous
 //! view are done.
+//!
+//! This file adds these steps to [`Sharding`]. The [handoffs](super::handoff) themselves have their own module.
 
 use alloc::sync::Arc;
 
@@ -28,7 +30,7 @@ impl Sharding {
     ) {
         let has_learned = self.learn_views(views);
         if has_learned {
-            host.is_changed = true;
+            host.needs_checkpoint = true;
         } else if let Some(last) = views.last() {
             self.ask_if_newer(from, last.epoch, cx);
         }
@@ -37,7 +39,7 @@ impl Sharding {
     /// Replies with all known views after `epoch`.
     pub(super) fn on_view_request(&self, from: NodeId, epoch: u32, cx: &mut Cx<'_>) {
         let views = self
-            .known
+            .known_maps
             .iter()
             .map(|map| map.view())
             .filter(|view| view.epoch > epoch)
@@ -58,24 +60,24 @@ impl Sharding {
 
     /// Adds the views that follow the newest known one. Returns true if there were any.
     pub(super) fn learn_views(&mut self, views: &[Arc<ShardView>]) -> bool {
-        let count = self.known.len();
+        let count = self.known_maps.len();
         for view in views {
             if view.epoch == self.newest_map().view().epoch + 1 {
-                self.known.push(self.map.with_view(view.clone()).into());
+                self.known_maps.push(self.map.with_view(view.clone()).into());
             }
         }
-        self.known.len() > count
+        self.known_maps.len() > count
     }
 
     /// Enters the following views one by one, until the current view has unfinished handoffs.
-    pub(super) fn advance(&mut self, host: &mut HostState<'_>, cx: &mut Cx<'_>) {
+    pub(super) fn enter_next_views(&mut self, host: &mut HostState<'_>, cx: &mut Cx<'_>) {
         while let Some(next) = self.map_of(self.epoch() + 1).cloned()
             && self.is_settled()
         {
             cx.mark(INSTALLED, u64::from(next.view().epoch));
             self.enter(next, host);
             self.limit_gossip(host);
-            host.is_changed = true;
+            host.needs_checkpoint = true;
             // Don't ask for handoffs yet: the old owners send them by themselves.
             self.send_handoffs(MissingHandoffs::Await, host, cx);
         }
@@ -86,6 +88,8 @@ impl Sharding {
         let before = core::mem::replace(&mut self.map, next);
         self.waiting_for = self.sources();
 
+        // Each server that takes over a part of this server's old shard waits for a handoff, even if that turns out to
+        // hold no keys. The count of attempts to send it starts at 0.
         self.unacknowledged.clear();
         if let Some(old_shard) = before.view().shard_of(self.me) {
             for node in self.map.view().nodes() {
@@ -145,7 +149,7 @@ impl Sharding {
         if self.previous_map().is_some_and(|before| before.view().epoch <= until) {
             self.waiting_for.remove(shard);
         }
-        host.is_changed = true;
+        host.needs_checkpoint = true;
     }
 }
 

@@ -26,11 +26,11 @@ pub struct Group {
     name: ShardName,
     map: Arc<ShardMap>,
     /// The previous shard map, which says where incoming keys come from.
-    before: Arc<ShardMap>,
+    previous_map: Arc<ShardMap>,
     /// The groups that have not handed over their keys yet.
     pub(super) waiting_for: SortedSet<ShardName>,
     /// The groups that may not have received their keys from this one yet.
-    pub(super) leaving: SortedSet<ShardName>,
+    pub(super) receivers: SortedSet<ShardName>,
 }
 
 /// A snapshot of a [`Group`].
@@ -50,10 +50,10 @@ impl Group {
             rules,
             servers,
             name,
-            before: map.clone(),
+            previous_map: map.clone(),
             map,
             waiting_for: SortedSet::new(),
-            leaving: SortedSet::new(),
+            receivers: SortedSet::new(),
         }
     }
 
@@ -69,7 +69,11 @@ impl Group {
 
     /// Returns the servers that keep a shard now, or kept it in the previous shard map.
     pub fn servers_of(&self, shard: &ShardName) -> &[NodeId] {
-        let shard = self.map.view().shard(shard).or_else(|| self.before.view().shard(shard));
+        let shard = self
+            .map
+            .view()
+            .shard(shard)
+            .or_else(|| self.previous_map.view().shard(shard));
         shard.map_or(&[], |shard| &shard.nodes)
     }
 
@@ -89,12 +93,12 @@ impl Group {
 
     /// Returns the groups that may not have received their keys from this one yet.
     pub fn leaving(&self) -> &SortedSet<ShardName> {
-        &self.leaving
+        &self.receivers
     }
 
     /// Whether all keys have moved. Only then can the group enter the next shard map.
     pub fn is_settled(&self) -> bool {
-        self.waiting_for.is_empty() && self.leaving.is_empty()
+        self.waiting_for.is_empty() && self.receivers.is_empty()
     }
 
     /// Whether the group owns a key, even if it has not received it yet.
@@ -105,14 +109,14 @@ impl Group {
     /// Whether the group answers requests for a key now.
     pub(crate) fn serves(&self, key: &Key) -> bool {
         let owner = &self.map.shard_of(key).name;
-        let previous_owner = &self.before.shard_of(key).name;
+        let previous_owner = &self.previous_map.shard_of(key).name;
         if *owner == self.name {
             return !self.waiting_for.contains(previous_owner);
         }
 
         // Without fencing, the previous owner keeps serving a key until it has been handed over. This is unsafe on
         // purpose: it shows how writes get lost during a move.
-        !self.rules.fencing && *previous_owner == self.name && self.leaving.contains(owner)
+        !self.rules.fencing && *previous_owner == self.name && self.receivers.contains(owner)
     }
 
     /// Whether the group currently serves all keys of an operation.
@@ -126,14 +130,14 @@ impl Group {
     /// Switches to the next shard map, and works out which groups it must exchange keys with.
     pub(super) fn enter(&mut self, view: Arc<ShardView>) {
         let next = Arc::new(self.map.with_view(view));
-        self.before = core::mem::replace(&mut self.map, next);
+        self.previous_map = core::mem::replace(&mut self.map, next);
 
         let view = self.map.view();
         self.waiting_for = view
             .shard(&self.name)
             .map(|shard| self.sources_of(shard))
             .unwrap_or_default();
-        self.leaving = view
+        self.receivers = view
             .shards
             .iter()
             .filter(|shard| shard.name != self.name && self.sources_of(shard).contains(&self.name))
@@ -143,25 +147,19 @@ impl Group {
 
     /// Returns the shards of the previous map from which `shard` receives keys.
     fn sources_of(&self, shard: &Shard) -> SortedSet<ShardName> {
+        // All servers of a shard own the same keys, so the first can stand for them all.
         match shard.nodes.first() {
-            Some(node) => self.map.handoff_sources(&self.before, *node),
+            Some(node) => self.map.handoff_sources(&self.previous_map, *node),
             None => SortedSet::new(),
         }
     }
 
     pub(super) fn snapshot(&self) -> GroupSnapshot {
-        let Self {
-            map,
-            before,
-            waiting_for,
-            leaving,
-            ..
-        } = self.clone();
         GroupSnapshot {
-            view: map.view().clone(),
-            before: before.view().clone(),
-            waiting_for,
-            leaving,
+            view: self.map.view().clone(),
+            before: self.previous_map.view().clone(),
+            waiting_for: self.waiting_for.clone(),
+            leaving: self.receivers.clone(),
         }
     }
 
@@ -172,9 +170,9 @@ impl Group {
             waiting_for,
             leaving,
         } = snapshot.clone();
-        self.before = self.map.with_view(before).into();
+        self.previous_map = self.map.with_view(before).into();
         self.map = self.map.with_view(view).into();
         self.waiting_for = waiting_for;
-        self.leaving = leaving;
+        self.receivers = leaving;
     }
 }

@@ -75,13 +75,8 @@ impl LatticeKVSCore {
     pub(super) fn write(&mut self, op: &KVSOperation, replica: Replica<'_>) -> Result<bool, KVStoreError> {
         let key = self.key_of(op).ok_or(KVStoreError::Unsupported)?;
         let old = self.get(&key).unwrap_or(&self.initial);
-        let new = old.updated(
-            op,
-            Replica {
-                clocks: self.clocks,
-                ..replica
-            },
-        )?;
+        let clocks = self.clocks;
+        let new = old.updated(op, Replica { clocks, ..replica })?;
         self.observe(&new);
         Ok(self.merge(&key, &new))
     }
@@ -125,7 +120,8 @@ impl LatticeKVSCore {
         self.clocks.latest = self.clocks.latest.max(to);
     }
 
-    /// Returns the timestamp that clients carry to the next replica. It is zero if timestamps come from wall clocks.
+    /// Returns the timestamp to put into a response. The client sends it with later requests, so that its writes get
+    /// later timestamps at any replica. It is zero if timestamps come from wall clocks.
     pub fn client_timestamp(&self) -> HybridTimestamp {
         match self.timestamps {
             Timestamps::Hybrid => self.clocks.latest,

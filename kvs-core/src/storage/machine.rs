@@ -60,6 +60,7 @@ impl Machine {
 
     /// Looks up a request in the client table. Always [`RequestStatus::New`] without deduplication.
     pub fn request_status(&self, request: &Request) -> RequestStatus {
+        // The steps that move keys between shards aren't in the client table. The group's state shows which are done.
         if let KVSOperation::Move(step) = &request.op {
             let is_done = self.has_executed(step);
             return if is_done {
@@ -122,7 +123,8 @@ impl Machine {
         self.state.to_mut().next_slot(logged, local);
     }
 
-    /// Whether a request must go through the log in any read mode: a write, or a read of a value that has expired.
+    /// Whether a request must go through the log, even if the server may answer reads locally. That holds for writes,
+    /// and for reads of a value that is due to expire, because expiry changes the replicated state.
     pub fn needs_slot(&self, request: &Request) -> bool {
         request.op.is_write() || self.state.must_log(&request.op, request.called)
     }
@@ -170,10 +172,11 @@ impl Machine {
     /// different type of state machine.
     #[must_use]
     pub fn install(&mut self, snapshot: &MachineSnapshot) -> bool {
-        if let Some(state) = &snapshot.state
-            && self.state.to_mut().load(state).is_none()
-        {
-            return false;
+        if let Some(state) = &snapshot.state {
+            let is_loaded = self.state.to_mut().load(state).is_some();
+            if !is_loaded {
+                return false;
+            }
         }
         if let Some(group) = &mut self.group
             && let Some(snapshot) = &snapshot.group
@@ -243,6 +246,7 @@ impl MachineSnapshot {
     /// Whether the written key has the written value in this snapshot. Returns false if the values were deserialized,
     /// because there is no `origin` to look at then.
     pub fn carries(&self, write: &Write) -> bool {
+        // An empty snapshot has no keys, so it only agrees with a deletion.
         if self.state.is_none() {
             return write.value.is_none();
         }

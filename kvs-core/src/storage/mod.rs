@@ -24,5 +24,5 @@ pub use lattice_core::LatticeKVSCore;
 pub use machine::{Machine, MachineSnapshot};
 pub use sessions::{RequestStatus, Sessions};
 
-/// The name of [`KeyValue`](kvs_process::model::KeyValue) in the original KVS Zoo.
+/// A plain map from keys to values. The original KVS Zoo has this name for [`KeyValue`](kvs_process::model::KeyValue).
 pub type KVSCore = kvs_process::model::KeyValue;

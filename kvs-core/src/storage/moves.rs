@@ -1,4 +1,5 @@
-//! The steps by which keys move between groups of replicas.
+//! The steps by which keys move between [groups](super::Group) of replicas, and how a [`Machine`] builds and executes
+//! them.
 //!
 //! Each step is a command in the log of a group, so all its replicas execute the step at the same point:
 //!
@@ -70,8 +71,9 @@ impl Machine {
         let pending_shards = match step.step {
             MoveStep::Enter => return step.epoch <= group.epoch(),
             MoveStep::Install => &group.waiting_for,
-            MoveStep::Forget => &group.leaving,
+            MoveStep::Forget => &group.receivers,
         };
+        // The content of both steps begins with the name of the other shard.
         let is_pending = || decode_content::<ShardName>(step).is_some_and(|other| pending_shards.contains(&other));
         step.epoch < group.epoch() || (step.epoch == group.epoch() && !is_pending())
     }
@@ -105,7 +107,7 @@ impl Machine {
             }
             MoveStep::Forget => {
                 let receiver: ShardName = decode_content(step)?;
-                group.leaving.remove(&receiver);
+                group.receivers.remove(&receiver);
                 self.state
                     .to_mut()
                     .retain(&|key| group.map().shard_of(key).name != receiver);

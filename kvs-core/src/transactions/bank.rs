@@ -100,9 +100,10 @@ impl Bank {
         let Some(transfer) = &mut self.transfer else { return };
         let balance = match outcome {
             Outcome::Ok(response) => match response.values() {
+                // An account that was never written has its initial balance.
                 Some([]) => Some(Traffic::FIRST_BALANCE),
                 Some([value, ..]) => value.as_str().parse().ok(),
-                // The operation was not a read, but a `Begin`, for example.
+                // Only reads return balances. The transfer's `Begin` ends up here.
                 None => return,
             },
             _ => None,

@@ -2,14 +2,17 @@
 //!
 //! The [`Coordinator`] makes all decisions of the protocol. This module carries them out: it sends the coordinator's
 //! requests, feeds responses and timeouts back to it, and reports outcomes to the user.
+//!
+//! One [`Call`] of the user, such as a commit, can take several requests. Only one request is pending at a time, and
+//! further calls wait in the queue of the [`Connection`].
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use kvs_process::client::{ClientLibrary, ClientNode, ClientTimer, Connection};
 use kvs_process::message::{Call, Traffic};
-use kvs_process::model::transaction::{TransactionOp, TransactionReply};
-use kvs_process::model::{KVSOperation, KVSResponse, Request, Response};
+use kvs_process::model::transaction::TransactionOp;
+use kvs_process::model::{KVSOperation, Request, Response};
 use kvs_process::process::{Context, NodeId};
 use kvs_process::time::Span;
 use serde::Serialize;
@@ -23,9 +26,11 @@ const LOCK_POLL_MIN_MS: u64 = 50;
 /// The upper bound of the random time that is added to each such pause.
 const LOCK_POLL_JITTER_MS: u32 = 100;
 
+/// Connects a [`Coordinator`] to the user and to the network.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub(super) struct TransactionClient {
     coordinator: Coordinator,
+    /// Expands the transfers of the [`bank`] workload into reads and writes. Other calls pass through unchanged.
     bank: Bank,
 }
 
@@ -37,57 +42,97 @@ impl TransactionClient {
         }
     }
 
-    /// Carries out the coordinator's actions, beginning with `next`, until a request is in flight or the user's queue
-    /// is empty. `call` is the user's most recent call.
-    fn drive(
+    /// Continues `call` with `action`. If the call needs no more requests, moves on to the queued calls.
+    fn resume(
         &mut self,
-        mut next: NextAction,
-        mut call: Arc<Call>,
+        action: NextAction,
+        call: Arc<Call>,
         connection: &mut Connection,
         cx: &mut Context<'_, ClientNode>,
     ) {
+        match self.run_until_request(action, connection, cx) {
+            Some(op) => self.send_request(op, call, connection, cx),
+            None => self.start(connection, cx),
+        }
+    }
+
+    /// Carries out `action` and those that follow it, as long as they need no server. Returns the request to send next,
+    /// or None once the coordinator is idle.
+    fn run_until_request(
+        &mut self,
+        mut action: NextAction,
+        connection: &mut Connection,
+        cx: &mut Context<'_, ClientNode>,
+    ) -> Option<TransactionOp> {
         loop {
-            next = match next {
-                NextAction::Send(op @ TransactionOp::Timestamp) if self.coordinator.has_own_timestamps() => {
-                    let timestamp = TransactionReply::Timestamp(cx.wall_clock().as_us());
-                    self.coordinator
-                        .on_response(&op, &KVSResponse::Transaction(timestamp), cx.now())
+            action = match action {
+                NextAction::Send(TransactionOp::Timestamp) if self.coordinator.uses_local_clock() => {
+                    self.coordinator.on_timestamp(cx.wall_clock().as_us(), cx.now())
                 }
-                NextAction::Send(op) => {
-                    let server = if op.key().is_some() {
-                        call.to
-                    } else {
-                        Some(self.coordinator.timestamp_server())
-                    };
-                    let request = connection.new_request(KVSOperation::Transaction(op), cx);
-                    connection.send(request, server, call, self, cx);
-                    return;
-                }
+                NextAction::Send(op) => return Some(op),
                 NextAction::Report(id, outcome) => {
-                    let next = self.coordinator.next_action(cx.now());
                     self.bank.continue_transfer(&outcome, connection.waiting_calls_mut());
                     connection.report(id, outcome, cx);
-                    next
-                }
-                NextAction::Idle => {
-                    let refuses_begin = self.coordinator.refuses_begin();
-                    let Some(next_call) = self.bank.next_call(connection.waiting_calls_mut(), refuses_begin) else {
-                        return;
-                    };
-                    call = next_call;
-                    let request = connection.announce(call.op.clone(), cx);
-                    self.coordinator.start_operation(request.id, request.op.clone());
                     self.coordinator.next_action(cx.now())
                 }
+                NextAction::Idle => return None,
             };
+        }
+    }
+
+    /// Sends one of the requests that `call` needs.
+    fn send_request(
+        &mut self,
+        op: TransactionOp,
+        call: Arc<Call>,
+        connection: &mut Connection,
+        cx: &mut Context<'_, ClientNode>,
+    ) {
+        let server = match op.key() {
+            // Unless the user has named a server, this is None, and the router picks one.
+            Some(_) => call.to,
+            None => Some(self.coordinator.timestamp_server()),
+        };
+        let request = connection.new_request(KVSOperation::Transaction(op), cx);
+        connection.send(request, server, call, self, cx);
+    }
+
+    /// Ends a [`pause_for_lock`], and asks again whether the lock's transaction has finished.
+    fn poll_lock(&mut self, connection: &mut Connection, cx: &mut Context<'_, ClientNode>) {
+        let action = self.coordinator.next_action(cx.now());
+        if let Some(pending) = connection.take_pending(cx) {
+            self.resume(action, pending.call, connection, cx);
+        }
+    }
+
+    /// Sends the unanswered request again, or tells the coordinator that its retries are used up.
+    fn retry_or_give_up(&mut self, connection: &mut Connection, cx: &mut Context<'_, ClientNode>) {
+        let abandoned = connection.retry(self, cx);
+        if let Some(abandoned) = abandoned
+            && let KVSOperation::Transaction(sent) = &abandoned.request.op
+        {
+            let action = self.coordinator.on_give_up(sent, cx.now());
+            self.resume(action, abandoned.call, connection, cx);
         }
     }
 }
 
 impl ClientLibrary for TransactionClient {
+    /// Runs queued calls until one of them needs a server. Some don't: a put in a transaction is only buffered.
     fn start(&mut self, connection: &mut Connection, cx: &mut Context<'_, ClientNode>) {
-        if let Some(call) = connection.waiting_calls_mut().front().cloned() {
-            self.drive(NextAction::Idle, call, connection, cx);
+        loop {
+            let refuses_begin = self.coordinator.refuses_begin();
+            let Some(call) = self.bank.next_call(connection.waiting_calls_mut(), refuses_begin) else {
+                return;
+            };
+            let announced = connection.announce(call.op.clone(), cx);
+            self.coordinator.start_operation(announced.id, announced.op.clone());
+
+            let action = self.coordinator.next_action(cx.now());
+            if let Some(op) = self.run_until_request(action, connection, cx) {
+                self.send_request(op, call, connection, cx);
+                return;
+            }
         }
     }
 
@@ -98,7 +143,8 @@ impl ClientLibrary for TransactionClient {
         connection: &mut Connection,
         cx: &mut Context<'_, ClientNode>,
     ) {
-        if !connection.accept(from, response) {
+        let is_awaited = connection.accept(from, response);
+        if !is_awaited {
             return;
         }
         let Some(pending) = connection.pending_for(response.id) else {
@@ -108,27 +154,20 @@ impl ClientLibrary for TransactionClient {
             return;
         };
 
-        let next = self.coordinator.on_response(sent, &response.result, cx.now());
-        if self.coordinator.is_waiting() {
-            // Another transaction has the lock. Check again after a pause.
-            let pause = Span::from_ms(LOCK_POLL_MIN_MS + u64::from(cx.random_below(LOCK_POLL_JITTER_MS)));
-            cx.set_timer(ClientTimer::Retry, pause);
-        } else if let Some(pending) = connection.take_pending(cx) {
-            self.drive(next, pending.call, connection, cx);
+        let Some(action) = self.coordinator.on_response(sent, &response.result, cx.now()) else {
+            pause_for_lock(cx);
+            return;
+        };
+        if let Some(pending) = connection.take_pending(cx) {
+            self.resume(action, pending.call, connection, cx);
         }
     }
 
     fn on_timeout(&mut self, connection: &mut Connection, cx: &mut Context<'_, ClientNode>) {
-        if self.coordinator.is_waiting() {
-            let next = self.coordinator.next_action(cx.now());
-            if let Some(pending) = connection.take_pending(cx) {
-                self.drive(next, pending.call, connection, cx);
-            }
-        } else if let Some(pending) = connection.retry(self, cx)
-            && let KVSOperation::Transaction(sent) = &pending.request.op
-        {
-            let next = self.coordinator.on_give_up(sent, cx.now());
-            self.drive(next, pending.call, connection, cx);
+        if self.coordinator.is_waiting_for_lock() {
+            self.poll_lock(connection, cx);
+        } else {
+            self.retry_or_give_up(connection, cx);
         }
     }
 
@@ -138,6 +177,7 @@ impl ClientLibrary for TransactionClient {
         _connection: &mut Connection,
         cx: &mut Context<'_, ClientNode>,
     ) -> Vec<KVSOperation> {
+        // Random operations would become part of the transaction that is still open.
         if self.coordinator.has_begun() {
             Vec::new()
         } else {
@@ -157,6 +197,7 @@ impl ClientLibrary for TransactionClient {
 
     fn calls_of_traffic(&self, announced: &[Arc<Request>], connection: &Connection) -> Vec<Call> {
         let call = |op| Call { op, to: None };
+        // The writes of a transfer depend on what it reads, so it can only be repeated as a whole.
         if let Some(transfer) = self.bank.transfer() {
             return vec![call(transfer)];
         }
@@ -171,4 +212,13 @@ impl ClientLibrary for TransactionClient {
     fn is_in_transaction(&self) -> bool {
         self.coordinator.has_begun()
     }
+}
+
+/// Waits a moment before the client checks on another transaction's lock again.
+///
+/// The reply "still running" is treated much like no reply: the request stays pending, which keeps the user's next call
+/// from starting, and its retry timer is reset to the length of the pause.
+fn pause_for_lock(cx: &mut Context<'_, ClientNode>) {
+    let pause = Span::from_ms(LOCK_POLL_MIN_MS + u64::from(cx.random_below(LOCK_POLL_JITTER_MS)));
+    cx.set_timer(ClientTimer::Retry, pause);
 }

@@ -43,28 +43,32 @@ pub(super) struct Coordinator {
     op: Option<(RequestId, KVSOperation)>,
     /// The transaction in progress.
     open: Option<OpenTransaction>,
-    /// The most recent lock of another transaction that has blocked this client.
-    met: Option<BlockingLock>,
+    /// The most recent lock of another transaction that has blocked this client. It is kept after the operation ends,
+    /// so that the lock timeout doesn't start over if the client runs into the same lock again.
+    blocker: Option<BlockingLock>,
     /// The commits or rollbacks that are still to be sent after the user has been told a transaction's outcome.
-    rest: VecDeque<ShardCommand>,
+    cleanup: VecDeque<ShardCommand>,
 }
 
+/// A transaction that is neither committed nor rolled back yet.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 struct OpenTransaction {
     /// Whether this is an implicit transaction around a single operation, for which the user has not called `Begin`.
-    is_single: bool,
+    is_implicit: bool,
     /// Whether the user has called `Begin` inside this transaction. That is refused, because it would drop the writes.
     #[serde(skip)]
-    is_begun_again: bool,
+    has_nested_begin: bool,
+    /// The timestamp that identifies the transaction to the shards. None until it has been fetched.
     start: Option<Timestamp>,
     reads: SortedSet<Key>,
     writes: SortedMap<Key, Mutation>,
-    /// The commit timestamp or, with [`Isolation::ReadCommitted`], the timestamp of the read in progress.
-    at: Option<Timestamp>,
+    /// The timestamp that was fetched for the operation in progress. A commit needs one, and with
+    /// [`Isolation::ReadCommitted`], so does each read.
+    op_timestamp: Option<Timestamp>,
     /// The keys to lock for the commit. The first is the primary key.
-    locks: Vec<(Key, Mutation)>,
-    /// How many of `locks` have been acquired.
-    locked: usize,
+    keys_to_lock: Vec<(Key, Mutation)>,
+    /// How many of `keys_to_lock` are locked so far.
+    locked_count: usize,
 }
 
 impl OpenTransaction {
@@ -73,16 +77,17 @@ impl OpenTransaction {
         self.start.is_some() || !self.writes.is_empty()
     }
 
-    /// Fills `locks` with the written keys and, for a serializable transaction, the keys that were only read.
+    /// Fills `keys_to_lock` with the written keys and, for a serializable transaction, the keys that were only read.
     fn plan_locks(&mut self, isolation: Isolation) {
-        self.locks = self
+        self.keys_to_lock = self
             .writes
             .iter()
             .map(|(key, change)| (key.clone(), change.clone()))
             .collect();
         if isolation == Isolation::Serializable {
             let only_read = self.reads.iter().filter(|key| !self.writes.contains_key(*key));
-            self.locks.extend(only_read.map(|key| (key.clone(), Mutation::None)));
+            self.keys_to_lock
+                .extend(only_read.map(|key| (key.clone(), Mutation::None)));
         }
     }
 }
@@ -94,15 +99,19 @@ struct BlockingLock {
     lock: Lock,
     /// When the client first ran into the lock. The lock timeout counts from here.
     since: Instant,
-    fate: LockOwner,
+    status: LockStatus,
 }
 
-/// What the client knows about the transaction that has a lock.
+/// How far the client has come in resolving a [`BlockingLock`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
-enum LockOwner {
+enum LockStatus {
+    /// The client must ask at the lock's primary key what became of the transaction.
     Unknown,
+    /// The transaction is still running, so the client pauses before it asks again.
     Running,
+    /// The transaction has committed at this timestamp, so the client commits the key on its behalf.
     Committed(Timestamp),
+    /// The transaction was rolled back, so the client rolls back the key on its behalf.
     RolledBack,
     /// The key is unlocked, or the client doesn't need it any more.
     Over,
@@ -115,8 +124,8 @@ impl Coordinator {
             timestamp_server,
             op: None,
             open: None,
-            met: None,
-            rest: VecDeque::new(),
+            blocker: None,
+            cleanup: VecDeque::new(),
         }
     }
 
@@ -124,7 +133,8 @@ impl Coordinator {
         self.timestamp_server
     }
 
-    pub(super) fn has_own_timestamps(&self) -> bool {
+    /// Whether timestamps come from the client's own clock instead of the timestamp server.
+    pub(super) fn uses_local_clock(&self) -> bool {
         self.options.source == TimestampSource::Clock
     }
 
@@ -134,7 +144,7 @@ impl Coordinator {
 
     /// Whether the user has begun a transaction, so that the next operations belong to it.
     pub(super) fn has_begun(&self) -> bool {
-        self.open.as_ref().is_some_and(|open| !open.is_single)
+        self.open.as_ref().is_some_and(|open| !open.is_implicit)
     }
 
     /// Whether a begin would be refused, because it would drop the transaction that is open.
@@ -143,22 +153,31 @@ impl Coordinator {
     }
 
     /// Whether the client waits for another transaction to end.
-    pub(super) fn is_waiting(&self) -> bool {
-        self.met.as_ref().is_some_and(|met| met.fate == LockOwner::Running)
+    pub(super) fn is_waiting_for_lock(&self) -> bool {
+        self.blocker
+            .as_ref()
+            .is_some_and(|blocker| blocker.status == LockStatus::Running)
+    }
+
+    /// Whether the client's requests are currently about another transaction's lock, instead of its own transaction.
+    fn is_resolving_lock(&self) -> bool {
+        self.blocker
+            .as_ref()
+            .is_some_and(|blocker| blocker.status != LockStatus::Over)
     }
 
     /// Accepts the user's next operation. Call [`next_action`](Self::next_action) afterward.
     pub(super) fn start_operation(&mut self, id: RequestId, op: KVSOperation) {
         match &op {
             KVSOperation::Transaction(TransactionOp::Begin) => match &mut self.open {
-                Some(open) if open.is_in_use() => open.is_begun_again = true,
+                Some(open) if open.is_in_use() => open.has_nested_begin = true,
                 // After a begin that got no timestamp, nothing is lost by beginning again.
                 _ => self.open = Some(OpenTransaction::default()),
             },
             KVSOperation::Transaction(_) => {}
             _ => {
                 self.open.get_or_insert_with(|| OpenTransaction {
-                    is_single: true,
+                    is_implicit: true,
                     ..OpenTransaction::default()
                 });
             }
@@ -170,8 +189,8 @@ impl Coordinator {
             } else if let KVSOperation::Delete(key) = &op {
                 open.writes.insert(key.clone(), Mutation::Delete);
             }
-            open.at = None;
-            if op == KVSOperation::Transaction(TransactionOp::Commit) || open.is_single {
+            open.op_timestamp = None;
+            if op == KVSOperation::Transaction(TransactionOp::Commit) || open.is_implicit {
                 open.plan_locks(self.options.isolation);
             }
         }
@@ -182,11 +201,15 @@ impl Coordinator {
     pub(super) fn next_action(&mut self, now: Instant) -> NextAction {
         let Some((_, op)) = &self.op else {
             return self
-                .rest
+                .cleanup
                 .pop_front()
                 .map_or(NextAction::Idle, |command| NextAction::Send(command.into()));
         };
-        if let Some(command) = self.met.as_mut().and_then(|met| met.next_command(now, self.options)) {
+        let lock_command = self
+            .blocker
+            .as_mut()
+            .and_then(|blocker| blocker.advance(now, self.options));
+        if let Some(command) = lock_command {
             return NextAction::Send(command.into());
         }
         let Some(open) = &self.open else {
@@ -195,7 +218,7 @@ impl Coordinator {
 
         let ok = Outcome::Ok(KVSResponse::PutOk);
         match op {
-            KVSOperation::Transaction(TransactionOp::Begin) if open.is_begun_again => {
+            KVSOperation::Transaction(TransactionOp::Begin) if open.has_nested_begin => {
                 self.refuse(KVStoreError::TransactionOpen)
             }
             KVSOperation::Transaction(TransactionOp::Begin) if open.start.is_some() => self.end_operation(ok),
@@ -208,7 +231,7 @@ impl Coordinator {
                 self.end_operation(ok)
             }
             // Writes are buffered until the commit, and the transaction's own reads see the buffer.
-            KVSOperation::Put(..) | KVSOperation::Delete(_) if !open.is_single => self.end_operation(ok),
+            KVSOperation::Put(..) | KVSOperation::Delete(_) if !open.is_implicit => self.end_operation(ok),
             KVSOperation::Get(key) if open.writes.contains_key(key) => {
                 let values = match open.writes.get(key) {
                     Some(Mutation::Put(value)) => [value.clone()].into(),
@@ -234,133 +257,144 @@ impl Coordinator {
         };
 
         if let KVSOperation::Get(key) = op {
-            let needs_fresh_timestamp = self.options.isolation == Isolation::ReadCommitted && !open.is_single;
-            let read_at = if needs_fresh_timestamp { open.at } else { Some(start) };
+            let needs_fresh_timestamp = self.options.isolation == Isolation::ReadCommitted && !open.is_implicit;
+            let read_at = if needs_fresh_timestamp {
+                open.op_timestamp
+            } else {
+                Some(start)
+            };
             let Some(read_at) = read_at else {
                 return Some(TransactionOp::Timestamp);
             };
-            return Some(
-                ShardCommand {
-                    key: key.clone(),
-                    start: read_at,
-                    action: ShardAction::Read,
-                }
-                .into(),
-            );
+            return Some(shard_request(key, read_at, ShardAction::Read));
         }
 
         // Phase 1: lock the keys one by one.
-        let (primary, _) = open.locks.first()?;
-        if let Some((key, change)) = open.locks.get(open.locked) {
+        let (primary, _) = open.keys_to_lock.first()?;
+        if let Some((key, change)) = open.keys_to_lock.get(open.locked_count) {
             let action = ShardAction::Prewrite {
                 primary: primary.clone(),
                 change: change.clone(),
             };
-            return Some(
-                ShardCommand {
-                    key: key.clone(),
-                    start,
-                    action,
-                }
-                .into(),
-            );
+            return Some(shard_request(key, start, action));
         }
 
         // Phase 2: get the commit timestamp, and commit the first key.
-        let Some(at) = open.at else {
+        let Some(at) = open.op_timestamp else {
             return Some(TransactionOp::Timestamp);
         };
-        let (key, _) = &open.locks[self.first_to_commit(open)];
-        Some(
-            ShardCommand {
-                key: key.clone(),
-                start,
-                action: ShardAction::Commit { at },
-            }
-            .into(),
-        )
+        let (key, _) = &open.keys_to_lock[self.first_to_commit(open)];
+        Some(shard_request(key, start, ShardAction::Commit { at }))
     }
 
-    /// Returns the index of the key that is committed before the user gets the reply.
+    /// Returns the index of the key that is committed before the user gets the reply. That is the primary key, unless
+    /// this safety rule is switched off.
     fn first_to_commit(&self, open: &OpenTransaction) -> usize {
         if self.options.commits_primary_first {
             0
         } else {
-            open.locks.len() - 1
+            open.keys_to_lock.len() - 1
         }
     }
 
-    /// Handles the response to the request `sent`. If the client [is waiting](Self::is_waiting) afterward, the caller
-    /// should pause and then call [`next_action`](Self::next_action).
-    pub(super) fn on_response(&mut self, sent: &TransactionOp, result: &KVSResponse, now: Instant) -> NextAction {
-        if self.op.is_none() {
-            return self.next_action(now);
+    /// Handles the response to the request `sent`. Returns None if the client must wait for another transaction's lock.
+    /// The caller should then pause, and call [`next_action`](Self::next_action) afterward.
+    pub(super) fn on_response(
+        &mut self,
+        sent: &TransactionOp,
+        result: &KVSResponse,
+        now: Instant,
+    ) -> Option<NextAction> {
+        // Without an operation, this answers a `cleanup` command, whose result doesn't matter.
+        if self.op.is_none() || self.open.is_none() {
+            return Some(self.next_action(now));
         }
-        let Some(open) = &mut self.open else {
-            return self.next_action(now);
-        };
 
         match (result, sent) {
             (KVSResponse::Transaction(TransactionReply::Timestamp(timestamp)), _) => {
-                if open.start.is_none() {
-                    open.start = Some(*timestamp);
-                } else {
-                    open.at = Some(*timestamp);
-                }
-                self.next_action(now)
+                Some(self.on_timestamp(*timestamp, now))
             }
             (KVSResponse::Transaction(reply), TransactionOp::Command(command)) => {
-                self.on_shard_reply(command, reply, now)
+                if self.is_resolving_lock() {
+                    self.on_blocker_reply(command, reply, now)
+                } else {
+                    Some(self.on_own_reply(command, reply, now))
+                }
             }
             // Any other response, such as the value of a read, goes to the user.
             _ => {
-                if let Some(key) = sent.key() {
+                if let Some(open) = &mut self.open
+                    && let Some(key) = sent.key()
+                {
                     open.reads.insert(key.clone());
                 }
-                self.end_operation(Outcome::Ok(result.clone()))
+                Some(self.end_operation(Outcome::Ok(result.clone())))
             }
         }
     }
 
-    fn on_shard_reply(&mut self, command: &ShardCommand, reply: &TransactionReply, now: Instant) -> NextAction {
+    /// Accepts a requested timestamp. The first one that a transaction gets is its start timestamp.
+    pub(super) fn on_timestamp(&mut self, timestamp: Timestamp, now: Instant) -> NextAction {
+        if let Some(open) = &mut self.open {
+            if open.start.is_none() {
+                open.start = Some(timestamp);
+            } else {
+                open.op_timestamp = Some(timestamp);
+            }
+        }
+        self.next_action(now)
+    }
+
+    /// Handles a shard's reply about the transaction whose lock blocks this client. Returns None if the client must
+    /// wait for that transaction.
+    fn on_blocker_reply(
+        &mut self,
+        command: &ShardCommand,
+        reply: &TransactionReply,
+        now: Instant,
+    ) -> Option<NextAction> {
+        let holds_locks = self.open.as_ref().is_some_and(|open| open.locked_count > 0);
+        let status = match (reply, &command.action) {
+            // Waiting while holding locks could deadlock, so give up instead.
+            (TransactionReply::Running, _) if holds_locks => return Some(self.on_conflict(now)),
+            (TransactionReply::Running, _) => LockStatus::Running,
+            (TransactionReply::Committed(at), ShardAction::Decide { .. }) => LockStatus::Committed(*at),
+            (_, ShardAction::Decide { .. }) => LockStatus::RolledBack,
+            // The command was the commit or the rollback that has unlocked the key.
+            _ => LockStatus::Over,
+        };
+        if let Some(blocker) = &mut self.blocker {
+            blocker.status = status;
+        }
+        if self.is_waiting_for_lock() {
+            None
+        } else {
+            Some(self.next_action(now))
+        }
+    }
+
+    /// Handles a shard's reply about this client's own transaction.
+    fn on_own_reply(&mut self, command: &ShardCommand, reply: &TransactionReply, now: Instant) -> NextAction {
         let Some(open) = &mut self.open else {
             return self.next_action(now);
         };
-
-        // While the client is resolving a lock, replies are about the lock's transaction instead of its own.
-        if let Some(met) = self.met.as_mut().filter(|met| met.fate != LockOwner::Over) {
-            met.fate = match (reply, &command.action) {
-                // Waiting while holding locks could deadlock, so give up instead.
-                (TransactionReply::Running, _) if open.locked > 0 => return self.on_conflict(now),
-                (TransactionReply::Running, _) => LockOwner::Running,
-                (TransactionReply::Committed(at), ShardAction::Decide { .. }) => LockOwner::Committed(*at),
-                (_, ShardAction::Decide { .. }) => LockOwner::RolledBack,
-                _ => LockOwner::Over,
-            };
-            return if self.is_waiting() {
-                NextAction::Idle
-            } else {
-                self.next_action(now)
-            };
-        }
-
         match reply {
             TransactionReply::Locked(lock) => {
-                let known = self
-                    .met
+                let same_lock = self
+                    .blocker
                     .take()
-                    .filter(|met| met.key == command.key && met.lock == *lock);
-                let since = known.map_or(now, |met| met.since);
-                self.met = Some(BlockingLock {
+                    .filter(|blocker| blocker.key == command.key && blocker.lock == *lock);
+                let since = same_lock.map_or(now, |blocker| blocker.since);
+                self.blocker = Some(BlockingLock {
                     key: command.key.clone(),
                     lock: lock.clone(),
                     since,
-                    fate: LockOwner::Unknown,
+                    status: LockStatus::Unknown,
                 });
                 self.next_action(now)
             }
             TransactionReply::Prewritten => {
-                open.locked += 1;
+                open.locked_count += 1;
                 self.next_action(now)
             }
             TransactionReply::Committed(at) => {
@@ -372,13 +406,13 @@ impl Coordinator {
         }
     }
 
-    /// Handles a conflict with another transaction. A single operation is retried. An explicit transaction is rolled
-    /// back, because the user may have based its writes on values that are now stale.
+    /// Handles a conflict with another transaction. An implicit transaction starts over. An explicit transaction is
+    /// rolled back, because the user may have based its writes on values that are now stale.
     fn on_conflict(&mut self, now: Instant) -> NextAction {
-        if let Some(open) = self.open.as_mut().filter(|open| open.is_single) {
+        if let Some(open) = self.open.as_mut().filter(|open| open.is_implicit) {
             open.start = None;
-            open.at = None;
-            open.locked = 0;
+            open.op_timestamp = None;
+            open.locked_count = 0;
             return self.next_action(now);
         }
         self.end_transaction(&ShardAction::RollBack);
@@ -394,14 +428,14 @@ impl Coordinator {
             Some(self.first_to_commit(&open))
         };
         debug_assert!(
-            open.start.is_some() || open.locked == 0,
+            open.start.is_some() || open.locked_count == 0,
             "a lock has the start timestamp"
         );
         let Some(start) = open.start else { return };
 
-        for (index, (key, _)) in open.locks.iter().take(open.locked).enumerate() {
+        for (index, (key, _)) in open.keys_to_lock.iter().take(open.locked_count).enumerate() {
             if Some(index) != already_committed {
-                self.rest.push_back(ShardCommand {
+                self.cleanup.push_back(ShardCommand {
                     key: key.clone(),
                     start,
                     action: action.clone(),
@@ -414,21 +448,21 @@ impl Coordinator {
     /// that runs into them.
     pub(super) fn on_give_up(&mut self, sent: &TransactionOp, now: Instant) -> NextAction {
         let Some((_, op)) = &self.op else {
-            self.rest.clear();
+            self.cleanup.clear();
             return self.next_action(now);
         };
-        let is_about_lock = self.met.as_ref().is_some_and(|met| met.fate != LockOwner::Over);
         let is_commit =
             matches!(sent, TransactionOp::Command(command) if matches!(command.action, ShardAction::Commit { .. }));
         if op.is_write() {
             self.open = None;
         }
         // The transaction can only have taken effect if the unanswered request was its own commit.
-        self.end_operation(if is_commit && !is_about_lock {
+        let outcome = if is_commit && !self.is_resolving_lock() {
             Outcome::Maybe
         } else {
             Outcome::Unavailable
-        })
+        };
+        self.end_operation(outcome)
     }
 
     fn refuse(&mut self, error: KVStoreError) -> NextAction {
@@ -437,9 +471,9 @@ impl Coordinator {
 
     /// Ends the user's operation, and with it an implicit transaction.
     fn end_operation(&mut self, outcome: Outcome) -> NextAction {
-        self.open.take_if(|open| open.is_single);
-        if let Some(met) = &mut self.met {
-            met.fate = LockOwner::Over;
+        self.open.take_if(|open| open.is_implicit);
+        if let Some(blocker) = &mut self.blocker {
+            blocker.status = LockStatus::Over;
         }
         match self.op.take() {
             Some((id, _)) => NextAction::Report(id, outcome),
@@ -449,21 +483,18 @@ impl Coordinator {
 }
 
 impl BlockingLock {
-    /// Returns the next command that resolves the lock, or `None` if the lock no longer matters.
-    fn next_command(&mut self, now: Instant, options: TransactionOptions) -> Option<ShardCommand> {
+    /// Returns the next command that resolves the lock, or `None` if the lock no longer matters. Asking about a running
+    /// transaction again ends the pause, so the status goes back to [`LockStatus::Unknown`].
+    fn advance(&mut self, now: Instant, options: TransactionOptions) -> Option<ShardCommand> {
         let Lock { start, primary, .. } = &self.lock;
-        let (key, action) = match self.fate {
-            LockOwner::Over => return None,
-            LockOwner::Committed(at) => (&self.key, ShardAction::Commit { at }),
-            LockOwner::RolledBack => (&self.key, ShardAction::RollBack),
-            LockOwner::Unknown | LockOwner::Running => {
-                self.fate = LockOwner::Unknown;
-                (
-                    primary,
-                    ShardAction::Decide {
-                        has_expired: now.since(self.since) >= options.lock_timeout,
-                    },
-                )
+        let (key, action) = match self.status {
+            LockStatus::Over => return None,
+            LockStatus::Committed(at) => (&self.key, ShardAction::Commit { at }),
+            LockStatus::RolledBack => (&self.key, ShardAction::RollBack),
+            LockStatus::Unknown | LockStatus::Running => {
+                self.status = LockStatus::Unknown;
+                let has_expired = now.since(self.since) >= options.lock_timeout;
+                (primary, ShardAction::Decide { has_expired })
             }
         };
         Some(ShardCommand {
@@ -472,4 +503,9 @@ impl BlockingLock {
             action,
         })
     }
+}
+
+fn shard_request(key: &Key, start: Timestamp, action: ShardAction) -> TransactionOp {
+    let key = key.clone();
+    ShardCommand { key, start, action }.into()
 }

@@ -49,7 +49,7 @@ impl StateMachine for Records {
         }
     }
 
-    /// Returns a read. Only a client that runs the whole protocol can write.
+    /// Generates only reads, because a write takes a sequence of matching commands that a client must coordinate.
     fn random_command(random: &mut Random<'_>) -> KVSOperation {
         let read = ShardCommand {
             key: Key::abridged("k1"),
@@ -141,10 +141,21 @@ impl Records {
     fn execute(&mut self, command: &ShardCommand) -> KVSResponse {
         let options = self.options;
         let ShardCommand { key, start, action } = command;
-        if *action == ShardAction::Read {
-            return self.read(key, *start);
+        match action {
+            ShardAction::Read => self.read(key, *start),
+            ShardAction::Prewrite { primary, change } => {
+                self.update(key, |record| record.prewrite(*start, primary, change, options))
+            }
+            ShardAction::Commit { at } => self.update(key, |record| record.commit(*start, *at)),
+            ShardAction::Decide { has_expired } => {
+                self.update(key, |record| record.decide(*start, *has_expired, options))
+            }
+            ShardAction::RollBack => self.update(key, |record| record.roll_back(*start, options)),
         }
+    }
 
+    /// Applies `change` to the record of `key`, which is created if necessary.
+    fn update(&mut self, key: &Key, change: impl FnOnce(&mut KeyRecord) -> TransactionReply) -> KVSResponse {
         if self.keys.get(key).is_none() {
             self.keys.insert(key.clone(), KeyRecord::default());
         }
@@ -154,12 +165,7 @@ impl Records {
             return KVSResponse::nothing();
         };
 
-        KVSResponse::Transaction(match action {
-            ShardAction::Prewrite { primary, change } => record.prewrite(*start, primary, change, options),
-            ShardAction::Commit { at } => record.commit(*start, *at),
-            ShardAction::Decide { has_expired } => record.decide(*start, *has_expired, options),
-            ShardAction::Read | ShardAction::RollBack => record.roll_back(*start, options),
-        })
+        KVSResponse::Transaction(change(record))
     }
 }
 
@@ -198,8 +204,9 @@ impl KeyRecord {
     ) -> TransactionReply {
         let checks_conflicts = options.checks_conflicts && options.isolation != Isolation::ReadCommitted;
         let has_newer = checks_conflicts && self.writes.range(start..).next().is_some();
-        // A late copy of a command of a committed transaction must not lock the key again.
-        if has_newer || self.rollbacks.contains(&start) || self.commit_timestamp(start).is_some() {
+        // A delayed prewrite must not lock the key again for a transaction that has already ended.
+        let has_ended = || self.rollbacks.contains(&start) || self.commit_timestamp(start).is_some();
+        if has_newer || has_ended() {
             return TransactionReply::Conflict;
         }
         if let Some(lock) = self.lock.as_ref().filter(|lock| lock.start != start) {
@@ -232,6 +239,7 @@ impl KeyRecord {
                 }
                 TransactionReply::Committed(at)
             }
+            // The lock is gone, so the key was already committed or rolled back, possibly by another client.
             None => self
                 .commit_timestamp(start)
                 .map_or(TransactionReply::RolledBack, TransactionReply::Committed),

@@ -1,8 +1,8 @@
-//! The journal: what a server writes to its disk, and what it recovers from there.
+//! The journal: what a [`DirectServer`] writes to its disk, and what it recovers from there.
 //!
-//! The journal is a [`Checkpoint`] followed by [`Record`]s. A plain store logs each write operation, and executes it
-//! again during recovery. A lattice store, whose values also change by gossip, logs the new values instead. If the
-//! option `journal` is off, only the state of sharding is saved.
+//! The journal is a [`Checkpoint`] followed by [`Record`]s. A plain store ([`Entries::Core`]) logs each write
+//! operation, and executes it again during recovery. A lattice store ([`Entries::Lattice`]), whose values also change
+//! by gossip, logs the new values instead. If the option `journal` is off, only the state of sharding is saved.
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -53,6 +53,7 @@ pub(super) struct Checkpoint {
     core: KVSCore,
     /// The values of a lattice store.
     entries: SortedMap<Key, StoredCrdt>,
+    /// The expired tombstones of which this replica keeps a copy.
     dormant: Dormant,
     clock: HybridTimestamp,
     /// The last response to each client.
@@ -149,13 +150,8 @@ impl DirectServer {
     ) {
         match &self.entries {
             Entries::Core(_) => {
-                self.log(
-                    &Record::Write {
-                        id: request.id,
-                        op: request.op.clone(),
-                    },
-                    cx,
-                );
+                let op = request.op.clone();
+                self.log(&Record::Write { id: request.id, op }, cx);
             }
             Entries::Lattice(_) => self.log_changes(response, cx),
         }
@@ -170,24 +166,20 @@ impl DirectServer {
         let entries: Vec<_> = changed.map(|key| (key.clone(), store.get(&key).cloned())).collect();
         let clock = store.clock();
         if !entries.is_empty() || response.is_some() {
-            self.log(
-                &Record::Changed {
-                    entries,
-                    response: response.cloned(),
-                    clock,
-                },
-                cx,
-            );
+            let record = Record::Changed {
+                entries,
+                response: response.cloned(),
+                clock,
+            };
+            self.log(&record, cx);
         }
     }
 
     /// Appends a record, and writes a checkpoint if the journal has grown too long.
     pub(super) fn log(&mut self, record: &Record, cx: &mut Context<'_, Self>) {
         self.journal.append(cx.disk(), record);
-        if self
-            .journal
-            .is_checkpoint_due(self.options.limits.records(CHECKPOINT_AFTER_RECORDS), cx.disk())
-        {
+        let records_max = self.options.limits.records(CHECKPOINT_AFTER_RECORDS);
+        if self.journal.is_checkpoint_due(records_max, cx.disk()) {
             self.checkpoint(cx);
         }
     }
@@ -197,8 +189,9 @@ impl DirectServer {
         apply_records(Journal::<_, _>::peek(disk)).core
     }
 
-    /// Whether the server `me`, after recovering from `disk`, would have a dormant death certificate for `key`, or an
-    /// active one that it must later keep dormant. `store` is only used to decode the values.
+    /// Whether the server `me`, after recovering from `disk`, would still guard the deletion of `key`: it either has a
+    /// [`Dormant`] copy of the key's tombstone, or has the tombstone itself and is among the replicas that must keep
+    /// such a copy. `store` is only used to decode the values.
     pub(crate) fn replays_certificate(store: &LatticeKVSCore, disk: &Disk, key: &Key, me: NodeId) -> bool {
         let Checkpoint { entries, dormant, .. } = apply_records(Journal::<_, _>::peek(disk));
         let stored = entries.get(key).and_then(|stored| store.decoded(stored));
@@ -215,14 +208,8 @@ fn apply_records(recovered: Option<(Checkpoint, Vec<Record>)>) -> Checkpoint {
         match record {
             Record::Write { id, op } => {
                 let result = checkpoint.core.apply_command(&op);
-                checkpoint.served.remember(
-                    Response {
-                        id,
-                        result,
-                        seen: Seen::default(),
-                    }
-                    .into(),
-                );
+                let seen = Seen::default();
+                checkpoint.served.remember(Arc::new(Response { id, result, seen }));
             }
             Record::Changed {
                 entries,

@@ -57,7 +57,7 @@ pub struct DirectServer {
     snapshot: Option<Box<Entries>>,
     /// With [`ReplicatedInto::SecondStore`], a deliberate bug: the store that gossip updates, and that reads never use.
     second_store: Option<Box<LatticeKVSCore>>,
-    /// If values have dependencies: which of the stored versions readers get.
+    /// Hides writes from readers until their dependencies have arrived. None if the server doesn't check dependencies.
     #[serde(skip_serializing_if = "Option::is_none")]
     visibility: Option<Box<Visibility>>,
 }
@@ -88,7 +88,7 @@ impl From<sharding::Timer> for DirectTimer {
 impl Process for DirectServer {
     type Message = gossip::Message;
     type Timer = DirectTimer;
-    /// The server with its components, before it has read its disk.
+    /// The initial state of the server. Each boot starts from a copy of it, and then recovers from the disk.
     type Options = Self;
 
     fn boot(cx: &mut Context<'_, Self>) -> Self {
@@ -213,7 +213,8 @@ impl DirectServer {
         }
     }
 
-    /// Makes the server hold writes back until their dependencies are at its site. `empty` is an empty store.
+    /// Makes the server hold writes back until their dependencies have [arrived](visibility). `empty` becomes the store
+    /// of the versions that readers get.
     pub(super) fn with_dependency_checks(self, empty: LatticeKVSCore) -> Self {
         Self {
             visibility: Some(Visibility::new(empty).into()),
@@ -270,28 +271,35 @@ impl DirectServer {
 
     /// Passes an event to gossip, and then serves the parked requests whose updates have now arrived.
     fn step_gossip(&mut self, event: Event<gossip::Message, gossip::Timer>, cx: &mut Context<'_, Self>) {
-        if let Entries::Lattice(store) = &mut self.entries
-            && let Some(gossip) = &mut self.gossip
-        {
-            let dormant_before = self.options.journal.then(|| gossip.dormant().clone());
-
-            // Sync before gossiping. Otherwise a crash could undo a write that others have received, and the client's
-            // retry would become a second write, newer than any write made since.
-            let mut outgoing = cx.durably_if(self.options.syncs_first());
-            let brings_values = matches!(&event, Event::Receive { message, .. } if !message.items().is_empty());
-            if self.second_store.is_some() && brings_values {
-                outgoing.mark(KEPT_APART, 0);
-            }
-            let store = self.second_store.as_deref_mut().unwrap_or(store);
-            gossip.step(event, store, &mut outgoing.part());
-
-            // There is no journal record for dormant tombstones, so only a checkpoint can save them.
-            if dormant_before.is_some_and(|before| *gossip.dormant() != before) {
-                self.checkpoint(cx);
-            }
-        }
+        self.run_gossip(event, cx);
         self.check_new_versions(cx);
         self.serve_parked(cx);
+    }
+
+    /// Lets gossip handle an event, if this server has replicas to gossip with.
+    fn run_gossip(&mut self, event: Event<gossip::Message, gossip::Timer>, cx: &mut Context<'_, Self>) {
+        let Entries::Lattice(store) = &mut self.entries else {
+            return;
+        };
+        let Some(gossip) = &mut self.gossip else { return };
+        let dormant_before = self.options.journal.then(|| gossip.dormant().clone());
+
+        // Sync before gossiping. Otherwise a crash could undo a write that others have received, and the client's
+        // retry would become a second write, newer than any write made since.
+        let mut outgoing = cx.durably_if(self.options.syncs_first());
+
+        // With the deliberate bug of a second store, incoming values end up where no read looks for them.
+        let brings_values = matches!(&event, Event::Receive { message, .. } if !message.items().is_empty());
+        if self.second_store.is_some() && brings_values {
+            outgoing.mark(KEPT_APART, 0);
+        }
+        let store = self.second_store.as_deref_mut().unwrap_or(store);
+        gossip.step(event, store, &mut outgoing.part());
+
+        // There is no journal record for dormant tombstones, so only a checkpoint can save them.
+        if dormant_before.is_some_and(|before| *gossip.dormant() != before) {
+            self.checkpoint(cx);
+        }
     }
 
     /// Passes an event to sharding, and then serves the parked requests whose keys have now arrived.
@@ -299,7 +307,7 @@ impl DirectServer {
         let Some(sharding) = &mut self.sharding else { return };
         let mut host = HostState::new(&mut self.entries, self.gossip.as_mut());
         let refused = sharding.step(event, &mut host, &mut cx.part());
-        if host.is_changed {
+        if host.needs_checkpoint {
             self.show_new_versions(cx);
             self.checkpoint(cx);
         }

@@ -67,7 +67,7 @@ impl DirectServer {
             _ => {}
         }
 
-        let may_execute = self.check_shard(from, request, source, cx);
+        let may_execute = self.admit_to_shard(from, request, source, cx);
         if !may_execute {
             return;
         }
@@ -96,7 +96,7 @@ impl DirectServer {
 
     /// Returns true if sharding allows the server to execute a request now. Otherwise parks, refuses or forwards the
     /// request, or drops it if it is outdated.
-    fn check_shard(
+    fn admit_to_shard(
         &mut self,
         from: NodeId,
         request: &Arc<Request>,
@@ -122,14 +122,12 @@ impl DirectServer {
 
     fn park(&mut self, from: NodeId, request: &Arc<Request>, source: RequestSource) {
         let is_proxied = source == RequestSource::Proxy;
-        self.parked.insert(
-            request.id.client,
-            ParkedRequest {
-                from,
-                request: request.clone(),
-                is_proxied,
-            },
-        );
+        let parked = ParkedRequest {
+            from,
+            request: request.clone(),
+            is_proxied,
+        };
+        self.parked.insert(request.id.client, parked);
     }
 
     /// Serves the parked requests that no longer need to wait.
@@ -157,6 +155,8 @@ impl DirectServer {
         let entries = self.entries_for(request);
         match &request.op {
             KVSOperation::Get(key) => {
+                // A server may answer reads from a periodic snapshot. If that gives a stale answer, say so in the event
+                // log.
                 let response = self.snapshot.as_deref().unwrap_or(&entries).as_storage().read(key);
                 if self.snapshot.is_some() && response != self.entries.as_storage().read(key) {
                     cx.mark(READ_SNAPSHOT, u64::from(request.id.sequence));
@@ -173,24 +173,13 @@ impl DirectServer {
                     .map_or_else(KVSResponse::nothing, StoredCrdt::read_whole)
             }
             KVSOperation::MGet(keys) => entries.as_storage().read_several(keys),
-            KVSOperation::GetAll => {
-                // An unsharded store answers as a single shard named "all", in the first epoch.
-                let map = self.sharding.as_ref().map(|sharding| sharding.map());
-                let shard = map
-                    .and_then(|map| map.view().shard_of(cx.me()))
-                    .map_or("all", |shard| shard.name.as_str());
-                let epoch = map.map_or(1, |map| map.view().epoch);
-                KVSResponse::All {
-                    shard: shard.into(),
-                    epoch,
-                    items: entries.as_storage().all(),
-                }
-            }
+            KVSOperation::GetAll => self.read_all(&entries, cx.me()),
             _ => self.write(request, cx),
         }
     }
 
-    /// Returns the values that a request sees. Reads don't see versions that are held back, but writes do.
+    /// Returns the values that a request sees. Reads don't see versions that are [held back](super::visibility) for
+    /// their dependencies, but writes do.
     pub(super) fn entries_for(&self, request: &Request) -> Cow<'_, Entries> {
         match &self.visibility {
             Some(visibility) if !request.op.is_write() => {
@@ -200,13 +189,25 @@ impl DirectServer {
         }
     }
 
+    /// Reads all keys of this server's shard.
+    fn read_all(&self, entries: &Entries, me: NodeId) -> KVSResponse {
+        let view = self.sharding.as_ref().map(|sharding| sharding.map().view());
+        let shard = view.and_then(|view| view.shard_of(me));
+        // An unsharded store answers as a single shard named "all", in the first epoch.
+        KVSResponse::All {
+            shard: shard.map_or("all", |shard| shard.name.as_str()).into(),
+            epoch: view.map_or(1, |view| view.epoch),
+            items: entries.as_storage().all(),
+        }
+    }
+
     /// Reads the single object of a store without keys, such as a set or a counter.
     fn read_object(&self) -> KVSResponse {
-        let total = match self.snapshot.as_deref().unwrap_or(&self.entries) {
+        let values = match self.snapshot.as_deref().unwrap_or(&self.entries) {
             Entries::Lattice(store) => store.object_values(),
             Entries::Core(_) => None,
         };
-        match total {
+        match values {
             Some(values) => KVSResponse::GetResult {
                 values,
                 context: VectorClock::default(),
@@ -216,6 +217,7 @@ impl DirectServer {
     }
 
     fn write(&mut self, request: &Request, cx: &mut Context<'_, Self>) -> KVSResponse {
+        // If tombstones expire, a deletion names the few replicas that keep a copy of its tombstone for longer.
         let retained_by = match &request.op {
             KVSOperation::Delete(_) => self
                 .gossip
@@ -238,21 +240,27 @@ impl DirectServer {
         };
         let WriteOutcome { response, has_changed } = self.entries.write(&request.op, replica);
 
-        if has_changed
-            && let Entries::Lattice(store) = &self.entries
-            && let Some(gossip) = &mut self.gossip
-            && let Some(key) = store.key_of(&request.op)
-        {
-            // Gossip reads from the second store if there is one, so that store needs local writes, too.
-            if let Some(second) = &mut self.second_store
-                && let Some(stored) = store.get(&key)
-            {
-                second.merge(&key, stored);
-            }
-            gossip.on_local_change(me, &key, store, &mut cx.durably_if(self.options.syncs_first()).part());
+        if has_changed {
+            self.gossip_write(&request.op, me, cx);
         }
         self.check_new_versions(cx);
         response
+    }
+
+    /// Starts to spread a write that has changed the store, if this server has replicas to gossip with.
+    fn gossip_write(&mut self, op: &KVSOperation, me: ReplicaId, cx: &mut Context<'_, Self>) {
+        let Entries::Lattice(store) = &self.entries else { return };
+        let Some(gossip) = &mut self.gossip else { return };
+        let Some(key) = store.key_of(op) else { return };
+
+        // A deliberate bug gives gossip a second store of its own. Rumors are read from there, so it needs local
+        // writes, too.
+        if let Some(second) = &mut self.second_store
+            && let Some(stored) = store.get(&key)
+        {
+            second.merge(&key, stored);
+        }
+        gossip.on_local_change(me, &key, store, &mut cx.durably_if(self.options.syncs_first()).part());
     }
 
     /// Returns the ID under which this server numbers its writes. The ID changes after a crash, because the server may

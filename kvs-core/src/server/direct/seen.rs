@@ -1,9 +1,9 @@
-//! Session guarantees: a request waits until the server has everything that its client has already seen.
+//! Session guarantees: a request waits until the [`DirectServer`] has everything that its client has already seen.
 //!
 //! Each response says what it reveals in a [`Seen`], which the client merges and sends with its later requests. With
 //! causal delivery, that is a vector clock of updates, and all requests wait for them. In stores that track
 //! dependencies, it is a version for each key, and only reads wait. Thanks to [dependency checks](super::visibility),
-//! such a read normally waits for another site only if its client has changed sites.
+//! such a read normally waits for another site (data center) only if its client has changed sites.
 
 use alloc::sync::Arc;
 
@@ -50,7 +50,8 @@ impl DirectServer {
         self.has_dependencies(request, cx)
     }
 
-    /// Whether this server has the versions that a read must not miss.
+    /// Whether this server can answer a read with versions at least as new as those that its client has seen. Always
+    /// true for a write.
     fn has_dependencies(&self, request: &Request, cx: &mut Context<'_, Self>) -> bool {
         let Entries::Lattice(store) = &*self.entries_for(request) else {
             return true;
@@ -70,7 +71,8 @@ impl DirectServer {
             }
             _ => false,
         };
-        !cx.rule(ServerRule::WaitForCauses, is_behind)
+        let must_wait = cx.rule(ServerRule::WaitForCauses, is_behind);
+        !must_wait
     }
 
     /// Whether `store` lacks any of the `needed` versions. Keys of other shards are ignored.
@@ -111,6 +113,8 @@ impl DirectServer {
         let mut depend_on = |key: &Key, stored: &StoredCrdt| {
             let Some(version) = stored.version() else { return };
             let Some(causes) = stored.dependencies() else { return };
+            // A client that finds a key deleted has seen the deletion, and must not get the old value later. Switching
+            // the rule off drops this dependency.
             let reads_deletion = !op.is_write() && stored.values().is_empty();
             if reads_deletion && !cx.rule(ServerRule::NameDeletions, true) {
                 return;

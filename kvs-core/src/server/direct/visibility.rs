@@ -1,4 +1,4 @@
-//! Dependency checks: a replica shows a write only when its site has all versions that the write depends on.
+//! Dependency checks: a [`DirectServer`] shows a write only when its site has all versions that the write depends on.
 //!
 //! After Lloyd et al., *Don't Settle for Eventual: Scalable Causal Consistency for Wide-Area Storage with COPS*, SOSP
 //! 2011, section 4. A *site* has one replica of each shard. A replica stores and gossips each write at once, but *holds
@@ -45,7 +45,7 @@ pub(crate) struct Visibility {
     /// The last reply of each other server of the site.
     #[serde(skip)]
     inventories: SortedMap<NodeId, Arc<Inventory>>,
-    /// Whether the timer for the next check runs.
+    /// Whether the timer is set that asks the other servers of the site for their inventories again.
     is_checking: bool,
 }
 
@@ -76,11 +76,11 @@ impl Visibility {
     pub(super) fn shown_to(&self, seen: &Seen) -> LatticeKVSCore {
         let mut shown = self.visible.clone();
         for (key, stored) in &self.held {
-            if seen
+            let has_seen = seen
                 .versions
                 .as_ref()
-                .is_some_and(|seen| seen.0.get(key).copied() == stored.version())
-            {
+                .is_some_and(|versions| versions.0.get(key).copied() == stored.version());
+            if has_seen {
                 shown.merge(key, stored);
             }
         }
@@ -203,12 +203,8 @@ impl DirectServer {
             visibility.visible.merge(&key, &stored);
         }
 
-        for key in visibility
-            .as_storage()
-            .keys()
-            .iter()
-            .filter(|key| store.get(key).is_none())
-        {
+        let visible_keys = visibility.as_storage().keys();
+        for key in visible_keys.iter().filter(|key| store.get(key).is_none()) {
             visibility.visible.forget(key);
         }
         visibility.held.retain(|(key, _)| store.get(key).is_some());

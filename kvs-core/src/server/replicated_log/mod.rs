@@ -1,8 +1,8 @@
 //! The server of replicated logs: the servers agree on an order of requests, and execute them in this order.
 //!
-//! A retry is answered from the client table. All other requests go to the protocol ([`Agreement::submit`]). When a
-//! request is decided, the protocol executes it on the machine through a [`ReplicaContext`], and the server that the
-//! client contacted replies.
+//! A retry is answered from the *client table*, in which the [`Machine`] keeps its last response to each client. All
+//! other requests go to the protocol ([`Agreement::submit`]). When a request is decided, the protocol executes it on
+//! the machine through a [`ReplicaContext`], and the server that the client contacted replies.
 
 mod mover;
 
@@ -27,7 +27,7 @@ use crate::storage::{Machine, RequestStatus};
 pub struct ReplicatedLog<A: ?Sized = dyn AgreementProgress> {
     machine: Machine,
     /// For each client, the pending request and the node that gets the reply.
-    asked: SortedMap<ClientId, (RequestId, NodeId)>,
+    awaiting_reply: SortedMap<ClientId, (RequestId, NodeId)>,
     /// The clients that have subscribed to changes at this server.
     subscribers: Notifier,
     /// The progress in moving keys between shards.
@@ -54,7 +54,7 @@ impl<T> From<T> for LogTimer<T> {
 impl<A: Agreement> Process for ReplicatedLog<A> {
     type Message = A::Message;
     type Timer = LogTimer<A::Timer>;
-    /// The server with its empty machine, before it has read its disk.
+    /// The initial state of the server. Each boot starts from a copy of it, and then recovers from the disk.
     type Options = Self;
 
     fn boot(cx: &mut Context<'_, Self>) -> Self {
@@ -95,12 +95,13 @@ impl<A: Agreement> Process for ReplicatedLog<A> {
             Message::Sharding(sharding::Message::View { views }) if self.machine.group().is_some() => {
                 self.mover.learn(&views);
             }
-            // Without shards, an administrator's view changes the members of the protocol.
+            // In a store without shards, an administrator uses the same message to change which servers take part in
+            // the protocol.
             Message::Sharding(sharding::Message::View { views }) if from == NodeId::OUTSIDE => {
-                self.run(cx, |agreement, cx| agreement.announce(&views, cx));
+                self.with_agreement(cx, |agreement, cx| agreement.announce(&views, cx));
             }
             // This server gets responses and redirects when it acts as a client to move keys.
-            Message::Response(response) => self.on_step_response(from, &response, cx),
+            Message::Response(response) => self.on_move_response(from, &response, cx),
             Message::Redirect { to: Some(to), .. } => self.on_redirect(from, to, cx),
             _ => {}
         }
@@ -161,7 +162,7 @@ impl<A: Agreement> ReplicatedLog<A> {
         Self {
             machine,
             agreement,
-            asked: SortedMap::new(),
+            awaiting_reply: SortedMap::new(),
             subscribers: Notifier::default(),
             mover: Mover::default(),
         }
@@ -169,7 +170,7 @@ impl<A: Agreement> ReplicatedLog<A> {
 
     /// Passes an event to the protocol.
     fn step(&mut self, event: Event<A::Message, A::Timer>, cx: &mut Context<'_, Self>) {
-        self.run(cx, |agreement, cx| agreement.step(event, cx));
+        self.with_agreement(cx, |agreement, cx| agreement.step(event, cx));
         self.end_step(cx);
     }
 
@@ -196,7 +197,8 @@ impl<A: Agreement> ReplicatedLog<A> {
         // Skip the client table in two cases. The parts of a multi-key read share a request ID, so they would be
         // mistaken for retries. And if the protocol executes requests before they are decided, only the protocol knows
         // which saved responses are safe to send.
-        if !request.op.is_asked_in_parts() && self.agreement.applied().is_some() {
+        let executes_undecided = self.agreement.applied().is_none();
+        if !request.op.is_asked_in_parts() && !executes_undecided {
             match self.machine.request_status(request) {
                 RequestStatus::New => {}
                 RequestStatus::Outdated => return cx.mark(OUTDATED, u64::from(request.id.sequence)),
@@ -207,64 +209,61 @@ impl<A: Agreement> ReplicatedLog<A> {
             }
         }
 
-        self.asked.insert(request.id.client, (request.id, from));
+        self.awaiting_reply.insert(request.id.client, (request.id, from));
         self.submit(request, cx);
     }
 
     /// Asks the protocol to order a request.
     fn submit(&mut self, request: &Arc<Request>, cx: &mut Context<'_, Self>) {
-        self.run(cx, |agreement, cx| agreement.submit(request, cx));
+        self.with_agreement(cx, |agreement, cx| agreement.submit(request, cx));
     }
 
     /// Lets the protocol act on the machine, and sends its replies.
-    fn run(&mut self, cx: &mut Context<'_, Self>, act: impl FnOnce(&mut A, &mut ReplicaContext<'_, A>)) {
+    fn with_agreement(&mut self, cx: &mut Context<'_, Self>, act: impl FnOnce(&mut A, &mut ReplicaContext<'_, A>)) {
         let replies = ReplicaContext::run(cx.part(), &mut self.machine, |cx| act(&mut self.agreement, cx));
         for reply in replies {
             self.reply(reply, cx);
         }
     }
 
+    /// Returns a refusal that carries the current shard map, so that the client can find the right shard. None if the
+    /// store isn't sharded.
+    fn wrong_shard_message(&self, id: RequestId) -> Option<Message> {
+        let hint = self.machine.group()?.map().view().clone();
+        let epoch = hint.epoch;
+        Some(sharding::Message::WrongShard { id, epoch, hint }.into())
+    }
+
     /// Sends a reply to the client if the client has contacted this server. Otherwise the protocol's [`ReplyRoute`]
     /// decides where the reply goes.
     fn reply(&mut self, reply: Reply, cx: &mut Context<'_, Self>) {
-        let (Reply::Answer(_, line) | Reply::Redirect { line, .. }) = reply;
-        let (id, message) = match reply {
-            Reply::Answer(response, _) if response.result == KVSResponse::Refused(KVStoreError::WrongShard) => {
-                let Some(group) = self.machine.group() else {
+        let (id, message, source_line) = match reply {
+            Reply::Answer(response, line) if response.result == KVSResponse::Refused(KVStoreError::WrongShard) => {
+                let Some(refusal) = self.wrong_shard_message(response.id) else {
                     debug_assert!(false, "only the machine of a shard refuses a key");
                     return;
                 };
-                // Send the current shard map along, so that the client can find the right shard.
-                let view = group.map().view().clone();
                 cx.mark(WRONG_SHARD, u64::from(response.id.sequence));
-                (
-                    response.id,
-                    sharding::Message::WrongShard {
-                        id: response.id,
-                        epoch: view.epoch,
-                        hint: view,
-                    }
-                    .into(),
-                )
+                (response.id, refusal, line)
             }
-            Reply::Answer(response, _) => (response.id, Message::Response(response)),
-            Reply::Redirect { id, to, .. } => (id, Message::Redirect { id, to }),
+            Reply::Answer(response, line) => (response.id, Message::Response(response), line),
+            Reply::Redirect { id, to, line } => (id, Message::Redirect { id, to }, line),
         };
 
-        if let Some(&(pending, to)) = self.asked.get(&id.client)
+        if let Some(&(pending, to)) = self.awaiting_reply.get(&id.client)
             && pending == id
         {
-            self.asked.remove(&id.client);
+            self.awaiting_reply.remove(&id.client);
             // Wait for the disk: a crash must not undo what the reply shows.
-            cx.durably().send_common_for(line, to, message);
+            cx.durably().send_common_for(source_line, to, message);
             return;
         }
         match self.agreement.reply_route() {
             ReplyRoute::Discarded => {}
-            ReplyRoute::Client => cx.durably().send_common_for(line, id.client.node, message),
+            ReplyRoute::Client => cx.durably().send_common_for(source_line, id.client.node, message),
             ReplyRoute::Proxies(proxies) => {
                 for proxy in proxies {
-                    cx.send_common_for(line, *proxy, message.clone());
+                    cx.send_common_for(source_line, *proxy, message.clone());
                 }
             }
         }

@@ -4,8 +4,11 @@
 //! each new owner to *install* the keys, as if it were a client of that group. Once the owner has confirmed, the group
 //! *forgets* its own copy. A timer retries the steps until they are done.
 //!
-//! In each group, the server that orders requests drives the move. In a chain, the tail sends the keys instead, because
-//! the head executes requests that a crash can still undo.
+//! In each group, the server that orders requests drives the move. With chain replication, the tail sends the keys
+//! instead, because the head executes requests that a crash can still undo.
+//!
+//! This file adds the methods that drive a move to [`ReplicatedLog`]. The [`Machine`] executes the steps. A *view* is
+//! one version of the shard map, numbered by its epoch.
 
 use alloc::sync::Arc;
 
@@ -49,14 +52,15 @@ struct GroupProgress {
 pub(super) struct Mover {
     /// All announced shard maps that the server knows, oldest first.
     views: Arc<[Arc<ShardView>]>,
-    /// The group's epoch, and whether all its keys had moved, when the server last started steps. As long as both stay
-    /// the same, only the timer starts those steps again.
-    tried: Option<(u32, bool)>,
+    /// The phase whose steps the server has already started, as `(epoch, is_settled)`. Each epoch has two phases: the
+    /// group exchanges keys until it is settled, and then enters the next shard map. Remembering the phase keeps every
+    /// event from starting the same steps again; only the timer repeats them.
+    started_phase: Option<(u32, bool)>,
     /// How often the server has repeated steps.
-    repeated: u32,
+    retries: u32,
     /// The group's progress after the previous event, to detect changes for the event log.
     #[serde(skip)]
-    seen: Option<GroupProgress>,
+    last_progress: Option<GroupProgress>,
 }
 
 impl Mover {
@@ -75,7 +79,7 @@ impl Mover {
     /// Returns the server of `shard` to send keys to. Retries rotate through the shard's servers.
     fn contact(&self, group: &Group, shard: &ShardName) -> Option<NodeId> {
         let servers = group.servers_of(shard);
-        servers.get(self.repeated as usize % servers.len().max(1)).copied()
+        servers.get(self.retries as usize % servers.len().max(1)).copied()
     }
 
     /// Returns the shard map to enter next. None if it is unknown, or if keys of the current epoch are still moving.
@@ -92,7 +96,7 @@ impl Mover {
             epoch: group.epoch(),
             receivers: group.leaving().len(),
         };
-        let before = self.seen.replace(now)?;
+        let before = self.last_progress.replace(now)?;
         if now.epoch > before.epoch {
             Some(INSTALLED)
         } else if now.receivers < before.receivers {
@@ -123,10 +127,12 @@ impl<A: Agreement> ReplicatedLog<A> {
     pub(super) fn move_keys(&mut self, attempt: MoveAttempt, cx: &mut Context<'_, Self>) {
         let Some(group) = self.machine.group() else { return };
         if self.agreement.is_idle() {
-            self.mover.tried = None;
+            // The server takes no part in the protocol for now. If it joins again, it must start the steps anew.
+            self.mover.started_phase = None;
             return;
         }
-        if let Some(mark) = self.mover.observe(group) {
+        let progress_mark = self.mover.observe(group);
+        if let Some(mark) = progress_mark {
             cx.mark(mark, u64::from(group.epoch()));
         }
 
@@ -135,14 +141,14 @@ impl<A: Agreement> ReplicatedLog<A> {
             return;
         }
         let phase = (group.epoch(), group.is_settled());
-        if attempt == MoveAttempt::First && self.mover.tried == Some(phase) {
+        if attempt == MoveAttempt::First && self.mover.started_phase == Some(phase) {
             return;
         }
-        self.mover.tried = Some(phase);
+        self.mover.started_phase = Some(phase);
         cx.set_timer(LogTimer::Handoff, sharding::RESEND_INTERVAL);
 
         if attempt == MoveAttempt::Retry {
-            self.mover.repeated += 1;
+            self.mover.retries += 1;
             self.spread_views(group, cx);
         }
         if let Some(view) = next_view {
@@ -178,12 +184,8 @@ impl<A: Agreement> ReplicatedLog<A> {
         let own_shard = group.is_settled().then_some(group.name());
         for shard in group.waiting_for().iter().chain(group.leaving()).chain(own_shard) {
             for server in group.servers_of(shard) {
-                cx.send_common(
-                    *server,
-                    sharding::Message::View {
-                        views: self.mover.views.clone(),
-                    },
-                );
+                let views = self.mover.views.clone();
+                cx.send_common(*server, sharding::Message::View { views });
             }
         }
     }
@@ -200,8 +202,9 @@ impl<A: Agreement> ReplicatedLog<A> {
     }
 
     /// Handles the response to a step. If another group confirms that it has stored its keys, this group forgets them.
-    pub(super) fn on_step_response(&mut self, from: NodeId, response: &Response, cx: &mut Context<'_, Self>) {
+    pub(super) fn on_move_response(&mut self, from: NodeId, response: &Response, cx: &mut Context<'_, Self>) {
         let Some(group) = self.machine.group() else { return };
+        // `step_request` uses the epoch as the session of a step's request ID.
         let is_current_epoch = response.id.client.session == group.epoch();
         if !is_current_epoch || response.result != KVSResponse::PutOk {
             return;

@@ -98,8 +98,8 @@ impl Directory {
 
     fn find_losses(&mut self) -> Result<(), StorageFault> {
         for (file, entry) in self.ledger.entries().iter().filter(|(file, _)| *file != INCARNATIONS) {
-            let found = self.with_file(file, IfMissing::Skip, |file| {
-                read_from(file, entry.from, entry.end.length - entry.from)
+            let found = self.with_file(file, IfMissing::Skip, |handle| {
+                read_from(handle, entry.from, entry.end.length - entry.from)
             })?;
             if !found.is_some_and(|bytes| entry.matches(&bytes)) {
                 self.losses.insert(file.clone(), entry.end.clone());
@@ -122,8 +122,9 @@ impl Directory {
             self.add_to_ledger(INCARNATIONS.into(), LedgerEntry::new(0, &[]))?;
         }
 
+        // Grow the file to `count + 1` bytes. That takes more than one byte if it was cut short.
         let dots: Vec<u8> = (found..=count).map(|_| b'.').collect();
-        self.with_file(INCARNATIONS, IfMissing::Create, |file| file.write_all(&dots))?;
+        self.with_file(INCARNATIONS, IfMissing::Create, |handle| handle.write_all(&dots))?;
         self.sync(INCARNATIONS)?;
         self.sync_directory()
     }
@@ -156,7 +157,7 @@ impl Directory {
         let added = length - self.synced_length(file);
         let from = length.saturating_sub(added.clamp(CHECKED_MIN, CHECKED_MAX));
         let bytes = self
-            .with_file(file, IfMissing::Skip, |file| read_from(file, from, length - from))?
+            .with_file(file, IfMissing::Skip, |handle| read_from(handle, from, length - from))?
             .unwrap_or_default();
         if !is_in_ledger {
             self.pending_entries
@@ -198,12 +199,8 @@ impl Directory {
         let mut handles = self.handles.borrow_mut();
         if !handles.contains_key(file) {
             let create = if_missing == IfMissing::Create;
-            match OpenOptions::new()
-                .read(true)
-                .append(true)
-                .create(create)
-                .open(self.path(file)?)
-            {
+            let path = self.path(file)?;
+            match OpenOptions::new().read(true).append(true).create(create).open(path) {
                 Ok(opened) => {
                     handles.insert(file.to_owned(), opened);
                 }
@@ -251,31 +248,33 @@ impl Files for Directory {
 
     fn read(&self, file: &str) -> Result<Option<Cow<'_, [u8]>>, StorageFault> {
         Ok(self
-            .with_file(file, IfMissing::Skip, |file| read_from(file, 0, u64::MAX))?
+            .with_file(file, IfMissing::Skip, |handle| read_from(handle, 0, u64::MAX))?
             .map(Cow::Owned))
     }
 
     fn length(&self, file: &str) -> Result<Option<u64>, StorageFault> {
-        self.with_file(file, IfMissing::Skip, |file| Ok(file.metadata()?.len()))
+        self.with_file(file, IfMissing::Skip, |handle| Ok(handle.metadata()?.len()))
     }
 
     fn read_at(&self, file: &str, position: u64, length: u32) -> Result<Option<Cow<'_, [u8]>>, StorageFault> {
         Ok(self
-            .with_file(file, IfMissing::Skip, |file| read_from(file, position, length.into()))?
+            .with_file(file, IfMissing::Skip, |handle| {
+                read_from(handle, position, length.into())
+            })?
             .map(Cow::Owned))
     }
 
     fn append(&mut self, file: &str, bytes: &[u8]) -> Result<(), StorageFault> {
         // Check the length first: once the file has grown, it may no longer show that synced bytes were cut off.
         self.checked_length(file)?;
-        self.with_file(file, IfMissing::Create, |file| file.write_all(bytes))
+        self.with_file(file, IfMissing::Create, |handle| handle.write_all(bytes))
             .map(drop)
     }
 
     fn truncate(&mut self, file: &str) -> Result<(), StorageFault> {
         let has_durable_name = self.ledger.entries().contains_key(file) && !self.losses.contains_key(file);
         self.forget(&[file])?;
-        self.with_file(file, IfMissing::Create, |file| file.set_len(0))?;
+        self.with_file(file, IfMissing::Create, |handle| handle.set_len(0))?;
         if has_durable_name {
             self.add_to_ledger(file.to_owned(), LedgerEntry::new(0, &[]))
         } else {

@@ -34,6 +34,9 @@ const NEW_MANIFEST: &str = "manifest.new";
 const LOG_PREFIX: &str = "wal-";
 const TABLE_PREFIX: &str = "table-";
 
+/// How many numbers of its own this engine stores in the seal that follows each log record.
+const SEAL_WORDS: usize = 0;
+
 /// A table is left out of a merge if it has more than this many times the records of all newer data.
 const TABLE_SIZE_RATIO: u64 = 2;
 
@@ -46,6 +49,7 @@ struct Manifest {
     log: u64,
     /// The numbers of the tables, oldest first.
     tables: Vec<u64>,
+    /// The generation in which the versions of new keys start.
     generation: Generation,
 }
 
@@ -53,14 +57,15 @@ struct Manifest {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct EmbeddedDbStorage {
     options: EmbeddedDbOptions,
+    /// Whether each deletion starts a new [`Generation`], so that a recreated key doesn't repeat its old versions.
     counts_deletions: bool,
     manifest: Manifest,
-    /// The memtable: the changes since the newest table was written. None marks a deleted key.
-    recent: SortedMap<Key, Option<Versioned>>,
+    /// The changes since the newest table was written. None marks a deleted key.
+    memtable: SortedMap<Key, Option<Versioned>>,
     /// The total size of the log's records in bytes, which decides when to flush.
-    log_bytes: u64,
+    log_record_bytes: u64,
     /// The length of the log file in bytes. This includes the seal after each record, which marks it as fully written.
-    log_length: usize,
+    log_file_bytes: usize,
     /// The open tables, oldest first.
     tables: Vec<Arc<Table>>,
     /// Set when a write has failed. What reached the disk is then unknown, so all operations return this fault until
@@ -92,9 +97,9 @@ impl EmbeddedDbStorage {
         let mut store = Self {
             options,
             counts_deletions: incarnation.is_counted(),
-            recent: SortedMap::new(),
-            log_bytes: 0,
-            log_length: 0,
+            memtable: SortedMap::new(),
+            log_record_bytes: 0,
+            log_file_bytes: 0,
             tables: Vec::new(),
             broken: None,
             manifest,
@@ -105,7 +110,7 @@ impl EmbeddedDbStorage {
 
         let is_torn = store.replay_log(files)?;
         store.remove_leftovers(files)?;
-        if options.sync && store.log_bytes > 0 {
+        if options.sync && store.log_record_bytes > 0 {
             // If the previous process was killed, the data just read may not be durable yet. Sync it before serving it.
             files.sync(&log_name(store.manifest.log))?;
             files.sync_directory()?;
@@ -119,7 +124,7 @@ impl EmbeddedDbStorage {
 
     /// Returns the number of records in the tables and in memory, including replaced values and deletions.
     pub fn records(&self) -> u64 {
-        self.tables.iter().map(|table| table.records()).sum::<u64>() + self.recent.len() as u64
+        self.tables.iter().map(|table| table.records()).sum::<u64>() + self.memtable.len() as u64
     }
 
     /// Returns the number of tables.
@@ -133,14 +138,14 @@ impl EmbeddedDbStorage {
         let Some(bytes) = files.read(&name)? else {
             return Ok(false);
         };
-        let log = read_log::<0>(&bytes);
+        let log = read_log::<SEAL_WORDS>(&bytes);
         if let LogEnd::Damaged { position, .. } = log.end {
             return Err(damaged(&name, position as u64, UNREADABLE));
         }
 
-        self.log_length = bytes.len();
+        self.log_file_bytes = bytes.len();
         for record in log.records {
-            self.log_bytes += (HEADER_BYTES + record.len()) as u64;
+            self.log_record_bytes += (HEADER_BYTES + record.len()) as u64;
             let effect = postcard::from_bytes(record).map_err(|_| damaged(&name, 0, "this is not a log"))?;
             self.apply_in_memory(effect);
         }
@@ -148,7 +153,7 @@ impl EmbeddedDbStorage {
     }
 
     fn apply_in_memory(&mut self, effect: BatchEffect) {
-        self.recent.extend(effect.entries);
+        self.memtable.extend(effect.entries);
         self.manifest.generation = effect.generation;
     }
 
@@ -167,24 +172,25 @@ impl EmbeddedDbStorage {
 
     /// Appends the effect of a batch to the log, applies it in memory, and flushes if the log is full.
     fn write(&mut self, files: &mut dyn Files, effect: BatchEffect) -> Result<(), StorageFault> {
-        let synced_length = if self.options.sync { self.log_length } else { 0 };
-        let SealedRecord { bytes, frame_length } = sealed(&effect, self.log_length, synced_length, []);
+        let synced_length = if self.options.sync { self.log_file_bytes } else { 0 };
+        let SealedRecord { bytes, frame_length } = sealed(&effect, self.log_file_bytes, synced_length, [0; SEAL_WORDS]);
         let name = log_name(self.manifest.log);
         files.append(&name, &bytes)?;
         if self.options.sync {
             files.sync(&name)?;
-            if self.log_bytes == 0 {
+            if self.log_record_bytes == 0 {
                 // The first record has created the file, whose name must be durable, too.
                 files.sync_directory()?;
             }
         }
 
-        self.log_length += bytes.len();
-        self.log_bytes += frame_length as u64;
+        self.log_file_bytes += bytes.len();
+        self.log_record_bytes += frame_length as u64;
         self.apply_in_memory(effect);
-        if self.log_bytes >= u64::from(self.options.log_bytes)
-            && let Err(fault) = self.flush(files)
-        {
+        if self.log_record_bytes < u64::from(self.options.log_bytes) {
+            return Ok(());
+        }
+        if let Err(fault) = self.flush(files) {
             // The change itself is in the log, so it succeeded. Only later operations fail.
             self.mark_broken(&fault);
         }
@@ -195,8 +201,8 @@ impl EmbeddedDbStorage {
     fn flush(&mut self, files: &mut dyn Files) -> Result<(), StorageFault> {
         let kept = self.tables_to_keep();
         let merged = self.tables.split_off(kept);
-        let recent = core::mem::take(&mut self.recent);
-        let mut merge = MergedCursors::new(&merged, recent, &KeyRange::all());
+        let memtable = core::mem::take(&mut self.memtable);
+        let mut merge = MergedCursors::new(&merged, memtable, &KeyRange::all());
 
         let number = self.next_file_number();
         let mut writer = TableWriter::new(table_name(number), self.options.block_bytes, self.options.buffer_bytes);
@@ -214,8 +220,8 @@ impl EmbeddedDbStorage {
 
         let new_log = self.next_file_number();
         let old_log = core::mem::replace(&mut self.manifest.log, new_log);
-        self.log_bytes = 0;
-        self.log_length = 0;
+        self.log_record_bytes = 0;
+        self.log_file_bytes = 0;
         self.switch_manifest(files)?;
 
         // The old files can only go once the new manifest is durable.
@@ -228,7 +234,7 @@ impl EmbeddedDbStorage {
 
     /// Returns how many of the oldest tables are too large to take part in the next merge.
     fn tables_to_keep(&self) -> usize {
-        let mut newer = self.recent.len() as u64;
+        let mut newer = self.memtable.len() as u64;
         let mut kept = self.tables.len();
         for table in self.tables.iter().rev() {
             if table.records() > TABLE_SIZE_RATIO * newer {
@@ -274,7 +280,7 @@ impl EmbeddedDbStorage {
 impl Storage for EmbeddedDbStorage {
     fn get(&self, files: &dyn Files, key: &Key) -> Result<Option<Versioned>, StorageError> {
         self.check_usable()?;
-        if let Some(entry) = self.recent.get(key) {
+        if let Some(entry) = self.memtable.get(key) {
             return Ok(entry.clone());
         }
         for table in self.tables.iter().rev() {
@@ -293,11 +299,11 @@ impl Storage for EmbeddedDbStorage {
             return Ok(Vec::new());
         }
 
-        let recent = self
-            .recent
+        let memtable = self
+            .memtable
             .range(range.bounds())
             .map(|(key, entry)| (key.clone(), entry.clone()));
-        let mut merge = MergedCursors::new(&self.tables, recent, range);
+        let mut merge = MergedCursors::new(&self.tables, memtable, range);
         let mut found = Vec::new();
         while let Some((key, entry)) = merge.next(files)? {
             if !range.contains(&key) {

@@ -38,9 +38,9 @@ pub fn unreadable_bytes(format: LineFormat, content: &[u8]) -> u64 {
 pub struct FlatFileStorage {
     options: FlatFileOptions,
     /// The current entries.
-    kept: InMemoryStorage,
+    entries: InMemoryStorage,
     /// The number of changes in the file, including obsolete ones. It decides when to compact in append mode.
-    written: usize,
+    changes_in_file: usize,
     has_file: bool,
     /// Set when a write has failed. What reached the disk is then unknown, so all operations return this fault until
     /// the store is reopened.
@@ -56,8 +56,8 @@ impl FlatFileStorage {
     ) -> Result<Self, StorageFault> {
         let mut store = Self {
             options,
-            kept: InMemoryStorage::new(incarnation),
-            written: 0,
+            entries: InMemoryStorage::new(incarnation),
+            changes_in_file: 0,
             has_file: false,
             broken: None,
         };
@@ -98,8 +98,8 @@ impl FlatFileStorage {
         }
 
         for effect in content.effects {
-            self.written += effect.entries.len();
-            self.kept.apply_effect(effect);
+            self.changes_in_file += effect.entries.len();
+            self.entries.apply_effect(effect);
         }
         Ok(content.broken_at.is_some())
     }
@@ -108,6 +108,7 @@ impl FlatFileStorage {
     fn may_be_torn(&self, content: &lines::ParsedFile) -> bool {
         match self.options.mode {
             FlatFileMode::RewriteInPlace => true,
+            // The file was synced before it got its name, so a crash never leaves it incomplete.
             FlatFileMode::AtomicReplace => false,
             FlatFileMode::Append => !content.is_damaged,
         }
@@ -115,14 +116,15 @@ impl FlatFileStorage {
 
     fn write(&mut self, files: &mut dyn Files, effect: BatchEffect) -> Result<(), StorageFault> {
         let changes = effect.entries.len();
-        let max_changes = 2 * self.kept.iter().len() + self.options.spare_changes as usize;
-        let needs_compaction = self.written + changes > max_changes;
+        // A compaction rewrites every entry, so put it off until more than half of the file is obsolete.
+        let max_changes = 2 * self.entries.iter().len() + self.options.spare_changes as usize;
+        let needs_compaction = self.changes_in_file + changes > max_changes;
 
         match self.options.mode {
             FlatFileMode::RewriteInPlace => {
-                self.kept.apply_effect(effect);
+                self.entries.apply_effect(effect);
                 files.truncate(STORE_FILE)?;
-                files.append(STORE_FILE, &lines::encode(self.options.format, &self.kept.to_effect()))?;
+                files.append(STORE_FILE, &self.encode_entries())?;
             }
             FlatFileMode::Append if !needs_compaction => {
                 files.append(STORE_FILE, &lines::encode(self.options.format, &effect))?;
@@ -130,11 +132,11 @@ impl FlatFileStorage {
                 if !self.has_file {
                     files.sync_directory()?;
                 }
-                self.kept.apply_effect(effect);
-                self.written += changes;
+                self.entries.apply_effect(effect);
+                self.changes_in_file += changes;
             }
             FlatFileMode::AtomicReplace | FlatFileMode::Append => {
-                self.kept.apply_effect(effect);
+                self.entries.apply_effect(effect);
                 self.replace(files)?;
             }
         }
@@ -145,12 +147,16 @@ impl FlatFileStorage {
     /// Atomically replaces the file with one that holds the current entries.
     fn replace(&mut self, files: &mut dyn Files) -> Result<(), StorageFault> {
         files.truncate(REPLACEMENT)?;
-        files.append(REPLACEMENT, &lines::encode(self.options.format, &self.kept.to_effect()))?;
+        files.append(REPLACEMENT, &self.encode_entries())?;
         files.sync(REPLACEMENT)?;
         files.rename(REPLACEMENT, STORE_FILE)?;
         files.sync_directory()?;
-        self.written = self.kept.iter().len();
+        self.changes_in_file = self.entries.iter().len();
         Ok(())
+    }
+
+    fn encode_entries(&self) -> Vec<u8> {
+        lines::encode(self.options.format, &self.entries.to_effect())
     }
 
     fn check_usable(&self) -> Result<(), StorageFault> {
@@ -164,17 +170,17 @@ impl FlatFileStorage {
 impl Storage for FlatFileStorage {
     fn get(&self, files: &dyn Files, key: &Key) -> Result<Option<Versioned>, StorageError> {
         self.check_usable()?;
-        self.kept.get(files, key)
+        self.entries.get(files, key)
     }
 
     fn scan(&self, files: &dyn Files, range: &KeyRange) -> Result<Vec<(Key, Versioned)>, StorageError> {
         self.check_usable()?;
-        self.kept.scan(files, range)
+        self.entries.scan(files, range)
     }
 
     fn batch(&mut self, files: &mut dyn Files, batch: &Batch) -> Result<Vec<Version>, StorageError> {
         self.check_usable()?;
-        let Plan { effect, versions } = self.kept.plan(batch)?;
+        let Plan { effect, versions } = self.entries.plan(batch)?;
         if let Err(fault) = self.write(files, effect) {
             let why = format!("an earlier change failed: {fault}");
             self.broken = Some(StorageFault::Io {

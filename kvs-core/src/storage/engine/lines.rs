@@ -129,6 +129,8 @@ fn parse_json(bytes: &[u8]) -> ParsedFile {
                 position += length;
             }
             Err(BrokenBlock { length, is_damaged }) => {
+                // A block that lacks only its final newline has a valid checksum, so its changes count. It is still
+                // reported as broken, because nothing can be appended to its unfinished line.
                 if content.broken_at.is_none()
                     && !is_damaged
                     && let Some(effect) = parse_unterminated_block(&bytes[position..])
@@ -188,13 +190,8 @@ fn parse_block(bytes: &[u8]) -> Result<(BatchEffect, usize), BrokenBlock> {
                 version: number,
                 generation,
             } => {
-                effect.entries.insert(
-                    key,
-                    Some(Versioned {
-                        value,
-                        version: Version { generation, number },
-                    }),
-                );
+                let version = Version { generation, number };
+                effect.entries.insert(key, Some(Versioned { value, version }));
             }
             FileLine::Delete(key) => {
                 effect.entries.insert(key, None);

@@ -13,7 +13,9 @@ use super::{Batch, Files, Generation, Incarnation, KeyRange, Storage, StorageErr
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct InMemoryStorage {
     entries: SortedMap<Key, Versioned>,
+    /// The generation in which the versions of new keys start.
     generation: Generation,
+    /// Whether each deletion starts a new [`Generation`], so that a recreated key doesn't repeat its old versions.
     counts_deletions: bool,
 }
 

@@ -133,13 +133,14 @@ impl Incarnation {
         Generation::of_incarnation(self.0.unwrap_or(0))
     }
 
-    /// Whether generations are counted.
+    /// Whether crashes and deletions start new generations. False only for [`UNCOUNTED`](Self::UNCOUNTED).
     pub fn is_counted(self) -> bool {
         self.0.is_some()
     }
 }
 
-/// An ordered store of versioned values. Each call passes in the files.
+/// An ordered store of versioned values. It doesn't own its [`Files`], so each call must pass the ones that it was
+/// opened with.
 pub trait Storage {
     /// Returns the value of a key.
     ///

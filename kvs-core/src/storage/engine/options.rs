@@ -61,8 +61,8 @@ options! {
         /// value and a version. The comma-separated format can't store a value that contains a comma.
         #[option(SAFETY.named("file-lines", "File format"))]
         pub format: LineFormat = LineFormat::Json,
-        /// With appended changes: the file is rewritten when it holds more changes than twice the number of entries
-        /// plus this number.
+        /// Delays the compaction of small files in [`FlatFileMode::Append`]: the file is rewritten once it holds more
+        /// than `2 * entries + spare_changes` changes.
         pub spare_changes: u32 = 64,
     }
 }

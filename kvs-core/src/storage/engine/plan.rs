@@ -60,13 +60,8 @@ impl Plan {
             let (version, entry) = match change {
                 Change::Put { value, expected, .. } => {
                     let version = admit_put(old_version, *expected, effect.generation)?;
-                    (
-                        version,
-                        Some(Versioned {
-                            value: value.clone(),
-                            version,
-                        }),
-                    )
+                    let value = value.clone();
+                    (version, Some(Versioned { value, version }))
                 }
                 Change::Delete { expected, .. } => {
                     let version = admit_delete(old_version, *expected)?;

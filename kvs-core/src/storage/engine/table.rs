@@ -55,13 +55,8 @@ impl RawEntry<'_> {
         let Some((value, version)) = self.value else {
             return Some((key, None));
         };
-        Some((
-            key,
-            Some(Versioned {
-                value: Value::new(value).ok()?,
-                version,
-            }),
-        ))
+        let value = Value::new(value).ok()?;
+        Some((key, Some(Versioned { value, version })))
     }
 }
 
@@ -99,12 +94,14 @@ pub(super) struct Table {
 impl Table {
     pub(super) fn open(file: &str, files: &dyn Files) -> Result<Self, StorageFault> {
         let invalid_at = |position| damaged(file, position, "this is not a table, or its index is damaged");
-        let length = files
+        let file_length = files
             .length(file)?
             .ok_or_else(|| damaged(file, 0, "the file is missing"))?;
-        let start = length.checked_sub(FOOTER_BYTES.into()).ok_or_else(|| invalid_at(0))?;
-        let footer = files.read_at(file, start, FOOTER_BYTES)?.unwrap_or_default();
-        let (position, length) = parse_footer(&footer).ok_or_else(|| invalid_at(start))?;
+        let footer_start = file_length
+            .checked_sub(FOOTER_BYTES.into())
+            .ok_or_else(|| invalid_at(0))?;
+        let footer = files.read_at(file, footer_start, FOOTER_BYTES)?.unwrap_or_default();
+        let (position, length) = parse_footer(&footer).ok_or_else(|| invalid_at(footer_start))?;
 
         let index = files.read_at(file, position, length)?.unwrap_or_default();
         let index = take_frame(&mut &index[..]).ok_or_else(|| invalid_at(position))?;
@@ -357,13 +354,13 @@ pub(super) struct MergedCursors {
 }
 
 impl MergedCursors {
-    pub(super) fn new(tables: &[Arc<Table>], recent: impl IntoIterator<Item = TableEntry>, range: &KeyRange) -> Self {
+    pub(super) fn new(tables: &[Arc<Table>], memtable: impl IntoIterator<Item = TableEntry>, range: &KeyRange) -> Self {
         let mut cursors: Vec<_> = tables
             .iter()
             .map(|table| TableCursor::over_table(table.clone(), range))
             .collect();
         cursors.push(TableCursor {
-            entries: recent.into_iter().collect(),
+            entries: memtable.into_iter().collect(),
             table: None,
             next_block: 0,
             from: Bound::Unbounded,

@@ -36,11 +36,11 @@ pub(super) fn check_entry(config: &KVStoreConfig, key: &Key, value: &Value) -> R
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Index {
     /// The memory that all entries use, in bytes.
-    pub(super) room: u64,
+    pub(super) used_bytes: u64,
     /// The keys that have an expiry time, earliest first.
-    due: SortedSet<(Time, Key)>,
+    by_expiry: SortedSet<(Time, Key)>,
     /// The keys by their [rank](ValueEntry::rank), next to be evicted first. Empty if eviction is off.
-    order: SortedSet<(u64, Key)>,
+    by_rank: SortedSet<(u64, Key)>,
 }
 
 impl Index {
@@ -53,42 +53,46 @@ impl Index {
     }
 
     pub(super) fn insert(&mut self, key: &Key, entry: &ValueEntry, eviction: Eviction) {
-        self.room = self.room.saturating_add(entry_size(key, &entry.value));
+        self.used_bytes = self.used_bytes.saturating_add(entry_size(key, &entry.value));
         if let Some(due) = entry.due {
-            self.due.insert((due, key.clone()));
+            self.by_expiry.insert((due, key.clone()));
         }
         if let Some(rank) = entry.rank(eviction) {
-            self.order.insert((rank, key.clone()));
+            self.by_rank.insert((rank, key.clone()));
         }
     }
 
     pub(super) fn remove(&mut self, key: &Key, entry: &ValueEntry, eviction: Eviction) {
-        self.room = self.room.saturating_sub(entry_size(key, &entry.value));
+        self.used_bytes = self.used_bytes.saturating_sub(entry_size(key, &entry.value));
         if let Some(due) = entry.due {
-            self.due.remove(&(due, key.clone()));
+            self.by_expiry.remove(&(due, key.clone()));
         }
         if let Some(rank) = entry.rank(eviction) {
-            self.order.remove(&(rank, key.clone()));
+            self.by_rank.remove(&(rank, key.clone()));
         }
     }
 
     /// Returns the key that expired first, if any has expired by `now`.
     pub(super) fn first_expired(&self, now: Time) -> Option<&Key> {
-        self.due.first().filter(|(due, _)| *due <= now).map(|(_, key)| key)
+        self.by_expiry
+            .first()
+            .filter(|(due, _)| *due <= now)
+            .map(|(_, key)| key)
     }
 
     pub(super) fn next_due(&self) -> Option<Time> {
-        self.due.first().map(|(due, _)| *due)
+        self.by_expiry.first().map(|(due, _)| *due)
     }
 
     /// Returns the next key to evict, other than `except`.
     pub(super) fn next_to_evict(&self, except: &Key) -> Option<&Key> {
-        self.order.iter().map(|(_, key)| key).find(|key| *key != except)
+        self.by_rank.iter().map(|(_, key)| key).find(|key| *key != except)
     }
 }
 
 impl ValueEntry {
-    /// Returns the slot by which the entry is ordered for eviction.
+    /// Returns the log slot of the entry's last write or last use, depending on the policy. The entry with the lowest
+    /// rank is evicted first. None if eviction is off.
     fn rank(&self, eviction: Eviction) -> Option<u64> {
         match eviction {
             Eviction::None => None,

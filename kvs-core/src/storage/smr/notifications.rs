@@ -21,7 +21,7 @@ pub struct NotificationBus {
     subscriptions: SortedMap<SubscriptionId, SubscriberQueue>,
     /// The latest changes, for subscribers that reconnect.
     latest: VecDeque<Arc<PublishedChange>>,
-    /// The first position that `latest` covers.
+    /// `latest` has every change from this position on. Earlier ones can no longer be delivered.
     recorded_from: ChangePosition,
 }
 

@@ -1,4 +1,4 @@
-//! The store, and how each command changes it.
+//! [`KVStoreSMR`], and how each command changes it. Commands arrive in *slots*, the positions of the replicated log.
 //!
 //! Every command runs as part of a batch. It changes the entries in place, and records what it has replaced in an
 //! [`UndoLog`], so that the batch can be rolled back if a later command is refused. Notifications are held back until
@@ -86,7 +86,7 @@ struct UndoLog {
     operation_count: u64,
     last_modified: Time,
     /// The notifications to publish when the batch ends.
-    changes: Vec<(Cause, ChangeNotification)>,
+    notifications: Vec<(Cause, ChangeNotification)>,
     metrics: Metrics,
 }
 
@@ -126,7 +126,7 @@ impl KVStoreSMR {
         self.state.changes = 0;
         self.state.log_time = self.state.log_time.max(logged);
         if is_first {
-            self.state.created_at = self.date();
+            self.state.created_at = self.timestamp();
         }
 
         let now = match self.config.expiry {
@@ -146,7 +146,7 @@ impl KVStoreSMR {
                     key,
                     old_value: old.value,
                 };
-                self.state.last_modified = self.date();
+                self.state.last_modified = self.timestamp();
                 self.update_metrics(|metrics| metrics.expired += 1);
                 self.publish(Cause::Ttl, change);
             }
@@ -167,43 +167,35 @@ impl KVStoreSMR {
             old_entries: Vec::new(),
             operation_count: self.state.operation_count,
             last_modified: self.state.last_modified,
-            changes: Vec::new(),
+            notifications: Vec::new(),
             metrics: self.metrics,
         };
 
         let mut results = Vec::with_capacity(commands.len());
         for command in commands {
-            let result = self.execute(command, &mut undo);
-            let is_refused = result.error().is_some();
-            results.push(result);
-            if is_refused {
-                self.abort_batch(&mut results, commands.len(), mode, &mut undo);
-                break;
+            match self.execute(command, &mut undo) {
+                Ok(result) => results.push(result),
+                Err(error) => {
+                    self.abort_batch(commands.len(), mode, &mut undo);
+                    results = aborted_results(results, error, commands.len(), mode);
+                    break;
+                }
             }
         }
 
-        for (cause, change) in undo.changes {
+        for (cause, change) in undo.notifications {
             self.publish(cause, change);
         }
         results
     }
 
-    /// Ends a batch whose latest command was refused, and completes `results` so that each command has one.
-    fn abort_batch(&mut self, results: &mut Vec<BatchResult>, batch_len: usize, mode: Batches, undo: &mut UndoLog) {
-        match mode {
-            Batches::Atomic => {
-                // The refused command keeps its own error, so that the client can see what went wrong.
-                if let Some((_refused, earlier)) = results.split_last_mut() {
-                    earlier.fill(BatchResult::Error(KVStoreError::RolledBack));
-                }
-                results.resize(batch_len, BatchResult::Error(KVStoreError::RolledBack));
-
-                self.roll_back(undo);
-                if batch_len > 1 {
-                    self.update_metrics(|metrics| metrics.rolled_back += 1);
-                }
+    /// Ends a batch in which a command was refused, and rolls it back if it is atomic.
+    fn abort_batch(&mut self, batch_len: usize, mode: Batches, undo: &mut UndoLog) {
+        if mode == Batches::Atomic {
+            self.roll_back(undo);
+            if batch_len > 1 {
+                self.update_metrics(|metrics| metrics.rolled_back += 1);
             }
-            Batches::StopAtError => results.resize(batch_len, BatchResult::Error(KVStoreError::NotRun)),
         }
 
         // This must come after the rollback, which also restores the metrics.
@@ -214,22 +206,26 @@ impl KVStoreSMR {
         for (key, entry) in undo.old_entries.drain(..).rev() {
             self.swap_entry(&key, entry);
         }
-        undo.changes.clear();
+        undo.notifications.clear();
         self.state.operation_count = undo.operation_count;
         self.state.last_modified = undo.last_modified;
         self.metrics = undo.metrics;
     }
 
-    fn execute<B: Commands>(&mut self, command: &OperationOf<B>, undo: &mut UndoLog) -> BatchResult {
+    fn execute<B: Commands>(
+        &mut self,
+        command: &OperationOf<B>,
+        undo: &mut UndoLog,
+    ) -> Result<BatchResult, KVStoreError> {
         let result = match command {
-            OperationOf::Put(key, value) => match self.set_entry(key, value, None, undo) {
-                Ok(()) => BatchResult::DONE,
-                Err(error) => return BatchResult::Error(error),
-            },
-            OperationOf::PutFor(key, value, ttl) => match self.set_entry(key, value, Some(*ttl), undo) {
-                Ok(()) => BatchResult::DONE,
-                Err(error) => return BatchResult::Error(error),
-            },
+            OperationOf::Put(key, value) => {
+                self.put(key, value, None, undo)?;
+                BatchResult::DONE
+            }
+            OperationOf::PutFor(key, value, ttl) => {
+                self.put(key, value, Some(*ttl), undo)?;
+                BatchResult::DONE
+            }
             OperationOf::Get(key) => {
                 self.touch(key, Some(undo));
                 let found = self.get(key).cloned();
@@ -242,13 +238,13 @@ impl KVStoreSMR {
                 self.count_read(exists);
                 BatchResult::success(exists)
             }
-            OperationOf::Delete(key) => match self.replace(key, None, undo) {
+            OperationOf::Delete(key) => match self.swap_with_undo(key, None, undo) {
                 Some(old) => {
                     let change = ChangeNotification::KeyDeleted {
                         key: key.clone(),
                         old_value: old.value,
                     };
-                    undo.changes.push((Cause::Client, change));
+                    undo.notifications.push((Cause::Client, change));
                     BatchResult::DONE
                 }
                 None => BatchResult::NotFound,
@@ -259,8 +255,8 @@ impl KVStoreSMR {
                 self.clear(undo);
                 BatchResult::DONE
             }
-            // Values have no versions in this store, reads of several keys are batches, and `apply_command` turns
-            // a compare-and-set into a put.
+            // These can't be part of a batch. On their own, `Cas`, `MGet`, `GetAll` and `Batch` do work, because
+            // `apply_command` translates them into the commands above.
             OperationOf::Keyless(_)
             | OperationOf::Move(_)
             | OperationOf::PutIf(..)
@@ -269,48 +265,40 @@ impl KVStoreSMR {
             | OperationOf::GetAll
             | OperationOf::Batch(_)
             | OperationOf::Transaction(_)
-            | OperationOf::Custom(_) => {
-                return BatchResult::Error(KVStoreError::Unsupported);
-            }
+            | OperationOf::Custom(_) => return Err(KVStoreError::Unsupported),
         };
 
         self.state.operation_count += 1;
         self.update_metrics(|metrics| metrics.done += 1);
-        result
+        Ok(result)
     }
 
     fn clear(&mut self, undo: &mut UndoLog) {
         let key_count = self.size();
         for key in self.state.data.keys().cloned().collect::<Vec<_>>() {
-            self.replace(&key, None, undo);
+            self.swap_with_undo(&key, None, undo);
         }
         if key_count > 0 {
-            undo.changes
+            undo.notifications
                 .push((Cause::Client, ChangeNotification::StoreCleared { key_count }));
         }
     }
 
     /// Stores a value, and evicts other entries if the store is full.
-    fn set_entry(
-        &mut self,
-        key: &Key,
-        value: &Value,
-        ttl: Option<Span>,
-        undo: &mut UndoLog,
-    ) -> Result<(), KVStoreError> {
+    fn put(&mut self, key: &Key, value: &Value, ttl: Option<Span>, undo: &mut UndoLog) -> Result<(), KVStoreError> {
         limits::check_entry(&self.config, key, value)?;
         while !self.has_room_for(key, value) {
             // This only fails if eviction is off: `check_entry` has verified that the entry fits into an empty store.
             let Some(evicted) = self.index.next_to_evict(key).cloned() else {
                 return Err(KVStoreError::StoreFull);
             };
-            if let Some(old) = self.replace(&evicted, None, undo) {
+            if let Some(old) = self.swap_with_undo(&evicted, None, undo) {
                 self.update_metrics(|metrics| metrics.evicted += 1);
                 let change = ChangeNotification::KeyDeleted {
                     key: evicted,
                     old_value: old.value,
                 };
-                undo.changes.push((Cause::Evict, change));
+                undo.notifications.push((Cause::Evict, change));
             }
         }
 
@@ -326,13 +314,13 @@ impl KVStoreSMR {
             touched: slot,
             due,
         };
-        let old_value = self.replace(key, Some(entry), undo).map(|old| old.value);
+        let old_value = self.swap_with_undo(key, Some(entry), undo).map(|old| old.value);
         let change = ChangeNotification::KeySet {
             key: key.clone(),
             value: value.clone(),
             old_value,
         };
-        undo.changes.push((Cause::Client, change));
+        undo.notifications.push((Cause::Client, change));
         Ok(())
     }
 
@@ -340,11 +328,12 @@ impl KVStoreSMR {
         let old = self.state.data.get(key);
         let new_count = if old.is_some() { self.size() } else { self.size() + 1 };
         let freed_bytes = old.map_or(0, |old| entry_size(key, &old.value));
-        let new_bytes = (self.index.room - freed_bytes).saturating_add(entry_size(key, value));
+        let new_bytes = (self.index.used_bytes - freed_bytes).saturating_add(entry_size(key, value));
         new_count <= self.config.max_entries && new_bytes <= self.config.max_memory_bytes
     }
 
-    /// Counts a read as a use, for [`Eviction::LruLogged`].
+    /// Marks a key as recently used, so that [`Eviction::LruLogged`] evicts it later. `undo` is None for a local read,
+    /// which isn't part of a batch.
     fn touch(&mut self, key: &Key, undo: Option<&mut UndoLog>) {
         if self.config.eviction != Eviction::LruLogged {
             return;
@@ -364,12 +353,12 @@ impl KVStoreSMR {
     }
 
     /// Replaces the entry of a key so that the change can be rolled back. Returns the old entry.
-    fn replace(&mut self, key: &Key, entry: Option<ValueEntry>, undo: &mut UndoLog) -> Option<ValueEntry> {
+    fn swap_with_undo(&mut self, key: &Key, entry: Option<ValueEntry>, undo: &mut UndoLog) -> Option<ValueEntry> {
         if entry.is_none() && !self.state.data.contains_key(key) {
             return None;
         }
         let old = self.swap_entry(key, entry);
-        self.state.last_modified = self.date();
+        self.state.last_modified = self.timestamp();
         undo.old_entries.push((key.clone(), old.clone()));
         old
     }
@@ -419,7 +408,7 @@ impl KVStoreSMR {
     }
 
     /// Returns the time for `created_at` and `last_modified`.
-    fn date(&self) -> Time {
+    fn timestamp(&self) -> Time {
         match self.config.dates {
             Dates::Log => self.state.log_time,
             Dates::Local => self.local_time,
@@ -457,7 +446,7 @@ impl KVStoreSMR {
 
     /// Returns the memory use of all entries in bytes, by the formula of [`entry_size`].
     pub fn room(&self) -> u64 {
-        self.index.room
+        self.index.used_bytes
     }
 
     /// Returns when the next entry expires, in log time.
@@ -518,4 +507,24 @@ impl KVStoreSMR {
     pub fn bus(&self) -> &NotificationBus {
         &self.bus
     }
+}
+
+/// Returns a result for each command of an aborted batch, given the `results` of those before the refused one. The
+/// refused command gets its own `error`, so that the client can see what went wrong.
+fn aborted_results(
+    mut results: Vec<BatchResult>,
+    error: KVStoreError,
+    batch_len: usize,
+    mode: Batches,
+) -> Vec<BatchResult> {
+    let later_error = match mode {
+        Batches::Atomic => {
+            results.fill(BatchResult::Error(KVStoreError::RolledBack));
+            KVStoreError::RolledBack
+        }
+        Batches::StopAtError => KVStoreError::NotRun,
+    };
+    results.push(BatchResult::Error(error));
+    results.resize(batch_len, BatchResult::Error(later_error));
+    results
 }

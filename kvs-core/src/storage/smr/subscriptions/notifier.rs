@@ -2,7 +2,7 @@
 //!
 //! The store queues the changes for each subscription. The [`Notifier`] sends them to the client, one notice at a time.
 //! A client's `Subscribe` message serves both to subscribe and to acknowledge: it has the number of the last notice
-//! received (`heard`), from which the notifier decides whether to resend or to move on.
+//! received, from which the notifier decides whether to resend or to move on.
 
 use alloc::vec::Vec;
 
@@ -28,13 +28,13 @@ struct Recipient {
     id: u32,
     prefix: Key,
     /// The subscription's ID in the store's notification bus.
-    subscription: SubscriptionId,
+    bus_id: SubscriptionId,
     /// The last change that the client knew when it subscribed.
     after: Option<ChangePosition>,
     /// The number of the last notice sent.
     number: NoticeNumber,
     /// The last notice sent, until the client acknowledges it.
-    unheard: Option<Notice>,
+    unacknowledged: Option<Notice>,
 }
 
 /// The fields of a [`Message::Subscribe`], with its sender.
@@ -43,7 +43,8 @@ struct SubscribeRequest {
     id: u32,
     prefix: Key,
     after: Option<ChangePosition>,
-    heard: NoticeNumber,
+    /// The number of the last notice that the client has received.
+    acknowledged: NoticeNumber,
 }
 
 impl Notifier {
@@ -55,8 +56,8 @@ impl Notifier {
         self.0.iter().map(|recipient| SubscriberStatus {
             client: recipient.client,
             prefix: &recipient.prefix,
-            id: recipient.subscription,
-            is_unacknowledged: recipient.unheard.is_some(),
+            id: recipient.bus_id,
+            is_unacknowledged: recipient.unacknowledged.is_some(),
         })
     }
 
@@ -74,17 +75,14 @@ impl Notifier {
                 after,
                 heard,
             } => {
-                self.on_subscribe(
-                    SubscribeRequest {
-                        client: from,
-                        id,
-                        prefix,
-                        after,
-                        heard,
-                    },
-                    store,
-                    cx,
-                );
+                let request = SubscribeRequest {
+                    client: from,
+                    id,
+                    prefix,
+                    after,
+                    acknowledged: heard,
+                };
+                self.on_subscribe(request, store, cx);
             }
             Message::Unsubscribe { id } => {
                 if let Some(index) = self.position(from, id) {
@@ -96,13 +94,15 @@ impl Notifier {
         }
     }
 
+    /// Treats the request as an acknowledgment if the subscription exists. Otherwise starts the subscription, or
+    /// resumes one that this replica has lost in a crash.
     fn on_subscribe(&mut self, request: SubscribeRequest, store: &mut KVStoreSMR, cx: &mut Context<'_, impl Protocol>) {
         let SubscribeRequest {
             client,
             id,
             prefix,
             after,
-            heard,
+            acknowledged,
         } = request;
         let mut last_sent = NoticeNumber {
             incarnation: cx.incarnation(),
@@ -111,9 +111,11 @@ impl Notifier {
 
         if let Some(index) = self.position(client, id) {
             let existing = &mut self.0[index];
-            let is_up_to_date = existing.number.incarnation == heard.incarnation || existing.after >= after;
+            // Keep the subscription if this replica hasn't crashed since the client's last notice, or if the
+            // subscription starts no earlier than the client now asks for.
+            let is_up_to_date = existing.number.incarnation == acknowledged.incarnation || existing.after >= after;
             if is_up_to_date {
-                existing.handle_ack(heard, cx);
+                existing.handle_ack(acknowledged, cx);
                 return;
             }
 
@@ -124,20 +126,20 @@ impl Notifier {
             self.remove(index, store);
         }
 
-        let Some(subscription) = store.subscribe_to_prefix(prefix.as_str(), after) else {
+        let Some(bus_id) = store.subscribe_to_prefix(prefix.as_str(), after) else {
             return;
         };
-        let number = heard.max(last_sent);
+        let number = acknowledged.max(last_sent);
         let mut recipient = Recipient {
             client,
             id,
             prefix,
-            subscription,
+            bus_id,
             after,
             number,
-            unheard: None,
+            unacknowledged: None,
         };
-        if heard == NoticeNumber::NONE {
+        if acknowledged == NoticeNumber::NONE {
             recipient.send(Notice::Subscribed, cx);
         } else if after.is_none()
             && let Some(slot) = store.state().slot
@@ -157,17 +159,19 @@ impl Notifier {
 
     fn remove(&mut self, index: usize, store: &mut KVStoreSMR) {
         let recipient = self.0.remove(index);
-        store.unsubscribe(recipient.subscription);
+        store.unsubscribe(recipient.bus_id);
     }
 
     /// Sends the next notice to each subscriber that has acknowledged the previous one. Changes from the last
     /// `undecided` slots are held back, because they have been executed but may still be undone.
     pub(crate) fn notify(&mut self, store: &mut KVStoreSMR, undecided: u64, cx: &mut Context<'_, impl Protocol>) {
-        for recipient in self.0.iter_mut().filter(|recipient| recipient.unheard.is_none()) {
-            if let Some(slot) = store.bus().next_slot(recipient.subscription)
-                && slot + undecided <= store.current_slot()
-                && let Some(delivery) = store.take_notification(recipient.subscription)
-            {
+        for recipient in self.0.iter_mut().filter(|recipient| recipient.unacknowledged.is_none()) {
+            let next_slot = store.bus().next_slot(recipient.bus_id);
+            let has_decided_change = next_slot.is_some_and(|slot| slot + undecided <= store.current_slot());
+            if !has_decided_change {
+                continue;
+            }
+            if let Some(delivery) = store.take_notification(recipient.bus_id) {
                 recipient.send(Notice::Queued(delivery), cx);
             }
         }
@@ -176,32 +180,26 @@ impl Notifier {
 
 impl Recipient {
     /// Handles an acknowledgment: allows the next notice, or resends the last one if the client has not received it.
-    fn handle_ack(&mut self, heard: NoticeNumber, cx: &mut Context<'_, impl Protocol>) {
-        if self.number <= heard {
-            self.unheard = None;
-        } else if let Some(notice) = self.unheard.clone() {
-            cx.durably().send_common(
-                self.client,
-                Message::Notify {
-                    id: self.id,
-                    number: self.number,
-                    notice,
-                },
-            );
+    fn handle_ack(&mut self, acknowledged: NoticeNumber, cx: &mut Context<'_, impl Protocol>) {
+        if self.number <= acknowledged {
+            self.unacknowledged = None;
+        } else if let Some(notice) = self.unacknowledged.clone() {
+            cx.durably().send_common(self.client, self.notify_message(notice));
         }
     }
 
     fn send(&mut self, notice: Notice, cx: &mut Context<'_, impl Protocol>) {
         self.number.index = self.number.index.saturating_add(1);
-        self.unheard = Some(notice.clone());
+        self.unacknowledged = Some(notice.clone());
         // Wait for the disk: a crash must not undo the change that the notice reports.
-        cx.durably().send_common(
-            self.client,
-            Message::Notify {
-                id: self.id,
-                number: self.number,
-                notice,
-            },
-        );
+        cx.durably().send_common(self.client, self.notify_message(notice));
+    }
+
+    fn notify_message(&self, notice: Notice) -> Message {
+        Message::Notify {
+            id: self.id,
+            number: self.number,
+            notice,
+        }
     }
 }

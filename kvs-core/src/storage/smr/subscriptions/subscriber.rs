@@ -80,7 +80,7 @@ impl Subscriber {
             server: watch.server,
             prefix: watch.prefix.clone(),
             after: None,
-            heard: NoticeNumber::NONE,
+            last_received: NoticeNumber::NONE,
             latest: VecDeque::new(),
         };
         cx.send(subscription.server, subscription.subscribe_message().into());
@@ -113,20 +113,21 @@ impl Subscriber {
             cx.send(from, Message::Unsubscribe { id: *id }.into());
             return;
         };
-        if *number <= subscription.heard {
+        // Ignore a duplicate. If the acknowledgment was lost, the next renewal repeats it.
+        if *number <= subscription.last_received {
             return;
         }
 
-        subscription.heard = *number;
+        subscription.last_received = *number;
         let is_new = subscription.record(notice);
         if is_new {
-            let noticed = NoticeReport {
+            let report = NoticeReport {
                 id: *id,
                 server: from,
                 prefix: subscription.prefix.clone(),
                 notice: notice.clone(),
             };
-            cx.send(NodeId::OUTSIDE, message::Message::Noticed(Arc::new(noticed)));
+            cx.send(NodeId::OUTSIDE, message::Message::Noticed(Arc::new(report)));
         }
         cx.send(from, subscription.subscribe_message().into());
     }
@@ -144,7 +145,7 @@ pub struct Subscription {
     /// The position of the last change that the client knows.
     pub after: Option<ChangePosition>,
     /// The number of the last notice received.
-    heard: NoticeNumber,
+    last_received: NoticeNumber,
     /// The latest notices, oldest first.
     pub latest: VecDeque<Notice>,
 }
@@ -159,7 +160,7 @@ impl Subscription {
             id: self.id,
             prefix: self.prefix.clone(),
             after: self.after,
-            heard: self.heard,
+            heard: self.last_received,
         }
     }
 
