@@ -4,10 +4,10 @@ use yew::prelude::*;
 
 use crate::model::front::{LINKS, NavLink};
 
-/// Renders the bar. `current` is the title of the link to mark as the current page, or empty to mark none.
-pub(crate) fn nav(current: &str) -> Html {
+/// Renders the bar. `current` is the title of the link to mark as the current page, if any.
+pub(crate) fn nav(current: Option<&str>) -> Html {
     let link = |NavLink { title, href, testid }| {
-        let current = (title == current).then_some("page");
+        let current = (current == Some(title)).then_some("page");
         html! { <a {href} aria-current={current} data-testid={testid}>{ title }</a> }
     };
     html! {

@@ -188,7 +188,7 @@ impl App {
                 html! {
                     <section class="panel">
                         <h2>{ "Search for a failure" }</h2>
-                        <search::SearchPanel {player} {send} on_step={ctx.link().callback(Msg::Guide)} />
+                        <search::SearchPanel {player} {send} on_event={ctx.link().callback(Msg::Guide)} />
                     </section>
                 }
             }

@@ -231,7 +231,7 @@ impl Component for App {
             AppLocation::Chapter(_) if self.player.guided(|run| run.is_zoo) => self.zoo_in_chapter(ctx),
             AppLocation::Chapter(embedding) => self.chapter(ctx, embedding),
             AppLocation::Page(_) if self.has_scene() => {
-                html! { <div class="page">{ nav("") }<main class="scene-page">{ self.scene(ctx) }</main></div> }
+                html! { <div class="page">{ nav(None) }<main class="scene-page">{ self.scene(ctx) }</main></div> }
             }
             AppLocation::Page(_) => self.page(ctx),
         };

@@ -16,7 +16,7 @@ impl App {
     pub(super) fn page(&self, ctx: &Context<Self>) -> Html {
         html! {
             <div class={classes!("page", "lab", self.allowed_anomaly_class())}>
-                { nav("Zoo") }
+                { nav(Some("Zoo")) }
                 { self.notice_bar(ctx) }
                 <main>
                     <div class="about">

@@ -45,7 +45,7 @@ struct SceneView<'a> {
     panes: Vec<Pane>,
     /// The pane that is shown if there is no room for all of them.
     front_pane: Pane,
-    on_step: Callback<SceneStep>,
+    on_action: Callback<SceneStep>,
 }
 
 impl<'a> SceneView<'a> {
@@ -58,7 +58,7 @@ impl<'a> SceneView<'a> {
             .collect();
         let panes = playthrough.panes(run.figure, run.shows_code);
         let front_pane = playthrough.front_pane(&panes, app.pane);
-        let on_step = ctx.link().callback(|step| Msg::Guide(GuideStep::Scene(step)));
+        let on_action = ctx.link().callback(|action| Msg::Guide(GuideStep::Scene(action)));
         Self {
             app,
             ctx,
@@ -67,7 +67,7 @@ impl<'a> SceneView<'a> {
             clients,
             panes,
             front_pane,
-            on_step,
+            on_action,
         }
     }
 
@@ -114,7 +114,7 @@ impl<'a> SceneView<'a> {
             if header.lattice.is_some() {
                 // The workbench draws lattices itself, so the body stays empty.
             } else if let Some(game) = self.playthrough.game() {
-                { order::frame(game, self.playthrough.is_last_game(), &self.clients, &self.on_step) }
+                { order::frame(game, self.playthrough.is_last_game(), &self.clients, &self.on_action) }
             } else if let Some(diagram) = self.playthrough.puzzle_diagram() {
                 { self.puzzle(diagram) }
             } else if header.listing.is_some() {
@@ -132,7 +132,7 @@ impl<'a> SceneView<'a> {
             ..self.controls()
         }
         .settings();
-        let on_turn = self.on_step.reform(SceneStep::Turn);
+        let on_turn = self.on_action.reform(SceneStep::Turn);
         html! {
             <div class="scene-box scene-board">
                 { puzzle::puzzle_frame(diagram, self.playthrough.success(), settings, &self.clients, &on_turn) }
@@ -142,7 +142,7 @@ impl<'a> SceneView<'a> {
 
     /// Renders the stage with only a caption and two buttons, for use beside a listing.
     fn compact_stage(&self) -> Html {
-        let onclick = self.on_step.reform(|_| SceneStep::Again);
+        let onclick = self.on_action.reform(|_| SceneStep::Again);
         html! {
             <div class="scene-box">
                 <header>
@@ -170,7 +170,7 @@ impl<'a> SceneView<'a> {
         } = self;
         let scene = playthrough.scene();
         let controls = self.controls();
-        let on_answer = self.on_step.reform(SceneStep::Answer);
+        let on_answer = self.on_action.reform(SceneStep::Answer);
         html! {
             <div class="scene-box">
                 <header>
@@ -221,14 +221,14 @@ impl<'a> SceneView<'a> {
             run: self.run,
             playthrough: self.playthrough,
             clients: &self.clients,
-            on_step: &self.on_step,
+            on_action: &self.on_action,
             disabled: self.playthrough.is_locked(),
         }
     }
 
     fn workbench(&self) -> Html {
         let Self { ctx, playthrough, .. } = self;
-        let page = ctx
+        let playground_url = ctx
             .props()
             .embedding()
             .map(|embedding| embedding.page.to_string())
@@ -236,10 +236,10 @@ impl<'a> SceneView<'a> {
         let on_reveal = ctx.link().callback(|()| Msg::Redraw);
         let on_solved = ctx.link().callback(Msg::Solved);
         let on_report = self.on_problem_report();
-        let on_restore = self.on_step.reform(|moves| SceneStep::Turn(Turn::Restore(moves)));
+        let on_restore = self.on_action.reform(|moves| SceneStep::Turn(Turn::Restore(moves)));
         html! {
             <WorkbenchView scene={playthrough.scene().clone()} clients={self.clients.clone()}
-                attack={playthrough.attack().to_vec()} {page} is_finished={playthrough.is_finished()}
+                attack={playthrough.attack().to_vec()} {playground_url} is_finished={playthrough.is_finished()}
                 {on_reveal} {on_solved} {on_report} {on_restore}>
                 { self.body() }
             </WorkbenchView>
@@ -249,7 +249,7 @@ impl<'a> SceneView<'a> {
     /// Renders the listing with its switches, and the search for a run that fails without the disabled rules.
     fn listing_and_search(&self, experiment: &RuleExperiment) -> Html {
         let link = self.ctx.link();
-        let on_step = link.callback(|step| Msg::Guide(GuideStep::Scene(SceneStep::Experiment(step))));
+        let on_action = link.callback(|action| Msg::Guide(GuideStep::Scene(SceneStep::Experiment(action))));
         let on_report = link.callback(|report| Msg::Guide(GuideStep::Searched(report)));
 
         // If the scene shows the diagram of a failure or a puzzle, highlight the line of the listing at which a
@@ -261,8 +261,8 @@ impl<'a> SceneView<'a> {
         };
 
         html! { <>
-            { listing::listing(self.playthrough.scene(), experiment, marked_line.as_deref(), &on_step) }
-            { experiment::search_panel(experiment, &self.clients, &on_step) }
+            { listing::listing(self.playthrough.scene(), experiment, marked_line.as_deref(), &on_action) }
+            { experiment::search_panel(experiment, &self.clients, &on_action) }
             if let Some(job) = experiment.job().cloned() { <experiment::Searcher {job} {on_report} /> }
         </> }
     }
@@ -272,7 +272,7 @@ impl<'a> SceneView<'a> {
         let Self {
             app,
             playthrough,
-            on_step,
+            on_action,
             ..
         } = self;
         let current_text = playthrough.text_above();
@@ -290,12 +290,12 @@ impl<'a> SceneView<'a> {
         html! {
             <p class="scene-links">
                 if current_text.is_second_part {
-                    <button class="quiet" data-testid="scene-back" onclick={on_step.reform(|_| SceneStep::Back)}>
+                    <button class="quiet" data-testid="scene-back" onclick={on_action.reform(|_| SceneStep::Back)}>
                         { back_label }
                     </button>
                 }
                 if has_left_games {
-                    <button class="quiet" data-testid="scene-games" onclick={on_step.reform(|_| SceneStep::Games)}>
+                    <button class="quiet" data-testid="scene-games" onclick={on_action.reform(|_| SceneStep::Games)}>
                         { "◀ The history" }
                     </button>
                 }

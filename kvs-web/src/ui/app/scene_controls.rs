@@ -20,7 +20,7 @@ pub(super) struct SceneControls<'a> {
     pub(super) playthrough: &'a Playthrough,
     /// The names of the clients, which are emphasized in labels.
     pub(super) clients: &'a [String],
-    pub(super) on_step: &'a Callback<SceneStep>,
+    pub(super) on_action: &'a Callback<SceneStep>,
     /// Disables everything except for the playback buttons.
     pub(super) disabled: bool,
 }
@@ -30,7 +30,7 @@ impl SceneControls<'_> {
     /// hidden, so that the other buttons don't move.
     pub(super) fn playback_buttons(&self) -> Html {
         let Self {
-            playthrough, on_step, ..
+            playthrough, on_action, ..
         } = self;
         let has_next = playthrough.has_next();
         let is_passage_over =
@@ -41,13 +41,13 @@ impl SceneControls<'_> {
             <div class="scene-verbs">
                 if playthrough.scene().has_stops() {
                     <button class={next_class} data-testid="scene-next" disabled={!has_next}
-                        onclick={on_step.reform(|_| SceneStep::Next)}>{ "Next" }</button>
+                        onclick={on_action.reform(|_| SceneStep::Next)}>{ "Next" }</button>
                 }
                 if playthrough.scene().has_task() {
                     <button data-testid="scene-show" disabled={!playthrough.has_task()}
-                        onclick={on_step.reform(|_| SceneStep::ShowMe)}>{ "Show me" }</button>
+                        onclick={on_action.reform(|_| SceneStep::ShowMe)}>{ "Show me" }</button>
                 }
-                <button data-testid="scene-again" onclick={on_step.reform(|_| SceneStep::Again)}>{ "Again" }</button>
+                <button data-testid="scene-again" onclick={on_action.reform(|_| SceneStep::Again)}>{ "Again" }</button>
                 { self.pause_button() }
             </div>
         }
@@ -107,7 +107,7 @@ impl SceneControls<'_> {
             if matches!(statements[..], [Statement::Call { .. }]) {
                 continue;
             }
-            let onclick = self.on_step.reform(move |_: MouseEvent| SceneStep::Press(index));
+            let onclick = self.on_action.reform(move |_: MouseEvent| SceneStep::Press(index));
             let label = rich_text_with_clients(label.as_deref().unwrap_or_default(), self.clients);
             controls.push(html! { <button data-testid="scene-button" {disabled} {onclick}>{ label }</button> });
         }
@@ -127,7 +127,7 @@ impl SceneControls<'_> {
             let state = ControlState {
                 position: self.playthrough.control_position(index, player),
                 disabled: self.disabled,
-                on_pick: self.on_step.reform(move |position| SceneStep::SetControl {
+                on_pick: self.on_action.reform(move |position| SceneStep::SetControl {
                     control: index,
                     position,
                 }),

@@ -163,10 +163,10 @@ impl App {
         let contents = match shown {
             SideTab::Request => self.panels.render(PanelGroup::Request, || {
                 let send = ctx.link().callback(Msg::Command);
-                html! { <RequestPanel player={self.player.clone()} {send} on_step={on_event} /> }
+                html! { <RequestPanel player={self.player.clone()} {send} {on_event} /> }
             }),
             SideTab::Guarantees => self.panels.render(PanelGroup::Overview, || {
-                html! { <Overview player={self.player.clone()} verdicts={self.verdicts.clone()} on_step={on_event} /> }
+                html! { <Overview player={self.player.clone()} verdicts={self.verdicts.clone()} {on_event} /> }
             }),
             SideTab::Figures => self.figure_frame(ctx),
         };

@@ -134,7 +134,7 @@ impl Component for ComparisonPage {
 
         html! {
             <div class="page comparison" data-testid="comparison">
-                { nav("Compare") }
+                { nav(Some("Compare")) }
                 { notice::notice(self.notice.as_ref(), ctx.link().callback(|()| Msg::Dismiss)) }
                 <main>
                     <p class="about">

@@ -14,7 +14,7 @@ use crate::ui::nav::nav;
 pub fn Front() -> Html {
     html! {
         <div class="page front" data-testid="front">
-            { nav("") }
+            { nav(None) }
             <main>
                 // `book/theme/memory/front.js` shows the reader's progress in this element.
                 <kvs-progress />

@@ -17,7 +17,8 @@ use crate::ui::canvas::DomCanvas;
 #[derive(PartialEq, Properties)]
 pub struct BoardProps {
     pub board: Board,
-    /// The parent creates a new callback in each render, which also repaints the board after the window is resized.
+    /// The parent creates a new callback each time it renders, so the properties never compare equal. The board is
+    /// therefore repainted along with its parent, for example after the window is resized.
     pub on_turn: Callback<Turn>,
 }
 
@@ -40,13 +41,14 @@ pub enum BoardEvent {
 /// Paints a [`Board`], and translates the reader's input into turns.
 pub struct BoardView {
     canvas: DomCanvas,
-    /// A local copy of the board, which also remembers which page of an inbox the reader is looking at.
+    /// A local copy of the board. It also remembers which page of each node's waiting messages is shown.
     board: Board,
     /// The diagram's time axis. It is frozen during a drag, so that a position keeps meaning the same time.
     axis: Option<Axis>,
     is_dragging: bool,
     /// Whether a button was pressed with the keyboard. The next paint may remove that button, and lose the focus.
     needs_focus: bool,
+    /// The listener from [`keep_from_scrolling`]. It is attached after the first render.
     on_touch: Option<EventListener>,
 }
 
@@ -76,7 +78,7 @@ impl Component for BoardView {
     fn update(&mut self, ctx: &Context<Self>, event: BoardEvent) -> bool {
         let turn = match event {
             BoardEvent::Click(target) => self.press(&target),
-            BoardEvent::Key(target, key) => self.key(&target, &key),
+            BoardEvent::Key(target, key) => self.handle_key(&target, &key),
             BoardEvent::Grab { pointer } => {
                 // Capturing fails only if the pointer has already been released.
                 let board = self.canvas.node.cast::<Element>();
@@ -89,10 +91,12 @@ impl Component for BoardView {
                 }
                 return false;
             }
+            // Repaint at the end of a drag, to update the axis that was frozen during it.
             BoardEvent::Release => return core::mem::take(&mut self.is_dragging),
         };
 
-        // Paging through an inbox is not a turn, so the parent won't trigger a render for it.
+        // The parent renders the board again after each turn. Input without a turn, such as paging through a node's
+        // waiting messages, never reaches the parent, so we have to render it ourselves.
         let Some(turn) = turn else { return true };
         ctx.props().on_turn.emit(turn);
         false
@@ -151,13 +155,15 @@ impl Component for BoardView {
 }
 
 impl BoardView {
+    /// Presses `target` if it is a button. The button that pages through a node's waiting messages only changes the
+    /// local board, and returns no turn.
     fn press(&mut self, target: &Element) -> Option<Turn> {
         let (attribute, index) = diagram_button(target)?;
         Turn::press(&mut self.board, attribute, index)
     }
 
-    fn key(&mut self, target: &Element, key: &str) -> Option<Turn> {
-        let (shown, all) = self.board.progress();
+    fn handle_key(&mut self, target: &Element, key: &str) -> Option<Turn> {
+        let (shown, total) = self.board.progress();
         match key {
             "Enter" | " " => {
                 self.needs_focus = true;
@@ -166,10 +172,12 @@ impl BoardView {
             "ArrowLeft" | "ArrowUp" => Some(Turn::Show(shown.saturating_sub(1))),
             "ArrowRight" | "ArrowDown" => Some(Turn::Show(shown + 1)),
             "Home" => Some(Turn::Show(0)),
-            _ => Some(Turn::Show(all)),
+            // Of the keys that `view` forwards, only End is left.
+            _ => Some(Turn::Show(total)),
         }
     }
 
+    /// Returns the turn that moves the “now” line to the pointer, if the line is being dragged and isn't there yet.
     fn drag(&self, x: f64, y: f64) -> Option<Turn> {
         if !self.is_dragging {
             return None;

@@ -19,7 +19,8 @@ use crate::ui::worker::Worker;
 
 /// The minimum pause between two jobs for the worker while the run plays.
 const PAUSE_MS: f64 = 400.0;
-/// How often a check is retried if it runs out of budget. Each retry doubles the budget.
+/// A check gives up once it has used its budget of work. It is then retried up to this many times, each time with twice
+/// the budget.
 const RETRIES_MAX: u32 = 5;
 
 type LatestVerdicts = UseStateHandle<Option<Rc<Verdicts>>>;
@@ -85,9 +86,9 @@ struct BackgroundChecker {
     /// The judge for short runs, and the configuration that it was created for.
     judge: Option<(ClusterConfig, Judge)>,
     worker: Option<Worker>,
-    /// The run and moment that the worker is checking. The results are still empty.
+    /// Identifies the run and moment that the worker is checking. Its results are filled in when the worker answers.
     pending: Option<Verdicts>,
-    /// The run that the worker failed to check, for example because it is too long to encode.
+    /// The run that the worker failed to check, for example because it is too long to encode. It isn't sent again.
     refused: Option<Verdicts>,
     /// When the worker last answered, in milliseconds since the page was loaded.
     answered_ms: Option<f64>,

@@ -16,12 +16,12 @@ use super::puzzle;
 use crate::ui::worker::WorkerPool;
 
 /// Renders the button that starts a search, the progress, and the failure if one was found.
-pub fn search_panel(experiment: &RuleExperiment, clients: &[String], on_step: &Callback<ExperimentStep>) -> Html {
-    let on_turn = on_step.reform(ExperimentStep::Turn);
+pub fn search_panel(experiment: &RuleExperiment, clients: &[String], on_action: &Callback<ExperimentStep>) -> Html {
+    let on_turn = on_action.reform(ExperimentStep::Turn);
     html! { <>
         <div class="scene-result">
             <button class="primary" data-testid="scene-search" disabled={experiment.job().is_some()}
-                onclick={on_step.reform(|_: MouseEvent| ExperimentStep::Search)}>{ "Search for a failure" }</button>
+                onclick={on_action.reform(|_: MouseEvent| ExperimentStep::Search)}>{ "Search for a failure" }</button>
             <div>
                 <div role="status" data-testid="trial">{ status_text(experiment) }</div>
                 { experiment.search_state().map(grid_of_runs) }
@@ -54,9 +54,9 @@ fn status_text(experiment: &RuleExperiment) -> Html {
     html! { <p>{ result }</p> }
 }
 
-/// Renders what went wrong. If the store has stalled, `what` has extra lines that say what the servers are doing.
-fn verdict(what: &str, clients: &[String]) -> Html {
-    let (first, rest) = what.split_once('\n').unwrap_or((what, ""));
+/// Renders what went wrong. If the store has stalled, further lines of `headline` say what the servers are doing.
+fn verdict(headline: &str, clients: &[String]) -> Html {
+    let (first, rest) = headline.split_once('\n').unwrap_or((headline, ""));
     html! {
         <p>
             <b class="trouble">{ "✕ " }</b>{ rich_text_with_clients(&sentence(first), clients) }
@@ -66,9 +66,9 @@ fn verdict(what: &str, clients: &[String]) -> Html {
 }
 
 /// Renders the progress as a grid of cells. A cell is filled once all of its runs have passed.
-fn grid_of_runs(outcome: &SearchState) -> Html {
+fn grid_of_runs(state: &SearchState) -> Html {
     const RUNS_IN_CELL: u32 = 5;
-    let (passed, has_failed) = match outcome {
+    let (passed, has_failed) = match state {
         SearchState::Searching(runs) | SearchState::NoViolation { runs, .. } => (*runs, false),
         SearchState::Shrinking(run) | SearchState::Found(run) => (run - 1, true),
         SearchState::Refused(_) => return Html::default(),

@@ -83,7 +83,8 @@ fn row(result: &GuaranteeResult, on_point: &Callback<Vec<usize>>) -> Html {
         operations,
         ..
     } = result;
-    let (class, sign, word) = match holds {
+    // A violation is only a breach if the store claims the guarantee, and no fault has voided that claim.
+    let (class, icon, verdict) = match holds {
         Some(true) => ("holds", "✓", "holds so far"),
         Some(false) if result.is_breach() => ("breach", "✕", "broken"),
         Some(false) => ("broken", "✕", "does not hold"),
@@ -93,9 +94,9 @@ fn row(result: &GuaranteeResult, on_point: &Callback<Vec<usize>>) -> Html {
 
     html! {
         <li class={class} data-guarantee={guarantee.title()} data-verdict={class}>
-            <span class="sign" aria-hidden="true">{ sign }</span>
+            <span class="sign" aria-hidden="true">{ icon }</span>
             <span class="what">
-                { term(html! { <><b>{ title }</b>{ " " }<small>{ word }</small></> }, guarantee.meaning()) }
+                { term(html! { <><b>{ title }</b>{ " " }<small>{ verdict }</small></> }, guarantee.meaning()) }
                 if !ended_by.is_empty() {
                     <small class="ended">{ format!(" (not guaranteed after {})", join_faults(ended_by)) }</small>
                 }

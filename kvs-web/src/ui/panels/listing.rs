@@ -17,7 +17,7 @@ pub fn listing(
     scene: &Scene,
     experiment: &RuleExperiment,
     location: Option<&str>,
-    on_step: &Callback<ExperimentStep>,
+    on_action: &Callback<ExperimentStep>,
 ) -> Html {
     let Some(ShownCode { file, functions, .. }) = &scene.header.listing else {
         return Html::default();
@@ -29,7 +29,7 @@ pub fn listing(
         .iter()
         .map(|(rule, is_on)| format!("{}={} {}\n", rule.name, u8::from(*is_on), rule.label))
         .collect();
-    let onchange = on_step.filter_reform(move |event: Event| {
+    let onchange = on_action.filter_reform(move |event: Event| {
         let switch = event.target_dyn_into::<HtmlInputElement>()?;
         let (rule, _) = switches.iter().find(|(rule, _)| rule.name == switch.name())?;
         Some(ExperimentStep::Switch(rule.name, switch.checked()))
@@ -50,7 +50,8 @@ pub fn listing(
 /// Returns the line number of a `FILE:LINE` location, if the location is in `file`.
 fn line_in_file(location: &str, file: &str) -> Option<String> {
     let (path, line) = location.rsplit_once(':')?;
-    // The compiler's paths are relative to the workspace that it built, so either path can be the longer one.
+    // `path` comes from the compiler, and `file` from the scene. They can be relative to different directories, so
+    // accept either one as a suffix of the other.
     let is_same_file = path.ends_with(file) || file.ends_with(path);
     is_same_file.then(|| line.to_owned())
 }

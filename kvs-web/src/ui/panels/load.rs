@@ -56,6 +56,7 @@ pub fn LoadCurves(props: &LoadCurvesProps) -> Html {
     let MeasurementProgress { stores, curves, error } = &*measurement;
     let is_current = *stores == props.stores;
     let is_done = curves.len() == stores.len() || error.is_some();
+    // Dropping the worker terminates it.
     if is_done {
         *worker.borrow_mut() = None;
     }
@@ -107,7 +108,8 @@ fn start_measuring(
         }
     };
 
-    // The worker gets each configuration as a link to an empty run.
+    // Jobs carry runs in the encoding of shared links, so wrap each configuration in an empty run. The worker ignores
+    // the run's seed.
     let links = stores
         .iter()
         .map(|config| share::encode(&Recording::new(config.clone(), 1), Time::ZERO))

@@ -152,6 +152,7 @@ fn export_buttons(
     });
     let save = move |_: MouseEvent| download("what-happened.txt", &full_text());
     let print = move |_: MouseEvent| {
+        // The browser prints only what is on the page, so render all lines first.
         lines_max.set(usize::MAX);
         Timeout::new(PRINT_DELAY_MS, print_page).forget();
     };

@@ -29,6 +29,7 @@ fn position_menu(event: &MouseEvent) -> Option<()> {
 }
 
 fn close_when_chosen(event: &MouseEvent) -> Option<()> {
+    // Only a click on a link or an enabled button chooses an item.
     closest(event.target(), "a, button:not([aria-disabled=true])")?;
     closest(event.target(), "[popover]")?
         .unchecked_ref::<HtmlElement>()

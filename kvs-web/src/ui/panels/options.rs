@@ -19,7 +19,7 @@ pub struct OptionsProps {
     pub is_for_search: bool,
 }
 
-/// The group of the options that put a bug into the store.
+/// The title of the group whose options deliberately put a bug into the store.
 const SAFETY: &str = "Safety";
 /// These groups come last, and start out collapsed unless one of their options has been changed.
 const COLLAPSIBLE: [&str; 3] = [SAFETY, "Disks", "Load"];

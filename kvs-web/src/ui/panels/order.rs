@@ -15,12 +15,12 @@ use super::emphasis::rich_text_with_clients;
 use crate::ui::canvas::DomCanvas;
 
 /// Renders a game with its task and buttons. `is_last` means that the scene continues with its stage after this game.
-pub fn frame(game: &OrderGame, is_last: bool, clients: &[String], on_step: &Callback<SceneStep>) -> Html {
+pub fn frame(game: &OrderGame, is_last: bool, clients: &[String], on_action: &Callback<SceneStep>) -> Html {
     let is_over = game.is_over();
-    let on_move = on_step.reform(SceneStep::Order);
-    let deny = on_move.reform(|_| OrderMove::ClaimNoOrder);
-    let show = on_move.reform(|_| OrderMove::ShowSolution);
-    let next = on_step.reform(|_| SceneStep::Next);
+    let on_move = on_action.reform(SceneStep::Order);
+    let claim_no_order = on_move.reform(|_| OrderMove::ClaimNoOrder);
+    let show_solution = on_move.reform(|_| OrderMove::ShowSolution);
+    let next = on_action.reform(|_| SceneStep::Next);
     let next_label = if is_last { "Look inside" } else { "Next" };
 
     html! {
@@ -30,8 +30,10 @@ pub fn frame(game: &OrderGame, is_last: bool, clients: &[String], on_step: &Call
                     <p aria-live="polite">{ rich_text_with_clients(&game.task().text, clients) }</p>
                 </div>
                 <div class="scene-verbs">
-                    <button data-testid="order-deny" disabled={is_over} onclick={deny}>{ "No order exists" }</button>
-                    <button data-testid="scene-show" onclick={show}>{ "Show me" }</button>
+                    <button data-testid="order-deny" disabled={is_over} onclick={claim_no_order}>
+                        { "No order exists" }
+                    </button>
+                    <button data-testid="scene-show" onclick={show_solution}>{ "Show me" }</button>
                     <button class={is_over.then_some("primary")} data-testid="scene-next" disabled={!is_over}
                         onclick={next}>{ next_label }</button>
                 </div>
@@ -44,16 +46,17 @@ pub fn frame(game: &OrderGame, is_last: bool, clients: &[String], on_step: &Call
     }
 }
 
-/// If each client may see its own order, renders the buttons that switch between those orders.
+/// Renders a button for each client's order. There are only such buttons if the game's guarantee lets each client see
+/// the operations in a different order.
 fn client_buttons(game: &OrderGame, on_move: &Callback<OrderMove>) -> Vec<Html> {
     let mut buttons = Vec::new();
     for (index, ClientOrder { name, is_valid }) in game.client_orders().into_iter().enumerate() {
-        let sign = if is_valid { '✓' } else { '✕' };
-        let is_shown = index == game.selected();
+        let icon = if is_valid { '✓' } else { '✕' };
+        let is_selected = index == game.selected();
         let onclick = on_move.reform(move |_| OrderMove::SelectClient(index));
         buttons.push(html! {
-            <button data-testid="reader" aria-pressed={is_shown.to_string()} {onclick}>
-                { format!("{sign} {name}'s order") }
+            <button data-testid="reader" aria-pressed={is_selected.to_string()} {onclick}>
+                { format!("{icon} {name}'s order") }
             </button>
         });
     }
@@ -63,7 +66,7 @@ fn client_buttons(game: &OrderGame, on_move: &Callback<OrderMove>) -> Vec<Html> 
 /// Says whether the reads are right in the order that is currently shown.
 fn feedback(game: &OrderGame) -> Html {
     let (class, text) = match game.describe_wrong_read() {
-        Some(complaint) => ("trouble", complaint),
+        Some(description) => ("trouble", description),
         None if game.is_valid() => ("fine", "Every read is right.".into()),
         None => ("", "This order is right. Now try the next one.".into()),
     };
@@ -91,7 +94,8 @@ fn verdict(game: &OrderGame, clients: &[String]) -> Html {
 #[derive(PartialEq, Properties)]
 struct OrderBoardProps {
     game: OrderGame,
-    /// The parent creates a new callback in each render, which also repaints the board after the window is resized.
+    /// The parent creates a new callback each time it renders, so the properties never compare equal. The board is
+    /// therefore repainted along with its parent, for example after the window is resized.
     on_move: Callback<OrderMove>,
 }
 

@@ -27,7 +27,7 @@ pub struct OverviewProps {
     pub player: SharedPlayer,
     /// The results of the latest check, which may be for an earlier moment or another run.
     pub verdicts: Option<Rc<Verdicts>>,
-    pub on_step: Callback<GuideStep>,
+    pub on_event: Callback<GuideStep>,
 }
 
 /// The state of the search for a run that breaks a guarantee.
@@ -43,7 +43,7 @@ enum ExampleSearch {
 #[component]
 pub fn Overview(props: &OverviewProps) -> Html {
     let config = props.player.read(|player| player.config().clone());
-    let search = use_example_search(&config, &props.on_step);
+    let search = use_example_search(&config, &props.on_event);
     if let Some(steps) = props.player.guided(example_steps) {
         return html! { <div class="overview" data-testid="overview">{ steps }</div> };
     }
@@ -81,21 +81,21 @@ pub fn Overview(props: &OverviewProps) -> Html {
 /// Returns the state of the search. Setting it to [`ExampleSearch::Searching`] starts a search, and any other value
 /// cancels it. The state is reset when the configuration changes.
 #[hook]
-fn use_example_search(config: &ClusterConfig, on_step: &Callback<GuideStep>) -> UseStateHandle<ExampleSearch> {
+fn use_example_search(config: &ClusterConfig, on_event: &Callback<GuideStep>) -> UseStateHandle<ExampleSearch> {
     let search = use_state_eq(|| ExampleSearch::Idle);
     let setter = search.setter();
     use_effect_with(config.clone(), move |_| setter.set(ExampleSearch::Idle));
 
     let setter = search.setter();
     let config = config.clone();
-    let on_step = on_step.clone();
+    let on_event = on_event.clone();
     let goal = if let ExampleSearch::Searching(goal) = *search {
         Some(goal)
     } else {
         None
     };
     use_effect_with(goal, move |goal| {
-        let pool = goal.and_then(|goal| find_example(goal, &config, setter, on_step));
+        let pool = goal.and_then(|goal| find_example(goal, &config, setter, on_event));
         move || drop(pool)
     });
     search
@@ -106,12 +106,12 @@ fn find_example(
     goal: Guarantee,
     config: &ClusterConfig,
     setter: UseStateSetter<ExampleSearch>,
-    on_step: Callback<GuideStep>,
+    on_event: Callback<GuideStep>,
 ) -> Option<WorkerPool> {
     let on_report = move |report| match report {
         JobReport::Found(found) => {
             setter.set(ExampleSearch::Idle);
-            on_step.emit(GuideStep::ShowExample(found));
+            on_event.emit(GuideStep::ShowExample(found));
         }
         JobReport::NoViolation(runs, _) => {
             let message = format!("It held in {runs} random runs. That doesn't prove that it always holds.");
@@ -143,8 +143,9 @@ fn example_steps(run: &GuidedPlayer) -> Option<Html> {
     </> })
 }
 
+/// Renders a guarantee that the store claims, and says if this run has broken it or a fault has voided it.
 fn given_row(claim: &Claim, result: Option<&GuaranteeResult>) -> Html {
-    let (class, sign, note) = match result {
+    let (class, icon, note) = match result {
         Some(result) if result.is_breach() => ("trouble", "✕", "broken".into()),
         Some(result) if let Some(fault) = result.ended_by.first() => ("ended", "–", format!("voided by {fault}")),
         _ => {
@@ -158,15 +159,16 @@ fn given_row(claim: &Claim, result: Option<&GuaranteeResult>) -> Html {
     };
     html! {
         <li {class} data-given={claim.guarantee.name()}>
-            <i aria-hidden="true">{ sign }</i>
+            <i aria-hidden="true">{ icon }</i>
             { term(claim.guarantee.title(), &fine_print(claim)) }
             <small>{ note }</small>
         </li>
     }
 }
 
+/// Renders a guarantee that the store lacks, with a button that starts or cancels the search for an example.
 fn lacking_row(guarantee: Guarantee, search: &UseStateHandle<ExampleSearch>) -> Html {
-    let (label, next, status) = match &**search {
+    let (label, state_after_click, status) = match &**search {
         ExampleSearch::Searching(goal) if *goal == guarantee => {
             ("Cancel", ExampleSearch::Idle, "Searching for the smallest run…")
         }
@@ -181,7 +183,7 @@ fn lacking_row(guarantee: Guarantee, search: &UseStateHandle<ExampleSearch>) -> 
             <i aria-hidden="true">{ "–" }</i>
             { term(guarantee.title(), guarantee.meaning()) }
             <button class="quiet" aria-label={format!("{label}: {}", guarantee.title())}
-                onclick={move |_: MouseEvent| setter.set(next.clone())}>{ label }</button>
+                onclick={move |_: MouseEvent| setter.set(state_after_click.clone())}>{ label }</button>
             <small role="status">{ status }</small>
         </li>
     }
@@ -191,6 +193,7 @@ fn lacking_row(guarantee: Guarantee, search: &UseStateHandle<ExampleSearch>) -> 
 fn statistics(run: &mut GuidedPlayer) -> Option<Html> {
     let current = RequestStats::from_player(&run.player)?;
     let previous = run.previous_store.as_mut().and_then(|store| store.stats(&run.player));
+    // The name has backticks as markup for code, but it is shown as plain text here.
     let previous_name = run.previous_store.as_ref().map(|store| store.name.replace('`', ""));
     let row = |title, bar: fn(RequestStats) -> StatBar| stat_row(title, bar(current), previous.map(bar));
 
@@ -232,7 +235,7 @@ fn stat_row(title: &'static str, current: StatBar, previous: Option<StatBar>) ->
 /// One statistic of one run, shown as a horizontal bar.
 struct StatBar {
     value: u64,
-    /// The value that the scale must reach at least.
+    /// The value at which the bar is full. If two bars are compared, both use the larger of their maximums.
     max: u64,
     label: String,
 }

@@ -79,14 +79,12 @@ pub fn Popover(props: &PopoverProps) -> Html {
         return html! {};
     };
 
-    let class = classes!(
-        "popover",
-        if props.anchor.y > OPEN_UPWARD_PERCENT {
-            "above"
-        } else {
-            "below"
-        }
-    );
+    let side = if props.anchor.y > OPEN_UPWARD_PERCENT {
+        "above"
+    } else {
+        "below"
+    };
+    let class = classes!("popover", side);
     html! {
         <div {class} ref={popover} role="group" aria-label={title.clone()} data-testid="popover">
             <div class="heading">
@@ -158,8 +156,7 @@ fn server_menu(player: &Player, node: NodeId, send: &Callback<Command>) -> Popov
     // memory.
     let has_disk = disk_view::is_used(world.disk(node));
     let crash_label = if has_disk { "Cut power" } else { "Crash" };
-    // Scramble the event count with two arbitrary primes, so that a later click corrupts a different byte.
-    let byte = u32::try_from(world.events() * 997 % 1_000_003).unwrap_or(0);
+    let byte = byte_to_corrupt(player);
 
     let actions = html! {
         <div class="actions">
@@ -180,6 +177,12 @@ fn server_menu(player: &Player, node: NodeId, send: &Callback<Command>) -> Popov
         title: format!("{}{state}", player.names().name(node)),
         actions,
     }
+}
+
+/// Picks the byte that "Flip a bit on disk" corrupts. It scrambles the number of events so far with two arbitrary
+/// primes, so that a click later in the run hits a different byte.
+fn byte_to_corrupt(player: &Player) -> u32 {
+    u32::try_from(player.world().events() * 997 % 1_000_003).unwrap_or(0)
 }
 
 /// Renders a button for each kind of timer that is set on a server. The button fires the timer early.
@@ -256,7 +259,7 @@ fn message_menu(player: &Player, id: Sequence, send: &Callback<Command>) -> Opti
 }
 
 /// Renders a button that applies `input` to the run. Without an input, the button is disabled.
-fn button(send: &Callback<Command>, id: &'static str, label: &'static str, input: Option<Input>) -> Html {
+fn button(send: &Callback<Command>, testid: &'static str, label: &'static str, input: Option<Input>) -> Html {
     let disabled = input.is_none();
     let send = send.clone();
     let onclick = Callback::from(move |_: MouseEvent| {
@@ -264,7 +267,7 @@ fn button(send: &Callback<Command>, id: &'static str, label: &'static str, input
             send.emit(Command::Input(input));
         }
     });
-    html! { <button data-testid={id} {disabled} {onclick}>{ label }</button> }
+    html! { <button data-testid={testid} {disabled} {onclick}>{ label }</button> }
 }
 
 /// Returns the input that isolates a server, or reconnects it if it is isolated. None if there are no other servers.

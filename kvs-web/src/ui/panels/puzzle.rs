@@ -1,7 +1,8 @@
 //! The texts and buttons around the board of a puzzle.
 //!
 //! In a puzzle, the reader plays the network, and tries to break a store one move at a time. A puzzle has three phases:
-//! a captioned setup, the reader's own moves, and an ending that plays by itself once the damage is done.
+//! a captioned *setup*, the reader's own moves, and an *ending* that plays by itself once the damage is done. The moves
+//! so far are in an [`Attempt`], and each button reports a [`Turn`], such as making a move or asking for a hint.
 //!
 //! A failure that a search has found uses the same layout. It appears as a puzzle that is already solved, with buttons
 //! to step through its moves.
@@ -73,8 +74,8 @@ pub fn failure_frame(diagram: &RunDiagram, verdict: Html, clients: &[String], on
 
 /// Whether the board shows the last move of a winning attempt.
 fn shows_win(diagram: &RunDiagram, board: &Board) -> bool {
-    let (shown, all) = board.progress();
-    shown == all && diagram.attempt().is_some_and(Attempt::is_won)
+    let (shown, total) = board.progress();
+    shown == total && diagram.attempt().is_some_and(Attempt::is_won)
 }
 
 fn failure_header(verdict: Html, board: &Board, attempt: Option<&Attempt>, on_turn: &Callback<Turn>) -> Html {
@@ -197,7 +198,7 @@ fn puzzle_text(attempt: &Attempt, success: Option<Success>, clients: &[String]) 
     };
 
     // Invisible copies of the texts reserve enough space, so that the board doesn't move when the text changes.
-    let all = puzzle
+    let reserved = puzzle
         .captions
         .iter()
         .map(|setup| setup.text.as_str())
@@ -206,7 +207,7 @@ fn puzzle_text(attempt: &Attempt, success: Option<Success>, clients: &[String]) 
         .chain([task, done]);
     html! { <>
         <div aria-live="polite" data-testid="scene-head">{ current }</div>
-        { for all.map(|text| html! { <div class="reserved" aria-hidden="true">{ text }</div> }) }
+        { for reserved.map(|text| html! { <div class="reserved" aria-hidden="true">{ text }</div> }) }
     </> }
 }
 
@@ -233,7 +234,8 @@ fn turn_button(label: &'static str, testid: &'static str, turn: Option<Turn>, on
 
 fn puzzle_buttons(attempt: &Attempt, on_turn: &Callback<Turn>) -> Html {
     let has_moved = attempt.caption().is_none() && attempt.shown().moves().len() > attempt.setup_len();
-    // After the setup, Undo takes the place of Next, so that an extra click can't land on a button that gives a hint.
+    // A reader who clicks through the setup may click Next once too often. Undo then takes its place, so that the extra
+    // click can't land on a button that gives away a hint.
     let first = match attempt.caption() {
         Some(_) => turn_button("Next", "scene-next", Some(Turn::Next), on_turn),
         None => turn_button("Undo", "scene-undo", has_moved.then_some(Turn::Undo(1)), on_turn),
@@ -252,16 +254,17 @@ fn puzzle_buttons(attempt: &Attempt, on_turn: &Callback<Turn>) -> Html {
 
 /// Renders the buttons that step through a failure.
 fn step_buttons(board: &Board, attempt: Option<&Attempt>, on_turn: &Callback<Turn>) -> Html {
-    let (shown, all) = board.progress();
-    let is_changed =
+    let (shown, total) = board.progress();
+    // If the reader has replaced the failure's moves with others, offer to restore them at the end of the run.
+    let has_other_moves =
         |attempt: &Attempt| !attempt.is_repelled() && !attempt.play().moves().eq(&attempt.puzzle().solution);
     html! { <>
         { turn_button("Start", "step-first", (shown > 0).then_some(Turn::Show(0)), on_turn) }
         { turn_button("Back", "step-before", shown.checked_sub(1).map(Turn::Show), on_turn) }
-        if attempt.is_some_and(is_changed) && shown == all {
+        if attempt.is_some_and(has_other_moves) && shown == total {
             { turn_button("Restore", "scene-show", Some(Turn::ShowMe), on_turn) }
         } else {
-            { turn_button("Next", "step-after", (shown < all).then_some(Turn::Show(shown + 1)), on_turn) }
+            { turn_button("Next", "step-after", (shown < total).then_some(Turn::Show(shown + 1)), on_turn) }
         }
     </> }
 }

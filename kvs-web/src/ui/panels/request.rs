@@ -34,7 +34,7 @@ thread_local! {
 pub struct RequestPanelProps {
     pub player: SharedPlayer,
     pub send: Callback<Command>,
-    pub on_step: Callback<GuideStep>,
+    pub on_event: Callback<GuideStep>,
 }
 
 /// Shows the steps of the request being followed. Clicking a step plays it.
@@ -54,7 +54,7 @@ pub fn RequestPanel(props: &RequestPanelProps) -> Html {
                 }
                 { comparison(followed.map(|followed| followed.path)) }
                 <button class="switch" role="switch" aria-checked={follows.to_string()} data-testid="follow"
-                    onclick={props.on_step.reform(move |_: MouseEvent| GuideStep::FollowRequests(!follows))}>
+                    onclick={props.on_event.reform(move |_: MouseEvent| GuideStep::FollowRequests(!follows))}>
                     <i aria-hidden="true"></i>{ "Follow each request step by step" }
                 </button>
             </div>
@@ -64,44 +64,34 @@ pub fn RequestPanel(props: &RequestPanelProps) -> Html {
 
 fn steps(run: &GuidedPlayer, followed: FollowedRequest<'_>, send: &Callback<Command>) -> Html {
     let names = run.player.names();
-    let labels = Stage::new(
-        &run.player,
-        &run.stage_options(),
-        ARBITRARY_STAGE_SIZE,
-        ARBITRARY_STAGE_SIZE,
-    )
-    .step_labels();
+    let options = run.stage_options();
+    let labels = Stage::new(&run.player, &options, ARBITRARY_STAGE_SIZE, ARBITRARY_STAGE_SIZE).step_labels();
     let before_reply = followed.path.steps_before_reply().count();
 
-    let rows = followed
-        .path
-        .steps
-        .iter()
-        .zip(labels)
-        .enumerate()
-        .map(|(index, (step, label))| {
-            let class = classes!(
-                (index > followed.position).then_some("ahead"),
-                step.loss.map(|_| "failed"),
-                (step.urgency == Urgency::Background).then_some("background"),
-            );
-            let onclick = send.reform(move |_: MouseEvent| Command::ShowStep(index));
-            html! {
-                <li {class}>
-                    if index == before_reply { <small>{ "After the reply" }</small> }
-                    <button aria-current={(index == followed.position).then_some("step")} {onclick}>
-                        <i>{ index + 1 }</i>
-                        <span>
-                            { names.name(step.from) }{ " → " }{ names.name(step.to) }
-                            { other_receivers(step, names) }
-                            { ": " }<b>{ label }</b>
-                            if step.loss.is_some() { { ", lost" } }
-                            if let Some(count) = step.answers { { format!(" ({} of {})", count.got, count.total) } }
-                        </span>
-                    </button>
-                </li>
-            }
+    let mut rows = Vec::new();
+    for (index, (step, label)) in followed.path.steps.iter().zip(labels).enumerate() {
+        let class = classes!(
+            (index > followed.position).then_some("ahead"),
+            step.loss.map(|_| "failed"),
+            (step.urgency == Urgency::Background).then_some("background"),
+        );
+        let onclick = send.reform(move |_: MouseEvent| Command::ShowStep(index));
+        rows.push(html! {
+            <li {class}>
+                if index == before_reply { <small>{ "After the reply" }</small> }
+                <button aria-current={(index == followed.position).then_some("step")} {onclick}>
+                    <i>{ index + 1 }</i>
+                    <span>
+                        { names.name(step.from) }{ " → " }{ names.name(step.to) }
+                        { other_receivers(step, names) }
+                        { ": " }<b>{ label }</b>
+                        if step.loss.is_some() { { ", lost" } }
+                        if let Some(count) = step.answers { { format!(" ({} of {})", count.got, count.total) } }
+                    </span>
+                </button>
+            </li>
         });
+    }
     html! { <ol class="hops" data-testid="hops">{ for rows }</ol> }
 }
 

@@ -17,8 +17,8 @@ pub struct RunControlsProps {
 /// Shows the controls, and announces the run's events to screen readers.
 #[component]
 pub fn RunControls(props: &RunControlsProps) -> Html {
-    // Screen readers only announce changes to existing elements. The announcements are in this panel because it is
-    // already shown before anything has happened.
+    // A screen reader announces the changes to a live region, but not the text that the region is created with. So the
+    // region belongs in this panel, which is on the page before the run's first event.
     let announcer = use_mut_ref(Announcer::default);
     let on_click = |command: Command| props.send.reform(move |_: MouseEvent| command.clone());
     let on_action = props.send.reform(|action| match action {
@@ -35,16 +35,16 @@ pub fn RunControls(props: &RunControlsProps) -> Html {
         html! {
             <TimeControls now={player.now()} end={player.horizon()} is_playing={player.is_playing()}
                 can_step_back={player.can_step_back()} speed={player.speed()} {on_action}
-                is_on_path={player.followed().is_some()}>
+                follows_request={player.followed().is_some()}>
                 <p class="sr-only" aria-live="polite" data-testid="said">{ announcement }</p>
                 <span class="grow"></span>
-                <IconButton id="undo" icon="↶" word="Undo" title="Undo your last action (u)"
+                <IconButton testid="undo" icon="↶" label="Undo" title="Undo your last action (u)"
                     disabled={!player.can_undo()} onclick={on_click(Command::Undo)} />
-                <IconButton id="redo" icon="↷" word="Redo" title="Redo (r)" disabled={!player.can_redo()}
+                <IconButton testid="redo" icon="↷" label="Redo" title="Redo (r)" disabled={!player.can_redo()}
                     onclick={on_click(Command::Redo)} />
-                <IconButton id="restart" icon="⟲" word="Restart" onclick={on_click(Command::Restart)}
+                <IconButton testid="restart" icon="⟲" label="Restart" onclick={on_click(Command::Restart)}
                     title="Restart: the same cluster from the beginning, without requests and faults" />
-                <IconButton id="reseed" icon="⚄" word="New seed" onclick={on_click(Command::Reseed(next_seed))}
+                <IconButton testid="reseed" icon="⚄" label="New seed" onclick={on_click(Command::Reseed(next_seed))}
                     title="New seed: restart the cluster with another random seed" />
             </TimeControls>
         }

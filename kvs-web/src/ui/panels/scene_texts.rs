@@ -10,7 +10,7 @@ use kvs_lesson::scene::{Question, Scene};
 use kvs_sim::schedule::QuizAnswer;
 use yew::prelude::*;
 
-use super::emphasis::rich_text_with_clients;
+use super::emphasis::{rich_text, rich_text_with_clients};
 use crate::ui::focus::focus_near;
 
 /// Renders the caption, and the question or the task.
@@ -50,14 +50,16 @@ pub fn text_below(below: TextBelow<'_>, clients: &[String], on_answer: Option<&C
             }
             if below.has_reasons {
                 <div class="scene-reasons" data-testid={testid("scene-reasons")}>
-                    { reasons(question, below.chosen, clients) }
+                    { explanations(question, below.chosen, clients) }
                 </div>
             } else {
                 <div class="scene-answers">{ answers(question, below.chosen, clients, on_answer) }</div>
             }
         }
-        if let Some(rule) = below.conclusion {
-            <p class="scene-rule" data-testid={testid("scene-rule")}>{ rich_text_with_clients(rule, clients) }</p>
+        if let Some(conclusion) = below.conclusion {
+            <p class="scene-rule" data-testid={testid("scene-rule")}>
+                { rich_text_with_clients(conclusion, clients) }
+            </p>
         }
     </> }
 }
@@ -86,20 +88,20 @@ fn answers(
     question.answers.iter().enumerate().map(button).collect()
 }
 
-/// Renders the reader's answer if it is wrong, and the right one, each with its reason.
-fn reasons(question: &Question, chosen: Option<usize>, clients: &[String]) -> Html {
+/// Renders the reader's answer if it is wrong, and the right one, each with its explanation.
+fn explanations(question: &Question, chosen: Option<usize>, clients: &[String]) -> Html {
     let chosen = chosen.and_then(|index| question.answers.get(index));
     let wrong = chosen.filter(|answer| !answer.is_right);
     let right = question.answers.iter().find(|answer| answer.is_right);
     let line = |answer: &QuizAnswer| {
-        let (class, sign) = match (answer.is_right, wrong) {
+        let (class, prefix) = match (answer.is_right, wrong) {
             (true, None) => ("yes chosen", "✓ Right: "),
             (true, Some(_)) => ("yes", "✓ The answer: "),
             (false, _) => ("no", "✕ You said: "),
         };
         html! {
             <p {class}>
-                <b class="answer">{ sign }{ rich_text_with_clients(&answer.text, &[]) }</b>
+                <b class="answer">{ prefix }{ rich_text(&answer.text) }</b>
                 { " — " }{ rich_text_with_clients(&answer.why, clients) }
             </p>
         }
@@ -130,13 +132,12 @@ impl PartialEq for ReservedSpaceProps {
 
 /// Renders invisible copies of all texts that can appear at a position, in the same grid cell as the visible text.
 #[component]
-pub fn ReservedSpace(
-    ReservedSpaceProps {
+pub fn ReservedSpace(props: &ReservedSpaceProps) -> Html {
+    let ReservedSpaceProps {
         scene,
         clients,
         position,
-    }: &ReservedSpaceProps,
-) -> Html {
+    } = props;
     let texts: Vec<Html> = match position {
         TextPosition::Above => reserved_texts_above(scene)
             .into_iter()

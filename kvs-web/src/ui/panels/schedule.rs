@@ -206,6 +206,7 @@ fn play(text: &str, send: &Callback<Command>) -> ScheduleStatus {
         }
     }
 
+    // A line has failed, or the browser has refused to navigate. Open the plain run, without the scene around it.
     let outcome = play_within(RunLimits::BROWSER, &schedule, &mut ());
     send.emit(Command::Open(Box::new(outcome.recording), outcome.end));
     match failure {

@@ -33,7 +33,7 @@ struct PictureChoice {
     has_figure: bool,
 }
 
-/// The first choice is the default.
+/// The entries of the list from which the user picks the pictures to export. The first is the default.
 const PICTURE_CHOICES: [PictureChoice; 3] = [
     PictureChoice {
         name: "both",

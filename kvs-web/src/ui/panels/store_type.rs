@@ -48,7 +48,8 @@ pub fn TypeBar(TypeBarProps { config, send, on_open }: &TypeBarProps) -> Html {
 
 /// Renders the presets, and a menu with all other stores.
 fn presets(config: &ClusterConfig, on_open: Option<&Callback<&'static str>>) -> Html {
-    // Sharding another protocol also uses the store "Sharded Raft", but highlighting that title would be misleading.
+    // Some stores let the user replace their protocol. "Sharded Raft" keeps its title even if its shards no longer run
+    // Raft, so highlight such a store only while it has its default protocol.
     let fits_title =
         config.info().protocols.is_none() || config.protocol.part() == config.with_defaults().protocol.part();
     let links = StoreLinks {
@@ -100,6 +101,7 @@ impl StoreLinks<'_> {
             .iter()
             .filter(|store| !is_preset(store.name))
         {
+            // Treat a store as built in if it has an opening, which is the schedule that the playground plays first.
             if store.opening.is_empty() {
                 others.push(self.link(store.name, store.title.into()));
             } else {
@@ -136,15 +138,21 @@ fn signature(store_type: &StoreType<'_>, send: &Callback<Command>) -> Html {
             .collect::<Html>()
     };
 
-    // Sharding wraps the storage in another type: `Sharded<Storage>`.
+    // Sharding wraps the storage in another type, `Sharded<Storage>`. Without it, a placeholder offers to add shards.
     let is_sharded = store_type.parts.shards.is_some();
-    let wrapper = if is_sharded { "Sharded" } else { "+ shards" };
-    let (before_storage, after_storage) = if is_sharded { ("<", ">,") } else { ("", ",") };
+    let shard_choices = choices(TypeSlot::Shards);
     let shards = if is_sharded {
-        store_type.name(TypeSlot::Shards)
+        part(
+            "shards",
+            &store_type.name(TypeSlot::Shards),
+            "Sharded",
+            shard_choices,
+            "<",
+        )
     } else {
-        String::new()
+        absent_part("shards", "+ shards", shard_choices)
     };
+    let after_storage = if is_sharded { ">," } else { "," };
 
     let each = if is_sharded { " each" } else { "" };
     let replicas = match store_type.replicas() {
@@ -160,42 +168,36 @@ fn signature(store_type: &StoreType<'_>, send: &Callback<Command>) -> Html {
         <div class="signature" role="group" aria-label="The type of the store" data-testid="type">
             <div>{ "KVSServer<" }</div>
             { part("values", "values", &store_type.name(TypeSlot::Values), choices(TypeSlot::Values), ",") }
-            { part("shards", &shards, wrapper, choices(TypeSlot::Shards), before_storage) }
+            { shards }
             { part("storage", &replicas, &store_type.name(TypeSlot::Storage), storage, after_storage) }
             { part("router", "router", &store_type.name(TypeSlot::Router), choices(TypeSlot::Router), ">") }
         </div>
     }
 }
 
-/// Renders one part of the type as a menu. A name that starts with `+` offers a part that the store doesn't have yet.
+/// Renders one part of the type as a menu, followed by the `punctuation` that comes after it in Rust.
 fn part(id: &'static str, caption: &str, name: &str, items: Html, punctuation: &'static str) -> Html {
-    let class = if name.starts_with('+') {
-        "part absent"
-    } else {
-        "part opens"
-    };
     let label = html! { <><small>{ caption }</small>{ " " }{ name }</> };
-    html! { <div>{ menu(id, class, label, items) }{ punctuation }</div> }
+    html! { <div>{ menu(id, "part opens", label, items) }{ punctuation }</div> }
+}
+
+/// Renders a menu that adds a part which the store doesn't have yet.
+fn absent_part(id: &'static str, name: &str, items: Html) -> Html {
+    let label = html! { <><small></small>{ " " }{ name }</> };
+    html! { <div>{ menu(id, "part absent", label, items) }</div> }
 }
 
 /// Renders a menu item. If its part doesn't fit the store, the item shows the reason. Such an item is only marked with
 /// `aria-disabled`, so that it stays focusable and screen readers read the reason out.
-fn choice_button(
-    PartChoice {
-        name,
-        about,
-        is_chosen,
-        store,
-    }: PartChoice,
-    send: &Callback<Command>,
-) -> Html {
-    let is_refused = store.is_err();
-    let (description, onclick) = match store {
-        Ok(_) if is_chosen => (about, None),
-        Ok(store) => (
-            about,
-            Some(send.reform(move |_: MouseEvent| Command::Compose(Box::new(store.clone())))),
-        ),
+fn choice_button(choice: PartChoice, send: &Callback<Command>) -> Html {
+    let PartChoice { name, is_chosen, .. } = choice;
+    let is_refused = choice.store.is_err();
+    let (description, onclick) = match choice.store {
+        Ok(_) if is_chosen => (choice.about, None),
+        Ok(store) => {
+            let compose = send.reform(move |_: MouseEvent| Command::Compose(Box::new(store.clone())));
+            (choice.about, Some(compose))
+        }
         Err(why) => (why.to_string(), None),
     };
     html! {

@@ -35,7 +35,7 @@ pub struct TimeControlsProps {
     pub on_action: Callback<TimeAction>,
     /// Whether the step buttons move along the path of a request, instead of by single events.
     #[prop_or_default]
-    pub is_on_path: bool,
+    pub follows_request: bool,
     /// The time of a failure, which gets a mark on the slider.
     #[prop_or_default]
     pub failure: Option<Time>,
@@ -53,34 +53,34 @@ pub fn TimeControls(props: &TimeControlsProps) -> Html {
     let TimeControlsProps {
         speed, ref on_action, ..
     } = *props;
-    let id = |name: &str| format!("{}{name}", props.id_prefix);
+    let testid = |name: &str| format!("{}{name}", props.id_prefix);
     let on_click = |action: TimeAction| on_action.reform(move |_: MouseEvent| action);
     let on_speed = on_action.reform(|event: Event| {
         let chosen = field_value(&event);
         TimeAction::SetSpeed(Speed::all().find(|speed| speed.label() == chosen).unwrap_or_default())
     });
-    let (icon, word, title) = if props.is_playing {
+    let (icon, label, title) = if props.is_playing {
         ("❚❚", " Pause", "Pause (Space)")
     } else {
         ("▶︎", " Play", "Play (Space)")
     };
-    let (step_word, step_title) = if props.is_on_path {
+    let (step_label, step_title) = if props.follows_request {
         ("Next", "Next step of the request (→)")
     } else {
         ("Step", "One step forward (→)")
     };
 
     html! {
-        <section class={classes!("transport", props.is_on_path.then_some("on-path"))} aria-label="Time">
+        <section class={classes!("transport", props.follows_request.then_some("on-path"))} aria-label="Time">
             <div class="row">
-                <button class="primary play" data-testid={id("play")} {title} aria-label={title}
-                    onclick={on_click(TimeAction::TogglePlay)}>{ icon }<span class="word">{ word }</span></button>
-                <IconButton id={id("step-back")} icon={STEP_BACK_ICON} word="Back" title="One step back (←)"
+                <button class="primary play" data-testid={testid("play")} {title} aria-label={title}
+                    onclick={on_click(TimeAction::TogglePlay)}>{ icon }<span class="word">{ label }</span></button>
+                <IconButton testid={testid("step-back")} icon={STEP_BACK_ICON} label="Back" title="One step back (←)"
                     disabled={!props.can_step_back} onclick={on_click(TimeAction::StepBack)} />
-                <IconButton id={id("step")} icon={STEP_ICON} word={step_word} title={step_title}
+                <IconButton testid={testid("step")} icon={STEP_ICON} label={step_label} title={step_title}
                     onclick={on_click(TimeAction::StepForward)} />
                 <label class="speed">
-                    <select data-testid={id("speed")} aria-label="Speed" onchange={on_speed}>
+                    <select data-testid={testid("speed")} aria-label="Speed" onchange={on_speed}>
                         { for Speed::all().rev().map(|each| html! {
                             <option value={each.label()} selected={each == speed}>{ each.label() }</option>
                         }) }
@@ -100,7 +100,7 @@ fn seek_bar(props: &TimeControlsProps) -> Html {
         ref on_action,
         ..
     } = *props;
-    let id = |name: &str| format!("{}{name}", props.id_prefix);
+    let testid = |name: &str| format!("{}{name}", props.id_prefix);
     let on_slide = on_action.reform(|event: InputEvent| {
         let us = field_value(&event).parse().unwrap_or_default();
         TimeAction::Seek(Time::from_us(us))
@@ -119,11 +119,11 @@ fn seek_bar(props: &TimeControlsProps) -> Html {
     let failure_percent = props.failure.map(|time| time.as_us() as f64 / end_us as f64 * 100.0);
     html! {
         <div class="row seek">
-            <output class="time" aria-live="off" data-testid={id("now")} data-us={now.as_us().to_string()}>
+            <output class="time" aria-live="off" data-testid={testid("now")} data-us={now.as_us().to_string()}>
                 { clock(now) }
             </output>
             <div class="bar">
-                <input type="range" data-testid={id("seek")} aria-label="Time in the run"
+                <input type="range" data-testid={testid("seek")} aria-label="Time in the run"
                     aria-valuetext={clock(now)} min="0" max={end_us.to_string()} step="1"
                     value={now.as_us().to_string()} disabled={end == Time::ZERO} oninput={on_slide}
                     onkeydown={on_key} />
@@ -140,11 +140,10 @@ fn seek_bar(props: &TimeControlsProps) -> Html {
 
 #[derive(Properties, PartialEq)]
 pub struct IconButtonProps {
-    /// The test ID.
-    pub id: AttrValue,
+    pub testid: AttrValue,
     pub icon: &'static str,
     /// A label that appears beside the icon if there is room.
-    pub word: &'static str,
+    pub label: &'static str,
     pub title: &'static str,
     #[prop_or_default]
     pub disabled: bool,
@@ -156,14 +155,15 @@ pub struct IconButtonProps {
 pub fn IconButton(props: &IconButtonProps) -> Html {
     let IconButtonProps {
         icon,
-        word,
+        label,
         title,
         disabled,
         ..
     } = *props;
     html! {
-        <button class="icon" data-testid={&props.id} aria-label={title} {title} {disabled} onclick={&props.onclick}>
-            { icon }<span class="word">{ " " }{ word }</span>
+        <button class="icon" data-testid={&props.testid} aria-label={title} {title} {disabled}
+            onclick={&props.onclick}>
+            { icon }<span class="word">{ " " }{ label }</span>
         </button>
     }
 }

@@ -55,8 +55,8 @@ pub fn VerdictLine(props: &VerdictLineProps) -> Html {
 }
 
 fn summary(results: Option<&CheckResults>, player: &Player) -> Html {
-    let line = |class: &'static str, sign: &str, text: &str| {
-        html! { <b {class}><span aria-hidden="true">{ sign }</span><span data-testid="breaches">{ text }</span></b> }
+    let line = |class: &'static str, icon: &str, text: &str| {
+        html! { <b {class}><span aria-hidden="true">{ icon }</span><span data-testid="breaches">{ text }</span></b> }
     };
     let Some(results) = results else {
         return line("", "", "Checking this run…");
@@ -86,7 +86,8 @@ fn describe_voided(results: &CheckResults, player: &Player) -> Option<String> {
         .iter()
         .filter_map(|claim| results.get(claim.guarantee)?.ended_by.first())
         .collect();
-    // Availability is listed as a guarantee too, but it never counts as voided.
+    // The overview also lists availability as a guarantee. It isn't among `claims`, and no fault voids it, so a store
+    // that offers it always has a guarantee left.
     let has_remaining = faults.len() < claims.len() || availability(player.config()).is_some();
     let which = if has_remaining {
         "some of its guarantees"

@@ -53,7 +53,8 @@ pub fn Operations(props: &OperationsProps) -> Html {
     let chosen_client = use_client_index(props);
     let chosen_target = use_state(|| None::<NodeId>);
     let is_full = !props.is_compact;
-    // The compact form starts over each time it opens, so it counts the earlier writes to suggest a new value.
+    // The value field starts out with a number. The compact form loses its state whenever it closes, so it would
+    // suggest 1 for every write. Count the earlier writes instead, so that the values can be told apart.
     let fields = use_fields(|| {
         if is_full {
             1

@@ -43,7 +43,7 @@ pub fn RabiaRequests(props: &RabiaRequestsProps) -> Html {
         let has_notifications = store_config.is_some_and(|config| config.enable_notifications);
         html! {
             <div class="commands" data-testid="commands">
-                { key_buttons(props) }
+                { key_buttons(props.entered_key.clone(), &props.sender) }
                 { expiry_form(&ttl, props) }
                 { batch_form(&batch, &props.sender) }
                 if has_notifications {
@@ -55,12 +55,8 @@ pub fn RabiaRequests(props: &RabiaRequestsProps) -> Html {
     })
 }
 
-fn key_buttons(
-    RabiaRequestsProps {
-        sender, entered_key, ..
-    }: &RabiaRequestsProps,
-) -> Html {
-    let exists = entered_key.clone().map(KVSOperation::Exists);
+fn key_buttons(entered_key: Option<Key>, sender: &RequestSender) -> Html {
+    let exists = entered_key.map(KVSOperation::Exists);
     html! {
         <div class="verbs small">
             <button data-testid="exists" disabled={exists.is_none()} onclick={sender.on_click(exists)}>
@@ -129,15 +125,12 @@ fn subscribe_form(prefix: &UseStateHandle<String>, player: &Player, sender: &Req
 
     let parsed_prefix = Key::new(prefix.trim());
     let subscribe = parsed_prefix.clone().ok().map(|prefix| {
-        send_watch(
-            &sender.send,
-            client,
-            Watch {
-                server,
-                prefix,
-                is_on: true,
-            },
-        )
+        let watch = Watch {
+            server,
+            prefix,
+            is_on: true,
+        };
+        send_watch(&sender.send, client, watch)
     });
     html! { <>
         <div class="fields several">
@@ -183,15 +176,12 @@ fn subscription_row(player: &Player, client: NodeId, subscription: &Subscription
     } else {
         format!("{prefix}…")
     };
-    let stop = send_watch(
-        send,
-        client,
-        Watch {
-            server: *server,
-            prefix: prefix.clone(),
-            is_on: false,
-        },
-    );
+    let watch = Watch {
+        server: *server,
+        prefix: prefix.clone(),
+        is_on: false,
+    };
+    let stop = send_watch(send, client, watch);
     html! {
         <li>
             <span>
@@ -227,7 +217,8 @@ fn parse_batch(text: &str) -> Result<KVSOperation, ParseBatchError> {
     let source = format!("zoo smr\nbatch {{ {} }}", text.replace(['\n', '\r'], " "));
     let schedule = Schedule::parse(&source, library().catalog())?;
 
-    // The text could close the brace early, and add a target server or an expectation to the statement.
+    // The text is inserted without escaping, so a `}` in it could end the batch and append more to the statement, such
+    // as a target server or an expected reply. Accept only a plain batch.
     if let Some(line) = schedule.lines.first()
         && let Statement::Call { call, expect: None, .. } = &line.statement
         && call.to.is_none()

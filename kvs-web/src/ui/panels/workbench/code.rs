@@ -2,6 +2,9 @@
 //!
 //! One drawer offers suggestions and the book's answer. The other lists the reader's saved versions, and the ways to
 //! export the code.
+//!
+//! These are methods of [`WorkbenchPanel`]. A *rule* is the code of one exercise, in a chapter whose exercises [add up
+//! to a program](super::rules).
 
 use kvs_lesson::workbench::{Answer, TextOrigin};
 use yew::prelude::*;
@@ -17,7 +20,7 @@ const PREVIEW_MAX: usize = 200;
 
 impl WorkbenchPanel {
     pub(super) fn code_pane(&self) -> Html {
-        let rule_list = if self.is_ending() {
+        let rule_list = if self.ends_chapter() {
             self.rule_list()
         } else {
             Html::default()
@@ -77,12 +80,13 @@ impl WorkbenchPanel {
             return None;
         }
 
-        if let Some((replay, index)) = self.visible_run() {
-            // When a lattice runs inside a whole store, the values of its lines are not recorded.
+        if let Some((traced, index)) = self.visible_run() {
+            // In a lattice exercise, the debugger shows a built-in store that holds the reader's lattice. Such a run
+            // records no values for the reader's lines.
             if self.bench.is_lattice() {
                 return None;
             }
-            let step = &replay.steps[index];
+            let step = &traced.steps[index];
             if step.server.is_none() {
                 return Some(format!("Your lines don't run {}.", step.when));
             }

@@ -44,7 +44,8 @@ impl Component for WorkbenchView {
     fn changed(&mut self, ctx: &Context<Self>, old: &WorkbenchProps) -> bool {
         let WorkbenchProps { scene, attack, .. } = ctx.props();
         if !Rc::ptr_eq(scene, &old.scene) {
-            // The editor element outlives the panel, and only accepts the new scene's code under a new revision.
+            // Yew reuses the editor's DOM element for the new scene, and that element only replaces its text when the
+            // revision number changes. A new panel would count from 0 again, so continue the old panel's count.
             let revision = self.state.panel_mut().map_or(0, |panel| panel.tools.revision + 1);
             *self = <Self as Component>::create(ctx);
             if let Some(panel) = self.state.panel_mut() {
@@ -54,6 +55,7 @@ impl Component for WorkbenchView {
             && *attack != old.attack
             && !attack.is_empty()
         {
+            // The reader has won the scene's puzzle with new moves.
             panel.save_attack(attack);
         }
         true
@@ -138,7 +140,7 @@ impl PanelState {
             Ok(bench) => Self::Ready(Box::new(WorkbenchPanel {
                 saved_work,
                 attack_titles,
-                is_loading: false,
+                is_loading_chapter: false,
                 tab: WorkbenchTab::Run,
                 ..WorkbenchPanel::new(bench, ctx)
             })),

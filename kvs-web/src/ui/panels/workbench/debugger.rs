@@ -2,6 +2,8 @@
 //!
 //! It shows a diagram of the run, with a caption for the current step. The diagram works like a slider: the reader
 //! picks a step with the arrow keys, by clicking or dragging, or with the buttons below it.
+//!
+//! The debugger is rendered by methods of [`CodeTools`], which gets the diagram from a worker.
 
 use kvs_lesson::workbench::{Picture, TracedRun};
 use web_sys::Element;
@@ -14,19 +16,19 @@ use super::widgets::{button, caption};
 const PRIMARY_BUTTON: u16 = 1;
 
 impl CodeTools {
-    /// Renders `replay` at the step with the given index. `footer_end` is placed after the debugger's own buttons.
-    pub fn debugger(&self, replay: &TracedRun, index: usize, clients: &[String], footer_end: Option<Html>) -> Html {
-        let step = &replay.steps[index];
+    /// Renders a run at the step with the given index. `footer_end` is placed after the debugger's own buttons.
+    pub fn debugger(&self, traced: &TracedRun, index: usize, clients: &[String], footer_end: Option<Html>) -> Html {
+        let step = &traced.steps[index];
         let description = format!("**{}:** {}", capitalized(&step.when), step.caption);
         html! { <>
-            { self.diagram(replay, index) }
+            { self.diagram(traced, index) }
             { caption(&description, clients) }
-            { self.step_buttons(replay, index, footer_end) }
+            { self.step_buttons(traced, index, footer_end) }
         </> }
     }
 
-    fn diagram(&self, replay: &TracedRun, index: usize) -> Html {
-        let last = replay.steps.len() - 1;
+    fn diagram(&self, traced: &TracedRun, index: usize) -> Html {
+        let last = traced.steps.len() - 1;
         let onkeydown = self.on_event(move |event: KeyboardEvent| {
             let step = match event.key().as_str() {
                 "ArrowLeft" | "ArrowUp" => index.saturating_sub(1),
@@ -52,27 +54,28 @@ impl CodeTools {
         html! {
             <div class="bench-picture" ref={self.picture_area.clone()} data-testid="run" role="slider" tabindex="0"
                 aria-label="Step of the run" aria-valuemin="0" aria-valuemax={last.to_string()}
-                aria-valuenow={index.to_string()} aria-valuetext={replay.steps[index].when.clone()}
+                aria-valuenow={index.to_string()} aria-valuetext={traced.steps[index].when.clone()}
                 {onkeydown} onmousedown={on_drag.clone()} onmousemove={on_drag}>
                 <div class="bench-diagram">{ svg }</div>
             </div>
         }
     }
 
-    fn step_buttons(&self, replay: &TracedRun, index: usize, footer_end: Option<Html>) -> Html {
+    fn step_buttons(&self, traced: &TracedRun, index: usize, footer_end: Option<Html>) -> Html {
         let go_to = |target: Option<usize>| {
-            let target = target.filter(|&target| target != index && target < replay.steps.len())?;
+            let target = target.filter(|&target| target != index && target < traced.steps.len())?;
             Some(self.on_click(move || ToolMsg::ShowStep(target)))
         };
-        // A lattice runs on built-in servers, so none of its steps are attributed to the reader's code.
-        let traces_readers_code = replay.steps.iter().any(|step| step.server.is_some());
+        // A step names a server only if the reader's lines were traced in it. That never happens if the reader has
+        // written a lattice, because the servers that hold it are built in.
+        let traces_readers_code = traced.steps.iter().any(|step| step.server.is_some());
 
         html! {
             <footer>
                 { button("Back", "step-before", go_to(index.checked_sub(1))) }
                 { button("Next", "step-after", go_to(Some(index + 1))) }
                 if traces_readers_code {
-                    { button("Go to the mistake", "step-circled", go_to(replay.run.mistake)) }
+                    { button("Go to the mistake", "step-circled", go_to(traced.run.mistake)) }
                     <span class="bench-legend">{ "Your lines ran here." }</span>
                 }
                 { footer_end }

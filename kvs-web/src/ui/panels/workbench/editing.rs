@@ -2,6 +2,9 @@
 //!
 //! The reader's own edits are saved at once. A suggestion, the book's answer or code from a link replaces the text in
 //! the editor without overwriting those edits, so the reader can always go back to them.
+//!
+//! These are methods of [`WorkbenchPanel`]. They also keep track of the *attack*: the moves that won the scene's
+//! puzzle, which each test replays against the new code.
 
 use kvs_lesson::workbench::{Answer, AnswerLink, Draft, TextOrigin};
 use kvs_lesson::workshop::WorkshopFile;
@@ -43,12 +46,9 @@ impl WorkbenchPanel {
 
     /// Goes back to the starting code. The reader's earlier code stays in the list of saved versions.
     pub(super) fn start_over(&mut self) {
-        if self
-            .bench
-            .chapter()
-            .open_rule()
-            .is_some_and(|rule| rule.answer.is_some())
-        {
+        // If later exercises build on the reader's answer to this one, make them use the book's answer again.
+        let rule = self.bench.chapter().open_rule();
+        if rule.is_some_and(|rule| rule.answer.is_some()) {
             self.keep_rule(None);
         }
         self.replace_code(self.bench.exercise().start.clone(), TextOrigin::Start);

@@ -1,8 +1,10 @@
-//! The workbench that ends a chapter.
+//! The methods of [`WorkbenchPanel`] that render the last workbench of a chapter.
 //!
 //! In each of the chapter's exercises, the reader has written one rule of a store. This workbench combines the rules
 //! into one program, with the book's version of any rule that the reader has skipped. The reader can test the program
 //! against all of the chapter's attacks, play with it in a live cluster, and change any rule.
+//!
+//! An *attack* is a run from one of the book's scenes that has broken a flawed version of the store.
 
 use kvs_lesson::work::SCENE_SEARCH_RUNS;
 use kvs_lesson::workbench::TestPhase;
@@ -19,28 +21,18 @@ use super::{Msg, TestActivity, WorkbenchPanel, WorkbenchTab};
 
 impl WorkbenchPanel {
     /// Whether this is the workbench that ends its chapter.
-    pub(super) fn is_ending(&self) -> bool {
+    pub(super) fn ends_chapter(&self) -> bool {
         self.scene.header.chapter_role == Some(ChapterRole::All)
     }
 
     pub(super) fn ending_tabs(&self) -> [Html; 3] {
         let cluster_tab = |mode, testid, label| {
-            self.tab_button(
-                WorkbenchTab::Cluster(mode),
-                self.tab == WorkbenchTab::Cluster(mode),
-                "",
-                testid,
-                label,
-            )
+            let tab = WorkbenchTab::Cluster(mode);
+            self.tab_button(tab, self.tab == tab, testid, label)
         };
+        let shows_attacks = !matches!(self.tab, WorkbenchTab::Cluster(_));
         [
-            self.tab_button(
-                WorkbenchTab::Run,
-                !matches!(self.tab, WorkbenchTab::Cluster(_)),
-                "",
-                "to-verdict",
-                "Attacks",
-            ),
+            self.tab_button(WorkbenchTab::Run, shows_attacks, "to-verdict", "Attacks"),
             cluster_tab(LiveMode::Stage, "to-cluster", "Cluster"),
             cluster_tab(LiveMode::Puzzle, "to-network", "Be the network"),
         ]

@@ -1,4 +1,4 @@
-//! The parts of the workbench that are specific to lattice exercises.
+//! The methods of [`WorkbenchPanel`] that are specific to lattice exercises.
 //!
 //! In these exercises, the reader writes a value that replicas merge, and the scene lists the checks that it must
 //! pass. The run pane shows an [interactive figure](super::lattice_figure). On the first tab, the banner above the
@@ -27,15 +27,15 @@ impl WorkbenchPanel {
     }
 
     pub(super) fn lattice_pane(&self, scene: &LatticeScene, session: &LatticeSession, clients: &[String]) -> Html {
-        let is_playing = self.tab == WorkbenchTab::Scene;
-        let banner = if is_playing {
+        let is_on_scene_tab = self.tab == WorkbenchTab::Scene;
+        let banner = if is_on_scene_tab {
             self.lattice_task_banner(scene, session)
         } else {
             self.lattice_verdict_banner(scene)
         };
 
         let mut help_buttons = Vec::new();
-        if is_playing && scene.goal.is_some() {
+        if is_on_scene_tab && scene.goal.is_some() {
             let on_hint = (!self.is_lattice_puzzle_won()).then(|| self.on_click(|| Msg::Help(Help::Hint)));
             help_buttons.push(button("Hint", "scene-hint", on_hint));
             help_buttons.push(button(
@@ -85,9 +85,10 @@ impl WorkbenchPanel {
 
         let mut banner = if let Some(counterexample) = &verdict.counterexample {
             Banner::new(BannerKind::Fails, &counterexample.headline, "")
-        } else if let Some(replay) = self.bench.test().and_then(TestState::traced_run) {
-            // The code has failed in a run of a whole store, but the reader has left the debugger for the figure.
-            Banner::new(BannerKind::Fails, &replay.headline, "")
+        } else if let Some(traced) = self.bench.test().and_then(TestState::traced_run) {
+            // The lattice has passed its own checks, but has failed in a random run of a store that holds it. Keep
+            // reporting that failure while the reader looks at the figure instead of that run.
+            Banner::new(BannerKind::Fails, &traced.headline, "")
         } else {
             success_banner(verdict, scene.search_depth)
         };

@@ -2,6 +2,8 @@
 //!
 //! A worker draws the figure from the reader's code. Below it, each replica has a row of buttons with which the reader
 //! makes the next move, and colored dots that show which clients' updates have reached that replica.
+//!
+//! These methods of [`CodeTools`] only render. The moves so far and the latest drawing are in a [`LatticeSession`].
 
 use kvs_draw::colors::hue;
 use kvs_lesson::workbench::lattice::{LatticeMove, LatticeSession, LatticeView, ReplicaButton, ReplicaView};
@@ -55,31 +57,27 @@ impl CodeTools {
             }
         }
 
-        let buttons = replica.buttons.iter().map(
-            |ReplicaButton {
-                 label,
-                 description,
-                 action,
-             }| {
-                let class = match action {
-                    Some(LatticeMove::Update { replica, .. }) => Some(color_class(*replica)),
-                    _ => None,
-                };
-                let disabled = action.is_none() || session.is_full();
-                let onclick = action.map(|action| self.on_click(move || ToolMsg::MakeMove(action)));
-                html! {
-                    <button title={description.clone()} {disabled} {onclick}>
-                        <span {class}>{ label }</span>
-                    </button>
-                }
-            },
-        );
-
+        let buttons = replica.buttons.iter().map(|button| self.move_button(button, session));
         html! {
             <div role="group" aria-label={replica.name.clone()} data-testid="replica">
                 <b>{ &replica.name }<span>{ for dots }</span></b>
                 { for buttons }
             </div>
+        }
+    }
+
+    fn move_button(&self, button: &ReplicaButton, session: &LatticeSession) -> Html {
+        let action = button.action;
+        let class = match action {
+            Some(LatticeMove::Update { replica, .. }) => Some(color_class(replica)),
+            _ => None,
+        };
+        let disabled = action.is_none() || session.is_full();
+        let onclick = action.map(|action| self.on_click(move || ToolMsg::MakeMove(action)));
+        html! {
+            <button title={button.description.clone()} {disabled} {onclick}>
+                <span {class}>{ &button.label }</span>
+            </button>
         }
     }
 

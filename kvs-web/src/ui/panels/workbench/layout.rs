@@ -1,4 +1,4 @@
-//! The outer layout of the workbench: its header, its tabs, and the panes for the scene, the code and the run.
+//! The outer layout of a [`WorkbenchPanel`]: its header, its tabs, and the panes for the scene, the code and the run.
 //!
 //! All three panes are always rendered. `workbench.css` decides which are visible, based on the available width and the
 //! `data-tab` attribute.
@@ -12,7 +12,7 @@ use crate::ui::focus;
 impl WorkbenchPanel {
     pub(super) fn view(&self, props: &WorkbenchProps) -> Html {
         let front_pane = match self.tab {
-            // A lattice's puzzle is played in its figure, which is part of the run pane.
+            // A lattice exercise doesn't use the scene pane. The reader plays in the figure in the run pane instead.
             WorkbenchTab::Scene if self.visible_lattice().is_some() => "run",
             WorkbenchTab::Scene => "scene",
             WorkbenchTab::Code => "code",
@@ -21,7 +21,7 @@ impl WorkbenchPanel {
         let class = classes!(
             "workbench",
             self.bench.is_lattice().then_some("lattice"),
-            if self.is_ending() { "ending" } else { "exercise" }
+            if self.ends_chapter() { "ending" } else { "exercise" }
         );
 
         html! {
@@ -29,11 +29,11 @@ impl WorkbenchPanel {
                 { self.header(props) }
                 <div class="bench-scene">{ props.children.clone() }</div>
                 <div class="bench-tabs" hidden={!matches!(self.tab, WorkbenchTab::Code | WorkbenchTab::Run)}>
-                    { self.tab_button(WorkbenchTab::Code, self.tab == WorkbenchTab::Code, "", "code-tab", "Code") }
-                    { self.tab_button(WorkbenchTab::Run, self.tab == WorkbenchTab::Run, "", "run-tab", "Run") }
+                    { self.tab_button(WorkbenchTab::Code, self.tab == WorkbenchTab::Code, "code-tab", "Code") }
+                    { self.tab_button(WorkbenchTab::Run, self.tab == WorkbenchTab::Run, "run-tab", "Run") }
                 </div>
                 <div class="bench-code">
-                    if !self.is_loading { { self.code_pane() } }
+                    if !self.is_loading_chapter { { self.code_pane() } }
                 </div>
                 <div class="bench-run">
                     { self.attack_offer(props).unwrap_or_default() }
@@ -56,20 +56,21 @@ impl WorkbenchPanel {
         } else {
             props.is_finished
         };
-        let scene_class = if props.attack.is_empty() { "" } else { "done" };
+        let has_won_puzzle = !props.attack.is_empty();
+        let scene_class = has_won_puzzle.then_some("done");
         // Once the reader has finished the scene, highlight the code tab as the next step.
-        let code_class = if is_finished && !is_fixing { "primary" } else { "" };
+        let code_class = (is_finished && !is_fixing).then_some("primary");
 
         html! {
             <header>
                 <b>{ self.scene.header.title.clone() }</b>
-                if self.is_ending() {
+                if self.ends_chapter() {
                     { for self.ending_tabs() }
                 } else if let Some(back_button) = self.back_to_own_rule() {
                     { back_button }
                 } else {
-                    { self.tab_button(WorkbenchTab::Scene, !is_fixing, scene_class, "break-it", scene_label) }
-                    { self.tab_button(WorkbenchTab::Code, is_fixing, code_class, "fix-it", code_label) }
+                    { self.styled_tab_button(WorkbenchTab::Scene, !is_fixing, scene_class, "break-it", scene_label) }
+                    { self.styled_tab_button(WorkbenchTab::Code, is_fixing, code_class, "fix-it", code_label) }
                 }
             </header>
         }
@@ -89,7 +90,17 @@ impl WorkbenchPanel {
         &self,
         tab: WorkbenchTab,
         is_open: bool,
-        class: &'static str,
+        testid: &'static str,
+        label: &'static str,
+    ) -> Html {
+        self.styled_tab_button(tab, is_open, None, testid, label)
+    }
+
+    fn styled_tab_button(
+        &self,
+        tab: WorkbenchTab,
+        is_open: bool,
+        class: Option<&'static str>,
         testid: &'static str,
         label: &'static str,
     ) -> Html {

@@ -1,4 +1,6 @@
 //! The events that the workbench handles: the reader's actions, browser events, timers, and reports from workers.
+//!
+//! [`WorkbenchPanel::update`] dispatches them to the panel's methods in the neighboring modules.
 
 use std::rc::Rc;
 
@@ -57,6 +59,7 @@ pub enum Msg {
     Search,
     /// The reader has broken the program in the live cluster, and wants to step through that run.
     Explained(TestVerdict),
+    /// The test has run for long enough that a preliminary verdict may be shown.
     VerdictDelayElapsed,
     /// No other message has arrived for [`SILENCE_MS`].
     SilenceTimeout,
@@ -64,6 +67,7 @@ pub enum Msg {
 
 impl WorkbenchPanel {
     pub(super) fn update(&mut self, msg: Msg, props: &WorkbenchProps) {
+        // Every other message restarts the timer, so it only fires if both the reader and the workers are silent.
         self.silence_timer = match msg {
             Msg::SilenceTimeout => None,
             _ => Some(self.send_after(SILENCE_MS, Msg::SilenceTimeout)),
@@ -119,8 +123,11 @@ impl WorkbenchPanel {
         }
 
         self.tab = tab;
-        let has_replay = self.bench.test().is_some_and(|test| test.traced_run().is_some()) && !self.bench.is_stale();
-        self.bench.show_figure(tab == WorkbenchTab::Scene || !has_replay);
+        // In a lattice exercise, the figure and the debugger share a pane. Outside the scene's tab, the debugger takes
+        // priority if a test of the current code has found a run.
+        let has_traced_run =
+            self.bench.test().is_some_and(|test| test.traced_run().is_some()) && !self.bench.is_stale();
+        self.bench.show_figure(tab == WorkbenchTab::Scene || !has_traced_run);
     }
 
     fn toggle_drawer(&mut self, drawer: EditorDrawer) {

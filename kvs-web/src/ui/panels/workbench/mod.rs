@@ -3,6 +3,9 @@
 //! The editor is on one side. The other side shows the scene's puzzle at first, and later the verdict of a test with
 //! the run that fails. The reader's code is only ever checked and run on web workers.
 //!
+//! The moves that win the puzzle are an *attack*, which the fixed code has to survive. In some chapters, each hole is
+//! one *rule* of the same program, and later exercises build on the reader's answers to the earlier ones.
+//!
 //! [`WorkbenchView`] is the Yew component, and [`WorkbenchPanel`] is its state, with methods in these modules:
 //!
 //! - [`message`] dispatches events, [`editing`] changes the code, [`testing`] tests it, and [`solved`] decides whether
@@ -57,7 +60,7 @@ use crate::ui::library;
 pub struct WorkbenchProps {
     pub scene: Rc<Scene>,
     /// The URL of the playground, for the link to the Workshop.
-    pub page: String,
+    pub playground_url: String,
     /// The names of the clients.
     pub clients: Vec<String>,
     /// The moves with which the reader has won the puzzle.
@@ -85,8 +88,9 @@ struct WorkbenchPanel {
     bench: Workbench,
     tools: CodeTools,
     saved_work: SavedWork,
-    /// Whether the chapter's other rules are still being fetched. The editor stays hidden until it can fold them away.
-    is_loading: bool,
+    /// Whether the chapter's other rules are still being fetched. The editor stays hidden until then, because it
+    /// doesn't know yet which lines belong to those rules and have to be folded away.
+    is_loading_chapter: bool,
     /// The titles of the chapter's attacks. Empty unless this workbench ends a chapter.
     attack_titles: Vec<String>,
 
@@ -95,11 +99,13 @@ struct WorkbenchPanel {
     /// The number of tests started so far, which also identifies the current test.
     test_count: u32,
     activity: TestActivity,
-    /// Set if the current test has made its code a rule of the reader's program, so that a late failure can undo this.
+    /// Code that passes a test replaces the reader's earlier answer for this rule. This holds the earlier answer, so
+    /// that it can be restored if the search through random runs still finds a failure.
     previous_answer: Option<PreviousAnswer>,
     /// Whether the reader has chosen to keep the tested code, even though it behaves differently from the book's.
     is_accepted: bool,
-    /// Whether the reader has asked for the current test, and is still waiting for its verdict.
+    /// Whether the reader has asked for the current test, and is still waiting for its verdict. Only then does a
+    /// failure switch to the run's tab.
     awaits_verdict: bool,
     /// While this timer runs, preliminary verdicts are hidden.
     verdict_delay: Option<Timeout>,
@@ -164,17 +170,20 @@ impl WorkbenchPanel {
         } else {
             Some(scene.config().name().into())
         };
+        // A reader who has already changed the code continues in the editor.
+        let tab = if bench.origin() == TextOrigin::Start {
+            WorkbenchTab::Scene
+        } else {
+            WorkbenchTab::Code
+        };
+
         Self {
             tools: CodeTools::new(store, link.callback(Msg::Tool)),
-            is_loading: scene.header.chapter_role.is_some(),
-            tab: if bench.origin() == TextOrigin::Start {
-                WorkbenchTab::Scene
-            } else {
-                WorkbenchTab::Code
-            },
+            is_loading_chapter: scene.header.chapter_role.is_some(),
+            tab,
             link,
             scene,
-            playground_url: ctx.props().page.clone(),
+            playground_url: ctx.props().playground_url.clone(),
             bench,
             saved_work,
             attack_titles: Vec::new(),

@@ -1,8 +1,11 @@
 //! Carries the reader's rules from one workbench of a chapter to the next.
 //!
 //! In some chapters, each exercise is one rule of the same program. Code that passes its test is *kept*: it is saved as
-//! the reader's version of that rule, and later workbenches use it instead of the book's version. If a later test
-//! fails because of a kept rule, that rule is the *culprit*, and the reader can reopen it in the same workbench.
+//! the reader's version of that rule, and later workbenches use it instead of the book's version. If a later test fails
+//! because of a kept rule, that rule is *blamed*, and the reader can *revisit* it in the same workbench.
+//!
+//! These are methods of [`WorkbenchPanel`]. Its `bench` is a [`Workbench`], which is built for one version of the
+//! program with one rule open in the editor. So the bench is replaced whenever another rule changes or is opened.
 
 use std::mem;
 
@@ -29,7 +32,7 @@ pub(super) fn with_kept_rules(chapter: Chapter, scene: &Scene) -> Chapter {
 impl WorkbenchPanel {
     /// Finds the rules of this workbench's chapter in the book's scenes. `scenes` is empty if the download has failed.
     pub(super) fn load_chapter(&mut self, scenes: &[String]) {
-        self.is_loading = false;
+        self.is_loading_chapter = false;
         self.load_rules(Chapter::from_scene(&self.scene, scenes).unwrap_or_default());
         if scenes.is_empty() {
             self.tools.notice = Some("The chapter can't be loaded, so this rule won't carry over.".into());
@@ -52,7 +55,7 @@ impl WorkbenchPanel {
             self.tab = WorkbenchTab::Code;
         }
 
-        // Test again if the change may have fixed the culprit, or if it has interrupted a test.
+        // Test again if the change may have fixed the blamed rule, or if it has interrupted a test.
         if old.blamed_rule().is_some() || old.test().is_some_and(|test| test.verdict.is_none()) {
             self.start_test();
         }
@@ -80,29 +83,32 @@ impl WorkbenchPanel {
 
     /// Puts the rule with this index into the editor.
     pub(super) fn open_rule(&mut self, index: usize) {
-        let is_culprit = self.bench.blamed_rule() == Some(index);
-        if is_culprit && !self.bench.is_stale() {
+        let is_blamed = self.bench.blamed_rule() == Some(index);
+        if is_blamed && !self.bench.is_stale() {
             // Keep the code that is about to leave the editor, because the failing run may depend on it.
             self.keep_rule(self.bench.answer_to_keep());
         }
 
         // Set the workers aside, so that they can continue if the test also applies to the new bench.
         let activity = mem::replace(&mut self.activity, TestActivity::Idle);
-        let Some(old) = self.replace_bench(Chapter {
+        let chapter = Chapter {
             open: index,
             ..self.bench.chapter().clone()
-        }) else {
+        };
+        let Some(old) = self.replace_bench(chapter) else {
             return;
         };
         self.saved_work = SavedWork::new(self.scene.config().name(), &self.bench.chapter().rules[index].name);
         self.tab = WorkbenchTab::Code;
 
-        if is_culprit || self.is_ending() {
+        // The old test still applies if the program's text is the same. Take it over, so that the reader keeps seeing
+        // the run that blames this rule, or the result for the whole chapter.
+        if is_blamed || self.ends_chapter() {
             self.bench.adopt_test(old);
         }
         if self.bench.test().is_some() {
             self.activity = activity;
-        } else if is_culprit || !self.is_ending() {
+        } else if is_blamed || !self.ends_chapter() {
             self.start_test();
         }
     }
@@ -127,22 +133,33 @@ impl WorkbenchPanel {
     /// Keeps the tested code as the reader's rule if it has passed. Restores the previous answer if the long search
     /// later finds a failure in that code.
     pub(super) fn update_kept_rule(&mut self) {
-        let has_passed = matches!(
-            self.latest_verdict(),
-            Some(TestVerdict::MatchesReference(_) | TestVerdict::Differs(_))
-        );
-        let is_wrong = self
+        if let Some(TestVerdict::MatchesReference(_) | TestVerdict::Differs(_)) = self.latest_verdict() {
+            self.keep_tested_code();
+        } else if self.bench.blamed_rule().is_none() {
+            // A failure only counts against this code if no other rule is to blame.
+            self.restore_previous_answer();
+        }
+    }
+
+    fn keep_tested_code(&mut self) {
+        // A wrong suggestion can pass for as long as the search hasn't found its failure.
+        let is_known_wrong = self
             .bench
             .suggestion()
             .is_some_and(|suggestion| !suggestion.answer.is_right);
-        let should_keep = has_passed && !is_wrong && !self.is_unproven();
+        if is_known_wrong || self.needs_acceptance() {
+            return;
+        }
 
-        if should_keep && self.previous_answer.is_none() && self.bench.chapter().open_rule().is_some() {
+        // A test can report several verdicts. Keeping its code a second time would lose the previous answer.
+        if self.previous_answer.is_none() && self.bench.chapter().open_rule().is_some() {
             self.previous_answer = Some(self.keep_rule(self.bench.answer_to_keep()));
-        } else if !has_passed
-            && self.bench.blamed_rule().is_none()
-            && let Some(PreviousAnswer(answer)) = self.previous_answer.take()
-        {
+        }
+    }
+
+    fn restore_previous_answer(&mut self) {
+        let previous = self.previous_answer.take();
+        if let Some(PreviousAnswer(answer)) = previous {
             self.keep_rule(answer);
         }
     }
@@ -164,7 +181,7 @@ impl WorkbenchPanel {
     }
 
     /// Whether the reader's own code behaves differently from the book's, and the reader hasn't chosen to keep it.
-    pub(super) fn is_unproven(&self) -> bool {
+    pub(super) fn needs_acceptance(&self) -> bool {
         let differs = matches!(self.latest_verdict(), Some(TestVerdict::Differs(_)));
         let is_chosen = self.is_accepted || self.bench.is_kept();
         differs && self.bench.origin() == TextOrigin::Reader && !is_chosen
@@ -173,13 +190,13 @@ impl WorkbenchPanel {
     /// Renders the line below the verdict that says which rule has the mistake, or whether the code has been kept.
     pub(super) fn rule_status(&self) -> Option<Html> {
         let verdict = self.visible_verdict()?;
-        if self.is_unproven() && !self.bench.is_stale() {
+        if self.needs_acceptance() && !self.bench.is_stale() {
             return Some(self.offer_to_keep());
         }
 
         let text = self.describe_rule_status(verdict)?;
-        let open_culprit = self.bench.blamed_rule().map(|index| self.rule_button("Open", index));
-        Some(html! { <p class="bench-fate" data-testid="fate">{ text }{ open_culprit }</p> })
+        let open_blamed_rule = self.bench.blamed_rule().map(|index| self.rule_button("Open", index));
+        Some(html! { <p class="bench-fate" data-testid="fate">{ text }{ open_blamed_rule }</p> })
     }
 
     fn describe_rule_status(&self, verdict: &TestVerdict) -> Option<String> {
@@ -198,7 +215,7 @@ impl WorkbenchPanel {
             let is_readers_earlier_rule = chapter.is_revisiting() && !self.bench.origin().is_books_answer();
             return is_readers_earlier_rule.then(|| format!("The mistake is in rule {number}: {topic}."));
         }
-        if self.is_ending() || !self.has_passed() {
+        if self.ends_chapter() || !self.has_passed() {
             return None;
         }
 
@@ -214,14 +231,8 @@ impl WorkbenchPanel {
     /// Lets the reader keep code that differs from the book's, but hasn't failed.
     fn offer_to_keep(&self) -> Html {
         let advice = match self.bench.chapter().open_rule() {
-            Some(Rule {
-                number,
-                answer: Some(_),
-                ..
-            }) => format!("Keep yours to replace your earlier rule {number}."),
-            Some(Rule {
-                number, answer: None, ..
-            }) => format!("Keep yours to replace the book's rule {number}."),
+            Some(rule) if rule.answer.is_some() => format!("Keep yours to replace your earlier rule {}.", rule.number),
+            Some(rule) => format!("Keep yours to replace the book's rule {}.", rule.number),
             None => "Keep yours if you trust it.".into(),
         };
         let text = format!("Different code can still be right. {advice}");

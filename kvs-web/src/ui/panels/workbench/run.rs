@@ -1,4 +1,4 @@
-//! The run pane of the workbench, which shows the result of a test.
+//! The methods of [`WorkbenchPanel`] that render its run pane, which shows the result of a test.
 //!
 //! A banner gives the verdict. If the test has found a run that fails, or in which the code behaves differently from
 //! the book's, the debugger shows that run below the banner. Otherwise, a checklist shows what has been tested.
@@ -22,7 +22,7 @@ impl WorkbenchPanel {
             self.visible_verdict(),
             Some(TestVerdict::Fails(_) | TestVerdict::Error(_))
         );
-        if self.is_ending() && !has_failed {
+        if self.ends_chapter() && !has_failed {
             return self.attack_checklist();
         }
 
@@ -42,8 +42,8 @@ impl WorkbenchPanel {
                 <small>{ rich_text(self.remark().unwrap_or_default()) }</small>
                 { self.rule_status() }
             </div>
-            if let Some((replay, step)) = self.visible_run() {
-                { self.tools.debugger(replay, step, clients, progress) }
+            if let Some((traced, step)) = self.visible_run() {
+                { self.tools.debugger(traced, step, clients, progress) }
             } else if let Some(test) = self.bench.test() && shows_checklist {
                 { self.test_checklist(test) }
             }
@@ -53,12 +53,12 @@ impl WorkbenchPanel {
     /// Returns the run that the debugger shows, and the index of its current step.
     pub(super) fn visible_run(&self) -> Option<(&TracedRun, usize)> {
         let test = self.bench.test()?;
-        let replay = test.traced_run()?;
+        let traced = test.traced_run()?;
 
         // At the end of a chapter, only failures matter, and differences from the book's code are not shown.
-        let is_relevant = !self.is_ending() || replay.run.has_failed;
+        let is_relevant = !self.ends_chapter() || traced.run.has_failed;
         let is_visible = matches!(self.tab, WorkbenchTab::Code | WorkbenchTab::Run) && self.verdict_delay.is_none();
-        (is_relevant && is_visible).then_some((replay, test.step))
+        (is_relevant && is_visible).then_some((traced, test.step))
     }
 
     /// Whether the last test ran on something other than the starting code.
@@ -86,8 +86,8 @@ impl WorkbenchPanel {
                 (BannerKind::Error, "The code has an error.".into())
             }
             Some(TestVerdict::Error(_)) => (BannerKind::Error, "The code has an error on the marked line.".into()),
-            Some(TestVerdict::Fails(replay)) => (BannerKind::Fails, replay.headline.clone()),
-            Some(TestVerdict::Differs(replay)) => (BannerKind::Differs, self.difference_headline(replay)),
+            Some(TestVerdict::Fails(traced)) => (BannerKind::Fails, traced.headline.clone()),
+            Some(TestVerdict::Differs(traced)) => (BannerKind::Differs, self.difference_headline(traced)),
             Some(TestVerdict::MatchesReference(steps)) => (
                 BannerKind::Alike,
                 format!("**Your code acts like the book's rule** in all {steps} steps that were compared."),
@@ -96,7 +96,7 @@ impl WorkbenchPanel {
     }
 
     /// Returns the headline for code that behaves differently from the book's, but hasn't failed.
-    fn difference_headline(&self, replay: &TracedRun) -> String {
+    fn difference_headline(&self, traced: &TracedRun) -> String {
         let search = match self.activity {
             TestActivity::Searched { runs, .. } => {
                 format!("**No failure found** in {runs} random runs, though that is not a proof.")
@@ -109,7 +109,7 @@ impl WorkbenchPanel {
         } else {
             "The starting code"
         };
-        let size = replay
+        let size = traced
             .servers
             .map(|servers| format!(" when there are {servers} servers"))
             .unwrap_or_default();
@@ -118,8 +118,8 @@ impl WorkbenchPanel {
 
     /// Describes how the tested code and the book's code differ at the step that is marked as the mistake.
     fn describe_mistake(&self) -> Option<String> {
-        let (replay, _) = self.visible_run()?;
-        let step = &replay.steps[replay.run.mistake?];
+        let (traced, _) = self.visible_run()?;
+        let step = &traced.steps[traced.run.mistake?];
         let server = step.server.as_ref()?;
         let Difference { own, reference } = step.difference.as_ref()?;
 
@@ -190,7 +190,7 @@ impl WorkbenchPanel {
     pub(super) fn attack_offer(&self, props: &WorkbenchProps) -> Option<Html> {
         let has_skipped_puzzle =
             self.tab != WorkbenchTab::Scene && self.is_untouched() && self.has_unsolved_puzzle(props);
-        if self.is_ending() || !has_skipped_puzzle {
+        if self.ends_chapter() || !has_skipped_puzzle {
             return None;
         }
 

@@ -22,6 +22,7 @@ thread_local! {
     static UNSAVED_RULES: RefCell<BTreeMap<String, Option<Answer>>> = RefCell::default();
 }
 
+/// Reads and writes the storage keys of one exercise.
 pub(super) struct SavedWork {
     key_prefix: String,
     /// All known versions by key, including any that couldn't be written to the storage.

@@ -1,5 +1,8 @@
 //! Decides whether the two parts of an exercise are solved: the puzzle in which the reader breaks the starting code,
 //! and the hole in which the reader fixes it.
+//!
+//! These are methods of [`WorkbenchPanel`]. See [`rules`](super::rules) for how an answer is kept as part of the
+//! reader's program, and revisited from a later exercise.
 
 use kvs_lesson::playthrough::Success;
 use kvs_lesson::workbench::{TestVerdict, TextOrigin};
@@ -23,7 +26,7 @@ impl WorkbenchPanel {
     /// Returns who gets credit for the code in the editor, or `None` if the code doesn't solve the hole. Picking a
     /// correct suggestion counts as the reader's own solution.
     pub(super) fn solved_by(&self) -> Option<Success> {
-        if self.is_ending() {
+        if self.ends_chapter() {
             return self.has_searched_enough().then_some(Success::Reader);
         }
         if self.bench.chapter().is_revisiting() {
@@ -57,11 +60,12 @@ impl WorkbenchPanel {
 
         match self.latest_verdict() {
             Some(TestVerdict::MatchesReference(_)) => true,
-            Some(TestVerdict::Judged(judgment)) => judgment.counterexample.is_none(),
-            // This verdict is not enough by itself, because wrong code also gets it until the search finds a failure.
+            Some(TestVerdict::Judged(verdict)) => verdict.counterexample.is_none(),
+            // The code differs from the book's, but no run has failed so far, so it may be right or wrong. For a
+            // suggestion, the scene knows which. The reader's own code passes once the reader chooses to keep it.
             Some(TestVerdict::Differs(_)) => match self.bench.suggestion() {
                 Some(suggestion) => suggestion.answer.is_right,
-                None => !self.is_unproven(),
+                None => !self.needs_acceptance(),
             },
             // Code that is already part of the reader's program must have passed an earlier test.
             None => self.bench.test().is_none() && self.bench.is_kept(),

@@ -1,4 +1,4 @@
-//! Tests the reader's code on web workers.
+//! The methods of [`WorkbenchPanel`] that test the reader's code on web workers.
 //!
 //! A test fetches the book's scenes, and hands them to a single worker, which replays them on the reader's code and
 //! gives a first verdict. The worker may send a preview of that verdict while it is still shrinking the run.
@@ -30,7 +30,8 @@ pub(super) enum TestActivity {
     Searching {
         _pool: WorkerPool,
         passed_runs: u32,
-        /// The worker from `Testing`, which stays alive until it has shrunk the run that differs from the book's.
+        /// The worker that ran the first part of the test. If it has found a run in which the code behaves differently
+        /// from the book's, it keeps shrinking that run during the search.
         shrinker: Option<Worker>,
     },
     /// The search has ended without finding a failure.
@@ -84,7 +85,7 @@ impl WorkbenchPanel {
         self.previous_answer = None;
         self.verdict_delay = Some(self.send_after(VERDICT_DELAY_MS, Msg::VerdictDelayElapsed));
 
-        self.tab = if self.is_ending() {
+        self.tab = if self.ends_chapter() {
             WorkbenchTab::Run
         } else {
             WorkbenchTab::Code
@@ -130,9 +131,8 @@ impl WorkbenchPanel {
         };
 
         let link = self.link.clone();
-        match Worker::start_lesson(Job::Workbench(task), move |report| {
-            link.send_message(Msg::TestReport(report))
-        }) {
+        let on_report = move |report| link.send_message(Msg::TestReport(report));
+        match Worker::start_lesson(Job::Workbench(task), on_report) {
             Ok(worker) => self.activity = TestActivity::Testing(worker),
             Err(error) => self.abort_test(&error.to_string()),
         }
@@ -141,10 +141,9 @@ impl WorkbenchPanel {
     pub(super) fn start_search(&mut self) {
         let Some(test) = self.bench.test() else { return };
         let job = SearchJob::for_scene(&self.scene, &self.bench.exercise().config, Some(test.code.clone()));
-        let shrinker = if let TestActivity::Testing(worker) = mem::replace(&mut self.activity, TestActivity::Idle) {
-            Some(worker)
-        } else {
-            None
+        let shrinker = match mem::replace(&mut self.activity, TestActivity::Idle) {
+            TestActivity::Testing(worker) => Some(worker),
+            _ => None,
         };
 
         let link = self.link.clone();
@@ -189,7 +188,7 @@ impl WorkbenchPanel {
             TaskReply::Preview(_) => self.stop_shrinker(),
             // The shrinker has finished, and the search continues.
             TaskReply::Tested(TestVerdict::Differs(_)) if is_searching => self.stop_shrinker(),
-            TaskReply::Tested(TestVerdict::MatchesReference(_)) if self.is_ending() => self.start_search(),
+            TaskReply::Tested(TestVerdict::MatchesReference(_)) if self.ends_chapter() => self.start_search(),
             // The verdict is final, so it can be shown at once.
             _ => {
                 self.activity = TestActivity::Idle;
@@ -221,7 +220,7 @@ impl WorkbenchPanel {
         let Some(verdict) = self.visible_verdict() else { return };
         let has_failed = match verdict {
             TestVerdict::Fails(_) => true,
-            TestVerdict::Judged(judgment) => judgment.counterexample.is_some(),
+            TestVerdict::Judged(verdict) => verdict.counterexample.is_some(),
             TestVerdict::Error(_) | TestVerdict::Differs(_) | TestVerdict::MatchesReference(_) => false,
         };
 

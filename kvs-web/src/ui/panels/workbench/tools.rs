@@ -4,6 +4,9 @@
 //! words, and to draw pictures. The component that owns the tools passes each [`ToolMsg`] to [`CodeTools::update`], and
 //! calls [`CodeTools::refresh_picture`] after each render. The pictures are shown by [`debugger`](super::debugger) and
 //! [`lattice_figure`](super::lattice_figure).
+//!
+//! If the reader writes a lattice (a value that replicas merge), the picture can be an interactive figure instead of a
+//! test's run. [`Bench::session`] returns the state of that figure while it is selected.
 
 use std::mem;
 
@@ -179,7 +182,8 @@ impl CodeTools {
             self.picture_size = (area.client_width().unsigned_abs(), area.client_height().unsigned_abs());
         }
 
-        // A lattice's figure comes with the errors and values that the editor shows, so it is needed even while hidden.
+        // Drawing a lattice's figure also yields the errors and values that the editor shows. So the figure is
+        // requested even while it is off screen, but like any check of the code, not while the reader is typing.
         let needs_picture = if bench.session().is_some() {
             self.typing_timer.is_none()
         } else {
@@ -208,7 +212,8 @@ impl CodeTools {
             return;
         };
 
-        // The node names cover the top of the area and the cards cover the bottom, so center the step between them.
+        // The diagram scrolls behind a row of node names at the top, and behind cards with the servers' state at the
+        // bottom. Center the step in the space between them.
         let cards = area.query_selector("[data-figure=cards]").ok().flatten();
         let height_above_cards = area.client_height() - cards.map_or(0, |cards| cards.client_height());
         area.set_scroll_top(position - height_above_cards / 2 - NAMES_HEIGHT / 2);

@@ -1,4 +1,4 @@
-//! The reader's files in the Workshop: the menu that opens them, and the drawer that renames, imports and exports them.
+//! The reader's files in the [`Workshop`]: the menu that opens them, and the drawer that manages the open file.
 //!
 //! Every change is saved to the browser's local storage at once. A template or a file from a link becomes one of the
 //! reader's saved files with the first change.
@@ -23,8 +23,8 @@ use crate::ui::saved::local_storage;
 const IMPORT_BYTES_MAX: f64 = 1e6;
 
 thread_local! {
-    /// This outlives the component, so that files which couldn't be written to the storage are still there when the
-    /// reader leaves the Workshop and comes back.
+    /// The reader's files. They outlive the component, so that a file that couldn't be written to the storage is still
+    /// there when the reader leaves the Workshop and comes back.
     static SAVED_FILES: RefCell<SavedFiles> = RefCell::new(SavedFiles::new(Box::new(LocalStorage), library()));
 }
 
@@ -62,7 +62,8 @@ impl BrowserStorage for LocalStorage {
 #[derive(Clone)]
 pub enum FileCommand {
     Rename(String),
-    /// Selects the lab whose tests the file must pass. If no lab has this name, the file's own claims are tested.
+    /// Selects the lab whose tests the file must pass. If no lab has this name, the file is tested against the
+    /// guarantees that it claims itself.
     SetLab(String),
     Duplicate,
     Delete,

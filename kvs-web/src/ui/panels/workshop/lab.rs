@@ -1,4 +1,4 @@
-//! The Workshop's "Parts" tab, which lists the tests of a lab with their results.
+//! The methods of [`Workshop`] that render its "Parts" tab, which lists the tests of a lab with their results.
 //!
 //! A lab is a longer assignment, such as implementing Raft. Its tests are grouped into parts, numbered from 1.
 //! A test is identified by its index in the whole lab, not in its part.

@@ -3,11 +3,13 @@
 //! The editor is on one side. The other side has tabs for a live cluster that runs the file, and for the results of its
 //! tests. The editor, the cluster and the debugger are shared with the [workbench](super::workbench).
 //!
-//! [`files`] saves, imports and exports files. [`testing`] runs the tests on workers, and [`verdict`] shows their
-//! result. If the file is a solution to one of the book's labs, [`lab`] lists that lab's tests.
+//! This module holds the page's state, and [`layout`] renders it. [`files`] saves, imports and exports files.
+//! [`testing`] runs the tests on workers, and [`verdict`] shows their result. If the file is a solution to one of the
+//! book's labs, [`lab`] lists that lab's tests.
 
 mod files;
 mod lab;
+mod layout;
 mod testing;
 mod verdict;
 
@@ -21,11 +23,9 @@ use yew::prelude::*;
 
 use self::files::{FileCommand, with_saved_files};
 use self::testing::FileTests;
-use super::workbench::banner::{Banner, BannerKind};
-use super::workbench::cluster::{ClusterEvent, LiveCluster};
+use super::workbench::cluster::ClusterEvent;
 use super::workbench::editor::EditorEvent;
-use super::workbench::tools::{CodeTools, ToolMsg, values_caption};
-use crate::ui::nav::nav;
+use super::workbench::tools::{CodeTools, ToolMsg};
 
 #[derive(PartialEq, Properties)]
 pub struct WorkshopProps {
@@ -71,8 +71,10 @@ pub enum WorkshopTab {
     Verdict,
 }
 
+/// The Yew component for the whole page.
 pub struct Workshop {
     link: html::Scope<Self>,
+    /// The file in the editor, and where it comes from.
     open: OpenFile,
     /// The code in the editor, with its errors and the verdict of its last test.
     bench: Bench,
@@ -85,6 +87,7 @@ pub struct Workshop {
     /// The names of the clients.
     clients: Vec<String>,
     tab: WorkshopTab,
+    /// The pane that a narrow screen shows.
     front_pane: WorkshopPane,
     is_drawer_open: bool,
 }
@@ -95,6 +98,7 @@ impl Component for Workshop {
 
     fn create(ctx: &Context<Self>) -> Self {
         let link = ctx.link().clone();
+        // Start with the latest file, which stays open if the address turns out to be invalid.
         let open = with_saved_files(|saved| saved.latest());
         let config = naming_config();
         let clients = config
@@ -150,30 +154,7 @@ impl Component for Workshop {
     }
 
     fn view(&self, _: &Context<Self>) -> Html {
-        let pane_button =
-            |pane, testid, label| self.tab_button(self.front_pane == pane, testid, label, move || Msg::ShowPane(pane));
-        let front_pane = match self.front_pane {
-            WorkshopPane::Code => "code",
-            WorkshopPane::Run => "run",
-        };
-        let class = classes!("workbench", self.bench.is_lattice().then_some("lattice"));
-
-        html! {
-            <div class="page workshop">
-                { nav("Workshop") }
-                <main>
-                    <div {class} data-testid="workshop" data-tab={front_pane}>
-                        <header>{ self.file_menu() }{ for self.tabs() }</header>
-                        <div class="bench-tabs">
-                            { pane_button(WorkshopPane::Code, "code-tab", "Code") }
-                            { pane_button(WorkshopPane::Run, "run-tab", "Run") }
-                        </div>
-                        <div class="bench-code">{ self.code_pane() }</div>
-                        <div class="bench-run">{ self.run_pane() }{ self.cluster().unwrap_or_default() }</div>
-                    </div>
-                </main>
-            </div>
-        }
+        self.page()
     }
 
     fn rendered(&mut self, _: &Context<Self>, _first_render: bool) {
@@ -206,6 +187,7 @@ impl Workshop {
         self.tests.clear();
 
         self.tools.replace_text();
+        // How the code is checked depends on whether the lattice figure is visible, so settle that first.
         self.sync_lattice_tab();
         self.tools.check(&self.bench);
     }
@@ -253,100 +235,5 @@ impl Workshop {
 
     fn on_click(&self, msg: impl Fn() -> Msg + 'static) -> Callback<MouseEvent> {
         self.link.callback(move |_| msg())
-    }
-
-    fn tab_button(
-        &self,
-        is_open: bool,
-        testid: &'static str,
-        label: &'static str,
-        msg: impl Fn() -> Msg + 'static,
-    ) -> Html {
-        let onclick = self.on_click(msg);
-        html! { <button aria-pressed={is_open.to_string()} data-testid={testid} {onclick}>{ label }</button> }
-    }
-
-    /// Renders the tabs that apply to the open file.
-    fn tabs(&self) -> Vec<Html> {
-        let button = |tab, testid, label| self.tab_button(self.tab == tab, testid, label, move || Msg::OpenTab(tab));
-
-        let mut tabs = Vec::new();
-        if self.bench.is_lattice() {
-            tabs.push(button(WorkshopTab::Lattice, "to-lattice", "Lattice"));
-        }
-        tabs.push(button(WorkshopTab::Cluster(LiveMode::Stage), "to-cluster", "Cluster"));
-        tabs.push(button(
-            WorkshopTab::Cluster(LiveMode::Puzzle),
-            "to-network",
-            "Be the network",
-        ));
-        if self.open.file.lab().is_some() {
-            tabs.push(button(WorkshopTab::Parts, "to-parts", "Parts"));
-        }
-        tabs.push(button(WorkshopTab::Verdict, "to-verdict", "Verdict"));
-        tabs
-    }
-
-    fn code_pane(&self) -> Html {
-        let (caption, values) = match (self.tab, &self.cluster_values) {
-            (WorkshopTab::Verdict | WorkshopTab::Lattice, _) => (values_caption(&self.bench), self.bench.values()),
-            (WorkshopTab::Cluster(LiveMode::Puzzle), Some((server, values))) if self.is_cluster_current() => (
-                Some(format!("Showing the values from {server}'s last step.")),
-                values.clone(),
-            ),
-            _ => (None, Vec::new()),
-        };
-        let prompt = caption.map_or_else(|| self.origin_note(), Html::from);
-
-        let is_drawer_open = self.is_drawer_open;
-        let onkeydown = self.link.batch_callback(move |event: KeyboardEvent| {
-            (is_drawer_open && event.key() == "Escape").then_some(Msg::ToggleDrawer)
-        });
-
-        html! { <>
-            <p class="bench-prompt"><small>{ prompt }</small></p>
-            { self.tools.editor(self.tools.editor_state(&self.bench, values)) }
-            <footer {onkeydown}>
-                { self.tools.test_button() }
-                <a href="book/reference/rust.html#a-whole-store" target="_blank">{ "Reference" }</a>
-                <a href="book/reference/workshop.html" target="_blank">{ "Help" }</a>
-                <button aria-expanded={is_drawer_open.to_string()} data-testid="more"
-                    onclick={self.on_click(|| Msg::ToggleDrawer)}>
-                    { "Share, save…" }
-                </button>
-                if is_drawer_open { { self.file_drawer() } }
-            </footer>
-        </> }
-    }
-
-    fn run_pane(&self) -> Html {
-        if let Some(session) = self.bench.session() {
-            let banner = Banner::for_untested_lattice(&self.bench);
-            return self
-                .tools
-                .lattice_figure(&banner, session, &[], &self.clients, Vec::new());
-        }
-
-        match self.tab {
-            WorkshopTab::Parts if let Some(lab) = self.open.file.lab() => self.lab_parts(lab),
-            WorkshopTab::Lattice | WorkshopTab::Parts | WorkshopTab::Verdict => self.test_result(),
-            // The cluster is rendered separately, by `Self::cluster`.
-            WorkshopTab::Cluster(_) if self.valid_code.is_some() => Html::default(),
-            WorkshopTab::Cluster(_) => {
-                Banner::new(BannerKind::Idle, "The cluster starts once the code has no errors.", "").view(&[])
-            }
-        }
-    }
-
-    /// Renders the cluster. The component stays mounted while another tab is open, so that its simulation is not lost.
-    fn cluster(&self) -> Option<Html> {
-        let mode = match self.tab {
-            WorkshopTab::Cluster(mode) => Some(mode),
-            _ => None,
-        };
-        Some(html! {
-            <LiveCluster code={self.valid_code.clone()?} {mode} is_current={self.is_cluster_current()}
-                clients={self.clients.clone()} on_event={self.link.callback(Msg::Cluster)} />
-        })
     }
 }

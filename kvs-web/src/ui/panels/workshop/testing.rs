@@ -1,4 +1,4 @@
-//! Tests the Workshop's file on web workers.
+//! The methods of [`Workshop`] that test the open file on web workers.
 //!
 //! Each test starts on a single worker, which either plays the test's script or prepares a search through random runs.
 //! A search then continues on a pool of workers. A solution to a lab goes through the lab's tests in turn, until one
@@ -38,7 +38,8 @@ pub(super) struct RunningSearch {
     pub(super) total_runs: u32,
 }
 
-/// How the tests ended, if not with a verdict against the code. Such a verdict is stored in the Workshop's bench.
+/// How a round of tests ended without finding a mistake in the code. If a test does find one, its [`TestVerdict`] is
+/// stored in [`Workshop::bench`] instead.
 pub(super) enum TestConclusion {
     /// All tests have passed. `coverage` describes to the reader what they have tested.
     Passed { coverage: String },
@@ -109,11 +110,13 @@ impl Workshop {
     }
 
     pub(super) fn handle_test_report(&mut self, generation: u32, report: JobReport) {
+        // Ignore a late report from tests that have been stopped.
         if generation != self.tests.generation {
             return;
         }
 
-        // During a search, each report extends the deadline. Any other report means that the single worker is free.
+        // During a search, reports come from the pool, and show that it is still alive. Otherwise, they come from the
+        // worker that starts each test, whose queue has to be told that its task is done.
         let deadline = self.search_deadline();
         if let Some(search) = &mut self.tests.search {
             search.deadline = deadline;

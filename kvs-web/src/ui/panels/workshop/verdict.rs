@@ -1,4 +1,4 @@
-//! The Workshop's "Verdict" tab: a banner with the result of the tests, and the debugger if a run has failed.
+//! The [`Workshop`]'s "Verdict" tab: a banner with the result of the tests, and the debugger if a run has failed.
 
 use kvs_lesson::words::sentence;
 use kvs_lesson::workbench::{TestPhase, TestVerdict, TracedRun};
@@ -12,13 +12,13 @@ use crate::ui::panels::workbench::widgets::{button, progress_bar};
 impl Workshop {
     pub(super) fn test_result(&self) -> Html {
         let banner = self.verdict_banner();
-        let Some((replay, step)) = self.failing_run() else {
+        let Some((traced, step)) = self.failing_run() else {
             return html! { <>{ banner }{ self.progress_footer() }</> };
         };
 
         let failure = html! { <>
             { self.failed_requirement() }
-            { self.tools.debugger(replay, step, &self.clients, None) }
+            { self.tools.debugger(traced, step, &self.clients, None) }
         </> };
         html! { <>{ banner }{ failure }</> }
     }
@@ -32,8 +32,8 @@ impl Workshop {
     pub(super) fn verdict_banner(&self) -> Html {
         let verdict = self.bench.test().and_then(|test| test.verdict.as_ref());
         let mut banner = match verdict {
-            Some(TestVerdict::Fails(replay)) => {
-                Banner::new(BannerKind::Fails, &replay.headline, &self.failure_remark(replay))
+            Some(TestVerdict::Fails(traced)) => {
+                Banner::new(BannerKind::Fails, &traced.headline, &self.failure_remark(traced))
             }
             Some(TestVerdict::Error(error)) => Banner::new(
                 BannerKind::Error,
@@ -83,7 +83,7 @@ impl Workshop {
     }
 
     /// Says which random run has failed, and explains the step that is circled in the diagram.
-    fn failure_remark(&self, replay: &TracedRun) -> String {
+    fn failure_remark(&self, traced: &TracedRun) -> String {
         if self.tests.is_busy() {
             return "Looking for a smaller run…".into();
         }
@@ -94,8 +94,8 @@ impl Workshop {
             .unwrap_or_default();
 
         // The banner also appears above the list of a lab's tests, where there is no diagram.
-        let shows_circle = self.tab == WorkshopTab::Verdict && replay.run.mistake.is_some();
-        if shows_circle && replay.panic.is_none() {
+        let shows_circle = self.tab == WorkshopTab::Verdict && traced.run.mistake.is_some();
+        if shows_circle && traced.panic.is_none() {
             remark.push_str("The check fails after the circled step. The mistake may be earlier.");
         }
         remark

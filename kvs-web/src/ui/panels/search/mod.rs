@@ -1,43 +1,35 @@
 //! The panel that searches for a run in which the current store breaks a guarantee.
 //!
 //! A pool of workers simulates random runs with faults, until a run fails or a limit is reached. A failing run is
-//! shrunk and shown as a diagram. [`SearchHandle`] controls the workers, and the panel renders their status.
+//! shrunk and shown as a diagram. [`SearchHandle`] controls the workers, and the panel renders their state.
+
+mod handle;
 
 use std::cell::RefCell;
-use std::rc::Rc;
 
-use gloo_timers::callback::Timeout;
 use kvs_draw::command::Command;
 use kvs_lesson::playthrough::RunDiagram;
-use kvs_lesson::share;
 use kvs_lesson::words::sentence;
-use kvs_lesson::work::{FoundRun, JobReport, SearchJob};
+use kvs_lesson::work::{FoundRun, JobReport};
 use kvs_process::store::{ClusterConfig, Guarantee};
-use kvs_process::time::Time;
-use kvs_sim::Recording;
 use kvs_sim::explore::RandomRuns;
 use kvs_sim::schedule::SceneHeader;
 use yew::prelude::*;
 
+use self::handle::{RUNS_MAX, SECONDS_MAX, SearchHandle, SearchPanelState, use_search};
 use super::{field_value, open_list, puzzle};
 use crate::model::guide::GuideStep;
 use crate::model::zoo::guarantees::given;
-use crate::ui::frame::elapsed_ms;
 use crate::ui::library;
 use crate::ui::shared_player::SharedPlayer;
-use crate::ui::worker::WorkerPool;
 
 #[derive(Properties, PartialEq)]
 pub struct SearchProps {
     pub player: SharedPlayer,
     pub send: Callback<Command>,
-    pub on_step: Callback<GuideStep>,
+    pub on_event: Callback<GuideStep>,
 }
 
-/// Maximum number of runs in a search.
-const RUNS_MAX: u32 = 50_000;
-/// After this many seconds, a search ends with its verdict on the runs so far.
-const SECONDS_MAX: u32 = 40;
 /// Screen readers announce the progress only once per this many runs.
 const RUNS_PER_ANNOUNCEMENT: u32 = 10_000;
 /// The rate of runs is computed over at least this many seconds, so that it doesn't spike at the start.
@@ -65,7 +57,7 @@ pub fn SearchPanel(props: &SearchProps) -> Html {
     };
     let controls = |label| start_controls(label, &on_start, &checks_invariants);
 
-    let content = match &*search.status {
+    let content = match &*search.state {
         SearchPanelState::Idle => html! { <>
             { controls("Search for a failure") }
             <p class="hint">{ INTRODUCTION }</p>
@@ -92,148 +84,6 @@ pub fn SearchPanel(props: &SearchProps) -> Html {
             { content }
         </div>
     }
-}
-
-enum SearchPanelState {
-    Idle,
-    Running(JobReport),
-    Found(FoundRun),
-    /// No run broke a guarantee. The text describes what was tested.
-    NotFound(String),
-    /// The search couldn't finish, for the given reason.
-    Failed(String),
-}
-
-impl From<JobReport> for SearchPanelState {
-    fn from(report: JobReport) -> Self {
-        match report {
-            JobReport::Found(found) => Self::Found(found),
-            JobReport::NoViolation(_, tested) => Self::NotFound(tested),
-            JobReport::Refused(reason) => Self::Failed(reason),
-            progress => Self::Running(progress),
-        }
-    }
-}
-
-/// A search in progress. Dropping it terminates the workers.
-struct ActiveSearch {
-    config: ClusterConfig,
-    pool: WorkerPool,
-}
-
-/// Starts and stops searches. All clones share the same state.
-#[derive(Clone)]
-struct SearchHandle {
-    status: UseStateHandle<SearchPanelState>,
-    active: Rc<RefCell<Option<ActiveSearch>>>,
-    previous_job: Rc<RefCell<Option<SearchJob>>>,
-}
-
-impl SearchHandle {
-    fn start(&self, config: &ClusterConfig, goal: Option<Guarantee>, checks_invariants: bool) {
-        let mut job = SearchJob {
-            run: share::encode(&Recording::new(config.clone(), 1), Time::ZERO),
-            // Tests and `kvs hunt` also begin with seed 1.
-            seed: 1,
-            runs: RUNS_MAX,
-            goal,
-            checks_invariants: checks_invariants,
-            excluded_faults: Vec::new(),
-            scene_requests: Vec::new(),
-            code: None,
-            lab: None,
-        };
-        // If the user repeats a search, continue with seeds that haven't been tried yet.
-        if let Some(previous) = &*self.previous_job.borrow()
-            && previous.run == job.run
-            && previous.goal == job.goal
-            && previous.checks_invariants == job.checks_invariants
-        {
-            job.seed = previous.seed.wrapping_add(RUNS_MAX);
-        }
-
-        let status = self.status.clone();
-        match WorkerPool::search(&job, move |report| status.set(report.into())) {
-            Ok(pool) => {
-                *self.active.borrow_mut() = Some(ActiveSearch {
-                    config: config.clone(),
-                    pool,
-                });
-                self.status.set(SearchPanelState::Running(JobReport::Searching(0)));
-            }
-            Err(error) => self.status.set(SearchPanelState::Failed(error.to_string())),
-        }
-        *self.previous_job.borrow_mut() = Some(job);
-    }
-
-    /// Asks the workers to finish early, and to report on the runs so far.
-    fn stop(&self) {
-        if let Some(active) = &*self.active.borrow() {
-            active.pool.stop();
-        }
-    }
-
-    /// Like [`stop`](Self::stop), but also abandons a failing run that is still being shrunk.
-    fn cancel(&self) {
-        if matches!(*self.status, SearchPanelState::Running(JobReport::Shrinking { .. })) {
-            self.status.set(SearchPanelState::Failed(
-                "a run failed, but you canceled before it could be shown".into(),
-            ));
-        } else {
-            self.stop();
-        }
-    }
-
-    /// Discards a search of another configuration. A failure that was found is kept, because replaying it loads the
-    /// configuration in which it was found.
-    fn on_config_changed(&self, config: &ClusterConfig) {
-        let is_current = self
-            .active
-            .borrow()
-            .as_ref()
-            .is_some_and(|active| active.config == *config);
-        if !is_current && !matches!(*self.status, SearchPanelState::Found(_)) {
-            *self.active.borrow_mut() = None;
-            self.status.set(SearchPanelState::Idle);
-        }
-    }
-
-    fn is_running(&self) -> bool {
-        matches!(*self.status, SearchPanelState::Running(_))
-    }
-
-    fn elapsed_seconds(&self) -> f64 {
-        self.active
-            .borrow()
-            .as_ref()
-            .map_or(0.0, |active| (elapsed_ms() - active.pool.since_ms()) / 1_000.0)
-    }
-}
-
-/// Keeps a search alive between renders. Ends it when the time is up, or when the configuration changes.
-#[hook]
-fn use_search(config: &ClusterConfig) -> SearchHandle {
-    let search = SearchHandle {
-        status: use_state(|| SearchPanelState::Idle),
-        active: use_mut_ref(|| None),
-        previous_job: use_mut_ref(|| None),
-    };
-    use_effect_with(config.clone(), {
-        let search = search.clone();
-        move |config| search.on_config_changed(config)
-    });
-    use_effect_with(search.is_running(), {
-        let search = search.clone();
-        move |is_running| {
-            let deadline = is_running.then(|| Timeout::new(SECONDS_MAX * 1_000, move || search.stop()));
-            move || drop(deadline)
-        }
-    });
-
-    if !search.is_running() {
-        *search.active.borrow_mut() = None;
-    }
-    search
 }
 
 /// Returns the guarantee to break, and the list to choose it from. `None` means any guarantee that the store claims.
@@ -329,11 +179,12 @@ fn found_run(found: &FoundRun, props: &SearchProps) -> Html {
     let replay = {
         let found = found.clone();
         let send = props.send.clone();
-        let on_step = props.on_step.clone();
+        let on_event = props.on_event.clone();
         Callback::from(move |_: MouseEvent| {
             if is_unclaimed {
-                // A normal replay wouldn't pause when a guarantee breaks that the store doesn't claim.
-                on_step.emit(GuideStep::ShowExample(found.clone()));
+                // A normal replay only pauses where one of the store's own claims breaks, so it would play past this
+                // violation. Show the run as a guided example instead.
+                on_event.emit(GuideStep::ShowExample(found.clone()));
             } else if let Ok((recording, before)) = found.replay(library().catalog()) {
                 send.emit(Command::Open(Box::new(recording), before));
                 send.emit(Command::Play);

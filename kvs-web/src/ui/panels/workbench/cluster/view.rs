@@ -1,0 +1,204 @@
+//! The methods that render a [`LiveCluster`], and turn the reader's input into actions for its worker.
+//!
+//! Depending on the [`LiveMode`], the cluster appears as an animated stage with a text field for requests, or as a
+//! diagram with buttons for each client. The worker draws both pictures, so this module only renders an empty container
+//! for them, which handles the events that bubble up from the picture.
+
+use kvs_draw::colors::hue;
+use kvs_lesson::workbench::live::{Click, ClientControls, LiveMode};
+use web_sys::{Element, HtmlInputElement};
+use yew::prelude::*;
+
+use super::{LiveCluster, LiveClusterProps, Msg};
+use crate::ui::gesture::{Gesture, key_on_stage, part_of};
+use crate::ui::panels::board::{diagram_button, is_on_handle, target};
+use crate::ui::panels::workbench::banner::{Banner, BannerKind};
+use crate::ui::panels::workbench::widgets::{button, caption};
+
+impl LiveCluster {
+    pub(super) fn render(&self, ctx: &Context<Self>, mode: LiveMode) -> Html {
+        let clients = &ctx.props().clients;
+        let (picture, controls) = match mode {
+            LiveMode::Stage => (self.stage(ctx), self.statement_form(ctx)),
+            LiveMode::Puzzle => (self.diagram(ctx), self.client_controls(ctx)),
+        };
+
+        html! { <>
+            { self.banner(mode, ctx.props()).view(clients) }
+            { picture }
+            { caption(&self.status.caption, clients) }
+            { controls }
+            { self.footer(ctx, mode) }
+        </> }
+    }
+
+    fn banner(&self, mode: LiveMode, props: &LiveClusterProps) -> Banner {
+        if let Some(error) = &self.worker_error {
+            return Banner::new(BannerKind::Error, error, "");
+        }
+        if let Some(failure) = &self.status.failure {
+            let remark = if props.is_current {
+                ""
+            } else {
+                "This run was before your last change."
+            };
+            return Banner::new(BannerKind::Fails, failure, remark);
+        }
+
+        let task = match mode {
+            LiveMode::Stage => "**The servers run your code.** Can you break it?",
+            LiveMode::Puzzle => "**You are the network.** Send a request, and deliver messages in any order.",
+        };
+        let hint = match mode {
+            LiveMode::Stage => "Click a link to cut it, or a server to crash it.",
+            LiveMode::Puzzle if props.code.scene.is_some() => "You can also fire timers, and reboot servers.",
+            LiveMode::Puzzle => "You can also fire a timer early, though your store may not be designed for that.",
+        };
+        let remark = if props.is_current {
+            hint
+        } else {
+            "The servers are still running your last version without errors."
+        };
+        Banner::new(BannerKind::Task, task, remark)
+    }
+
+    fn stage(&self, ctx: &Context<Self>) -> Html {
+        let link = ctx.link();
+        let onclick = link.batch_callback(|event: MouseEvent| stage_message(&event));
+        let onkeydown = link.batch_callback(|event: KeyboardEvent| match key_on_stage(&event)? {
+            Gesture::Click(..) => stage_message(&event),
+            _ => None,
+        });
+
+        html! {
+            <div key="stage" class="canvas" data-testid="stage" ref={self.canvas.node.clone()}
+                {onclick} {onkeydown}></div>
+        }
+    }
+
+    /// Renders the field in which the reader types a request or a fault, in the language of schedules.
+    fn statement_form(&self, ctx: &Context<Self>) -> Html {
+        let field = self.statement_field.clone();
+        let onsubmit = ctx.link().batch_callback(move |event: SubmitEvent| {
+            event.prevent_default();
+            let text = field.cast::<HtmlInputElement>()?.value();
+            Some(Msg::Action(Click::Statements(text)))
+        });
+
+        html! {
+            <form class="cluster-controls" {onsubmit}>
+                <input type="text" ref={self.statement_field.clone()} aria-label="A request or a fault"
+                    data-testid="statements" placeholder="Bob: get y -> Tokyo" spellcheck="false" />
+                <button disabled={self.status.failure.is_some()}>{ "Send" }</button>
+            </form>
+        }
+    }
+
+    fn diagram(&self, ctx: &Context<Self>) -> Html {
+        let link = ctx.link();
+        let onclick = link.batch_callback(|event: MouseEvent| button_action(&event).map(Msg::Action));
+        let onkeydown = link.batch_callback(|event: KeyboardEvent| {
+            let action = key_action(&event)?;
+            event.prevent_default();
+            Some(Msg::KeyboardAction(action))
+        });
+
+        // The reader moves through time by dragging a handle. The SVG captures the pointer during the drag.
+        let onpointerdown = |event: PointerEvent| {
+            if is_on_handle(&event)
+                && let Some(picture) = enclosing_svg(&event)
+            {
+                // Capturing only fails if the pointer has already been released, and then there is no drag.
+                let _ = picture.set_pointer_capture(event.pointer_id());
+            }
+        };
+        let onpointermove = link.batch_callback(|event: PointerEvent| {
+            let is_dragging = enclosing_svg(&event)?.has_pointer_capture(event.pointer_id());
+            is_dragging.then(|| Msg::Action(Click::Point(event.offset_x(), event.offset_y())))
+        });
+
+        html! {
+            <div key="board" class="board" data-testid="board" ref={self.canvas.node.clone()} {onclick} {onkeydown}
+                {onpointerdown} {onpointermove}></div>
+        }
+    }
+
+    /// Renders each client with the outcome of its last request, and buttons for its next move.
+    fn client_controls(&self, ctx: &Context<Self>) -> Html {
+        let rows = (0..)
+            .zip(&self.status.clients)
+            .map(|(index, client)| client_row(ctx, index, client));
+        html! { <div class="cluster-controls">{ for rows }</div> }
+    }
+
+    fn footer(&self, ctx: &Context<Self>, mode: LiveMode) -> Html {
+        let has_failed = self.status.failure.is_some();
+        let mode_button = match mode {
+            LiveMode::Stage => {
+                let label = if self.status.is_playing { "Pause" } else { "Play" };
+                let onclick = (!has_failed).then(|| on_click(ctx, Click::TogglePlay));
+                button(label, "toggle-play", onclick)
+            }
+            LiveMode::Puzzle => button("Undo", "scene-undo", Some(on_click(ctx, Click::Undo))),
+        };
+        let can_explain = has_failed && ctx.props().is_current;
+
+        html! {
+            <footer>
+                { mode_button }
+                { button("Restart", "scene-again", Some(on_click(ctx, Click::Restart))) }
+                if can_explain { { button("Step through it", "explain", Some(on_click(ctx, Click::Explain))) } }
+            </footer>
+        }
+    }
+}
+
+fn client_row(ctx: &Context<LiveCluster>, index: u64, client: &ClientControls) -> Html {
+    let ClientControls { name, buttons, outcome } = client;
+    let buttons = buttons.iter().map(|(label, input)| {
+        let onclick = on_click(ctx, Click::Move(input.clone()));
+        button(label, "board-offer", Some(onclick))
+    });
+    html! {
+        <span class="board-person" role="group" aria-label={name.clone()}>
+            <b class={format!("f-{}", hue(index))}>{ name }</b>
+            <span>{ outcome.clone() }</span>
+            { for buttons }
+        </span>
+    }
+}
+
+/// Returns the message for the part of the stage that the reader has activated. The component handles a client itself,
+/// and leaves any other part to the worker.
+fn stage_message(event: &Event) -> Option<Msg> {
+    match target(event)?.closest(".person").ok()? {
+        Some(client) => client.get_attribute("data-node").map(Msg::SelectClient),
+        None => Some(Msg::Action(Click::Stage(part_of(event)?))),
+    }
+}
+
+/// If `event` comes from a button in the diagram, returns the action that presses it.
+fn button_action(event: &Event) -> Option<Click> {
+    let (attribute, index) = diagram_button(&target(event)?)?;
+    Some(Click::Board(attribute.into(), index))
+}
+
+/// Returns the action for a key that was pressed in the diagram. Home and End step as far as the run goes.
+fn key_action(event: &KeyboardEvent) -> Option<Click> {
+    match event.key().as_str() {
+        "Enter" | " " => button_action(event),
+        "ArrowLeft" | "ArrowUp" => Some(Click::Step(-1)),
+        "ArrowRight" | "ArrowDown" => Some(Click::Step(1)),
+        "Home" => Some(Click::Step(isize::MIN)),
+        "End" => Some(Click::Step(isize::MAX)),
+        _ => None,
+    }
+}
+
+fn on_click(ctx: &Context<LiveCluster>, action: Click) -> Callback<MouseEvent> {
+    ctx.link().callback(move |_| Msg::Action(action.clone()))
+}
+
+fn enclosing_svg(event: &Event) -> Option<Element> {
+    target(event)?.closest("svg").ok()?
+}
