@@ -64,7 +64,7 @@ fn agree(proposals: [&LogCommand; 3], rules: Parameters<'_>, luck: &mut Stream) 
         loop {
             let phase = replicas[to].phase();
             match replicas[to].advance(rules, &mut || panic!("the common coin needs no private toss")) {
-                Some(AgreementStep::Broadcast { said, .. }) => say(&mut envelopes, to, &said),
+                Some(AgreementStep::Broadcast { message, .. }) => say(&mut envelopes, to, &message),
                 Some(AgreementStep::Decide(value)) => decided.push((value, phase)),
                 None => break,
             }

@@ -8,7 +8,7 @@ use std::str::FromStr;
 
 use kvs_draw::board::Board;
 use kvs_draw::command::Command;
-use kvs_draw::figure::{self, FigureNote, FigureOptions};
+use kvs_draw::figure::{DisplayMode, self, FigureNote, FigureOptions};
 use kvs_draw::markup::{Element, element, number};
 use kvs_draw::player::Player;
 use kvs_draw::stage::{self, Interaction, Stage, StageOptions};
@@ -313,7 +313,7 @@ impl<'a> Still<'a> {
                         hidden,
                         card,
                         notes,
-                        is_file: true,
+                        mode: DisplayMode::File,
                         ..FigureOptions::new(width, self.height)
                     };
                     let drawing = match board.filter(|board| board.figure() == *figure) {

@@ -5,7 +5,7 @@
 
 use std::iter;
 
-use kvs_draw::figure::{self, Circle, CircleTone, CursorStop, Drawing, FigureOptions, MoveOptions, StepCursor};
+use kvs_draw::figure::{DisplayMode, self, Circle, CircleTone, CursorStop, Drawing, FigureOptions, MoveOptions, StepCursor};
 use kvs_draw::player::Player;
 use kvs_process::store::{Catalog, EncodedConfig, Figure};
 use kvs_process::time::Time;
@@ -86,7 +86,7 @@ impl DebuggedRun {
             card: &header.card,
             circle: circle.as_ref(),
             moves: moves.as_ref(),
-            cursor: Some(&cursor),
+            mode: DisplayMode::Debugger(&cursor),
             ..options
         };
 

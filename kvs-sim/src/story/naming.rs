@@ -4,7 +4,8 @@ use alloc::collections::BTreeSet;
 use alloc::string::String;
 use alloc::vec::Vec;
 
-use kvs_process::store::{Names, outside_of_quotes};
+use kvs_process::data::quotes::outside_of_quotes;
+use kvs_process::store::{Names};
 
 use crate::{Input, Recording};
 

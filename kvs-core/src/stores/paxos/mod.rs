@@ -30,7 +30,7 @@ mod message;
 mod options;
 mod proposer;
 mod proxy;
-mod reorder_buffer;
+mod slot_order;
 mod replica;
 mod store;
 
@@ -45,7 +45,7 @@ pub use message::{LogValue, Message, P2a, Timer};
 pub use options::{Adopts, GapBuffer, PaxosConfig, PaxosNodes, PaxosRole, Reproposes, Roles, Rule, TruncatesAt};
 pub use proposer::{LEADS, Proposer, STEPPED_DOWN};
 pub use proxy::Proxy;
-pub use reorder_buffer::ReorderBuffer;
+pub use slot_order::SlotOrderEnforcer;
 pub use replica::{ASKED, BEHIND, CAUGHT_UP, CHECKPOINT, LOST_SNAPSHOT, Replica};
 
 pub use self::store::store;

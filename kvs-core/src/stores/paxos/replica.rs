@@ -20,7 +20,7 @@ use serde::{Deserialize, Serialize};
 
 use super::message::SLOTS_AT_ONCE;
 use super::options::LOST_ORDER;
-use super::{Ballot, GapBuffer, Message, PaxosConfig, PaxosGroup, PaxosNodes, ReorderBuffer, Rule, Timer};
+use super::{Ballot, GapBuffer, Message, PaxosConfig, PaxosGroup, PaxosNodes, SlotOrderEnforcer, Rule, Timer};
 use crate::consensus::{Agreement, AgreementProgress, ReplicaContext, ReplyRoute};
 use crate::storage::MachineSnapshot;
 
@@ -69,7 +69,7 @@ pub struct Replica {
 
     // In memory.
     /// Chosen commands that wait for earlier slots. The buffer also tracks which slot is executed next.
-    buffer: ReorderBuffer,
+    buffer: SlotOrderEnforcer,
     /// The commands executed since the latest checkpoint, kept for replicas that lack them.
     executed: SortedMap<u64, LogCommand>,
     /// The leader's commit index: all slots before it are chosen.
@@ -187,7 +187,7 @@ impl Replica {
             cluster: cluster.clone(),
             journal: Journal::with_prefix(FILE_PREFIX),
             checkpoint_slot: 0,
-            buffer: ReorderBuffer::new(config.gap_buffer),
+            buffer: SlotOrderEnforcer::new(config.gap_buffer),
             executed: SortedMap::new(),
             commit: 0,
             leader_ballot: Ballot::default(),

@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use kvs_core::stores::rabia::agreement::{AgreementStep, Awaited, Parameters, SlotAgreement, SlotMessage};
+use kvs_core::stores::rabia::agreement::{AgreementStep, AgreementStage, Parameters, SlotAgreement, SlotMessage};
 use kvs_core::stores::rabia::{Coin, RabiaOptions, Rule, WithoutMajority};
 use kvs_process::model::{ClientId, KVSOperation, Key, Request, RequestId, Value};
 use kvs_process::process::NodeId;
@@ -96,12 +96,12 @@ pub(crate) enum Choice {
 }
 
 /// Orders stages. A message for an earlier stage than the replica's own has no effect.
-fn order(stage: Awaited) -> u32 {
+fn order(stage: AgreementStage) -> u32 {
     match stage {
-        Awaited::Proposals => 0,
-        Awaited::States(phase) => 2 * phase - 1,
-        Awaited::Votes(phase) => 2 * phase,
-        Awaited::Decided(_) => u32::MAX,
+        AgreementStage::Proposals => 0,
+        AgreementStage::States(phase) => 2 * phase - 1,
+        AgreementStage::Votes(phase) => 2 * phase,
+        AgreementStage::Decided(_) => u32::MAX,
     }
 }
 
@@ -251,7 +251,7 @@ impl Slot {
         loop {
             let agreement = &mut self.replicas[replica as usize].agreement;
             match agreement.turn(rules, &mut || toss) {
-                Some(AgreementStep::Broadcast { said, .. }) => self.say(replica, &said),
+                Some(AgreementStep::Broadcast { message, .. }) => self.say(replica, &message),
                 Some(AgreementStep::Decide(value)) => {
                     self.replicas[replica as usize].decided = Some(value);
                     self.decides(replica, value, rules);

@@ -10,14 +10,14 @@ use super::GapBuffer;
 
 /// Puts commands into slot order: holds back commands that arrive early, and drops duplicates.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
-pub struct ReorderBuffer {
+pub struct SlotOrderEnforcer {
     #[serde(skip)]
     mode: GapBuffer,
     next_slot: u64,
     waiting: SortedMap<u64, LogCommand>,
 }
 
-impl ReorderBuffer {
+impl SlotOrderEnforcer {
     /// Creates a buffer that starts with slot 0.
     pub fn new(mode: GapBuffer) -> Self {
         Self {
@@ -94,7 +94,7 @@ mod tests {
 
     /// Pushes these slots one by one and returns the slots that are handed out.
     fn handed_out(mode: GapBuffer, slots: &[u64]) -> Vec<u64> {
-        let mut buffer = ReorderBuffer::new(mode);
+        let mut buffer = SlotOrderEnforcer::new(mode);
         let mut out = Vec::new();
         for slot in slots {
             buffer.push(*slot, LogCommand::Noop);
