@@ -25,10 +25,10 @@ type ReferenceMap = SortedMap<Key, Value>;
 
 /// The reply that the reference map gives to a client's latest request.
 #[derive(Clone)]
-struct ExpectedAnswer {
+struct ExpectedReply {
     sequence: u32,
     values: Vec<Value>,
-    /// The number of writes that the answer depends on: for a read, those before it; for a write, also the write
+    /// The number of writes that the reply depends on: for a read, those before it; for a write, also the write
     /// itself.
     required_writes: usize,
 }
@@ -39,14 +39,14 @@ pub(super) struct LocalInvariants {
     has_dedupe: bool,
     /// The expected data of the server.
     map: ReferenceMap,
-    /// Each client's latest request since the last boot.
-    expected: SortedMap<ClientId, ExpectedAnswer>,
+    /// The reply that each client's latest request must get.
+    expected: SortedMap<ClientId, ExpectedReply>,
     /// Every write that took effect and was not lost since, oldest first.
     writes: Vec<(RequestId, KVSOperation)>,
-    /// The number of these writes that a crash must not erase, because an answer that left the server depends on them.
-    required: usize,
+    /// The number of these writes that a crash must not erase, because a reply that left the server depends on them.
+    required_writes: usize,
     /// Whether the server has crashed, and its recovered state has yet to be checked.
-    has_crashed: bool,
+    is_recovering: bool,
 }
 
 impl Invariant for LocalInvariants {
@@ -56,14 +56,14 @@ impl Invariant for LocalInvariants {
                 message: Message::Request(request),
                 ..
             } => self.on_request(request),
-            WorldEvent::Crashed { .. } => self.has_crashed = true,
+            WorldEvent::Crashed { .. } => self.is_recovering = true,
             _ => {}
         }
         Ok(())
     }
 
     fn on_reply(&mut self, _server: NodeId, _request: &Request, response: &Arc<Response>) -> InvariantResult {
-        self.check_answer(response)
+        self.check_reply(response)
     }
 
     fn on_step(&mut self, step: &ObservedStep<'_>) -> InvariantResult {
@@ -93,7 +93,7 @@ impl LocalInvariants {
         }
         apply(&mut self.map, &request.op);
 
-        // The server doesn't remember its replies to reads of several keys, so these have no single expected answer.
+        // The server doesn't remember its replies to reads of several keys, so these have no single expected reply.
         let Some(key) = request.op.key() else { return };
         let mut values = Vec::new();
         if request.op.is_write() {
@@ -101,7 +101,7 @@ impl LocalInvariants {
         } else if let Some(value) = self.map.get(key) {
             values.push(value.clone());
         }
-        let expected = ExpectedAnswer {
+        let expected = ExpectedReply {
             sequence: request.id.sequence,
             values,
             required_writes: self.writes.len(),
@@ -110,10 +110,10 @@ impl LocalInvariants {
     }
 
     /// Checks a reply as it leaves the server. From then on, a crash must not erase the writes that it depends on.
-    fn check_answer(&mut self, response: &Response) -> InvariantResult {
+    fn check_reply(&mut self, response: &Response) -> InvariantResult {
         let newest = self.expected.get(&response.id.client);
         let Some(expected) = newest.filter(|newest| newest.sequence == response.id.sequence) else {
-            // The client has moved on to another request and ignores this answer.
+            // The client has moved on to another request and ignores this reply.
             return Ok(());
         };
         if let KVSResponse::GetResult { values, .. } = &response.result
@@ -131,7 +131,7 @@ impl LocalInvariants {
                 ),
             );
         }
-        self.required = self.required.max(expected.required_writes);
+        self.required_writes = self.required_writes.max(expected.required_writes);
         Ok(())
     }
 
@@ -145,9 +145,9 @@ impl LocalInvariants {
         };
         let stored: ReferenceMap = core.iter().map(|(key, value)| (key.clone(), value.clone())).collect();
 
-        if self.has_crashed {
-            self.has_crashed = false;
-            self.check_recovery(server.sessions(), &stored)?;
+        if self.is_recovering {
+            self.is_recovering = false;
+            self.on_recovery(server.sessions(), &stored)?;
         }
         if stored != self.map {
             return violated(
@@ -167,9 +167,9 @@ impl LocalInvariants {
         })
     }
 
-    /// Checks the state after a crash. With a journal, it must be the result of a prefix of the writes that
-    /// includes all acknowledged ones.
-    fn check_recovery(&mut self, sessions: &Sessions, stored: &ReferenceMap) -> InvariantResult {
+    /// Checks the state after a crash, and rewinds the reference map to it. With a journal, that state must be the
+    /// result of a prefix of the writes that includes all acknowledged ones.
+    fn on_recovery(&mut self, sessions: &Sessions, stored: &ReferenceMap) -> InvariantResult {
         let kept = if self.has_journal {
             self.surviving_writes(sessions, stored)
         } else {
@@ -180,19 +180,19 @@ impl LocalInvariants {
         };
 
         self.writes.truncate(kept);
-        self.required = self.required.min(kept);
+        self.required_writes = self.required_writes.min(kept);
         self.map.clone_from(stored);
 
-        // The server's table of clients says which request of each client it has executed last.
+        // The server now answers retries from its recovered client table, so expect the replies stored there.
         self.expected.clear();
         for served in sessions.iter() {
-            let answer = match &served.result {
+            let values = match &served.result {
                 KVSResponse::GetResult { values, .. } => values.clone(),
                 _ => Vec::new(),
             };
-            let expected = ExpectedAnswer {
+            let expected = ExpectedReply {
                 sequence: served.id.sequence,
-                values: answer,
+                values,
                 required_writes: kept,
             };
             self.expected.insert(served.id.client, expected);
@@ -216,16 +216,16 @@ impl LocalInvariants {
                 longest = Some(length);
             }
         }
-        longest.filter(|length| *length >= self.required)
+        longest.filter(|length| *length >= self.required_writes)
     }
 
     fn describe_loss(&self, stored: &ReferenceMap) -> String {
-        let last = match self.writes[..self.required].last() {
+        let last = match self.writes[..self.required_writes].last() {
             Some((id, op)) => format!(" (the last acknowledged one is {op}, {id})"),
             None => String::new(),
         };
         let stored = format_entries(stored);
-        let required = self.required;
+        let required = self.required_writes;
         format!("after a crash, the server holds {stored}, not the result of its first {required} or more writes{last}")
     }
 }

@@ -56,41 +56,48 @@ impl StoreProtocol for GossipConfig {
         direct_servers(config, Some(self))
     }
 
+    /// Returns the guarantees of this configuration, each with the faults that void it.
     fn claims(&self, config: &ClusterConfig) -> Vec<Claim> {
         // Without a journal, a crash loses the writes that only the crashed replica had.
-        let crashes: &[Fault] = if config.server.journal {
+        let data_loss: &[Fault] = if config.server.journal {
             &[Fault::Wipe]
         } else {
             &[Fault::Crash, Fault::Wipe]
         };
-        if config.workload().model().is_some() {
+        let is_set_or_counter = config.workload().model().is_some();
+        if is_set_or_counter {
             // The other guarantees are about keys, and a set or a counter has none.
             return vec![Claim::new(
                 Guarantee::Replies,
-                &[crashes, &[Fault::DamagedDisk]].concat(),
+                &[data_loss, &[Fault::DamagedDisk]].concat(),
             )];
         }
 
         // A write can lose against an older write if its server's clock is behind, or if their timestamps are equal.
-        let clocks: &[Fault] = if trusts_clocks(config) {
+        let clock_faults: &[Fault] = if trusts_clocks(config) {
             &[Fault::Skew, Fault::Tie]
         } else {
             &[]
         };
         // A replica with a damaged disk never restarts, so the writes that it hasn't passed on are lost.
-        let lost_by = [crashes, clocks, &[Fault::DamagedDisk]].concat();
-        // If a write is lost, sites that never had it hold back the writes that depend on it.
-        let diverges_after = if checks_dependencies(config) { crashes } else { &[] };
+        let lost_by = [data_loss, clock_faults, &[Fault::DamagedDisk]].concat();
+        // Replicas that wait for a write's dependencies hide it forever if one of them was lost. Other replicas may
+        // already show that write, so they never converge.
+        let diverges_after = if checks_dependencies(config) { data_loss } else { &[] };
         let mut claims = vec![
             Claim::new(Guarantee::Convergence, diverges_after),
             Claim::new(Guarantee::Durability, &lost_by),
         ];
 
         if let Some(guarantee) = causal_guarantee(config) {
-            claims.push(Claim::new(guarantee, crashes));
+            claims.push(Claim::new(guarantee, data_loss));
         } else if config.routing != RoutingOptions::RoundRobin && config.custom.router.is_none() {
             // A client that stays with one replica reads at least what that replica has shown before.
-            let ended_by = [&[Fault::Crash, Fault::Wipe, Fault::Roaming, Fault::Resharding], clocks].concat();
+            let ended_by = [
+                &[Fault::Crash, Fault::Wipe, Fault::Roaming, Fault::Resharding],
+                clock_faults,
+            ]
+            .concat();
             claims.push(Claim::new(Guarantee::ReadYourWrites, &ended_by));
             claims.push(Claim::new(Guarantee::MonotonicReads, &ended_by));
         }
@@ -220,13 +227,15 @@ fn trusts_clocks(config: &ClusterConfig) -> bool {
 
 /// Returns the kind of causal consistency that the store has, if any.
 fn causal_guarantee(config: &ClusterConfig) -> Option<Guarantee> {
-    // Updates of other shards are not delivered, so causal delivery works only without shards.
+    // A replica never gets the updates of other shards, so causal delivery only orders all writes if there are no
+    // shards.
     let delivers_all = config.replication().delivers_causally() && config.sharding.is_none();
     match config.causality_tracking() {
         Some(CausalityTracking::Dependencies) => Some(Guarantee::CausalConvergence),
         None if delivers_all && has_timestamps(config) => Some(Guarantee::CausalConvergence),
-        // Causal convergence needs one order of all writes, and siblings don't have one. For example, two clients each
-        // put a key and then delete the other's key. Both puts survive the concurrent deletes, which no order explains.
+        // These registers keep concurrent values side by side, so they lack the single order of all writes that causal
+        // convergence requires. For example, two clients each put a key and then delete the other's key. Both puts
+        // survive the concurrent deletes, which no order explains.
         Some(CausalityTracking::Dots) if delivers_all => Some(Guarantee::CausalConsistency),
         _ => None,
     }

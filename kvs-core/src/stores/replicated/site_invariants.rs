@@ -21,10 +21,9 @@ use crate::storage::LatticeKVSCore;
 
 #[derive(Clone)]
 pub(super) struct SiteInvariants {
-    /// The number of sites.
-    sites: u32,
+    site_count: u32,
     /// The sites at which a server has crashed.
-    crashed: SortedSet<u32>,
+    crashed_sites: SortedSet<u32>,
     has_resharded: bool,
     /// The versions that each replica showed to readers after its previous step.
     visible: PreviousStates<LatticeKVSCore>,
@@ -34,7 +33,7 @@ impl Invariant for SiteInvariants {
     fn on_event(&mut self, event: &WorldEvent<'_>, _facts: &RunFacts) -> InvariantResult {
         match event {
             WorldEvent::Crashed { node } => {
-                self.crashed.insert(self.site_of(*node));
+                self.crashed_sites.insert(self.site_of(*node));
             }
             WorldEvent::FromOutside {
                 message: Message::Sharding(sharding::Message::View { .. }),
@@ -52,7 +51,7 @@ impl Invariant for SiteInvariants {
             return Ok(());
         };
         let site = self.site_of(step.node);
-        if self.has_resharded || self.crashed.contains(&site) {
+        if self.has_resharded || self.crashed_sites.contains(&site) {
             return Ok(());
         }
 
@@ -79,7 +78,7 @@ impl Invariant for SiteInvariants {
     }
 
     fn when_quiet(&self, cluster: &dyn ClusterView, _facts: &RunFacts) -> InvariantResult {
-        if !self.crashed.is_empty() {
+        if !self.crashed_sites.is_empty() {
             return Ok(());
         }
         for node in cluster.node_ids() {
@@ -99,15 +98,16 @@ impl Invariant for SiteInvariants {
 impl SiteInvariants {
     pub(super) fn new(config: &ClusterConfig) -> Self {
         Self {
-            sites: config.sites(),
-            crashed: SortedSet::new(),
+            site_count: config.sites(),
+            crashed_sites: SortedSet::new(),
             has_resharded: false,
             visible: PreviousStates::default(),
         }
     }
 
+    /// Returns a server's site. Servers are numbered shard by shard, and the nth replica of each shard is at site n.
     fn site_of(&self, node: NodeId) -> u32 {
-        node.0 % self.sites
+        node.0 % self.site_count
     }
 
     /// Whether a server of a site stores this version of a key, or a greater one.

@@ -6,6 +6,9 @@
 //! - **groups settle** (when quiet): all groups use the newest shard map, and each key is in its own group only.
 //! - **move before deletion**: a group deletes keys that have moved only after their new owner has stored them.
 //! - **complete moves**: keys arrive with everything that their former owner has stored.
+//!
+//! Each server's [`Group`] says which shard map it uses (maps are numbered by *epoch*), which groups it still expects
+//! keys from ([`Group::waiting_for`]), and which groups it still keeps keys for ([`Group::leaving`]).
 
 use alloc::sync::Arc;
 
@@ -20,7 +23,7 @@ use kvs_process::store::invariant::{
     violated_at,
 };
 
-use super::{DecidedPosition, LogProtocol};
+use super::{DecidedPosition, FIRST_EPOCH, LogProtocol};
 use crate::server::ReplicatedLog;
 use crate::storage::{Group, Sessions};
 use crate::transactions::records::Records;
@@ -28,20 +31,27 @@ use crate::transactions::records::Records;
 #[derive(Clone)]
 pub(super) struct GroupInvariants {
     protocol: Arc<dyn LogProtocol>,
-    /// The furthest position that each group has reached in its log, and which keys it owned at that position.
-    groups: SortedMap<ShardName, (DecidedPosition, Group)>,
+    /// The state of each group's most advanced server, which shows the keys that the group currently owns.
+    groups: SortedMap<ShardName, GroupProgress>,
     /// Whether some group has only one server, so that a crash can undo what the group has executed.
     has_single_server_groups: bool,
     /// The servers of single-server groups that have crashed and are executing their log again. They pass through old
     /// states without serving any keys, so these states must not be checked for overlapping ownership.
     replaying: SortedSet<NodeId>,
     previous: PreviousStates<GroupMemberState>,
-    /// The writes that clients have requested, and the group that has executed each.
+    /// The writes that clients have requested, each with the group that executed it, or `None` if none has yet.
     writes: SortedMap<RequestId, Option<ShardName>>,
     /// All keys that clients have used.
     keys: SortedSet<Key>,
     /// The epoch of the newest shard map.
     newest_epoch: u32,
+}
+
+/// A position in a group's log, and which keys the group owned at that position.
+#[derive(Clone)]
+struct GroupProgress {
+    position: DecidedPosition,
+    group: Group,
 }
 
 /// The part of a server's state that is compared from one step to the next.
@@ -70,20 +80,7 @@ impl Invariant for GroupInvariants {
             } => {
                 self.newest_epoch = views.last().map_or(0, |view| view.epoch).max(self.newest_epoch);
             }
-            WorldEvent::Crashed { node } if self.has_single_server_groups || self.protocol.needs_no_majority() => {
-                if self.has_single_server_groups {
-                    self.replaying.insert(*node);
-                    self.groups
-                        .retain(|name, (_, group)| !group.servers_of(name).contains(node));
-                }
-                // The crash may undo writes that no other node has seen. Another group may then execute them, so stop
-                // tracking this server's latest writes.
-                if let Some(before) = self.previous.get(*node) {
-                    for response in before.sessions.iter() {
-                        self.writes.remove(&response.id);
-                    }
-                }
-            }
+            WorldEvent::Crashed { node } => self.on_crash(*node),
             _ => {}
         }
         Ok(())
@@ -113,8 +110,8 @@ impl Invariant for GroupInvariants {
             if before.group.waiting_for() == group.waiting_for() {
                 self.check_writes(&before.sessions, &machine.served, group)?;
             } else if before.position.slots + 1 == position.slots && !self.protocol.has_batches() {
-                // Only compare after a step that executed a single request. Any further request could already have
-                // changed the keys that arrived.
+                // Keys have arrived from another group. They can only be compared with the sender's copy if this step
+                // executed a single request, because any further request could already have changed them.
                 self.check_arrival(&before.group, server, group, step.cluster)?;
             }
         }
@@ -126,17 +123,7 @@ impl Invariant for GroupInvariants {
             self.replaying.remove(&step.node);
         }
 
-        // Only the most advanced server of a group shows which keys the group currently owns.
-        if self
-            .groups
-            .get(group.name())
-            .is_some_and(|(known, _)| *known >= position)
-        {
-            return Ok(());
-        }
-        let has_changed = self.groups.get(group.name()).is_none_or(|(_, known)| known != group);
-        self.groups.insert(group.name().clone(), (position, group.clone()));
-        if has_changed { self.check_owners(group) } else { Ok(()) }
+        self.advance_group(position, group)
     }
 
     /// Checks that all groups have the newest shard map, and that no keys are left to move.
@@ -177,8 +164,41 @@ impl GroupInvariants {
             previous: PreviousStates::default(),
             writes: SortedMap::new(),
             keys: SortedSet::new(),
-            newest_epoch: 1,
+            newest_epoch: FIRST_EPOCH,
         }
+    }
+
+    /// Forgets what a crash may have undone. That only happens if a server can execute requests on its own, before any
+    /// other server has stored them.
+    fn on_crash(&mut self, node: NodeId) {
+        if self.has_single_server_groups {
+            self.replaying.insert(node);
+            self.groups
+                .retain(|name, known| !known.group.servers_of(name).contains(&node));
+        }
+
+        // Another group may rightly execute a write that was undone, so stop tracking this server's latest writes.
+        let may_undo_writes = self.has_single_server_groups || self.protocol.needs_no_majority();
+        if may_undo_writes && let Some(before) = self.previous.get(node) {
+            for response in before.sessions.iter() {
+                self.writes.remove(&response.id);
+            }
+        }
+    }
+
+    /// Records a server's state if no server of its group has come this far, and checks any change of ownership.
+    fn advance_group(&mut self, position: DecidedPosition, group: &Group) -> InvariantResult {
+        let known = self.groups.get(group.name());
+        if known.is_some_and(|known| known.position >= position) {
+            return Ok(());
+        }
+        let has_changed = known.is_none_or(|known| known.group != *group);
+        let progress = GroupProgress {
+            position,
+            group: group.clone(),
+        };
+        self.groups.insert(group.name().clone(), progress);
+        if has_changed { self.check_owners(group) } else { Ok(()) }
     }
 
     /// Checks that no other group serves a key that `group` serves.
@@ -186,7 +206,7 @@ impl GroupInvariants {
         let others = || {
             self.groups
                 .values()
-                .map(|(_, other)| other)
+                .map(|known| &known.group)
                 .filter(|other| other.name() != group.name())
         };
         for key in self.keys.iter().filter(|key| group.serves(key)) {
@@ -208,9 +228,9 @@ impl GroupInvariants {
             let Some(executed_by) = self.writes.get_mut(&id) else {
                 continue;
             };
-            let other = executed_by.get_or_insert_with(|| group.name().clone());
-            check(other == group.name(), "one group per write", || {
-                format!("{id} takes effect here, and has taken effect in shard {other}")
+            let first = executed_by.get_or_insert_with(|| group.name().clone());
+            check(first == group.name(), "one group per write", || {
+                format!("{id} takes effect here, and has taken effect in shard {first}")
             })?;
         }
         Ok(())
@@ -218,23 +238,26 @@ impl GroupInvariants {
 
     /// Checks that a group deletes keys that have moved only after their new owner has stored them.
     fn check_deletion(&self, before: &Group, now: &Group) -> InvariantResult {
-        let is_missing = |receiver: &&ShardName| {
-            self.groups.get(*receiver).is_some_and(|(_, receiver)| {
-                receiver.epoch() < now.epoch()
-                    || (receiver.epoch() == now.epoch() && receiver.waiting_for().contains(now.name()))
-            })
-        };
-        let mut deleted = before
+        let mut finished_receivers = before
             .leaving()
             .iter()
             .filter(|receiver| !now.leaving().contains(*receiver));
-        match deleted.find(is_missing) {
+        match finished_receivers.find(|receiver| self.lacks_keys_from(receiver, now)) {
             Some(receiver) => violated(
                 "move before deletion",
                 format!("it deletes the keys of shard {receiver}, which doesn't have them yet"),
             ),
             None => Ok(()),
         }
+    }
+
+    /// Whether the shard `receiver` has yet to store the keys that `sender` hands over in its current epoch.
+    fn lacks_keys_from(&self, receiver: &ShardName, sender: &Group) -> bool {
+        let Some(GroupProgress { group, .. }) = self.groups.get(receiver) else {
+            return false;
+        };
+        group.epoch() < sender.epoch()
+            || (group.epoch() == sender.epoch() && group.waiting_for().contains(sender.name()))
     }
 
     /// Checks that the keys that `server` has just received from other groups have arrived with all their data.

@@ -44,13 +44,13 @@ pub(super) struct LogInvariants {
     /// The highest number of slots that any server has executed.
     max_applied: u64,
     /// The value of `max_applied` at the moment when a client started each read.
-    required_by_read: SortedMap<RequestId, u64>,
+    applied_at_read_start: SortedMap<RequestId, u64>,
     /// Whether a read must reflect all slots that were executed before it started.
-    are_reads_fresh: bool,
+    expects_fresh_reads: bool,
     /// Whether reads use leases, and so are fresh only as long as clock drift is bounded.
     trusts_clocks: bool,
     /// The reads that servers have answered in the current step.
-    reads: Vec<(NodeId, RequestId)>,
+    answered_reads: Vec<(NodeId, RequestId)>,
     /// The servers that crashed in the current step and have at some time been the only member of the group.
     crashed_alone: Vec<NodeId>,
 }
@@ -78,7 +78,7 @@ impl Invariant for LogInvariants {
                 message: Message::Called(request),
                 ..
             } if !request.op.is_write() => {
-                self.required_by_read.insert(request.id, self.max_applied);
+                self.applied_at_read_start.insert(request.id, self.max_applied);
             }
             WorldEvent::Crashed { node } => {
                 // The server may lose slots that weren't on its disk, so compare it again after its restart.
@@ -94,7 +94,7 @@ impl Invariant for LogInvariants {
 
     fn on_reply(&mut self, server: NodeId, request: &Request, response: &Arc<Response>) -> InvariantResult {
         if !request.op.is_write() {
-            self.reads.push((server, response.id));
+            self.answered_reads.push((server, response.id));
             return Ok(());
         }
         // A shard may execute a transaction's command more than once, with different results.
@@ -114,7 +114,7 @@ impl Invariant for LogInvariants {
         })
     }
 
-    /// Checks that a server executes no slot twice.
+    /// Checks that a server executes no slot twice, and queues its state for comparison if it has made progress.
     fn on_step(&mut self, step: &ObservedStep<'_>) -> InvariantResult {
         let Some(server) = step.server() else { return Ok(()) };
         let Some(applied) = self.applied(server) else {
@@ -138,10 +138,13 @@ impl Invariant for LogInvariants {
     }
 
     fn after_step(&mut self, cluster: &dyn ClusterView, _facts: &RunFacts) -> InvariantResult {
-        for (node, id) in core::mem::take(&mut self.reads) {
+        for (node, id) in core::mem::take(&mut self.answered_reads) {
             if let Some(server) = cluster.server(node) {
-                self.check_read(id, server, cluster)
-                    .map_err(|violated| violated.at(node))?;
+                // Leases rely on bounded clock drift. Once a read is answered without it, stop checking freshness.
+                if self.trusts_clocks && !cluster.has_bounded_drift() {
+                    self.expects_fresh_reads = false;
+                }
+                self.check_read(id, server).map_err(|violated| violated.at(node))?;
             }
         }
         for node in core::mem::take(&mut self.crashed_alone) {
@@ -198,10 +201,10 @@ impl LogInvariants {
             uncompared: Vec::new(),
             write_replies: SortedMap::new(),
             max_applied: 0,
-            required_by_read: SortedMap::new(),
-            are_reads_fresh: config.reads() != Some(ReadMode::Local),
+            applied_at_read_start: SortedMap::new(),
+            expects_fresh_reads: config.reads() != Some(ReadMode::Local),
             trusts_clocks: config.reads() == Some(ReadMode::Lease),
-            reads: Vec::new(),
+            answered_reads: Vec::new(),
             crashed_alone: Vec::new(),
         }
     }
@@ -210,34 +213,32 @@ impl LogInvariants {
         self.protocol.log(server)?.agreement().applied()
     }
 
-    /// Keeps only the states up to this number of slots. A crash has erased the later slots, and no other server has
-    /// seen them.
+    /// Forgets that anything after the first `slots` slots was executed. This is needed when the only member of a group
+    /// crashes before later slots reach its disk, since it may then fill them with other requests.
     fn forget_after(&mut self, slots: u64) {
         self.states.retain(|applied, _| *applied <= slots);
         self.max_applied = self.max_applied.min(slots);
-        for required in self.required_by_read.values_mut() {
+        for required in self.applied_at_read_start.values_mut() {
             *required = slots.min(*required);
         }
     }
 
     /// Checks that the server that answers a read has executed all slots that any server had executed when the read
     /// started.
-    fn check_read(&mut self, id: RequestId, server: &Server, cluster: &dyn ClusterView) -> InvariantResult {
-        if self.trusts_clocks && !cluster.has_bounded_drift() {
-            self.are_reads_fresh = false;
-        }
+    fn check_read(&self, id: RequestId, server: &Server) -> InvariantResult {
         let Some(applied) = self.applied(server) else {
             return Ok(());
         };
-        let Some(newest) = self.required_by_read.get(&id) else {
+        let Some(newest) = self.applied_at_read_start.get(&id) else {
             return Ok(());
         };
-        check(applied >= *newest || !self.are_reads_fresh, "fresh reads", || {
+        check(applied >= *newest || !self.expects_fresh_reads, "fresh reads", || {
             format!("{id} reads the state after {applied} slots, but {newest} were executed before its call")
         })
     }
 
-    /// Checks that a server has the same state as the other servers had after the same number of slots.
+    /// Checks that a server has the same state as the other servers had after the same number of slots. The first
+    /// server to get that far sets the expected state.
     fn compare_state(&mut self, node: NodeId, server: &Server, now: Time) -> InvariantResult {
         let Some(applied) = self.applied(server) else {
             return Ok(());

@@ -40,6 +40,9 @@ use crate::sharding::Sharding;
 use crate::storage::Sessions;
 use crate::transactions::TransactionOptions;
 
+/// The number of the shard map that a sharded store starts with.
+const FIRST_EPOCH: u32 = 1;
+
 /// What the shared invariants need to know about a log replication protocol. Each protocol implements this trait on its
 /// options type.
 pub(super) trait LogProtocol: Send + Sync + 'static {
@@ -77,12 +80,14 @@ pub(super) trait LogProtocol: Send + Sync + 'static {
         false
     }
 
-    /// Whether a server may have executed slots that are on no disk, because it is or was the only member.
+    /// Whether a server is or was the only member of its group. Such a server needs no acknowledgments, so it may
+    /// execute slots before they are on any disk, and a crash can undo them.
     fn was_alone(&self, _node: NodeId, _server: &Server) -> bool {
         false
     }
 
-    /// Returns the last slot on the disk of a server that [was alone](Self::was_alone).
+    /// Returns the last slot that survived the crash of a server that [was alone](Self::was_alone). By default, all
+    /// slots count as surviving.
     fn last_slot_on(&self, _disk: &Disk) -> u64 {
         u64::MAX
     }
@@ -128,7 +133,8 @@ pub(super) fn add_log_invariants<P: LogProtocol + Clone, I: Invariant + 'static>
     }
 }
 
-/// Returns the protocol's state in a [`ReplicatedLog`]. None while the server is down.
+/// Returns the state of the consensus protocol `A` inside a server's [`ReplicatedLog`], or `None` if the server is
+/// down.
 pub(super) fn agreement<A: 'static>(server: &Server) -> Option<&A> {
     server.get::<ReplicatedLog<A>>().map(ReplicatedLog::agreement)
 }

@@ -27,8 +27,9 @@ struct ReceivedNotices {
     /// The position of the last change received.
     latest: Option<ChangePosition>,
     /// Like `latest`, but reset by a notice that is not a change, such as a warning that changes were dropped.
-    previous: Option<ChangePosition>,
-    /// Pairs of successive notifications. There must be no other change between them that the subscription covers.
+    latest_since_gap: Option<ChangePosition>,
+    /// The positions of changes that arrived one after the other, with no warning of a gap. If another change to the
+    /// prefix lies between such a pair, the subscriber has missed it.
     pairs: Vec<(ChangePosition, ChangePosition)>,
 }
 
@@ -56,11 +57,11 @@ impl NoticeInvariants {
             .or_insert_with(|| ReceivedNotices {
                 prefix: noticed.prefix.clone(),
                 latest: None,
-                previous: None,
+                latest_since_gap: None,
                 pairs: Vec::new(),
             });
         let Notice::Queued(Queued::Change(published)) = &noticed.notice else {
-            received.previous = None;
+            received.latest_since_gap = None;
             return Ok(());
         };
 
@@ -69,10 +70,10 @@ impl NoticeInvariants {
             format!("it got notification {}.{} after a later one", position.slot, position.i)
         })?;
         received.latest = Some(position);
-        if let Some(previous) = received.previous {
+        if let Some(previous) = received.latest_since_gap {
             received.pairs.push((previous, position));
         }
-        received.previous = Some(position);
+        received.latest_since_gap = Some(position);
 
         let known = self.known.entry(position).or_insert_with(|| published.clone());
         check(known == published, "ordered notifications", || {

@@ -20,7 +20,7 @@ pub(in crate::stores) struct ReferenceMachine {
 }
 
 impl Default for ReferenceMachine {
-    /// Creates a machine whose servers own all keys.
+    /// Creates a machine for a store without shards.
     fn default() -> Self {
         Self::new(None)
     }
@@ -29,7 +29,8 @@ impl Default for ReferenceMachine {
 impl ReferenceMachine {
     /// Creates a machine that has executed nothing. In a sharded store, `group` says which keys the machine owns.
     pub(in crate::stores) fn new(group: Option<Group>) -> Self {
-        let machine = Machine::new(MachineState::new(KVSCore::default()), true, group);
+        let dedupe = true;
+        let machine = Machine::new(MachineState::new(KVSCore::default()), dedupe, group);
         Self {
             machine,
             states: [KVSCore::default()].into(),

@@ -11,7 +11,8 @@
 //! - **rollbacks stay**: a key never forgets that a transaction was rolled back.
 //!
 //! The checks reconstruct each transaction from the commands that clients send and the replies that servers give. A
-//! transaction is identified by its start timestamp.
+//! transaction is identified by its start timestamp. It first locks each key with a *prewrite*, and then commits them,
+//! starting with its *primary key*, whose commit decides the outcome.
 
 use alloc::sync::Arc;
 
@@ -20,7 +21,7 @@ use kvs_process::message::Message;
 use kvs_process::model::transaction::{
     Mutation, ShardAction, ShardCommand, Timestamp, TransactionOp, TransactionReply,
 };
-use kvs_process::model::{KVSOperation, KVSResponse, Key, Request, RequestId, Response};
+use kvs_process::model::{KVSOperation, KVSResponse, Key, Outcome, Request, RequestId, Response};
 use kvs_process::process::NodeId;
 use kvs_process::store::invariant::{
     ClusterView, Invariant, InvariantResult, ObservedStep, PreviousStates, RunFacts, WorldEvent, check, violated,
@@ -42,7 +43,8 @@ struct TransactionState {
     locked: SortedSet<Key>,
     /// The keys whose commit a server has confirmed.
     committed: SortedSet<Key>,
-    /// The keys for which a client has sent a command that may end its lock.
+    /// The keys whose lock may be gone, because some client has asked to commit this transaction there, to roll it
+    /// back, or to treat it as expired.
     released: SortedSet<Key>,
     /// Whether the client has sent the commit of the primary key, so that retries of it aren't checked again.
     is_committing: bool,
@@ -56,13 +58,13 @@ pub(super) struct TransactionInvariants {
     /// All transactions, by start timestamp.
     transactions: SortedMap<Timestamp, TransactionState>,
     /// The request that got each timestamp.
-    issued: SortedMap<Timestamp, RequestId>,
+    timestamp_owners: SortedMap<Timestamp, RequestId>,
     /// Whether transactions also lock the keys that they have only read.
     is_serializable: bool,
     /// The operation that each client started last.
     last_operation: SortedMap<NodeId, KVSOperation>,
     /// The keys that each client has read in its open transaction.
-    read: SortedMap<NodeId, SortedSet<Key>>,
+    read_sets: SortedMap<NodeId, SortedSet<Key>>,
     /// Each server's [view number](LogProtocol::view) and records after its previous step.
     previous: PreviousStates<(u32, Records)>,
 }
@@ -73,27 +75,11 @@ impl Invariant for TransactionInvariants {
             WorldEvent::ToOutside {
                 node,
                 message: Message::Called(request),
-            } => {
-                if request.op == KVSOperation::Transaction(TransactionOp::Begin) {
-                    // Keep any earlier reads: a second `Begin` is refused, and the open transaction continues.
-                    self.read.entry(*node).or_default();
-                }
-                self.last_operation.insert(*node, request.op.clone());
-            }
+            } => self.on_call(*node, &request.op),
             WorldEvent::ToOutside {
                 node,
                 message: Message::Returned(returned),
-            } => match self.last_operation.get(node) {
-                Some(KVSOperation::Get(key)) if returned.outcome.is_success() => {
-                    if let Some(keys) = self.read.get_mut(node) {
-                        keys.insert(key.clone());
-                    }
-                }
-                Some(KVSOperation::Transaction(TransactionOp::Commit | TransactionOp::Abort)) => {
-                    self.read.remove(node);
-                }
-                _ => {}
-            },
+            } => self.on_return(*node, &returned.outcome),
             WorldEvent::Sent {
                 from,
                 message: Message::Request(request),
@@ -123,7 +109,7 @@ impl Invariant for TransactionInvariants {
 
         match (op, reply) {
             (_, TransactionReply::Timestamp(timestamp)) => {
-                let first = *self.issued.entry(*timestamp).or_insert(request.id);
+                let first = *self.timestamp_owners.entry(*timestamp).or_insert(request.id);
                 check(first == request.id, "unique timestamps", || {
                     format!("{first} and {} got the timestamp {timestamp}", request.id)
                 })?;
@@ -154,14 +140,13 @@ impl Invariant for TransactionInvariants {
         Ok(())
     }
 
-    /// Checks that locks end only by their own transactions, and that rollbacks are kept.
     fn on_step(&mut self, step: &ObservedStep<'_>) -> InvariantResult {
         let Some(server) = step.server() else { return Ok(()) };
         let Some(records) = server.storage().machine::<Records>() else {
             return Ok(());
         };
         let view = self.protocol.view(server);
-        // This comparison is quick if nothing has changed, because then both share their entries.
+        // Skip steps that change nothing. Comparing is cheap then, because the saved clone shares the server's entries.
         if self
             .previous
             .get(step.node)
@@ -177,29 +162,7 @@ impl Invariant for TransactionInvariants {
             return Ok(());
         }
 
-        for (key, old) in before.iter() {
-            // A key without a record has moved to another shard.
-            let Some(new) = records.get(key) else { continue };
-            if let Some(lock) = old.lock.as_ref().filter(|lock| new.lock.as_ref() != Some(lock)) {
-                let is_released = self
-                    .transactions
-                    .get(&lock.start)
-                    .is_some_and(|transaction| transaction.released.contains(key));
-                check(is_released, "lock ownership", || {
-                    format!(
-                        "transaction {} has lost its lock of {key}, without a commit or a rollback",
-                        lock.start
-                    )
-                })?;
-            }
-            if let Some(start) = old.rollbacks.iter().find(|start| !new.rollbacks.contains(*start)) {
-                return violated(
-                    "rollbacks stay",
-                    format!("{key} has forgotten that transaction {start} was rolled back"),
-                );
-            }
-        }
-        Ok(())
+        self.check_records(&before, records)
     }
 
     /// Checks that no write of a committed transaction is missing.
@@ -261,12 +224,64 @@ impl TransactionInvariants {
         Self {
             protocol,
             transactions: SortedMap::new(),
-            issued: SortedMap::new(),
+            timestamp_owners: SortedMap::new(),
             is_serializable: isolation == Isolation::Serializable,
             last_operation: SortedMap::new(),
-            read: SortedMap::new(),
+            read_sets: SortedMap::new(),
             previous: PreviousStates::default(),
         }
+    }
+
+    /// Records the operation that a client starts. `Begin` opens an empty read set.
+    fn on_call(&mut self, client: NodeId, op: &KVSOperation) {
+        if *op == KVSOperation::Transaction(TransactionOp::Begin) {
+            // Keep any earlier reads: a second `Begin` is refused, and the open transaction continues.
+            self.read_sets.entry(client).or_default();
+        }
+        self.last_operation.insert(client, op.clone());
+    }
+
+    /// Updates a client's read set when its operation ends.
+    fn on_return(&mut self, client: NodeId, outcome: &Outcome) {
+        match self.last_operation.get(&client) {
+            Some(KVSOperation::Get(key)) if outcome.is_success() => {
+                if let Some(keys) = self.read_sets.get_mut(&client) {
+                    keys.insert(key.clone());
+                }
+            }
+            Some(KVSOperation::Transaction(TransactionOp::Commit | TransactionOp::Abort)) => {
+                self.read_sets.remove(&client);
+            }
+            _ => {}
+        }
+    }
+
+    /// Checks that a lock only disappears if its transaction was committed or rolled back, and that no key forgets a
+    /// rollback.
+    fn check_records(&self, before: &Records, after: &Records) -> InvariantResult {
+        for (key, old) in before.iter() {
+            // A key without a record has moved to another shard.
+            let Some(new) = after.get(key) else { continue };
+            if let Some(lock) = old.lock.as_ref().filter(|lock| new.lock.as_ref() != Some(lock)) {
+                let is_released = self
+                    .transactions
+                    .get(&lock.start)
+                    .is_some_and(|transaction| transaction.released.contains(key));
+                check(is_released, "lock ownership", || {
+                    format!(
+                        "transaction {} has lost its lock of {key}, without a commit or a rollback",
+                        lock.start
+                    )
+                })?;
+            }
+            if let Some(start) = old.rollbacks.iter().find(|start| !new.rollbacks.contains(*start)) {
+                return violated(
+                    "rollbacks stay",
+                    format!("{key} has forgotten that transaction {start} was rolled back"),
+                );
+            }
+        }
+        Ok(())
     }
 
     /// Records a command that a client sends. When a serializable transaction commits, checks that it has locked all
@@ -295,7 +310,7 @@ impl TransactionInvariants {
                     return Ok(());
                 }
                 transaction.is_committing = true;
-                let mut read = self.read.get(&client).into_iter().flatten();
+                let mut read = self.read_sets.get(&client).into_iter().flatten();
                 if let Some(key) = read.find(|key| !transaction.locked.contains(*key)) {
                     return violated(
                         "read locks",

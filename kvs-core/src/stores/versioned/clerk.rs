@@ -1,7 +1,8 @@
 //! The clerk: the client library for versioned values. It decides what a client can conclude from a response.
 //!
-//! After the lab "kvsrv" of MIT 6.5840. A put names the version that it replaces, so a duplicate can't be applied
-//! twice. But after a retry, a version conflict may be caused by the client's own first attempt. So:
+//! The design follows the lab "kvsrv" of MIT 6.5840. A put names the version that it replaces, so a duplicate can't be
+//! applied twice. But after a retry, a version conflict may be caused by the client's own first attempt. What the clerk
+//! can conclude therefore depends on how many *copies* of the request it has put on the network:
 //!
 //! | response | condition | conclusion |
 //! |---|---|---|
@@ -14,6 +15,7 @@
 //! | none, after all retries | | unknown: a late copy can still succeed |
 //!
 //! A *conflict* means that the key has another version, or that it exists although the put was meant to create it.
+//! "Unknown" is reported as [`Outcome::Maybe`], and "unknown, but final" as [`Outcome::MaybeClosed`].
 //!
 //! A request that the client itself drops was never sent. The server executes each copy at most once: it ignores
 //! duplicates made by the network, except after a restart.
@@ -116,25 +118,25 @@ pub const BLIND_OVERWRITE: Mark = Mark("got a version conflict, and overwrote th
 pub(super) struct Clerk {
     #[serde(skip)]
     options: ClerkOptions,
-    /// The latest known incarnation of the server.
+    /// How often the server has crashed, as far as its responses have revealed.
     incarnation: u32,
     /// The version of each key that the client last read or wrote.
-    seen: SortedMap<Key, Version>,
+    known_versions: SortedMap<Key, Version>,
     /// The number of attempts for the current operation, including requests that the client dropped.
     attempt: u32,
-    /// The number of copies that were actually sent.
-    copies: u32,
-    /// The known incarnation of the server when the operation began.
-    incarnation_before: u32,
+    /// The number of those attempts that reached the network.
+    copies_sent: u32,
+    /// The value of `incarnation` when the current operation began.
+    incarnation_at_start: u32,
 }
 
 /// What a response means for the operation in progress.
 enum Conclusion {
     /// The operation has ended.
     Finished(Outcome),
-    /// Another request is needed first.
+    /// The clerk must send this request before the operation can end.
     FollowUp(KVSOperation),
-    /// The response proves nothing.
+    /// The response doesn't settle the outcome, so the clerk waits for another one or for its timeout.
     KeepWaiting,
 }
 
@@ -145,12 +147,12 @@ impl ClientLibrary for Clerk {
             return;
         };
         self.attempt = 0;
-        self.copies = 0;
-        self.incarnation_before = self.incarnation;
+        self.copies_sent = 0;
+        self.incarnation_at_start = self.incarnation;
 
         let op = match call.op.clone() {
             KVSOperation::Put(key, value) => {
-                let version = self.seen.get(&key).copied().unwrap_or(Version::ABSENT);
+                let version = self.known_versions.get(&key).copied().unwrap_or(Version::ABSENT);
                 KVSOperation::PutIf(key, value, version)
             }
             other => other,
@@ -166,7 +168,7 @@ impl ClientLibrary for Clerk {
             cx.mark(REQUEST_DROPPED, u64::from(request.id.sequence));
             return;
         }
-        self.copies += 1;
+        self.copies_sent += 1;
         cx.send(
             server,
             ClerkMessage::Ask {
@@ -178,8 +180,10 @@ impl ClientLibrary for Clerk {
     }
 
     fn on_timeout(&mut self, connection: &mut Connection, cx: &mut Context<'_, ClientNode>) {
-        if let Some(pending) = connection.retry(self, cx) {
-            let may_take_effect = pending.request.op.is_write() && self.copies > 0;
+        // `retry` resends the request, or returns it if there are no retries left.
+        let abandoned = connection.retry(self, cx);
+        if let Some(pending) = abandoned {
+            let may_take_effect = pending.request.op.is_write() && self.copies_sent > 0;
             connection.give_up(&pending, may_take_effect, cx);
         }
     }
@@ -204,10 +208,10 @@ impl Clerk {
         Self {
             options,
             incarnation: 0,
-            seen: SortedMap::new(),
+            known_versions: SortedMap::new(),
             attempt: 0,
-            copies: 0,
-            incarnation_before: 0,
+            copies_sent: 0,
+            incarnation_at_start: 0,
         }
     }
 
@@ -226,13 +230,14 @@ impl Clerk {
         };
         let Some((sent, _)) = pending.sent() else { return };
 
-        let subject = u64::from(response.id.sequence);
-        match self.conclude(&pending.request.op, &sent.op, &response.result, subject, cx) {
+        let sequence = u64::from(response.id.sequence);
+        match self.conclude(&pending.request.op, &sent.op, &response.result, sequence, cx) {
             Conclusion::KeepWaiting => {}
             Conclusion::FollowUp(op) => connection.follow_up(from, op, self, cx),
             Conclusion::Finished(outcome) => {
                 connection.take_pending(cx);
-                // The put may still take effect at any time, so later operations must not count as following it.
+                // The operations of a session take effect in order, but this put may still take effect after later
+                // ones. So the client continues in a new session.
                 if outcome == Outcome::Maybe {
                     connection.start_session();
                 }
@@ -242,27 +247,27 @@ impl Clerk {
     }
 
     /// Decides what follows from a response. `op` is the user's operation, and `sent` is the last request sent on its
-    /// behalf. `subject` identifies the request in the marks that explain the decision.
+    /// behalf. `sequence` is the request's number, for the [`Mark`]s that explain the decision.
     fn conclude(
         &mut self,
         op: &KVSOperation,
         sent: &KVSOperation,
         result: &KVSResponse,
-        subject: u64,
+        sequence: u64,
         cx: &mut Context<'_, ClientNode>,
     ) -> Conclusion {
         match (op, sent, result) {
             (KVSOperation::PutIf(key, ..), KVSOperation::PutIf(..), KVSResponse::PutAt(version)) => {
-                self.seen.insert(key.clone(), *version);
+                self.known_versions.insert(key.clone(), *version);
                 Conclusion::Finished(Outcome::Ok(result.clone()))
             }
             (KVSOperation::Get(key), ..) => {
                 match result {
                     KVSResponse::GetAt(Versioned { version, .. }) => {
-                        self.seen.insert(key.clone(), *version);
+                        self.known_versions.insert(key.clone(), *version);
                     }
                     KVSResponse::GetResult { values, .. } if values.is_empty() => {
-                        self.seen.remove(key);
+                        self.known_versions.remove(key);
                     }
                     _ => {}
                 }
@@ -275,15 +280,15 @@ impl Clerk {
                 KVSResponse::GetAt(Versioned { version, .. }),
             ) => Conclusion::FollowUp(KVSOperation::PutIf(key.clone(), value.clone(), *version)),
             (KVSOperation::PutIf(..), KVSOperation::PutIf(..), KVSResponse::Refused(KVStoreError::KeyNotFound)) => {
-                self.on_missing_key(subject, cx)
+                self.on_missing_key(sequence, cx)
             }
             (
                 KVSOperation::PutIf(_, _, version),
                 KVSOperation::PutIf(..),
                 KVSResponse::Refused(error @ (KVStoreError::KeyAlreadyExists | KVStoreError::VersionMismatch { .. })),
-            ) => self.on_version_conflict(op, *version, *error, subject, cx),
+            ) => self.on_version_conflict(op, *version, *error, sequence, cx),
             // An earlier copy may have succeeded or may still succeed, so this error proves nothing.
-            (KVSOperation::PutIf(..), _, KVSResponse::Refused(KVStoreError::StorageError)) if self.copies > 1 => {
+            (KVSOperation::PutIf(..), _, KVSResponse::Refused(KVStoreError::StorageError)) if self.copies_sent > 1 => {
                 Conclusion::KeepWaiting
             }
             (.., KVSResponse::Refused(_)) => Conclusion::Finished(Outcome::Ok(result.clone())),
@@ -294,16 +299,16 @@ impl Clerk {
 
     /// Whether no other copy of the request can be in flight.
     fn is_only_copy(&self) -> bool {
-        self.copies == 1 && self.options.assumes_no_copies
+        self.copies_sent == 1 && self.options.assumes_no_copies
     }
 
     /// Whether the server may have restarted during this operation, and so may have executed a duplicate.
     fn has_server_restarted(&self) -> bool {
-        self.incarnation != self.incarnation_before
+        self.incarnation != self.incarnation_at_start
     }
 
     /// Decides what follows when a put is refused because its key doesn't exist.
-    fn on_missing_key(&self, subject: u64, cx: &mut Context<'_, ClientNode>) -> Conclusion {
+    fn on_missing_key(&self, sequence: u64, cx: &mut Context<'_, ClientNode>) -> Conclusion {
         let (mark, outcome) = if !self.is_only_copy() {
             // The key may be created and reach the expected version before another copy arrives.
             (MAY_STILL_ARRIVE, Outcome::Maybe)
@@ -315,7 +320,7 @@ impl Clerk {
                 Outcome::Ok(KVSResponse::Refused(KVStoreError::KeyNotFound)),
             )
         };
-        cx.mark(mark, subject);
+        cx.mark(mark, sequence);
         Conclusion::Finished(outcome)
     }
 
@@ -325,47 +330,66 @@ impl Clerk {
         op: &KVSOperation,
         expected: Version,
         error: KVStoreError,
-        subject: u64,
+        sequence: u64,
         cx: &mut Context<'_, ClientNode>,
     ) -> Conclusion {
-        // The first three cases are deliberate mistakes that options can switch on.
-        if self.options.on_mismatch == OnMismatch::Blind
-            && let KVSOperation::PutIf(key, value, _) = op
-            && let KVStoreError::VersionMismatch { actual, .. } = error
-        {
-            cx.mark(BLIND_OVERWRITE, subject);
-            return Conclusion::FollowUp(KVSOperation::PutIf(key.clone(), value.clone(), actual));
-        }
-        if self.options.create == Create::Overwrites
-            && error == KVStoreError::KeyAlreadyExists
-            && let KVSOperation::PutIf(key, ..) = op
-        {
-            cx.mark(OVERWRITES, subject);
-            return Conclusion::FollowUp(KVSOperation::Get(key.clone()));
-        }
-        if self.options.recovery == Recovery::TakenForSuccess && self.attempt > 1 {
-            cx.mark(TAKEN_FOR_SUCCESS, subject);
-            return Conclusion::Finished(Outcome::Ok(KVSResponse::PutAt(expected.next())));
+        if let Some(conclusion) = self.conclude_unsafely(op, expected, error, sequence, cx) {
+            return conclusion;
         }
 
-        // If the client guessed a version, the key may still reach it before another copy arrives.
+        // The put names a version that the key hasn't reached yet. Other puts may still bring the key to that version,
+        // and a late copy of this put would then succeed.
         let is_yet_to_come = matches!(error, KVStoreError::VersionMismatch { actual, .. } if actual < expected);
         if is_yet_to_come && !self.is_only_copy() {
-            cx.mark(MAY_STILL_ARRIVE, subject);
+            cx.mark(MAY_STILL_ARRIVE, sequence);
             return Conclusion::Finished(Outcome::Maybe);
         }
 
         // No copy can succeed from now on. What remains open is whether an earlier copy did.
         let (mark, outcome) = if !self.options.assumes_no_copies {
             (COPIES_POSSIBLE, Outcome::MaybeClosed)
-        } else if self.copies > 1 {
+        } else if self.copies_sent > 1 {
             (MAY_HAVE_ARRIVED, Outcome::MaybeClosed)
         } else if self.has_server_restarted() {
             (BEFORE_RESTART, Outcome::MaybeClosed)
         } else {
             (CONFLICT_ON_ONLY_ATTEMPT, Outcome::Ok(KVSResponse::Refused(error)))
         };
-        cx.mark(mark, subject);
+        cx.mark(mark, sequence);
         Conclusion::Finished(outcome)
+    }
+
+    /// Handles a version conflict with one of the deliberate mistakes that options can switch on, if any applies.
+    fn conclude_unsafely(
+        &self,
+        op: &KVSOperation,
+        expected: Version,
+        error: KVStoreError,
+        sequence: u64,
+        cx: &mut Context<'_, ClientNode>,
+    ) -> Option<Conclusion> {
+        if self.options.on_mismatch == OnMismatch::Blind
+            && let KVSOperation::PutIf(key, value, _) = op
+            && let KVStoreError::VersionMismatch { actual, .. } = error
+        {
+            cx.mark(BLIND_OVERWRITE, sequence);
+            return Some(Conclusion::FollowUp(KVSOperation::PutIf(
+                key.clone(),
+                value.clone(),
+                actual,
+            )));
+        }
+        if self.options.create == Create::Overwrites
+            && error == KVStoreError::KeyAlreadyExists
+            && let KVSOperation::PutIf(key, ..) = op
+        {
+            cx.mark(OVERWRITES, sequence);
+            return Some(Conclusion::FollowUp(KVSOperation::Get(key.clone())));
+        }
+        if self.options.recovery == Recovery::TakenForSuccess && self.attempt > 1 {
+            cx.mark(TAKEN_FOR_SUCCESS, sequence);
+            return Some(Conclusion::Finished(Outcome::Ok(KVSResponse::PutAt(expected.next()))));
+        }
+        None
     }
 }

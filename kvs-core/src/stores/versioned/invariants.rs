@@ -1,4 +1,5 @@
-//! Invariants of versioned values.
+//! Invariants of the [versioned store](super), in which each put names the version that it replaces. A put is
+//! *confirmed* once it is reported as successful, by the server in its reply or by the client library to its caller.
 //!
 //! - **consecutive versions**: the versions of a key go 1, 2, 3, … without gaps between two crashes, and no key
 //!   disappears.
@@ -40,24 +41,25 @@ pub(super) struct VersionedInvariants {
     stored: VersionMap,
     /// Every write that took effect and was not lost since, oldest first.
     writes: Vec<(Key, Versioned)>,
-    /// The number of these writes that a crash must not erase, because answers depend on them.
-    required: usize,
+    /// The number of these writes that a crash must not erase, because replies depend on them.
+    required_writes: usize,
     /// The number of crashes so far.
     crashes: u32,
     /// Whether the server has crashed, and its recovered state has yet to be checked.
-    has_crashed: bool,
+    is_recovering: bool,
     /// The versions that replies have revealed in the current step.
-    answers: Vec<RevealedVersion>,
+    revealed: Vec<RevealedVersion>,
     /// How many puts the server has confirmed for each replaced version.
-    confirmed: SortedMap<ReplacedVersion, u32>,
+    confirmed_by_server: SortedMap<ReplacedVersion, u32>,
     /// How many puts clients have reported as successful for each replaced version.
     confirmed_to_clients: SortedMap<(Key, Version), u32>,
     /// The number of puts of each key that clients know to have succeeded.
-    succeeded: SortedMap<Key, u64>,
+    successful_puts: SortedMap<Key, u64>,
     /// The number of puts of each key whose outcome is unknown to their clients.
-    unknown: SortedMap<Key, u64>,
+    uncertain_puts: SortedMap<Key, u64>,
 }
 
+/// A version that the server has mentioned in a reply, so that a client may know of it.
 #[derive(Clone)]
 struct RevealedVersion {
     key: Key,
@@ -66,6 +68,7 @@ struct RevealedVersion {
     confirms_put: bool,
 }
 
+/// The version that a successful put has replaced.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 struct ReplacedVersion {
     /// How many crashes had wiped the store before. Versions start over after each of them.
@@ -79,8 +82,8 @@ impl Invariant for VersionedInvariants {
         match event {
             WorldEvent::Crashed { .. } => {
                 self.crashes += 1;
-                self.has_crashed = true;
-                self.answers.clear();
+                self.is_recovering = true;
+                self.revealed.clear();
                 Ok(())
             }
             WorldEvent::ToOutside {
@@ -95,7 +98,7 @@ impl Invariant for VersionedInvariants {
     }
 
     fn on_reply(&mut self, _server: NodeId, request: &Request, response: &Arc<Response>) -> InvariantResult {
-        self.check_answer(request, &response.result)
+        self.check_reply(request, &response.result)
     }
 
     fn after_step(&mut self, cluster: &dyn ClusterView, _facts: &RunFacts) -> InvariantResult {
@@ -114,14 +117,14 @@ impl VersionedInvariants {
             options,
             stored: VersionMap::new(),
             writes: Vec::new(),
-            required: 0,
+            required_writes: 0,
             crashes: 0,
-            has_crashed: false,
-            answers: Vec::new(),
-            confirmed: SortedMap::new(),
+            is_recovering: false,
+            revealed: Vec::new(),
+            confirmed_by_server: SortedMap::new(),
             confirmed_to_clients: SortedMap::new(),
-            succeeded: SortedMap::new(),
-            unknown: SortedMap::new(),
+            successful_puts: SortedMap::new(),
+            uncertain_puts: SortedMap::new(),
         }
     }
 
@@ -130,16 +133,16 @@ impl VersionedInvariants {
     }
 
     /// Whether a crash has reset the versions, so that they no longer count all puts.
-    fn has_forgotten(&self) -> bool {
+    fn has_reset_versions(&self) -> bool {
         self.crashes > 0 && !self.is_durable()
     }
 
     /// Records the version that a reply reveals, and checks that the server confirms only one put per version.
-    fn check_answer(&mut self, request: &Request, result: &KVSResponse) -> InvariantResult {
+    fn check_reply(&mut self, request: &Request, result: &KVSResponse) -> InvariantResult {
         let Some(key) = request.op.key() else { return Ok(()) };
         match (&request.op, result) {
             (KVSOperation::PutIf(_, _, named), KVSResponse::PutAt(version)) => {
-                self.answers.push(RevealedVersion {
+                self.revealed.push(RevealedVersion {
                     key: key.clone(),
                     version: *version,
                     confirms_put: true,
@@ -150,7 +153,7 @@ impl VersionedInvariants {
                     key: key.clone(),
                     version: *named,
                 };
-                let puts = self.confirmed.entry(replaced).or_default();
+                let puts = self.confirmed_by_server.entry(replaced).or_default();
                 *puts += 1;
                 if *puts > 1 {
                     return violated(
@@ -162,17 +165,14 @@ impl VersionedInvariants {
                     );
                 }
             }
-            (_, KVSResponse::GetAt(Versioned { version, .. })) => {
-                self.answers.push(RevealedVersion {
+            (
+                _,
+                KVSResponse::GetAt(Versioned { version, .. })
+                | KVSResponse::Refused(KVStoreError::VersionMismatch { actual: version, .. }),
+            ) => {
+                self.revealed.push(RevealedVersion {
                     key: key.clone(),
                     version: *version,
-                    confirms_put: false,
-                });
-            }
-            (_, KVSResponse::Refused(KVStoreError::VersionMismatch { actual, .. })) => {
-                self.answers.push(RevealedVersion {
-                    key: key.clone(),
-                    version: *actual,
                     confirms_put: false,
                 });
             }
@@ -188,19 +188,19 @@ impl VersionedInvariants {
         };
         match outcome {
             // Skip keys for which this server has never confirmed a put: they may belong to another shard.
-            Outcome::Ok(_) if !self.confirmed.keys().any(|replaced| replaced.key == *key) => {}
+            Outcome::Ok(_) if !self.confirmed_by_server.keys().any(|replaced| replaced.key == *key) => {}
             Outcome::Ok(KVSResponse::PutAt(_)) => {
-                *self.succeeded.entry(key.clone()).or_default() += 1;
+                *self.successful_puts.entry(key.clone()).or_default() += 1;
                 let puts = self.confirmed_to_clients.entry((key.clone(), *named)).or_default();
                 *puts += 1;
-                check(*puts <= 1 || self.has_forgotten(), "one put per version", || {
+                check(*puts <= 1 || self.has_reset_versions(), "one put per version", || {
                     format!(
                         "a client got a confirmation of {}, but another put of v{named} was already confirmed",
                         request.op
                     )
                 })?;
             }
-            Outcome::Maybe | Outcome::MaybeClosed => *self.unknown.entry(key.clone()).or_default() += 1,
+            Outcome::Maybe | Outcome::MaybeClosed => *self.uncertain_puts.entry(key.clone()).or_default() += 1,
             Outcome::Ok(_) | Outcome::Unavailable => {}
         }
         Ok(())
@@ -210,18 +210,23 @@ impl VersionedInvariants {
         if cluster.is_up(self.server)
             && let Some(StorageRef::Versioned(store)) = cluster.server(self.server).map(Server::storage)
         {
-            if self.has_crashed {
-                self.has_crashed = false;
-                self.check_recovery(store)?;
+            if self.is_recovering {
+                self.is_recovering = false;
+                self.on_recovery(store)?;
             }
             self.check_versions(store)?;
         }
+        // This comes last, because a reply can reveal a write that `check_versions` has only just recorded.
+        self.check_revealed(cluster)
+    }
 
+    /// Records which writes the replies of this step depend on, and checks that the confirmed puts are on disk.
+    fn check_revealed(&mut self, cluster: &dyn ClusterView) -> InvariantResult {
         for RevealedVersion {
             key,
             version,
             confirms_put,
-        } in core::mem::take(&mut self.answers)
+        } in core::mem::take(&mut self.revealed)
         {
             // Once a client may have seen a version, that write and all earlier ones must survive a crash.
             let index = self
@@ -229,7 +234,7 @@ impl VersionedInvariants {
                 .iter()
                 .rposition(|(written, value)| *written == key && value.version == version);
             if let Some(index) = index {
-                self.required = self.required.max(index + 1);
+                self.required_writes = self.required_writes.max(index + 1);
             }
             if confirms_put && self.is_durable() && !self.is_on_disk(cluster, &key, version) {
                 return violated(
@@ -254,7 +259,7 @@ impl VersionedInvariants {
         }
     }
 
-    /// Checks that the versions of each key count 1, 2, 3, ….
+    /// Checks that the versions of each key count 1, 2, 3, …, and records each new version as a write.
     fn check_versions(&mut self, store: &VersionMap) -> InvariantResult {
         if *store == self.stored {
             return Ok(());
@@ -286,9 +291,9 @@ impl VersionedInvariants {
         Ok(())
     }
 
-    /// Checks that the state after a crash is the result of a prefix of the writes, which includes all that answers
-    /// depend on.
-    fn check_recovery(&mut self, store: &VersionMap) -> InvariantResult {
+    /// Checks the state after a crash, and forgets the writes that it lacks. With an engine on disk, that state must be
+    /// the result of a prefix of the writes that includes all those that replies have revealed.
+    fn on_recovery(&mut self, store: &VersionMap) -> InvariantResult {
         let kept = if self.is_durable() {
             self.surviving_writes(store)
         } else {
@@ -298,14 +303,14 @@ impl VersionedInvariants {
             let what = format!(
                 "after a crash, the server holds {}, not the result of its first {} to {} writes",
                 format_entries(store),
-                self.required,
+                self.required_writes,
                 self.writes.len()
             );
             return violated("durable versions", what);
         };
 
         self.writes.truncate(kept);
-        self.required = self.required.min(kept);
+        self.required_writes = self.required_writes.min(kept);
         self.stored = store.clone();
         Ok(())
     }
@@ -321,20 +326,20 @@ impl VersionedInvariants {
                 longest = Some(length);
             }
         }
-        longest.filter(|length| *length >= self.required)
+        longest.filter(|length| *length >= self.required_writes)
     }
 
     /// Checks that each key's version lies between the number of puts that certainly succeeded and the number that may
     /// have succeeded.
     fn check_put_counts(&self) -> InvariantResult {
-        if self.has_forgotten() {
+        if self.has_reset_versions() {
             return Ok(());
         }
         let count = |counts: &SortedMap<Key, u64>, key: &Key| counts.get(key).copied().unwrap_or(0);
-        for key in self.stored.keys().chain(self.succeeded.keys()) {
+        for key in self.stored.keys().chain(self.successful_puts.keys()) {
             let version = self.stored.get(key).map_or(0, |versioned| versioned.version.number);
-            let succeeded = count(&self.succeeded, key);
-            let unknown = count(&self.unknown, key);
+            let succeeded = count(&self.successful_puts, key);
+            let unknown = count(&self.uncertain_puts, key);
             if version < succeeded || version > succeeded + unknown {
                 let what = format!(
                     "{key} is v{version}, after {succeeded} puts that succeeded and {unknown} that may have succeeded"

@@ -55,14 +55,15 @@ pub fn store() -> Store {
     Store::new(INFO, ClusterConfig::new(ConditionalPuts::default()))
 }
 
-/// The protocol of a server of versioned values and its clerks.
+/// The configuration of the versioned store, from which the simulator builds its server and its clients' [`clerk`]s.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ConditionalPuts {
     /// The options of the server.
     pub server: VersionedOptions,
     /// The options of the clerks.
     pub clerk: ClerkOptions,
-    /// Overrides the request loss in `clerk` for the first clients, by client index.
+    /// The chance that each client drops its own request, by client index. Clients beyond the end of this list use
+    /// [`ClerkOptions::request_loss`].
     pub own_request_loss: Vec<Probability>,
     /// A user-defined storage engine, which replaces the engine selected in `server`.
     pub engine: Option<data::CustomPart<dyn CustomEngine>>,
@@ -81,6 +82,7 @@ impl Options for ConditionalPuts {
     }
 
     fn set(&mut self, option: &str, value: OptionValue) {
+        // Each part ignores the options that it doesn't have.
         self.server.set(option, value);
         self.server.engine.set(option, value);
         self.clerk.set(option, value);

@@ -23,7 +23,8 @@ use crate::stores::versioned::{ClerkMessage, Insert, PacketLossWrapper, Rule, Ve
 pub const ANSWER_DROPPED: Mark = Mark("executed, but the reply is dropped");
 /// The server has ignored a duplicate request.
 pub const COPY_DROPPED: Mark = Mark("duplicate request: ignored");
-/// Not safe: the version was checked, but the value will be stored in a later step.
+/// The server has checked a put's version, but stores its value in a later step. This is the deliberate mistake
+/// [`Insert::AfterCheck`].
 pub const CHECKED: Mark = Mark("version checked: stores the value later");
 
 /// The delay between checking the version and storing the value, if these are two steps.
@@ -35,10 +36,10 @@ pub struct VersionedServer {
     #[serde(skip)]
     options: VersionedOptions,
     store: KeyValueServer,
-    /// The newest request received from each sender.
-    heard: SortedMap<Sender, AttemptId>,
+    /// The latest attempt received from each sender. An attempt that isn't newer is a duplicate or outdated.
+    latest_attempts: SortedMap<Sender, AttemptId>,
     /// The puts whose versions have been checked and whose values are not stored yet, oldest first.
-    checked: VecDeque<(NodeId, Arc<Request>)>,
+    pending_inserts: VecDeque<(NodeId, Arc<Request>)>,
 }
 
 /// Identifies one attempt at a request. The derived order is the order in which a sender makes its attempts.
@@ -69,8 +70,8 @@ impl Process for VersionedServer {
         Self {
             options: *options,
             store,
-            heard: SortedMap::new(),
-            checked: VecDeque::new(),
+            latest_attempts: SortedMap::new(),
+            pending_inserts: VecDeque::new(),
         }
     }
 
@@ -82,7 +83,7 @@ impl Process for VersionedServer {
     fn on_message(&mut self, _from: NodeId, (): (), _cx: &mut Context<'_, Self>) {}
 
     fn on_timer(&mut self, (): (), cx: &mut Context<'_, Self>) {
-        self.on_insert(cx);
+        self.insert_pending(cx);
     }
 
     fn on_common_message(&mut self, from: NodeId, message: Message, cx: &mut Context<'_, Self>) {
@@ -115,22 +116,26 @@ impl VersionedServer {
             sequence: request.id.sequence,
             attempt,
         };
-        let is_stale = self.heard.get(&sender).is_some_and(|newest| received <= *newest);
+        let is_stale = self
+            .latest_attempts
+            .get(&sender)
+            .is_some_and(|newest| received <= *newest);
         if cx.rule(Rule::DropCopies, is_stale) {
             cx.mark(COPY_DROPPED, u64::from(request.id.sequence));
             return;
         }
-        self.heard.insert(sender, received);
+        self.latest_attempts.insert(sender, received);
 
         let result = match &request.op {
             KVSOperation::PutIf(key, _, version) if self.options.insert == Insert::AfterCheck => {
-                let Some(refused) = self.store.check(cx.disk(), key, *version) else {
+                let Some(refusal) = self.store.refusal_of_put(cx.disk(), key, *version) else {
+                    // The version matches. Until the timer fires, another put can pass the same check.
                     cx.mark(CHECKED, u64::from(request.id.sequence));
-                    self.checked.push_back((from, request.clone()));
+                    self.pending_inserts.push_back((from, request.clone()));
                     cx.set_timer((), INSERT_DELAY);
                     return;
                 };
-                refused
+                refusal
             }
             KVSOperation::PutIf(key, value, version) => self.store.put(cx.disk(), key, value, *version),
             KVSOperation::Get(key) => self.store.get(cx.disk(), key),
@@ -140,8 +145,8 @@ impl VersionedServer {
     }
 
     /// Stores the values whose versions have been checked.
-    fn on_insert(&mut self, cx: &mut Context<'_, Self>) {
-        for (from, request) in core::mem::take(&mut self.checked) {
+    fn insert_pending(&mut self, cx: &mut Context<'_, Self>) {
+        for (from, request) in core::mem::take(&mut self.pending_inserts) {
             if let KVSOperation::PutIf(key, value, _) = &request.op {
                 let result = self.store.insert(cx.disk(), key, value);
                 self.respond(from, &request, result, cx);

@@ -16,7 +16,7 @@ pub struct KeyValueServer {
     /// `None` until the store has been opened successfully.
     engine: Option<AnyEngine>,
     /// A copy of all values for the simulator, which displays and checks them without access to the engine's files.
-    shown: SortedMap<Key, Versioned>,
+    values: SortedMap<Key, Versioned>,
 }
 
 impl KeyValueServer {
@@ -43,16 +43,16 @@ impl KeyValueServer {
             Some(custom) => AnyEngine::Custom(custom.open(files, incarnation)?),
             None => AnyEngine::open(options.engine, files, incarnation)?,
         };
-        let shown = engine.scan(files, &KeyRange::all())?.into_iter().collect();
+        let values = engine.scan(files, &KeyRange::all())?.into_iter().collect();
         Ok(Self {
             engine: Some(engine),
-            shown,
+            values,
         })
     }
 
     /// Returns all keys and their values, from the in-memory copy.
     pub fn values(&self) -> &SortedMap<Key, Versioned> {
-        &self.shown
+        &self.values
     }
 
     /// Reads a key from the engine.
@@ -74,7 +74,7 @@ impl KeyValueServer {
     }
 
     /// Checks a put without executing it. Returns the refusal, or None if the put would succeed.
-    pub fn check(&self, files: &dyn Files, key: &Key, version: Version) -> Option<KVSResponse> {
+    pub fn refusal_of_put(&self, files: &dyn Files, key: &Key, version: Version) -> Option<KVSResponse> {
         let current = match self.get(files, key) {
             KVSResponse::GetAt(versioned) => Some(versioned.version),
             KVSResponse::Refused(error) => return Some(KVSResponse::Refused(error)),
@@ -95,7 +95,7 @@ impl KeyValueServer {
         };
         match engine.put(files, key, value, expected) {
             Ok(version) => {
-                self.shown.insert(
+                self.values.insert(
                     key.clone(),
                     Versioned {
                         value: value.clone(),

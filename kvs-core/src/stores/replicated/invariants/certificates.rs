@@ -36,14 +36,14 @@ pub(super) struct CertificateChecks {
     forgotten: SortedMap<Key, WriteRank>,
     /// The delete requests that each server has received for each key. Each is paired with the server's number of
     /// crashes, because a restarted server may execute a request again.
-    requests: SortedMap<(NodeId, Key), SortedSet<(RequestId, u32)>>,
+    delete_requests: SortedMap<(NodeId, Key), SortedSet<(RequestId, u32)>>,
     /// The timestamps that each server has given to deletions of each key.
-    timestamps: SortedMap<(NodeId, Key), SortedSet<WriteRank>>,
-    crashes: SortedMap<NodeId, u32>,
+    deletion_timestamps: SortedMap<(NodeId, Key), SortedSet<WriteRank>>,
+    crash_counts: SortedMap<NodeId, u32>,
     /// The certificates that each retention site has written to its journal.
     journaled: SortedMap<(NodeId, Key), JournaledCertificate>,
     /// The last disk write of each server that survived its latest crash.
-    durable: SortedMap<NodeId, WriteNumber>,
+    last_durable_write: SortedMap<NodeId, WriteNumber>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -78,12 +78,12 @@ impl CertificateChecks {
     }
 
     pub(super) fn count_crash(&mut self, node: NodeId) {
-        *self.crashes.entry(node).or_default() += 1;
+        *self.crash_counts.entry(node).or_default() += 1;
     }
 
     pub(super) fn record_delete_request(&mut self, server: NodeId, key: &Key, id: RequestId) {
-        let crashes = self.crashes.get(&server).copied().unwrap_or(0);
-        self.requests
+        let crashes = self.crash_counts.get(&server).copied().unwrap_or(0);
+        self.delete_requests
             .entry((server, key.clone()))
             .or_default()
             .insert((id, crashes));
@@ -113,7 +113,7 @@ impl CertificateChecks {
         disk: &Disk,
         survivors: &[(NodeId, &Server)],
     ) {
-        self.durable.insert(node, disk.last_write());
+        self.last_durable_write.insert(node, disk.last_write());
         for (key, deletion) in &self.deleted {
             if survivors
                 .iter()
@@ -135,19 +135,22 @@ impl CertificateChecks {
         let Some(lww) = new.get::<LastWriteWins>() else {
             return Ok(());
         };
+        // Without deduplication, each retry of a delete rightly gets a timestamp of its own.
         if certificate_of(new).is_none() || !self.has_dedupe {
             return Ok(());
         }
 
         let origin = (lww.replica.node, key.clone());
-        let asked = self.requests.get(&origin).map_or(0, SortedSet::len);
-        let timestamps = self.timestamps.entry(origin).or_default();
+        let deletes = self.delete_requests.get(&origin).map_or(0, SortedSet::len);
+        let timestamps = self.deletion_timestamps.entry(origin).or_default();
         timestamps.insert(lww.rank());
 
         let count = timestamps.len();
-        check(count <= asked, "deletion timestamps", || {
+        check(count <= deletes, "deletion timestamps", || {
             let time = lww.time;
-            format!("clients deleted {key} {asked} times at one server, which made {count} timestamps, such as {time}")
+            format!(
+                "clients deleted {key} {deletes} times at one server, which made {count} timestamps, such as {time}"
+            )
         })
     }
 
@@ -185,16 +188,7 @@ impl CertificateChecks {
             return Ok(());
         }
 
-        for key in before.dormant.keys().filter(|key| dormant.get(key).is_none()) {
-            let Some(awakened) = store.get(key).and_then(certificate_of) else {
-                continue;
-            };
-            check(
-                now.since(awakened.activated) < retention.age,
-                "certificate retention",
-                || format!("the death certificate of {key} has awakened, but it would expire at once"),
-            )?;
-        }
+        check_awakened(&before.dormant, dormant, store, retention, now)?;
 
         let retained = active_certificates(&before.store)
             .filter(|(_, certificate)| is_retention_site(certificate, node))
@@ -235,6 +229,7 @@ impl CertificateChecks {
 
         if step.has_started {
             self.check_recovered(step, server, store, dormant, now)?;
+            // The crash may have undone some of the recorded writes, so start over from what the server has now.
             self.journaled.retain(|(site, _), _| *site != node);
         } else {
             self.journaled
@@ -253,6 +248,7 @@ impl CertificateChecks {
         Ok(())
     }
 
+    /// Checks that a restarted server still has the unexpired certificates that had reached its disk before the crash.
     fn check_recovered(
         &self,
         step: &ObservedStep<'_>,
@@ -261,7 +257,7 @@ impl CertificateChecks {
         dormant: &Dormant,
         now: Time,
     ) -> InvariantResult {
-        let durable = self.durable.get(&step.node).copied().unwrap_or_default();
+        let durable = self.last_durable_write.get(&step.node).copied().unwrap_or_default();
         // If the write numbers have started over, the disk was replaced while the server was down.
         if step.cluster.disk(step.node).last_write() < durable {
             return Ok(());
@@ -301,6 +297,28 @@ impl CertificateChecks {
         }
         Ok(())
     }
+}
+
+/// Checks that the certificates that have moved from dormant back into the `store` count their age anew. Otherwise they
+/// would expire again before they could spread.
+fn check_awakened(
+    before: &Dormant,
+    after: &Dormant,
+    store: &LatticeKVSCore,
+    retention: &Certificates,
+    now: Time,
+) -> InvariantResult {
+    for key in before.keys().filter(|key| after.get(key).is_none()) {
+        let Some(awakened) = store.get(key).and_then(certificate_of) else {
+            continue;
+        };
+        check(
+            now.since(awakened.activated) < retention.age,
+            "certificate retention",
+            || format!("the death certificate of {key} has awakened, but it would expire at once"),
+        )?;
+    }
+    Ok(())
 }
 
 /// Whether a server has a dormant certificate for `key`, or an active one that it will keep dormant later.

@@ -2,6 +2,10 @@
 //!
 //! A replica acknowledges a write before it gossips about it, so a crash may lose the write. At each crash, the writes
 //! that no running server has seen are therefore exempted from the check.
+//!
+//! This module adds methods to [`GossipInvariants`]. What it means to reflect a write depends on the type of the
+//! values: [`Siblings`] keeps concurrent writes side by side and names each by a *dot* (a replica and a counter), while
+//! [`LastWriteWins`] keeps only the latest. A deleted key leaves a [death certificate](super::certificates).
 
 use alloc::string::ToString;
 use alloc::vec::Vec;
@@ -22,12 +26,13 @@ use crate::storage::LatticeKVSCore;
 use crate::stores::shared_invariants::sharding;
 
 impl GossipInvariants {
-    /// Marks the writes as lost that have reached a server, but none of the `survivors` of a crash.
+    /// Marks a write as lost if some server had received it, but none of the `survivors` of a crash has it.
     pub(super) fn record_lost_writes(&mut self, survivors: &[(NodeId, &Server)], facts: &RunFacts) {
         for request in facts.requests.values().filter(|request| request.op.is_write()) {
-            if self.reached.contains(&request.id) && !survivors.iter().any(|(_, server)| self.has_seen(request, server))
+            if self.delivered_writes.contains(&request.id)
+                && !survivors.iter().any(|(_, server)| self.has_seen(request, server))
             {
-                self.lost.insert(request.id);
+                self.lost_writes.insert(request.id);
             }
         }
     }
@@ -60,27 +65,24 @@ impl GossipInvariants {
         for request in facts.acknowledged.iter().filter_map(|id| facts.requests.get(id)) {
             let Some(key) = request.op.written() else { continue };
             let is_in_other_shard = sharding.is_some_and(|sharding| sharding.ownership(key) == Ownership::Elsewhere);
-            if is_in_other_shard || self.lost.contains(&request.id) {
+            if is_in_other_shard || self.lost_writes.contains(&request.id) {
                 continue;
             }
 
-            if let Some(register) = first_store.get(key).and_then(StoredCrdt::get::<Siblings>)
-                && let Some((_, value)) = register.versions().find(|(dot, _)| request.context.covers(*dot))
-            {
-                let what = format!(
-                    "{} was acknowledged, but has not replaced {value}, which it had seen",
-                    request.op
-                );
-                return violated_at("replica convergence", NodeId(0), what);
-            }
-            // Look at all replicas: even if they agree that a key is deleted, their death certificates can come from
-            // different deletions.
-            if let KVSOperation::Put(key, value) = &request.op
-                && !stores.iter().any(|(_, store)| self.is_reflected(key, value, store))
-            {
-                let what = format!("put {key}={value} was acknowledged, but no replica has received it");
-                return violated_at("replica convergence", NodeId(0), what);
-            }
+            check_siblings_replaced(request, key, first_store)?;
+            self.check_put_kept(request, &stores)?;
+        }
+        Ok(())
+    }
+
+    /// Checks that some replica reflects an acknowledged put. Looking at one replica isn't enough: even if all agree
+    /// that a key is deleted, their death certificates can come from different deletions.
+    fn check_put_kept(&self, request: &Request, stores: &[(NodeId, &LatticeKVSCore)]) -> InvariantResult {
+        if let KVSOperation::Put(key, value) = &request.op
+            && !stores.iter().any(|(_, store)| self.is_reflected(key, value, store))
+        {
+            let what = format!("put {key}={value} was acknowledged, but no replica has received it");
+            return violated_at("replica convergence", NodeId(0), what);
         }
         Ok(())
     }
@@ -131,16 +133,31 @@ impl GossipInvariants {
             VersionId::Dot(dot) => stored
                 .get::<Siblings>()
                 .is_some_and(|register| register.context().covers(*dot)),
-            // Once the certificate of a later deletion has expired, an even older value may come back.
+            // A later deletion counts even if the store has an older value, which may have come back after the death
+            // certificate expired.
             VersionId::Stamp(time, replica) => {
                 let deletion = self.certificates.latest_deletion(key);
                 Some((*time, *replica)) <= lww.map(LastWriteWins::rank).max(deletion)
             }
             VersionId::Causal(version) => Some(*version) <= stored.version(),
-            // These types of values don't guarantee that a newer write wins.
+            // Without a dot or a timestamp, there is no telling whether the stored value is newer, so accept it.
             VersionId::Value(_) => true,
         })
     }
+}
+
+/// Checks that an acknowledged write has replaced all values of `key` that its client had read.
+fn check_siblings_replaced(request: &Request, key: &Key, store: &LatticeKVSCore) -> InvariantResult {
+    if let Some(register) = store.get(key).and_then(StoredCrdt::get::<Siblings>)
+        && let Some((_, value)) = register.versions().find(|(dot, _)| request.context.covers(*dot))
+    {
+        let what = format!(
+            "{} was acknowledged, but has not replaced {value}, which it had seen",
+            request.op
+        );
+        return violated_at("replica convergence", NodeId(0), what);
+    }
+    Ok(())
 }
 
 /// Returns the replicas that are up, by their shard in the newest shard map.

@@ -55,7 +55,7 @@ use crate::server::DirectServer;
 use crate::storage::LatticeKVSCore;
 
 /// The maximum number of states per key that the lattice laws are checked with.
-const STATES_MAX: usize = 7;
+const LATTICE_SAMPLES_MAX: usize = 7;
 
 #[derive(Clone, Default)]
 pub(super) struct GossipInvariants {
@@ -63,17 +63,17 @@ pub(super) struct GossipInvariants {
     versions: VersionChecks,
     certificates: CertificateChecks,
     /// The first few distinct states of each key, as samples for checking the lattice laws.
-    states: SortedMap<Key, Vec<StoredCrdt>>,
+    lattice_samples: SortedMap<Key, Vec<StoredCrdt>>,
     /// The writes that have reached a server.
-    reached: SortedSet<RequestId>,
+    delivered_writes: SortedSet<RequestId>,
     /// The writes that may be lost, because every server that had them has crashed since.
-    lost: SortedSet<RequestId>,
+    lost_writes: SortedSet<RequestId>,
     /// The servers that have crashed in the current step.
     crashed: Vec<NodeId>,
     /// The replies to reads in the current step, to be compared with what their servers store.
-    reads: Vec<AnsweredRead>,
+    answered_reads: Vec<AnsweredRead>,
     /// The replies to writes in the current step, each with its server.
-    writes: Vec<(NodeId, Arc<Response>)>,
+    answered_writes: Vec<(NodeId, Arc<Response>)>,
     has_causal_delivery: bool,
     /// Whether the values are registers, in which each put creates a new version. Other types, such as counters, may
     /// return to an earlier value.
@@ -110,16 +110,17 @@ impl Invariant for GossipInvariants {
 
     fn on_reply(&mut self, server: NodeId, request: &Request, response: &Arc<Response>) -> InvariantResult {
         if request.op.is_write() {
-            // A step can serve several waiting requests. This write may have replaced what an earlier read of the step
-            // returned. If it has a version, it may also have released writes of other keys that were held back.
+            // Reads are compared with the store at the end of the step, and a step can serve several waiting requests.
+            // So skip the earlier reads that this write may have outdated: those of its own key, or all of them if the
+            // write has a causal version, which can make hidden writes of other keys visible.
             let may_change = |key: &Key| Some(key) == request.op.key() || response.seen.versions.is_some();
-            self.reads
+            self.answered_reads
                 .retain(|read| read.server != server || !may_change(&read.key));
-            self.writes.push((server, response.clone()));
+            self.answered_writes.push((server, response.clone()));
         } else if !self.has_journal
             && let Some(key) = request.op.key()
         {
-            self.reads.push(AnsweredRead {
+            self.answered_reads.push(AnsweredRead {
                 server,
                 key: key.clone(),
                 response: response.clone(),
@@ -135,7 +136,7 @@ impl Invariant for GossipInvariants {
         let old_store = before.as_ref().map(|before| &before.store);
         let now = step.cluster.now().shifted(step.cluster.clock_offset_us(step.node));
 
-        // This comparison is quick if nothing has changed, because then both share their entries.
+        // Comparing is cheap if nothing has changed, because the saved clone then shares the replica's entries.
         if old_store != Some(store) {
             self.check_store(step.node, old_store, server, store, now)?;
         }
@@ -151,17 +152,12 @@ impl Invariant for GossipInvariants {
         for node in core::mem::take(&mut self.crashed) {
             self.on_crash(node, cluster, facts);
         }
-        for AnsweredRead {
-            server: node,
-            key,
-            response,
-        } in core::mem::take(&mut self.reads)
-        {
-            if let Some(server) = cluster.server(node) {
-                check_read(&key, &response, server).map_err(|violated| violated.at(node))?;
+        for read in core::mem::take(&mut self.answered_reads) {
+            if let Some(server) = cluster.server(read.server) {
+                check_read(&read.key, &read.response, server).map_err(|violated| violated.at(read.server))?;
             }
         }
-        for (node, response) in core::mem::take(&mut self.writes) {
+        for (node, response) in core::mem::take(&mut self.answered_writes) {
             if let Some(request) = facts.requests.get(&response.id)
                 && let Some(created) = &response.seen.versions
             {
@@ -174,7 +170,7 @@ impl Invariant for GossipInvariants {
     }
 
     fn when_quiet(&self, cluster: &dyn ClusterView, facts: &RunFacts) -> InvariantResult {
-        for (key, states) in &self.states {
+        for (key, states) in &self.lattice_samples {
             if let Err(law) = check_laws(states) {
                 return violated_at("lattice laws", NodeId(0), format!("{key}: {law}"));
             }
@@ -183,7 +179,8 @@ impl Invariant for GossipInvariants {
     }
 
     fn is_quiet(&self, _cluster: &dyn ClusterView, _facts: &RunFacts) -> bool {
-        // The default would call `when_quiet`, which is slow. A run may end as soon as its replicas are equal.
+        // Don't keep the run going for these invariants: it may end as soon as its replicas are equal. The default
+        // implementation would call `when_quiet` each time, which is slow.
         true
     }
 }
@@ -201,7 +198,7 @@ impl GossipInvariants {
 
     fn on_request(&mut self, server: NodeId, request: &Request) {
         if request.op.is_write() {
-            self.reached.insert(request.id);
+            self.delivered_writes.insert(request.id);
         }
         if let KVSOperation::Delete(key) = &request.op {
             self.certificates.record_delete_request(server, key, request.id);
@@ -245,15 +242,16 @@ impl GossipInvariants {
                 };
                 self.certificates.check_expired(key, certificate, now)?;
             }
-            // Nothing stops replaced versions from reappearing now, at least until a dormant certificate awakens.
+            // Without the key, the replica can't tell that a version is outdated, so it may accept one again.
             self.versions.forget_key(node, key);
         }
         Ok(())
     }
 
+    /// Records the new value of a key at a replica, and checks it against the old one.
     fn check_key(&mut self, node: NodeId, key: &Key, old: Option<&StoredCrdt>, new: &StoredCrdt) -> InvariantResult {
-        let states = self.states.entry(key.clone()).or_default();
-        if states.len() < STATES_MAX && !states.contains(new) {
+        let states = self.lattice_samples.entry(key.clone()).or_default();
+        if states.len() < LATTICE_SAMPLES_MAX && !states.contains(new) {
             states.push(new.clone());
         }
         if let Some(old) = old
@@ -326,7 +324,7 @@ fn check_causal_delivery(before: Option<&ReplicaState>, server: &Server) -> Inva
     Ok(())
 }
 
-/// Checks that rumors stay removed until their key changes.
+/// Checks that a replica that has stopped spreading a rumor only starts again for a newer version of the key.
 fn check_rumors(before: Option<&ReplicaState>, server: &Server) -> InvariantResult {
     let Some(old) = before.and_then(|before| before.rumors.as_ref()) else {
         return Ok(());

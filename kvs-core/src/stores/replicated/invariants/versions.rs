@@ -16,6 +16,7 @@ use crate::crdt::{Causal, LastWriteWins, Siblings};
 /// Remembers every version that any replica has stored.
 #[derive(Clone, Default)]
 pub(super) struct VersionChecks {
+    /// The value that each version had at the first replica that stored it.
     values: SortedMap<(Key, VersionId), Value>,
     /// The versions that each replica has replaced since its last crash.
     replaced: SortedMap<NodeId, SortedSet<(Key, VersionId)>>,
@@ -127,12 +128,16 @@ impl VersionChecks {
     }
 }
 
-/// Identifies a version: by replica and count, by timestamp, or, if values have neither, by the value.
+/// Identifies a version of a key. Each type of register has its own way to do that.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum VersionId {
+    /// In [`Siblings`]: the replica that took the write, and its count of writes.
     Dot(Dot),
+    /// In [`LastWriteWins`]: the timestamp, with the replica to break ties.
     Stamp(HybridTimestamp, ReplicaId),
+    /// In [`Causal`]: the version that other writes name as their dependency.
     Causal(CausalVersion),
+    /// In types without versions: the value itself.
     Value(Value),
 }
 

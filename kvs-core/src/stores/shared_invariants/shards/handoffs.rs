@@ -1,0 +1,90 @@
+//! Checks that a server keeps the keys that move to another shard until that shard has them.
+//!
+//! The former owner sends such keys to each server of the new shard in a *handoff*. The acknowledgment doesn't list the
+//! keys, but only has a [`digest`] of the handoff, so the check matches the two messages to learn which keys arrived.
+
+use alloc::vec::Vec;
+
+use kvs_process::data::{SortedMap, SortedSet};
+use kvs_process::message::Message;
+use kvs_process::message::sharding::Message as ShardingMessage;
+use kvs_process::model::Key;
+use kvs_process::process::NodeId;
+use kvs_process::store::invariant::{InvariantResult, WorldEvent, violated};
+
+use crate::sharding::{Ownership, Sharding, digest};
+
+#[derive(Clone, Default)]
+pub(super) struct HandoffChecks {
+    /// The keys of each handoff that has arrived but is not yet acknowledged, by route and digest of its content.
+    delivered: SortedMap<(HandoffRoute, u64), Vec<Key>>,
+    /// The keys whose handoff the receiver has acknowledged.
+    acknowledged: SortedSet<(HandoffRoute, Key)>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct HandoffRoute {
+    sender: NodeId,
+    receiver: NodeId,
+    epoch: u32,
+}
+
+impl HandoffChecks {
+    pub(super) fn on_event(&mut self, event: &WorldEvent<'_>) {
+        match event {
+            WorldEvent::Delivered {
+                from,
+                to,
+                message: Message::Sharding(ShardingMessage::Handoff { epoch, parcels, .. }),
+                ..
+            } => {
+                let route = HandoffRoute {
+                    sender: *from,
+                    receiver: *to,
+                    epoch: *epoch,
+                };
+                let keys = parcels.iter().map(|(key, _)| key.clone()).collect();
+                self.delivered.insert((route, digest(parcels)), keys);
+            }
+            WorldEvent::Sent {
+                from,
+                to,
+                message: Message::Sharding(ShardingMessage::HandoffAck { epoch, digest }),
+                ..
+            } => {
+                let route = HandoffRoute {
+                    sender: *to,
+                    receiver: *from,
+                    epoch: *epoch,
+                };
+                let keys = self.delivered.remove(&(route, *digest)).unwrap_or_default();
+                self.acknowledged.extend(keys.into_iter().map(|key| (route, key)));
+            }
+            _ => {}
+        }
+    }
+
+    /// Checks that a server deletes a key that it does not own only after all owners have acknowledged it.
+    pub(super) fn check_deletions(&self, node: NodeId, before: &Sharding, now: &Sharding) -> InvariantResult {
+        let map = before.map();
+        let still_leaving = now.leaving();
+        let is_deleted = |key: &Key| !still_leaving.contains_key(key) && now.ownership(key) == Ownership::Elsewhere;
+        for key in before.leaving().keys().into_iter().filter(is_deleted) {
+            let has_acknowledged = |owner: &NodeId| {
+                let route = HandoffRoute {
+                    sender: node,
+                    receiver: *owner,
+                    epoch: map.view().epoch,
+                };
+                *owner == node || self.acknowledged.contains(&(route, key.clone()))
+            };
+            if let Some(owner) = map.shard_of(&key).nodes.iter().find(|owner| !has_acknowledged(owner)) {
+                return violated(
+                    "handoff before deletion",
+                    format!("it has deleted {key}, which {owner} has not acknowledged"),
+                );
+            }
+        }
+        Ok(())
+    }
+}
