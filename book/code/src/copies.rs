@@ -1,6 +1,10 @@
 //! Chapter "Copies": a leader with followers, and a failover without elections.
 //!
 //! To stay short, a server saves its whole log at each change, and its clients don't retry.
+//!
+//! The code is explained in `book/src/copies.md`. In the book's copy of this file, each safety check goes through
+//! [`Context::rule`]. That call returns its condition, or `false` if the named rule is turned off to show what breaks
+//! without it.
 
 use std::collections::VecDeque;
 
@@ -25,7 +29,7 @@ pub struct Copies {
 /// The state that survives a crash.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 struct Saved {
-    /// The number of the leader whose log this is. It is 1 until a failover.
+    /// The term of the leader that this log comes from. Terms start at 1, and each failover begins a higher one.
     term: u32,
     log: Vec<Entry>,
 }
@@ -140,7 +144,7 @@ impl Process for Copies {
     }
 }
 
-/// The log.
+/// Replication of the log.
 impl Copies {
     // ANCHOR: execute
     /// Executes a request, if this server leads.
@@ -212,7 +216,7 @@ impl Copies {
     }
     // ANCHOR_END: confirm
 
-    /// Sends a message when all that this server has saved is on its disk.
+    /// Sends a message once everything that this server has saved is on its disk.
     #[track_caller]
     fn send(&self, to: NodeId, message: Message, cx: &mut Cx<'_>) {
         cx.durably().send(to, (self.saved.term, message));
@@ -250,6 +254,7 @@ fn leader_of(term: u32, cx: &Cx<'_>) -> NodeId {
     cx.servers()[(term as usize - 1) % cx.servers().len()]
 }
 
+/// Returns the first term after `term` in which it is this server's turn to lead.
 fn next_own_term(mut term: u32, cx: &Cx<'_>) -> u32 {
     term += 1;
     while leader_of(term, cx) != cx.me() {

@@ -1,4 +1,8 @@
 //! Chapter "Transactions": one server that isolates transactions, with a switch on each rule.
+//!
+//! The code is explained in `book/src/transactions.md`. In the book's copy of this file, each safety check goes through
+//! [`Context::rule`]. That call returns its condition, or `false` if the named rule is turned off to show what breaks
+//! without it.
 
 use kvs_zoo::prelude::*;
 use kvs_zoo::status::{ServerStatus, ServerValues};
@@ -21,7 +25,7 @@ pub struct Database {
     clock: u64,
     /// The requests that have no reply yet.
     queue: Vec<(RequestId, KVSOperation)>,
-    /// The last transaction whose commit was refused. Only the invariant reads it.
+    /// The last transaction whose commit was refused, so that the invariant in `show.rs` can check the refusal.
     last_refused: Option<Transaction>,
 }
 
@@ -64,7 +68,7 @@ impl Process for Database {
         Self::default()
     }
 
-    /// There is no other server.
+    /// Does nothing, because there is no other server to get messages from.
     fn on_message(&mut self, _from: NodeId, (): (), _cx: &mut Cx<'_>) {}
 
     /// Shows the open transactions in the pictures.
@@ -80,7 +84,7 @@ impl Process for Database {
 
 impl Database {
     fn execute(&mut self, client: ClientId, op: KVSOperation, cx: &mut Cx<'_>) -> KVSResponse {
-        // The client's transaction leaves the list. It is put back if it continues.
+        // Take the client's transaction out of `open`. `read` and `write` put it back, and everything else ends it.
         let index = self.open.iter().position(|txn| txn.client == client);
         match (op, index.map(|index| self.open.remove(index))) {
             (KVSOperation::Transaction(TransactionOp::Begin), _) => self.begin(client),
@@ -172,7 +176,8 @@ impl Database {
     }
     // ANCHOR_END: reads_conflict
 
-    /// Returns the start of the oldest other transaction that has a lock in the way of this request.
+    /// Returns the start timestamp of the oldest other transaction whose lock blocks this request. An open transaction
+    /// has an exclusive lock on each key that it has written, and a shared lock on each key that it has read.
     fn oldest_lock(&self, client: ClientId, op: &KVSOperation, cx: &Cx<'_>) -> Option<u64> {
         if !cx.options().locks {
             return None;
@@ -182,7 +187,10 @@ impl Database {
         self.open.iter().filter(|txn| txn.client != client).filter(is_in_way).map(|txn| txn.start).min()
     }
 
-    /// If a lock is in the way and the request may not wait, `execute` ends its transaction.
+    /// Whether a request has to stay in the queue until another transaction releases a lock.
+    ///
+    /// With the option `wait_die`, a transaction only waits for younger ones, which rules out deadlocks. If an older
+    /// one holds the lock, this returns false, and `execute` aborts the request's transaction.
     fn must_wait(&self, client: ClientId, op: &KVSOperation, cx: &Cx<'_>) -> bool {
         let Some(txn) = self.open.iter().find(|txn| txn.client == client) else { return false };
         let Some(oldest) = self.oldest_lock(client, op, cx) else { return false };

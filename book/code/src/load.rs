@@ -1,3 +1,6 @@
+// This file is printed and explained in `book/src/load.md`. `cx.rule(rule, condition)` returns the condition, or
+// `false` if that rule is turned off to show what breaks without it.
+
 // ANCHOR: all
 //! Chapter "Load": a database with a queue, and web servers that call it and retry.
 //!

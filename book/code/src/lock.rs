@@ -2,6 +2,10 @@
 //!
 //! The first server is the lock service, and the last is the storage. On the others, a put starts a job, which takes
 //! the lock and then writes. A real service would be replicated, so the tests also run [`Lock`] on Raft and Paxos.
+//!
+//! The code is explained in `book/src/consensus.md`. In the book's copy of this file, each safety check goes through
+//! [`Context::rule`]. That call returns its condition, or `false` if the named rule is turned off to show what breaks
+//! without it.
 
 use kvs_zoo::prelude::*;
 use kvs_zoo::status::{Field, Label, ServerStatus, ServerValues};
@@ -44,15 +48,15 @@ impl Lock {
 }
 // ANCHOR_END: lock
 
-/// One server. Each role uses its own fields.
+/// One server: the lock service (which uses `lock`), a worker (`job`), or the storage (`data`).
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Fencing {
     lock: Lock,
     /// The token that this server has last granted or accepted.
     last_token: u32,
-    /// For the invariant: the highest value that `last_token` has had.
+    /// The highest value that `last_token` has had. It is only kept for `invariant` to check.
     highest_token: u32,
-    /// For the invariant: the token with which a job was last refused.
+    /// The token of this worker's last write that the storage refused. It is only kept for `invariant` to check.
     refused_token: Option<u32>,
     job: Option<Job>,
     /// The storage's files.
@@ -89,7 +93,7 @@ impl Process for Fencing {
     type Options = RuleSet<Rule>;
 
     fn boot(cx: &mut Cx<'_>) -> Self {
-        // The lock has been in use for a while, as in the figures of Kleppmann's "How to do distributed locking".
+        // The first grant gets token 33, to match the figures of Kleppmann's "How to do distributed locking".
         cx.load().unwrap_or_else(|| Self { lock: Lock { token: 32, ..Lock::default() }, ..Self::default() })
     }
 

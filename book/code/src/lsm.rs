@@ -1,4 +1,11 @@
 //! Chapter "Inside one server's disk": an LSM tree, with a switch on each rule.
+//!
+//! A write goes to a log on disk and to the *memtable*, a sorted map in memory. A *flush* turns the memtable into a
+//! *table*, a sorted file that never changes, and a *compaction* merges two tables. The *manifest* lists the tables.
+//!
+//! The code is explained in `book/src/disk.md`. In the book's copy of this file, each safety check goes through
+//! [`Context::rule`]. That call returns its condition, or `false` if the named rule is turned off to show what breaks
+//! without it.
 
 use kvs_zoo::disk::SyncContext;
 use kvs_zoo::prelude::*;
@@ -15,7 +22,7 @@ pub use self::show::{server, store};
 const LOG: &str = "log";
 const OLD_LOG: &str = "log.old";
 const MANIFEST: &str = "manifest";
-/// A log with this many records is full. A real one holds megabytes.
+/// The memtable is flushed once the log has this many records. A real store would wait for megabytes.
 const LOG_RECORDS: usize = 4;
 
 // ANCHOR: state
@@ -40,11 +47,11 @@ pub struct SmallLsm {
 }
 // ANCHOR_END: state
 
-/// All that the memory has of a table.
+/// What the server keeps in memory about a table. The entries themselves stay on disk.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 struct Table {
     number: u32,
-    /// None if the option `filters` is off.
+    /// A Bloom filter of the table's keys, or `None` if the option `filters` is off.
     filter: Option<u16>,
 }
 
@@ -54,10 +61,12 @@ struct Job {
     table: Table,
     entries: Entries,
     old_files: Vec<String>,
-    /// An index into `steps`. If the list were kept here, a verdict that compares states would give away its order.
+    /// An index into the list that `steps` returns. The list isn't stored here, because ordering it is an exercise, and
+    /// the exercise's feedback can show this state.
     next_step: usize,
 }
 
+/// The table files that a read of `key` has opened, and those that their filters let it skip.
 #[derive(Clone, Debug, Default, Deserialize)]
 struct Trail {
     key: Option<Key>,
@@ -138,7 +147,7 @@ impl Process for SmallLsm {
         }
     }
 
-    /// Lets you, and the search, begin a job whenever none is under way.
+    /// Returns the jobs that you, or the search for bugs, can start by hand. Only one job runs at a time.
     fn actions(&self) -> Vec<Step> {
         let mut actions = Vec::new();
         if self.job.is_none() && self.logged > 0 {
@@ -150,7 +159,7 @@ impl Process for SmallLsm {
         actions
     }
 
-    /// There is no other server, and its own message needs no action.
+    /// Does nothing. The only message is the one that `schedule_step` sends to this server itself.
     fn on_message(&mut self, _from: NodeId, (): (), _cx: &mut Cx<'_>) {}
 
     fn status(&self) -> ServerStatus<'_> {
@@ -166,7 +175,7 @@ impl Process for SmallLsm {
     }
 }
 
-/// Requests.
+/// Reads and writes of clients.
 impl SmallLsm {
     fn write(&mut self, key: Key, value: Option<Value>, cx: &mut Cx<'_>) {
         cx.disk().append(LOG, &encode(&key, value.as_ref()));
@@ -244,7 +253,7 @@ impl SmallLsm {
 
     /// Sets a timer for the job's next step, so that requests and crashes can come in between.
     fn schedule_step(&mut self, cx: &mut Cx<'_>) {
-        // The simulated disk is in no hurry with a sync unless a message waits for it.
+        // The simulated disk may put off a sync until a message waits for it, so send this server an empty one.
         let me = cx.me();
         cx.when_synced().send(me, ());
         let Some(job) = &mut self.job else { return };
@@ -312,7 +321,7 @@ impl Table {
     // ANCHOR_END: may_have
 }
 
-/// Picks two of 16 bits by a hash of the key. They may be the same one.
+/// Returns the two bits that stand for `key` in a 16-bit Bloom filter. Both may be the same bit.
 fn bits_of(key: &Key) -> u16 {
     let hash = checksum(key.as_str().as_bytes());
     (1 << (hash % 16)) | (1 << (hash / 16 % 16))

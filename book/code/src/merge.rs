@@ -2,6 +2,9 @@
 //!
 //! Each key is an item, and its value says how many are wanted. The gossip follows Demers et al., *Epidemic Algorithms
 //! for Replicated Database Maintenance*, 1987.
+//!
+//! The code is explained in `book/src/merge.md`. `cx.rule(rule, condition)` returns the condition, or `false` if that
+//! rule is turned off to show what breaks without it.
 
 // ANCHOR: all
 use std::collections::BTreeSet;

@@ -17,7 +17,7 @@ pub mod v0_4 {
     pub use adapter::*;
 }
 
-/// noraft 0.5.0, which fixes that in one line.
+/// noraft 0.5.0, which fixes how voters compare logs.
 #[path = "noraft"]
 pub mod v0_5 {
     use noraft_0_5 as library;

@@ -1,4 +1,8 @@
 //! Chapter "One server": request IDs, a write-ahead log and compare-and-set, with a switch on each rule.
+//!
+//! The code is explained in `book/src/one-server.md`. In the book's copy of this file, each safety check goes through
+//! [`Context::rule`]. That call returns its condition, or `false` if the named rule is turned off to show what breaks
+//! without it.
 
 use kvs_zoo::disk::SyncContext;
 use kvs_zoo::prelude::*;
@@ -66,7 +70,7 @@ impl Process for OneServer {
     }
     // ANCHOR_END: on_request
 
-    /// There is no other server.
+    /// Does nothing, because there is no other server to get messages from.
     fn on_message(&mut self, _from: NodeId, (): (), _cx: &mut Cx<'_>) {}
 
     /// Shows the request IDs in the pictures.

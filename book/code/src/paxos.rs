@@ -2,6 +2,10 @@
 //!
 //! Each slot is an instance of the algorithm in section 2 of Lamport, *Paxos Made Simple*, 2001. Every server is a
 //! proposer, an acceptor and a learner. There is no leader and no snapshot, and clients don't retry.
+//!
+//! The code is explained in `book/src/paxos.md` and its subchapters. In the book's copy of this file, each safety check
+//! goes through [`Context::rule`]. That call returns its condition, or `false` if the named rule is turned off to show
+//! what breaks without it.
 
 use std::collections::{BTreeSet, VecDeque};
 
@@ -15,7 +19,7 @@ mod show;
 pub use self::rules::{Options, Rule};
 pub use self::show::{server, store};
 
-/// A proposer that was refused waits at most this long.
+/// After a refusal, a proposer waits for a random time below this limit before it tries again.
 const BACKOFF_MS: u32 = 200;
 
 // ANCHOR: state

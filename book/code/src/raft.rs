@@ -2,6 +2,10 @@
 //!
 //! It follows figure 2 of Ongaro and Ousterhout, *In Search of an Understandable Consensus Algorithm*, 2014. It has no
 //! snapshots and no changes of members, and its clients don't retry.
+//!
+//! The code is explained in `book/src/raft.md` and its subchapters. In the book's copy of this file, each safety check
+//! goes through [`Context::rule`]. That call returns its condition, or `false` if the named rule is turned off to show
+//! what breaks without it.
 
 use std::collections::BTreeSet;
 use std::iter::zip;
@@ -255,7 +259,7 @@ impl SmallRaft {
     // ANCHOR_END: on_vote
 }
 
-/// The log.
+/// Replication of the log.
 impl SmallRaft {
     // ANCHOR: replicate
     /// Sends each follower the entries that it may lack.

@@ -1,6 +1,10 @@
 //! Chapter "Shards": servers divide the keys by a ring, and move shards while clients write.
 //!
 //! Each shard has one copy. An operator decides when it moves, and it always goes to the next server.
+//!
+//! The code is explained in `book/src/shards.md`. In the book's copy of this file, each safety check goes through
+//! [`Context::rule`]. That call returns its condition, or `false` if the named rule is turned off to show what breaks
+//! without it.
 
 use kvs_zoo::prelude::*;
 use kvs_zoo::routing::{Route, Router};
@@ -14,7 +18,7 @@ pub use self::ring::Ring;
 pub use self::rules::Rule;
 pub use self::show::{server, store};
 
-/// The number of places that each server has on the ring.
+/// The number of places (virtual nodes) that each server has on the hash ring. Each place is one shard.
 const PLACES: u32 = 3;
 /// How long a server waits for a receipt.
 const TIMEOUT: Span = Span::from_ms(400);
@@ -69,7 +73,7 @@ pub enum Timer {
     Timeout,
 }
 
-/// Sends each request to the server that the ring names. It never hears of a move.
+/// Sends each request to the key's original owner on the ring, even if the shard has moved since.
 #[derive(Clone, Copy, Debug)]
 pub struct ByRing;
 
@@ -136,7 +140,7 @@ impl Process for SmallShards {
         }
     }
 
-    /// The operator, and so the search, can move each shard that this server serves and that has data.
+    /// Returns the moves that an operator, or the search for bugs, can start: one for each nonempty shard served here.
     fn actions(&self) -> Vec<Timer> {
         let can_move = |shard: &Shard| self.serves(shard) && shard.contents.data.iter().next().is_some();
         (0..self.shards.len()).filter(|&number| can_move(&self.shards[number])).map(Timer::Move).collect()

@@ -2,6 +2,10 @@
 //!
 //! The first server is the coordinator, and the others are participants. Each put is a transaction that writes its key
 //! at all participants, or at none.
+//!
+//! The code is explained in `book/src/two-phase-commit.md`. In the book's copy of this file, each safety check goes
+//! through [`Context::rule`]. That call returns its condition, or `false` if the named rule is turned off to show what
+//! breaks without it.
 
 use std::collections::BTreeSet;
 use std::mem::take;
@@ -18,7 +22,7 @@ pub use self::show::{server, store};
 
 const COORDINATOR: NodeId = NodeId(0);
 const TIMEOUT: Span = Span::from_ms(500);
-/// A participant that is full has room again after this time.
+/// How long a participant pretends to be out of space, which makes it vote no.
 const FULL_FOR: Span = Span::from_secs(30);
 
 /// One server.
@@ -30,7 +34,7 @@ pub struct TwoPhase {
     votes: BTreeMap<RequestId, BTreeSet<NodeId>>,
     /// At a participant: the reads that wait for a lock.
     waiting: Vec<(RequestId, Key)>,
-    /// At a participant: it has a reason of its own to say no.
+    /// At a participant: whether it pretends to be out of space, and so votes no on new transactions.
     is_full: bool,
 }
 
@@ -129,7 +133,7 @@ impl Process for TwoPhase {
         }
     }
 
-    /// Lets scenes and the search fill the second participant.
+    /// Lets you, or the search for bugs, make the second participant run out of space, so that it votes no.
     fn actions(&self) -> Vec<Timer> {
         if self.me == NodeId(2) { vec![Timer::Full] } else { Vec::new() }
     }
@@ -235,6 +239,7 @@ impl TwoPhase {
     }
     // ANCHOR_END: on_prepare
 
+    /// Applies the outcome of a prepared transaction, and retries the reads that were waiting.
     fn finish(&mut self, id: RequestId, outcome: Outcome, cx: &mut Cx<'_>) {
         let Some((key, value)) = self.saved.prepared.remove(&id) else { return };
         if outcome == Outcome::Commit {
