@@ -20,6 +20,7 @@ const INDENT: &str = "    ";
 /// - An `if` with `!cx.rule(…)` has no `else`. Such an `if`, and any statement that calls a function `…_by_mistake`,
 ///   has no effect while the rule is on. It is removed along with its comment, and a `let mut` directly above it loses
 ///   its `mut`.
+/// - A line of the module's docs that begins with such a call explains it, and is removed.
 /// - `|| is_mistake` can be removed from any condition.
 /// - An `if` whose condition becomes `true` or `… || true` is replaced by its first branch. If that branch ends with
 ///   `return`, the `if` must be at the top level of a function, and the rest of the function is removed.
@@ -32,7 +33,7 @@ pub fn without_switches(text: &str) -> String {
         .replace(" || is_mistake", "");
     let mut lines: Vec<_> = text
         .lines()
-        .filter(|line| !line.trim_start().starts_with("// ANCHOR"))
+        .filter(|line| !line.trim_start().starts_with("// ANCHOR") && !line.starts_with("//! `cx.rule("))
         .map(String::from)
         .collect();
 

@@ -2,9 +2,8 @@
 //!
 //! To stay short, a server saves its whole log at each change, and its clients don't retry.
 //!
-//! The code is explained in `book/src/copies.md`. In the book's copy of this file, each safety check goes through
-//! [`Context::rule`]. That call returns its condition, or `false` if the named rule is turned off to show what breaks
-//! without it.
+//! The code is explained in `book/src/copies.md`.
+//! `cx.rule(rule, condition)` returns the condition, or `false` if a reader has switched that safety rule off.
 
 use std::collections::VecDeque;
 

@@ -1,8 +1,7 @@
 //! Chapter "Transactions": one server that isolates transactions, with a switch on each rule.
 //!
-//! The code is explained in `book/src/transactions.md`. In the book's copy of this file, each safety check goes through
-//! [`Context::rule`]. That call returns its condition, or `false` if the named rule is turned off to show what breaks
-//! without it.
+//! The code is explained in `book/src/transactions.md`.
+//! `cx.rule(rule, condition)` returns the condition, or `false` if a reader has switched that safety rule off.
 
 use kvs_zoo::prelude::*;
 use kvs_zoo::status::{ServerStatus, ServerValues};

@@ -3,9 +3,8 @@
 //! The first server is the lock service, and the last is the storage. On the others, a put starts a job, which takes
 //! the lock and then writes. A real service would be replicated, so the tests also run [`Lock`] on Raft and Paxos.
 //!
-//! The code is explained in `book/src/consensus.md`. In the book's copy of this file, each safety check goes through
-//! [`Context::rule`]. That call returns its condition, or `false` if the named rule is turned off to show what breaks
-//! without it.
+//! The code is explained in `book/src/consensus.md`.
+//! `cx.rule(rule, condition)` returns the condition, or `false` if a reader has switched that safety rule off.
 
 use kvs_zoo::prelude::*;
 use kvs_zoo::status::{Field, Label, ServerStatus, ServerValues};

@@ -3,9 +3,8 @@
 //! A write goes to a log on disk and to the *memtable*, a sorted map in memory. A *flush* turns the memtable into a
 //! *table*, a sorted file that never changes, and a *compaction* merges two tables. The *manifest* lists the tables.
 //!
-//! The code is explained in `book/src/disk.md`. In the book's copy of this file, each safety check goes through
-//! [`Context::rule`]. That call returns its condition, or `false` if the named rule is turned off to show what breaks
-//! without it.
+//! The code is explained in `book/src/disk.md`.
+//! `cx.rule(rule, condition)` returns the condition, or `false` if a reader has switched that safety rule off.
 
 use kvs_zoo::disk::SyncContext;
 use kvs_zoo::prelude::*;

@@ -1,8 +1,7 @@
 //! Chapter "One server": request IDs, a write-ahead log and compare-and-set, with a switch on each rule.
 //!
-//! The code is explained in `book/src/one-server.md`. In the book's copy of this file, each safety check goes through
-//! [`Context::rule`]. That call returns its condition, or `false` if the named rule is turned off to show what breaks
-//! without it.
+//! The code is explained in `book/src/one-server.md`.
+//! `cx.rule(rule, condition)` returns the condition, or `false` if a reader has switched that safety rule off.
 
 use kvs_zoo::disk::SyncContext;
 use kvs_zoo::prelude::*;

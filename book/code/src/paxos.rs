@@ -3,9 +3,8 @@
 //! Each slot is an instance of the algorithm in section 2 of Lamport, *Paxos Made Simple*, 2001. Every server is a
 //! proposer, an acceptor and a learner. There is no leader and no snapshot, and clients don't retry.
 //!
-//! The code is explained in `book/src/paxos.md` and its subchapters. In the book's copy of this file, each safety check
-//! goes through [`Context::rule`]. That call returns its condition, or `false` if the named rule is turned off to show
-//! what breaks without it.
+//! The code is explained in `book/src/paxos.md` and its subchapters.
+//! `cx.rule(rule, condition)` returns the condition, or `false` if a reader has switched that safety rule off.
 
 use std::collections::{BTreeSet, VecDeque};
 

@@ -3,9 +3,8 @@
 //! See Attiya, Bar-Noy and Dolev, *Sharing Memory Robustly in Message-Passing Systems*, 1995, and for several writers
 //! Lynch and Shvartsman, 1997. Each server has all keys, and clients don't retry.
 //!
-//! The code is explained in `book/src/quorums.md`. In the book's copy of this file, each safety check goes through
-//! [`Context::rule`]. That call returns its condition, or `false` if the named rule is turned off to show what breaks
-//! without it.
+//! The code is explained in `book/src/quorums.md`.
+//! `cx.rule(rule, condition)` returns the condition, or `false` if a reader has switched that safety rule off.
 
 use std::collections::BTreeSet;
 

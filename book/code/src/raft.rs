@@ -3,9 +3,8 @@
 //! It follows figure 2 of Ongaro and Ousterhout, *In Search of an Understandable Consensus Algorithm*, 2014. It has no
 //! snapshots and no changes of members, and its clients don't retry.
 //!
-//! The code is explained in `book/src/raft.md` and its subchapters. In the book's copy of this file, each safety check
-//! goes through [`Context::rule`]. That call returns its condition, or `false` if the named rule is turned off to show
-//! what breaks without it.
+//! The code is explained in `book/src/raft.md` and its subchapters.
+//! `cx.rule(rule, condition)` returns the condition, or `false` if a reader has switched that safety rule off.
 
 use std::collections::BTreeSet;
 use std::iter::zip;

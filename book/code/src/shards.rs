@@ -2,9 +2,8 @@
 //!
 //! Each shard has one copy. An operator decides when it moves, and it always goes to the next server.
 //!
-//! The code is explained in `book/src/shards.md`. In the book's copy of this file, each safety check goes through
-//! [`Context::rule`]. That call returns its condition, or `false` if the named rule is turned off to show what breaks
-//! without it.
+//! The code is explained in `book/src/shards.md`.
+//! `cx.rule(rule, condition)` returns the condition, or `false` if a reader has switched that safety rule off.
 
 use kvs_zoo::prelude::*;
 use kvs_zoo::routing::{Route, Router};

@@ -1,6 +1,9 @@
 //! Chapter "Time and order": replicas without a leader, and four ways to decide which write replaces which.
 //!
 //! To stay short, the store doesn't support deletes, and keeps every write in its log forever.
+//!
+//! The code is explained in `book/src/time.md`.
+//! `cx.rule(rule, condition)` returns the condition, or `false` if a reader has switched that safety rule off.
 
 use kvs_zoo::lattice::{Dot, ReplicaId};
 use kvs_zoo::prelude::*;

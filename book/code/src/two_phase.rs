@@ -3,9 +3,8 @@
 //! The first server is the coordinator, and the others are participants. Each put is a transaction that writes its key
 //! at all participants, or at none.
 //!
-//! The code is explained in `book/src/two-phase-commit.md`. In the book's copy of this file, each safety check goes
-//! through [`Context::rule`]. That call returns its condition, or `false` if the named rule is turned off to show what
-//! breaks without it.
+//! The code is explained in `book/src/two-phase-commit.md`.
+//! `cx.rule(rule, condition)` returns the condition, or `false` if a reader has switched that safety rule off.
 
 use std::collections::BTreeSet;
 use std::mem::take;
