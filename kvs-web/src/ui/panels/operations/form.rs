@@ -151,6 +151,9 @@ impl<'a> RequestForm<'a> {
                     </label>
                 }
             </div>
+            if let Err(error) = Value::new(only_if) {
+                { length_error(&error) }
+            }
             if is_version_invalid {
                 <p class="trouble">{ "Enter a version such as 3, or 0 for a new key." }</p>
             }
@@ -165,9 +168,8 @@ impl<'a> RequestForm<'a> {
             return Some(KVSOperation::PutIf(key, value, Version::parse(version)?));
         }
         if self.supports(OperationKind::CompareAndSet)
-            && !self.fields.only_if.is_empty()
-            && let Ok(expected) = Value::new(&self.fields.only_if)
-        {
+            && !self.fields.only_if.is_empty() {
+let expected = Value::new(&self.fields.only_if).ok()?;
             return Some(KVSOperation::Cas(key, expected, value));
         }
         Some(KVSOperation::Put(key, value))
