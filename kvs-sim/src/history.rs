@@ -78,7 +78,7 @@ pub enum HistoryEvent {
 pub struct History {
     operations: Vec<Operation>,
     events: Vec<HistoryEvent>,
-    /// The number of operations that precede `operations`. Always zero, except within a [`RecentHistory`].
+    /// How many of the oldest operations are missing from `operations`. Only a [`RecentHistory`] leaves any out.
     #[serde(skip)]
     operations_before: usize,
     /// The number of calls and returns before the first one in `events`.

@@ -88,7 +88,7 @@ pub enum Input {
     },
     /// A shard is declared lost: all servers are told that its data will never arrive.
     Lost(ShardName),
-    /// Clients put this many keys.
+    /// The clients fill the store by writing this many keys in total.
     Fill(u32),
     /// A client subscribes to changes, or unsubscribes.
     Watch {
@@ -293,10 +293,10 @@ pub enum Refusal {
     /// The input names a node that does not exist.
     #[error("there is no such node")]
     NoSuchNode,
-    /// The node is a server.
+    /// The input needs a client, but names a server.
     #[error("only a client can do that")]
     NotAClient,
-    /// The node is a client.
+    /// The input needs a server, but names a client.
     #[error("only a server can do that")]
     NotAServer,
     /// The server is already down.
@@ -305,16 +305,16 @@ pub enum Refusal {
     /// The server is already up.
     #[error("the server is already up")]
     AlreadyUp,
-    /// The server is paused or down.
+    /// The server to pause is already paused, or is down.
     #[error("the server isn't running")]
     NotRunning,
-    /// The server is not paused.
+    /// The server to resume is not paused.
     #[error("the server isn't paused")]
     NotPaused,
-    /// The server's disk has no files.
+    /// The input would damage a server's disk, but that disk has no files.
     #[error("the server's disk is empty")]
     EmptyDisk,
-    /// The server must be down.
+    /// The input would damage a file of a server that is still up.
     #[error("the server is up: crash it first")]
     NotDown,
     /// The timer is not set.
@@ -329,17 +329,17 @@ pub enum Refusal {
     /// A number is out of range, the minimum latency exceeds the maximum, or a set of links has an empty side.
     #[error("a number is out of range, or the minimum exceeds the maximum")]
     OutOfRange,
-    /// The store has no shards.
+    /// The input changes shards, but the store has none.
     #[error("this store has no shards")]
     NotSharded,
     /// The Raft cluster has no spare servers, so its members are fixed.
     #[error("no server can join or leave: set spares to 1 or more")]
     NoSpares,
-    /// The views of this store come from its view service.
+    /// The input announces a view, but in this store only the view service does that.
     #[error("the view service announces the views here: set views=external to do it yourself")]
     ViewService,
-    /// Shards can't change under causal delivery, which needs a replica's log to know which updates it has applied. A
-    /// handoff of keys does not include that log.
+    /// The input changes the shards of a store with causal delivery. Such a store uses each replica's log to know which
+    /// updates were applied, and that log is not handed over when keys move to another shard.
     #[error("shards can't change with causal delivery: set delivery=eventual")]
     FixedShards,
     /// A shard with a replicated log can't be declared lost, because its data is back as soon as a majority of its
@@ -361,25 +361,25 @@ pub enum Refusal {
     /// The store has no transactions.
     #[error("this store has no transactions: use `zoo transactions`")]
     NoTransactions,
-    /// Only a set or a counter supports this operation.
+    /// The operation is meant for a set or a counter, but the store maps keys to values.
     #[error("this request needs a counter or a set: use `zoo gossip` with values=counter or values=set")]
     NeedsKeyless,
-    /// The store's values have no versions.
+    /// The operation is a conditional put, but the store's values have no versions to compare.
     #[error("this store can't create a key only if it doesn't exist: its values have no versions")]
     NoVersions,
-    /// A versioned store supports only put and get.
+    /// The operation is neither a put nor a get, which are all that a versioned store supports.
     #[error("this store supports only put and get")]
     OnlyPutAndGet,
     /// A batch is empty or too long.
     #[error("a batch has 1 to {} commands", KVSOperation::BATCH_MAX)]
     InvalidBatchSize,
-    /// In this store, only the network loses messages.
+    /// The input makes clients and servers drop messages, but in this store only the network can lose them.
     #[error("only the network loses messages in this store: see the options for links")]
     NoPacketLoss,
     /// The store does not support subscriptions.
     #[error("clients can't subscribe to changes in this store")]
     NoNotifications,
-    /// The store keeps one object, which has no such operation.
+    /// The store keeps a single object, such as a set, and the operation is not one that this object offers.
     #[error("this store keeps one object, such as a set: use its own requests, such as `add` and `read`")]
     NoKeys,
     /// The store does not support compare-and-set.

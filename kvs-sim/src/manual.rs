@@ -50,7 +50,8 @@ impl ManualNetwork {
         self.manual.iter().any(may_match_client)
     }
 
-    /// Starts a run in which links don't lose or duplicate messages at random, and syncs and servers take no time.
+    /// Starts a run in which all messages are held. Links don't lose or duplicate messages at random, and syncs and
+    /// servers take no time.
     pub(crate) fn start(&self, config: &ClusterConfig, seed: u64, observer: &mut dyn Observer) -> Runner {
         let mut config = ClusterConfig {
             load: LoadOptions::default(),

@@ -105,12 +105,8 @@ impl Replay {
         // In an edited run, an input may be recorded after, say, the fifth event of an instant that now has only three.
         // Move such inputs back to the current moment, so that the recording stays sorted.
         let now = self.moment();
-        for (moment, _) in recording
-            .inputs
-            .iter_mut()
-            .rev()
-            .take_while(|(moment, _)| *moment > now)
-        {
+        let latest_first = recording.inputs.iter_mut().rev();
+        for (moment, _) in latest_first.take_while(|(moment, _)| *moment > now) {
             *moment = now;
         }
 

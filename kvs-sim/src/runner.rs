@@ -129,21 +129,12 @@ impl Runner {
     ) -> Option<Outcome> {
         let index = self.history.operations().len();
         let deadline = self.now() + timeout;
-        self.act(
-            Input::Call {
-                client,
-                call: Call { op, to: None }.into(),
-            },
-            observer,
-        )
-        .ok()?;
+        let call = Call { op, to: None }.into();
+        self.act(Input::Call { client, call }, observer).ok()?;
 
         loop {
-            if let Some(ended) = self
-                .history
-                .operations()
-                .get(index)
-                .and_then(|operation| operation.ended.as_ref())
+            if let Some(operation) = self.history.operations().get(index)
+                && let Some(ended) = &operation.ended
             {
                 return Some(ended.outcome.clone());
             }

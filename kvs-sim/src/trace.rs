@@ -27,10 +27,10 @@ pub struct TraceEntry {
 
 impl TraceEntry {
     /// Creates an entry whose source line is unknown.
-    pub const fn new(time: Time, what: TraceEvent) -> Self {
+    pub const fn new(time: Time, event: TraceEvent) -> Self {
         Self {
             time,
-            event: what,
+            event,
             line: SourceLine::Unknown,
         }
     }

@@ -71,6 +71,7 @@ pub fn describe(entry: &TraceEntry, names: &Names) -> Option<String> {
             outcome => format!("{} returns: {outcome}", name(node)),
         },
         TraceEvent::Fired { node, timer } => format!("{}: {}", name(node), timer.label()),
+        // Every node boots at the start of a run, so only later boots are worth mentioning.
         TraceEvent::Booted { .. } if entry.time == Time::ZERO => return None,
         TraceEvent::Booted { node } => format!("{} restarts", name(node)),
         TraceEvent::Crashed { node } => format!("{} crashes", name(node)),
@@ -210,6 +211,7 @@ impl InputDescriber<'_> {
     /// Describes messages by their kind and link: `Rumor message from R1 to R2`.
     fn pattern(&self, Pattern { kind, from, to }: &Pattern) -> String {
         let mut text = match kind.as_deref() {
+            // The guard avoids the phrase "Message message".
             Some(kind) if kind != "Message" => format!("{kind} message"),
             _ => "message".into(),
         };

@@ -70,9 +70,8 @@ fn repeat_side_by_side(
 
     // A run that was rewound has inputs after `now`, which must be repeated, too.
     let end = recording.inputs().last().map_or(now, |(at, _)| at.time.max(now));
-    let mut ended = Vec::new();
     while old_run.runner.has_step_by(end) && !old_run.is_cut_short() && !new_run.is_cut_short() {
-        let Some(step) = old_run.transcribe(&mut ended, &mut ()) else {
+        let Some(step) = old_run.transcribe(&mut ()) else {
             continue;
         };
         new_run.advance(step.at, &renumber_operations(&step.after, new_id));
@@ -84,7 +83,8 @@ fn repeat_side_by_side(
     let mut new_now = now;
     if end == now {
         // Also wait for the replies that the old run has received since its last input.
-        new_run.advance(Moment { time: now, events: 0 }, &renumber_operations(&ended, new_id));
+        let ended = renumber_operations(old_run.ended_since_input(), new_id);
+        new_run.advance(Moment { time: now, events: 0 }, &ended);
         new_now = new_run.world().now();
     }
 

@@ -1,6 +1,8 @@
 //! Repeats the inputs of a run under changed conditions: without a fault, with another option, or with other delays.
 //!
-//! A [`Rerun`] of the original recording transcribes its inputs into steps, and a second `Rerun` applies them.
+//! This takes two [`Rerun`]s. The first follows the original recording, and [transcribes](Rerun::transcribe) each input
+//! into a [`ScriptStep`]. The second starts without inputs. For each step, it [advances](Rerun::advance) to the right
+//! moment, and then [applies](Rerun::apply) the step.
 //!
 //! Each step waits for the replies that preceded it in the original run. If a reply takes longer, all later steps are
 //! delayed as well. Otherwise, a read could overtake the write that it used to follow, and a store that is merely
@@ -33,8 +35,10 @@ pub(crate) struct Rerun {
     by_source: SortedMap<OperationSource, Vec<usize>>,
     /// For each operation in the history, the reference that identifies it in other runs.
     pub(crate) operation_refs: Vec<OperationRef>,
+    /// While transcribing, the operations that have ended since the last input. The next step will wait for them.
+    ended_since_input: Vec<OperationRef>,
     /// How far this run lags behind the original, because of the time it has spent waiting.
-    pub(super) delay: Span,
+    delay: Span,
     /// How long a step waits for the replies that preceded it.
     reply_timeout: Span,
     /// The total number of events at which the run stops.
@@ -49,6 +53,7 @@ impl Rerun {
             runner: Runner::new(recording, &mut ()),
             by_source: SortedMap::new(),
             operation_refs: Vec::new(),
+            ended_since_input: Vec::new(),
             delay: Span::ZERO,
             reply_timeout,
             events_max,
@@ -65,14 +70,7 @@ impl Rerun {
     }
 
     /// Executes the next recorded input or event. Returns a step if it was an input.
-    ///
-    /// `ended` collects the operations that have ended since the last input. They are moved into the next step, which
-    /// will wait for them.
-    pub(crate) fn transcribe(
-        &mut self,
-        ended: &mut Vec<OperationRef>,
-        observer: &mut dyn Observer,
-    ) -> Option<ScriptStep> {
+    pub(crate) fn transcribe(&mut self, observer: &mut dyn Observer) -> Option<ScriptStep> {
         let step = self.runner.next_input().map(|(at, input)| {
             let message = if let Input::Message { id, .. } = input {
                 MessageRef::new(id, self.world())
@@ -82,7 +80,7 @@ impl Rerun {
             ScriptStep {
                 at,
                 input,
-                after: core::mem::take(ended),
+                after: core::mem::take(&mut self.ended_since_input),
                 message,
             }
         });
@@ -92,10 +90,15 @@ impl Rerun {
         self.index_operations();
         for event in &self.runner.history().events()[known_events..] {
             if let HistoryEvent::Returned(index) = event {
-                ended.push(self.operation_refs[*index]);
+                self.ended_since_input.push(self.operation_refs[*index]);
             }
         }
         step
+    }
+
+    /// Returns the operations that have ended since the last input that was transcribed.
+    pub(super) fn ended_since_input(&self) -> &[OperationRef] {
+        &self.ended_since_input
     }
 
     /// Applies the input of a step now, unless it is impossible in this run.
@@ -139,19 +142,23 @@ impl Rerun {
             time: to.time + self.delay,
             ..to
         };
-        while self.step(due) {}
+        self.run_to(due);
+        self.wait(after, due.time + self.reply_timeout);
+        self.delay += self.world().now().since(due.time);
+    }
+
+    /// Runs up to the moment `due` of this run, unless it reaches a limit first.
+    pub(super) fn run_to(&mut self, due: Moment) {
+        while self.execute_next(due, &mut ()) {}
         if !self.is_cut_short() {
             self.runner.advance_to(due, &mut ());
         }
-
-        self.wait(after, due.time + self.reply_timeout);
-        self.delay += self.world().now().since(due.time);
     }
 
     /// Runs until all `operations` have ended, but not beyond `until`.
     pub(crate) fn wait(&mut self, operations: &[OperationRef], until: Time) {
         for operation in operations {
-            while self.outcome(*operation).is_none() && self.step(until.into()) {}
+            while self.outcome(*operation).is_none() && self.execute_next(until.into(), &mut ()) {}
         }
     }
 
@@ -168,7 +175,7 @@ impl Rerun {
             };
             let start = self.world().now();
             let deadline = Moment::from(start + MESSAGE_TIMEOUT);
-            while !is_in_flight(self.world()) && self.step(deadline) {}
+            while !is_in_flight(self.world()) && self.execute_next(deadline, &mut ()) {}
 
             self.delay += self.world().now().since(start);
             if !is_in_flight(self.world()) {
@@ -179,13 +186,16 @@ impl Rerun {
     }
 
     /// Executes the next input or event. Returns `false` if none is due by `until`, or if the run has reached a limit.
-    pub(super) fn step(&mut self, until: Moment) -> bool {
-        let has_stepped = !self.is_cut_short() && self.runner.has_step_by(until) && self.runner.step(&mut ());
+    pub(super) fn execute_next(&mut self, until: Moment, observer: &mut dyn Observer) -> bool {
+        let is_due = !self.is_cut_short() && self.runner.has_step_by(until);
+        if is_due {
+            self.runner.step(observer);
+        }
         self.index_operations();
-        has_stepped
+        is_due
     }
 
-    /// Assigns references to the operations that have begun since the last call.
+    /// Assigns references to the operations that have begun since this method last ran.
     fn index_operations(&mut self) {
         while let Some(operation) = self.runner.history().operations().get(self.operation_refs.len()) {
             let source = OperationSource {
@@ -208,6 +218,10 @@ impl Rerun {
         world.events() >= self.events_max
             || world.moment().events > self.burst_max
             || world.pending_event_count() > self.burst_max as usize
+    }
+
+    pub(super) fn has_applied_inputs(&self) -> bool {
+        !self.runner.inputs().is_empty()
     }
 
     pub(crate) fn world(&self) -> &World {

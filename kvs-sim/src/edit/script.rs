@@ -23,10 +23,12 @@ pub(crate) fn transcribe_run(recording: &Recording, until: Time) -> Vec<ScriptSt
 
     while run.runner.has_step_by(until) && !run.is_cut_short() {
         let already_begun = run.operations().len();
-        match run.transcribe(&mut Vec::new(), &mut ()) {
-            Some(step) if matches!(step.input, Input::Call { .. }) => queued_calls.push(step),
-            Some(step) => steps.push(step),
-            None => {}
+        if let Some(mut step) = run.transcribe(&mut ()) {
+            step.after.clear();
+            match step.input {
+                Input::Call { .. } => queued_calls.push(step),
+                _ => steps.push(step),
+            }
         }
 
         for operation in &run.operations()[already_begun..] {
@@ -68,6 +70,6 @@ pub(crate) fn play_script(steps: &[ScriptStep], config: &ClusterConfig, seed: u6
 /// Counts the events of a run up to `until`, or up to the point at which the run is stopped for having too many.
 pub(crate) fn count_events(recording: &Recording, until: Time) -> u64 {
     let mut run = Rerun::guarded(recording.clone());
-    while run.step(until.into()) {}
+    while run.execute_next(until.into(), &mut ()) {}
     run.world().events()
 }

@@ -64,7 +64,8 @@ impl MessageRef {
 
     /// Finds the message in flight that most resembles the original, among those to which `fate` can be applied.
     ///
-    /// A candidate must match the pattern, and share at least its type, its ID or its index with the original.
+    /// A candidate must match the pattern. It must also have the same ID as the original, the same index among the
+    /// matching messages, or the same *type*, which is the first word of its `Display` text.
     pub(super) fn best_match(&self, original_id: Sequence, fate: Fate, world: &World) -> Option<MessageMatch> {
         let mut candidates = world.in_flight();
         candidates.retain(|(_, _, envelope)| self.pattern.matches(envelope.from, envelope.to, &envelope.message));
@@ -80,7 +81,8 @@ impl MessageRef {
                 continue;
             }
 
-            // A protocol may give all its messages the same kind, so take the first word of the summary as the type.
+            // The pattern has already compared the kinds, but a protocol may give all its messages the same kind. Their
+            // types still tell them apart.
             let summary = envelope.message.to_string();
             let mut word_pairs = words(&summary).zip(words(&self.summary));
             let is_same_type = word_pairs.next().is_some_and(|(new, old)| new == old);

@@ -20,7 +20,7 @@ use super::step::is_open_traffic;
 use crate::world::{Moment, Observer};
 use crate::{Input, Recording, Replay, Runner};
 
-/// The number of clients up to which a cluster is enlarged to take over the requests of open-loop traffic.
+/// Clients are added to send the requests of open-loop traffic, until the cluster has this many.
 const CLIENTS_MAX: u32 = 8;
 
 /// Returns the recording up to `until`, with explicit calls in place of random traffic.
@@ -48,12 +48,8 @@ fn insert_open_loop_calls(inputs: &mut Vec<(Moment, Input)>, recording: &Recordi
     // For each additional client, the time at which its last call ends.
     let mut busy_until = vec![Time::ZERO; CLIENTS_MAX.saturating_sub(config.clients) as usize];
 
-    for operation in runner
-        .history()
-        .operations()
-        .iter()
-        .filter(|operation| is_open_traffic(operation))
-    {
+    let operations = runner.history().operations();
+    for operation in operations.iter().filter(|operation| is_open_traffic(operation)) {
         let idle_client = (first_extra_id..)
             .zip(&mut busy_until)
             .find(|(_, end)| **end <= operation.called);
@@ -67,16 +63,11 @@ fn insert_open_loop_calls(inputs: &mut Vec<(Moment, Input)>, recording: &Recordi
         };
         let at = Moment::from(operation.called);
         let index = inputs.partition_point(|(other, _)| *other <= at);
-        inputs.insert(
-            index,
-            (
-                at,
-                Input::Call {
-                    client: NodeId(client),
-                    call: call.into(),
-                },
-            ),
-        );
+        let input = Input::Call {
+            client: NodeId(client),
+            call: call.into(),
+        };
+        inputs.insert(index, (at, input));
     }
     config
 }

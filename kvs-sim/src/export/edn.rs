@@ -117,7 +117,8 @@ fn versioned_value(value: &Value, version: Version) -> Datum {
     Datum::List([text(value.as_str()), version_number(version)].into())
 }
 
-/// Returns a plain number such as `3` for a version of the first generation, and otherwise a string such as `"3/1.0"`.
+/// Returns a version as a plain number such as `3` if its key was created in the first
+/// [generation](Version::generation). Otherwise, returns a string that includes the generation, such as `"3/1.0"`.
 fn version_number(version: Version) -> Datum {
     let is_first_generation = version == Version::new(version.number);
     if is_first_generation {

@@ -91,7 +91,8 @@ impl JepsenWriter<'_> {
             }
 
             self.write_operation(event, function, config.workload())?;
-            // Jepsen doesn't allow a process to continue after an `:info`.
+            // This outcome was written as `:info`, after which Jepsen doesn't allow a process to continue. Forget the
+            // client's process number, so that its next operation gets a new one.
             if event.outcome() == Some(&Outcome::MaybeClosed) {
                 self.processes.remove(&operation.id.client);
             }

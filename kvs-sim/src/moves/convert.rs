@@ -13,7 +13,7 @@ use super::{BOOT_ORIGIN, Move, MoveInput, SentMessages};
 use crate::explore::Counterexample;
 use crate::{Fate, Input, Runner, Trace, TraceEvent};
 
-/// A run with more steps than this is not converted.
+/// A run that needs more moves than this is not converted.
 const MOVES_MAX: usize = 600;
 
 /// The steps of a run as moves.
@@ -36,12 +36,11 @@ impl ConvertedRun {
     /// Converts the run of a counterexample. Returns `None` if the run is too long.
     pub(super) fn new(counterexample: &Counterexample) -> Option<Self> {
         let mut runner = Runner::new(counterexample.recording.clone(), &mut ());
-        let mut sent = SentMessages::default();
-        sent.note(runner.world(), BOOT_ORIGIN, None);
+        let mut sent = SentMessages::at_boot(runner.world());
 
         let mut converted = Self::default();
         while runner.has_step_by(counterexample.at) {
-            converted.convert_step(&mut runner, &mut sent);
+            converted.convert_next(&mut runner, &mut sent);
             if converted.moves.len() > MOVES_MAX {
                 return None;
             }
@@ -63,7 +62,7 @@ impl ConvertedRun {
     }
 
     /// Advances the run by one input or event, and adds the corresponding moves.
-    fn convert_step(&mut self, runner: &mut Runner, sent: &mut SentMessages) {
+    fn convert_next(&mut self, runner: &mut Runner, sent: &mut SentMessages) {
         let before = runner.world().clone();
         let input = runner.next_input().map(|(_, input)| input);
         let mut trace = Trace::default();
@@ -86,14 +85,7 @@ impl ConvertedRun {
         }
 
         let origin = self.moves.last().map_or(BOOT_ORIGIN, |last| last.id);
-        let duplicated = match input {
-            Some(Input::Message {
-                id,
-                fate: Fate::Duplicate,
-            }) => Some(id),
-            _ => None,
-        };
-        sent.note(runner.world(), origin, duplicated);
+        sent.record(runner.world(), origin, input.as_slice());
     }
 
     /// Appends a move, and returns its ID.
@@ -104,6 +96,8 @@ impl ConvertedRun {
     }
 
     /// Converts a crash into a reboot. A server takes no steps while it is down, so it may as well restart at once.
+    ///
+    /// `durable` is the server's last durable write. The moves that made later writes are recorded as undone.
     fn add_reboot(&mut self, node: NodeId, durable: WriteNumber) {
         for write in self.writes.extract_if(.., |write| write.node == node) {
             if write.number > durable {
@@ -113,7 +107,8 @@ impl ConvertedRun {
         self.add(MoveInput::Reboot(node));
     }
 
-    /// Adds the moves for an input. Most inputs need no move, because they only influence which steps happen.
+    /// Adds the moves for an input. Most inputs need none: a cut link, for example, only determines which messages are
+    /// delivered, and each delivery gets its own move.
     fn add_input(&mut self, input: &Input) {
         match *input {
             Input::Wipe(node) => {

@@ -1,46 +1,42 @@
 //! Represents a run as a short list of moves: deliver a message, fire a timer, reboot a server, or send a request.
 //!
 //! A [`Play`] applies moves to a cluster in which time stands still, so a message waits until a move delivers it. A
-//! move identifies its message by link, content and origin. That way, the move keeps its meaning when other moves are
-//! removed or a safety rule is switched on.
+//! move identifies its message by a [`MessageName`]: its link, its content, and the move that sent it. That way, the
+//! move keeps its meaning when other moves are removed or a safety rule is switched on.
 //!
 //! In a puzzle, the reader makes the moves. For a failing run, [`reduce()`] finds the few moves that cause the failure,
 //! which we call an *attack*. `recast` adapts an attack to the requests of a scene, and `vary` mutates it at random.
 
 mod convert;
+mod names;
 mod random;
 mod recast;
 mod reduce;
 mod vary;
 
-use alloc::string::String;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use kvs_check::{Budget, Verdict};
 use kvs_process::client::ClientNode;
-use kvs_process::data::SortedMap;
-use kvs_process::message::{Call, RoundId, Timer};
+use kvs_process::message::{Call, Timer};
 use kvs_process::model::KVSOperation;
 use kvs_process::process::NodeId;
-use kvs_process::status::Term;
 use kvs_process::store::invariant::Sequence;
 use kvs_process::store::{ClusterConfig, Guarantee};
 use kvs_process::time::Time;
 use serde::{Deserialize, Serialize};
-use xxhash_rust::xxh64::xxh64;
 
+use self::names::{BOOT_ORIGIN, SentMessages};
+pub use self::names::{MessageInfo, MessageName};
 pub use self::recast::with_scene_requests;
 pub use self::reduce::{needed_moves, reduce};
 pub use self::vary::variation;
 use crate::check::{CheckedRun, Judge};
 use crate::manual::waiting;
 use crate::schedule::Observations;
-use crate::world::{Envelope, Observer, World};
+use crate::world::{Envelope, Observer};
 use crate::{Fate, Input, ManualNetwork, Runner};
-
-/// The [origin](MessageName::origin) of the messages that servers send at boot, before the first move.
-const BOOT_ORIGIN: u32 = 0;
 
 /// A client and an operation that it requests in a scene.
 type SceneRequest = (NodeId, KVSOperation);
@@ -82,84 +78,21 @@ impl MoveInput {
     }
 }
 
-/// Identifies a message in a way that still works in a slightly different run, where message IDs have shifted.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct MessageName {
-    /// The sender.
-    pub from: NodeId,
-    /// The receiver.
-    pub to: NodeId,
-    /// The message's [kind](kvs_process::message::Message::kind).
-    pub kind: String,
-    /// A hash of the message's content.
-    pub content: u32,
-    /// The ID of the move that sent the message, or 0 if it was sent at boot.
-    pub origin: u32,
-}
-
-/// What a [`Play`] records about a message when it is sent.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct MessageInfo {
-    /// The name by which moves refer to the message.
-    pub name: MessageName,
-    /// The ballot that the message belongs to or, if it has none, the sender's term at the time.
-    pub term: Option<Term>,
-}
-
-impl MessageInfo {
-    fn new(envelope: &Envelope, origin: u32, world: &World) -> Self {
-        let Envelope {
-            from, to, ref message, ..
-        } = *envelope;
-        // Encoding plain data into memory does not fail.
-        let encoded = postcard::to_allocvec(message).unwrap_or_default();
-        let content = (xxh64(&encoded, 0) >> 32) as u32;
-        let name = MessageName {
-            from,
-            to,
-            kind: message.kind().into(),
-            content,
-            origin,
-        };
-
-        let term = match message.label().round() {
-            Some((RoundId::Prepare(ballot) | RoundId::Accept(ballot, _), _)) => ballot.as_term(),
-            _ => world.node(from).status().term,
-        };
-        Self { name, term }
-    }
-}
-
-/// The messages of a run, by their IDs.
-#[derive(Clone, Default)]
-struct SentMessages(SortedMap<Sequence, MessageInfo>);
-
-impl SentMessages {
-    /// Records the new messages in `world` as sent by the move `origin`. If that move has duplicated the message
-    /// `original`, the copy gets the original's name instead.
-    fn note(&mut self, world: &World, origin: u32, original: Option<Sequence>) {
-        let original = original.and_then(|id| self.get(id)).cloned();
-        for (id, _, envelope) in world.in_flight() {
-            self.0.entry(id).or_insert_with(|| match &original {
-                Some(original) => original.clone(),
-                None => MessageInfo::new(envelope, origin, world),
-            });
-        }
-    }
-
-    fn get(&self, id: Sequence) -> Option<&MessageInfo> {
-        self.0.get(&id)
-    }
-}
-
 /// How closely a move from another run must match this run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Fit {
     /// The message must have the same content, or have been sent by the same move.
-    Exact,
-    /// Without an exact match, the newest message of the same kind on the same link will do. If the client of a read is
+    Strict,
+    /// Without a strict match, the newest message of the same kind on the same link will do. If the client of a read is
     /// busy, an idle client sends the read instead.
     Loose,
+}
+
+/// A move that was made, with its time. The clock ticks just enough to give each move an instant of its own.
+#[derive(Clone)]
+struct TimedMove {
+    made: Move,
+    at: Time,
 }
 
 /// A run that is made of moves. Cloning is cheap.
@@ -167,8 +100,7 @@ enum Fit {
 pub struct Play {
     runner: Runner,
     network: Arc<ManualNetwork>,
-    /// The moves so far, each with the time at which it was made.
-    moves: Vec<(Move, Time)>,
+    moves: Vec<TimedMove>,
     sent: SentMessages,
     observed: Observations,
 }
@@ -178,8 +110,7 @@ impl Play {
     pub fn new(config: &ClusterConfig, seed: u64, network: ManualNetwork) -> Self {
         let mut observed = Observations::default();
         let runner = network.start(config, seed, &mut observed);
-        let mut sent = SentMessages::default();
-        sent.note(runner.world(), BOOT_ORIGIN, None);
+        let sent = SentMessages::at_boot(runner.world());
         Self {
             runner,
             network: network.into(),
@@ -211,7 +142,7 @@ impl Play {
 
     /// Returns the moves that were made.
     pub fn moves(&self) -> impl DoubleEndedIterator<Item = &Move> + ExactSizeIterator {
-        self.moves.iter().map(|(made, _)| made)
+        self.moves.iter().map(|timed| &timed.made)
     }
 
     fn cloned_moves(&self) -> Vec<Move> {
@@ -244,10 +175,8 @@ impl Play {
     /// Checks whether a guarantee holds so far. Returns `None` if the check is undecided or doesn't apply to the store.
     pub fn holds(&self, guarantee: Guarantee) -> Option<bool> {
         let mut judge = Judge::new(self.runner.config());
-        match judge
-            .judge_only(guarantee, &CheckedRun::so_far(&self.runner), Budget::LIVE)?
-            .verdict
-        {
+        let judgment = judge.judge_only(guarantee, &CheckedRun::so_far(&self.runner), Budget::LIVE)?;
+        match judgment.verdict {
             Verdict::Holds => Some(true),
             Verdict::Broken(_) => Some(false),
             Verdict::Undecided(_) => None,
@@ -256,13 +185,8 @@ impl Play {
 
     /// Makes a new move. Returns false, and changes nothing, if it isn't possible.
     pub fn act(&mut self, action: MoveInput) -> bool {
-        self.make(
-            &Move {
-                id: self.next_id(),
-                action,
-            },
-            &mut (),
-        )
+        let id = self.next_id();
+        self.make(&Move { id, action }, &mut ())
     }
 
     fn next_id(&self) -> u32 {
@@ -271,23 +195,23 @@ impl Play {
 
     /// Repeats a move from another run. Returns false, and changes nothing, if it isn't possible in this one.
     pub fn make(&mut self, wanted: &Move, observer: &mut dyn Observer) -> bool {
-        self.make_with(wanted, Fit::Exact, observer)
+        self.make_with_fit(wanted, Fit::Strict, observer)
     }
 
     /// Makes the given moves in order, skipping any that aren't possible, and returns the resulting run.
     #[must_use]
     pub fn after<'a>(self, moves: impl IntoIterator<Item = &'a Move>) -> Self {
-        self.after_with(moves, Fit::Exact)
+        self.after_with_fit(moves, Fit::Strict)
     }
 
-    fn after_with<'a>(mut self, moves: impl IntoIterator<Item = &'a Move>, fit: Fit) -> Self {
+    fn after_with_fit<'a>(mut self, moves: impl IntoIterator<Item = &'a Move>, fit: Fit) -> Self {
         for wanted in moves {
-            self.make_with(wanted, fit, &mut ());
+            self.make_with_fit(wanted, fit, &mut ());
         }
         self
     }
 
-    fn make_with(&mut self, wanted: &Move, fit: Fit, observer: &mut dyn Observer) -> bool {
+    fn make_with_fit(&mut self, wanted: &Move, fit: Fit, observer: &mut dyn Observer) -> bool {
         let Some((action, inputs)) = self.resolve(&wanted.action, fit) else {
             return false;
         };
@@ -299,17 +223,11 @@ impl Play {
             return false;
         }
 
-        let original = match inputs[..] {
-            [
-                Input::Message {
-                    id,
-                    fate: Fate::Duplicate,
-                },
-            ] => Some(id),
-            _ => None,
-        };
-        self.sent.note(self.runner.world(), wanted.id, original);
-        self.moves.push((Move { id: wanted.id, action }, at));
+        self.sent.record(self.runner.world(), wanted.id, &inputs);
+        self.moves.push(TimedMove {
+            made: Move { id: wanted.id, action },
+            at,
+        });
         true
     }
 
@@ -319,7 +237,7 @@ impl Play {
     fn resolve(&self, action: &MoveInput, fit: Fit) -> Option<(MoveInput, Vec<Input>)> {
         Some(match action {
             MoveInput::Message(fate, name) => {
-                let (id, found) = self.find_with(name, fit)?;
+                let (id, found) = self.find_with_fit(name, fit)?;
                 (
                     MoveInput::Message(*fate, found.name.clone()),
                     vec![Input::Message { id, fate: *fate }],
@@ -350,14 +268,14 @@ impl Play {
 
     /// Finds the waiting message that `name` refers to.
     pub fn find(&self, name: &MessageName) -> Option<(Sequence, &MessageInfo)> {
-        self.find_with(name, Fit::Exact)
+        self.find_with_fit(name, Fit::Strict)
     }
 
-    fn find_with(&self, wanted: &MessageName, fit: Fit) -> Option<(Sequence, &MessageInfo)> {
+    fn find_with_fit(&self, wanted: &MessageName, fit: Fit) -> Option<(Sequence, &MessageInfo)> {
         let fits = |name: &MessageName| {
             let is_on_link = name.from == wanted.from && name.to == wanted.to;
-            let is_exact = name.content == wanted.content || name.origin == wanted.origin;
-            is_on_link && (is_exact || (fit == Fit::Loose && name.kind == wanted.kind))
+            let is_strict_match = name.content == wanted.content || name.origin == wanted.origin;
+            is_on_link && (is_strict_match || (fit == Fit::Loose && name.kind == wanted.kind))
         };
         // Equal content matters most, then the origin, then the kind. The newest message wins a tie.
         let likeness = |name: &MessageName| {

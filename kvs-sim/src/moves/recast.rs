@@ -22,7 +22,7 @@ const SUBSTITUTIONS_MAX: usize = 120;
 /// How many of the substitutions that still fail are kept.
 const VARIANTS_MAX: usize = 4;
 
-/// How many random walks may be spent on finding a client-visible failure.
+/// How many random continuations of an attack ([`walk`]s) may be tried to find a failure that a client sees.
 const WALKS_MAX: usize = 300;
 /// The search stops after this many walks have found a failure, and takes the shortest of them.
 const FAILURES_MAX: usize = 3;
@@ -53,6 +53,7 @@ pub fn with_scene_requests(attack: (Play, Counterexample), requests: &[SceneRequ
         return attack;
     };
 
+    // A failure counts as visible to clients if it breaks a guarantee, or if it happens just as a request ends.
     let operations = play.runner().history().operations();
     let fails_as_request_ends = operations
         .iter()
@@ -135,7 +136,12 @@ fn extend_to_visible_failure(attacks: &[Play], requests: &[SceneRequest]) -> Opt
         .filter_map(|attack| walk(attack.clone(), requests, &mut random))
         .take(FAILURES_MAX)
         .min_by_key(|play| play.moves.len())?;
-    let counterexample = first_violation(shortest.runner().recording(), shortest.runner().now(), false)?;
+    let checks_invariants = false;
+    let counterexample = first_violation(
+        shortest.runner().recording(),
+        shortest.runner().now(),
+        checks_invariants,
+    )?;
     needed_moves(&shortest, &counterexample.violation)
 }
 
@@ -147,10 +153,11 @@ fn walk(mut play: Play, requests: &[SceneRequest], random: &mut Stream) -> Optio
         let events_before = play.runner().history().events().len();
         let id = play.next_id();
         let (server, action) = first_move(&play, requests, random)?;
-        play.make_with(&Move { id, action }, Fit::Loose, &mut ());
+        play.make_with_fit(&Move { id, action }, Fit::Loose, &mut ());
 
         let peers = play.runner().config().server_ids().filter(|other| *other != server);
         let cut_off = pick(peers.collect(), random);
+        // A message's origin is the ID of the move that sent it, so this round's messages have origins from `id` on.
         let oldest_origin = if OLD_MESSAGES_ODDS.draw(random) {
             BOOT_ORIGIN
         } else {

@@ -17,14 +17,15 @@ use crate::explore::{Counterexample, ENDLESS, RunCheck, replay_checked};
 use crate::{Fate, Input, ManualNetwork, Pattern};
 
 /// Minimizing stops once this many moves have been replayed in total, which takes a few seconds in a browser.
-const BUDGET: usize = 60_000;
-/// The first chunks that the minimizer tries to remove divide the run into this many parts.
+const REPLAYED_MOVES_MAX: usize = 60_000;
+/// Minimizing starts by removing chunks whose length is the run's length divided by this number.
 const INITIAL_CHUNKS: usize = 4;
 /// In a run of up to this many moves, the minimizer tries to remove every pair of moves.
 const ALL_PAIRS_MAX: usize = 20;
-/// In a longer run, both moves of a pair must lie within a window of this many moves.
+/// In a run with more than [`ALL_PAIRS_MAX`] moves, a pair is only tried if it lies within this many consecutive moves.
 const PAIR_WINDOW: usize = 3;
-/// Clients don't time out while time stands still, so each request may need a client of its own.
+/// The cluster is given at least this many clients. While time stands still, a client never gives up on an unanswered
+/// request, so each request may need a client of its own.
 const CLIENTS_MIN: u32 = 5;
 
 /// Removes the moves that aren't needed to cause a violation like the given one, and returns the shorter run with its
@@ -58,16 +59,8 @@ pub fn reduce(counterexample: &Counterexample) -> Option<(Play, Counterexample)>
         .find_map(|moves| reducer.attempt(&start, &moves))?;
     let all_manual = reducer.minimize(converted);
 
-    let mut best = automate_deliveries(&all_manual, &factory, &mut reducer).unwrap_or(all_manual);
-    // Try to automate the remaining patterns one at a time.
-    for pattern in best.network().manual.clone() {
-        let mut manual = best.network().manual.clone();
-        manual.retain(|other| *other != pattern);
-        if let Some(simpler) = reducer.attempt(&factory.start(manual), &best.cloned_moves()) {
-            best = simpler;
-        }
-    }
-
+    let automated = automate_deliveries(&all_manual, &factory, &mut reducer).unwrap_or(all_manual);
+    let best = automate_each_pattern(automated, &factory, &mut reducer);
     let minimal = reducer.minimize(best);
     // If a server fails at boot, no moves remain, and there would be nothing to show.
     reducer
@@ -80,7 +73,8 @@ fn depends_on_time(counterexample: &Counterexample) -> bool {
     let property = counterexample.violation.property;
     let is_liveness = matches!(property, Property::Progress | Property::Invariant(ENDLESS))
         || property.guarantee() == Some(Guarantee::Convergence);
-    // While time stands still, a lease never expires. That would cause failures that the original run doesn't have.
+    // A store whose guarantees end when clocks drift relies on leases. While time stands still, a lease never expires,
+    // which would cause failures that the original run doesn't have.
     let claims = counterexample.recording.config.claims();
     let has_leases = claims.iter().any(|claim| claim.ended_by.contains(&Fault::Drift));
     is_liveness || has_leases
@@ -127,7 +121,8 @@ fn automate_deliveries(play: &Play, factory: &PlayFactory, reducer: &mut Reducer
         }
     }
 
-    // Keep all messages manual, but with separate patterns, so that the caller can automate some of them.
+    // None of that has reproduced the failure, so keep these messages manual. Give each client and direction a pattern
+    // of its own, so that `automate_each_pattern` can still automate some of them.
     let mut manual = Vec::new();
     for client in config.client_ids() {
         manual.push(Pattern {
@@ -145,16 +140,22 @@ fn automate_deliveries(play: &Play, factory: &PlayFactory, reducer: &mut Reducer
     reducer.attempt(&factory.start(manual), &moves)
 }
 
+/// Tries to deliver the messages of each manual pattern automatically, and keeps each change that still fails.
+fn automate_each_pattern(mut best: Play, factory: &PlayFactory, reducer: &mut Reducer) -> Play {
+    for pattern in best.network().manual.clone() {
+        let mut manual = best.network().manual.clone();
+        manual.retain(|other| *other != pattern);
+        if let Some(simpler) = reducer.attempt(&factory.start(manual), &best.cloned_moves()) {
+            best = simpler;
+        }
+    }
+    best
+}
+
 /// Returns a pattern for each kind of message that each server has sent to itself.
 fn loopback_patterns(play: &Play) -> Vec<Pattern> {
     let mut patterns = Vec::new();
-    for name in play
-        .sent
-        .0
-        .values()
-        .map(|info| &info.name)
-        .filter(|name| name.from == name.to)
-    {
+    for name in play.sent.names().filter(|name| name.from == name.to) {
         let pattern = Pattern {
             kind: Some(name.kind.as_str().into()),
             from: Some(name.from),
@@ -235,8 +236,8 @@ fn with_timers_first(moves: &[Move]) -> Vec<Move> {
 /// Replays lists of moves to see whether they still cause a target violation.
 pub(super) struct Reducer {
     target: Violation,
-    /// The number of moves replayed so far, which counts against [`BUDGET`].
-    spent: usize,
+    /// The number of moves replayed so far, which counts against [`REPLAYED_MOVES_MAX`].
+    replayed_moves: usize,
 }
 
 impl Reducer {
@@ -244,7 +245,7 @@ impl Reducer {
     pub(super) fn new(target: &Violation) -> Self {
         Self {
             target: target.clone(),
-            spent: 0,
+            replayed_moves: 0,
         }
     }
 
@@ -258,13 +259,13 @@ impl Reducer {
 
     /// Applies `moves` to `start`, skipping impossible ones. If the target violation occurs, returns the run up to it.
     pub(super) fn attempt(&mut self, start: &Play, moves: &[Move]) -> Option<Play> {
-        self.spent += moves.len();
-        let (play, found) = self.with_violation(start.clone().after_with(moves, Fit::Loose))?;
+        self.replayed_moves += moves.len();
+        let (play, found) = self.with_violation(start.clone().after_with_fit(moves, Fit::Loose))?;
         let needed = play
             .moves
             .iter()
-            .take_while(|(_, at)| *at <= found.at)
-            .map(|(made, _)| made);
+            .take_while(|timed| timed.at <= found.at)
+            .map(|timed| &timed.made);
         Some(play.restarted().after(needed))
     }
 
@@ -281,6 +282,7 @@ impl Reducer {
                 let chunk = offset..offset + chunk_len;
                 match self.attempt_without(&start, &best, |index| chunk.contains(&index)) {
                     Some(shorter) => best = shorter,
+                    // Advance by half a chunk, so that the chunks overlap.
                     None => offset += chunk_len.div_ceil(2),
                 }
             }
@@ -298,7 +300,7 @@ impl Reducer {
     }
 
     fn is_exhausted(&self) -> bool {
-        self.spent > BUDGET
+        self.replayed_moves > REPLAYED_MOVES_MAX
     }
 
     fn remove_any_pair(&mut self, start: &Play, best: &Play) -> Option<Play> {

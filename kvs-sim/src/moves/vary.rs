@@ -1,5 +1,5 @@
-//! Varies a run at random, as a fuzzer mutates an input. A known attack leads to states that random runs seldom reach,
-//! and its variations lead to their neighbors.
+//! Varies an attack (a list of moves that breaks a store) at random, as a fuzzer mutates an input. A known attack leads
+//! to states that random runs seldom reach, and its variations explore similar states.
 
 use alloc::vec::Vec;
 
@@ -41,10 +41,12 @@ fn play_round(play: &mut Play, requests: &[SceneRequest], random: &mut Stream) {
     let Some(action) = first_move(play, server, requests, random) else {
         return;
     };
-    let round_start = if OLD_MESSAGES_ODDS.draw(random) {
-        None
+    let deliverable = if OLD_MESSAGES_ODDS.draw(random) {
+        Deliverable::All
     } else {
-        Some(play.next_id())
+        Deliverable::Newest {
+            round_start: play.next_id(),
+        }
     };
     play.act(action);
 
@@ -54,7 +56,7 @@ fn play_round(play: &mut Play, requests: &[SceneRequest], random: &mut Stream) {
         deliveries += random.choose(2 * servers + 1);
     }
     for _ in 0..deliveries {
-        let Some(name) = next_message(play, round_start, random) else {
+        let Some(name) = next_message(play, deliverable, random) else {
             break;
         };
         if DUPLICATE_ODDS.draw(random) {
@@ -87,10 +89,19 @@ fn claims_linearizability(config: &ClusterConfig) -> bool {
         .any(|claim| claim.guarantee == Guarantee::Linearizability)
 }
 
-/// Draws a waiting message. Given the ID of the round's first move, considers only the newest messages of that round.
-fn next_message(play: &Play, round_start: Option<u32>, random: &mut Stream) -> Option<MessageName> {
+/// Which of the waiting messages a round may deliver.
+#[derive(Clone, Copy)]
+enum Deliverable {
+    /// Any message, even one that is left over from an earlier round.
+    All,
+    /// Only the messages of the round's latest move that has any waiting. `round_start` is the ID of its first move.
+    Newest { round_start: u32 },
+}
+
+/// Draws the next message to deliver.
+fn next_message(play: &Play, deliverable: Deliverable, random: &mut Stream) -> Option<MessageName> {
     let mut names: Vec<&MessageName> = play.waiting().map(|(.., info)| &info.name).collect();
-    if let Some(round_start) = round_start {
+    if let Deliverable::Newest { round_start } = deliverable {
         let latest = names.iter().map(|name| name.origin).fold(round_start, u32::max);
         names.retain(|name| name.origin == latest);
     }

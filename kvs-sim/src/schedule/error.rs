@@ -45,43 +45,46 @@ pub enum ParseProblem {
     /// An option is unknown or has an invalid value.
     #[error(transparent)]
     Option(#[from] OptionError),
-    /// A quoted text does not end on its line.
+    /// The line ended before the closing quotation mark of a text.
     #[error("this text has no closing quotation mark")]
     OpenQuote,
-    /// A quoted text has an unknown escape.
+    /// A backslash in a quoted text was not followed by a valid escape sequence.
     #[error("`\\` may be followed by \", \\, n, t or u{{…}} only")]
     BadEscape,
-    /// A header line comes after the first statement.
+    /// A header line, such as `seed`, was found after the first statement. The field is its keyword.
     #[error("`{0}` belongs to the header, which must come before the first statement")]
     LateHeader(String),
     /// A line or parameter that may appear only once is repeated.
     #[error("`{0}` is given twice")]
     Duplicate(String),
-    /// The schedule already has a second part.
+    /// More than one `fix` or `instead` line was found. Such a line splits the schedule into two parts, and a third is
+    /// not supported.
     #[error("a schedule has at most two parts: only one `fix` or `instead`")]
     ThirdPart,
-    /// An answer does not follow an `ask`.
+    /// A `right` or `wrong` answer was found without an `ask` directly above it.
     #[error("an answer must follow its `ask`")]
     StrayAnswer,
-    /// A `goal` or `done` does not follow a `task`.
+    /// A `goal` or `done` line was found without a `task` directly above it.
     #[error("`goal` and `done` must follow their `task`, before its solution")]
     StrayGoal,
-    /// A task has no goal.
+    /// The `goal` lines below a `task` are missing, so nothing says when the task is solved.
     #[error("this task needs at least one `goal` below it, such as `goal Bob none`")]
     NoGoal,
-    /// A task is followed by a caption, by another task, or by more than one question.
+    /// A caption, another task or a second question was found after a `task`, where only its solution and one question
+    /// are allowed.
     #[error("a task ends its part: it can be followed only by its solution, one `ask`, and then `fix`")]
     AfterTask,
-    /// A `set` is outside the solution of a task, or chooses a value that no `setting` offers to the reader.
+    /// A `set` line was found outside the solution of a task, or with a value that no `setting` offers to the reader.
     #[error("`set` must be in the solution of a task, and choose a value that a `setting` offers")]
     StraySet,
     /// The scene has too many settings and sliders.
     #[error("a scene can have at most two `setting` or `dial` lines in total")]
     TooManyControls,
-    /// A question does not have exactly one right answer and at least one wrong one.
+    /// The answers below an `ask` are invalid: exactly one must be `right`, and at least one `wrong`.
     #[error("this line needs one `right` answer and at least one `wrong` one below it")]
     InvalidAnswers,
-    /// A puzzle has a second part, or a statement that the reader couldn't play as a move.
+    /// A line was found that is not allowed in a puzzle: either a statement that the reader couldn't play as a move,
+    /// such as `run 1s`, or a `fix` or `instead` line.
     #[error(
         "time stands still in a puzzle, and it has only one part: use a request without `expect`, deliver, exchange, \
          duplicate, drop, fire, reboot, crash, restart, wipe, clock, say or expect"
@@ -90,7 +93,8 @@ pub enum ParseProblem {
     /// The header has lines that apply only to puzzles, but the schedule is not a puzzle.
     #[error("`allow`, `auto` and `finish` need a `puzzle` below them")]
     NoPuzzle,
-    /// `zoo` comes after a line that depends on the store.
+    /// The `zoo` line, which chooses the store, came too late: an earlier line already refers to the store's nodes,
+    /// messages, fields or options.
     #[error("`zoo` must come before `hide`, `card`, `button`, `setting`, `dial`, `allow`, `auto` and `finish`")]
     LateZoo,
 }

@@ -46,7 +46,8 @@ pub(super) fn from_recording(recording: &Recording) -> Schedule {
 
 /// Returns the `at` statement that advances the run to `moment`.
 fn advance_statement(replay: &Replay, moment: Moment) -> Statement {
-    // A plain `at` executes all events of its instant. Try that on a copy, to see if the number of events is needed.
+    // `at 1s` executes all events at that instant, whereas `at 1s after 2` stops after two of them. Try the shorter
+    // form on a copy, and use it if it ends at the right moment.
     let mut sim = replay.sim().clone();
     sim.advance_to(moment.time, &mut ());
     let is_end_of_instant = sim.world().moment() == moment;

@@ -64,8 +64,9 @@ pub struct Schedule {
     pub seed: u64,
     /// The statements, in order.
     pub lines: Vec<Line>,
-    /// The second part of a scene, if there is one. After `fix`, it is a new run with changed options. After `instead`,
-    /// it is an alternative ending, and begins with a copy of the lines that both endings share.
+    /// The rest of the schedule after a `fix` or `instead` line, if there is one. After `fix`, it is a new run with
+    /// changed options. After `instead`, it is an alternative ending, and begins with a copy of the lines that both
+    /// endings share.
     pub second_part: Option<Box<Self>>,
 }
 
@@ -107,7 +108,7 @@ impl Schedule {
         core::iter::successors(Some(self), |part| part.second_part.as_deref())
     }
 
-    /// Returns the task of this part if that task is a puzzle.
+    /// Returns the task among [`lines`](Self::lines) if it is a puzzle, in which the reader delivers messages by hand.
     pub fn puzzle(&self) -> Option<&Task> {
         self.lines.iter().find_map(|line| match &line.statement {
             Statement::Task(task) if task.is_puzzle => Some(task),

@@ -19,7 +19,7 @@ use crate::ManualNetwork;
 pub struct SceneHeader {
     /// The title, for screen readers and tests.
     pub title: Option<String>,
-    /// The conclusion, in one sentence. Readers see it at the end.
+    /// The lesson that the scene teaches, in one sentence. Readers see it at the end.
     pub rule: Option<String>,
     /// A figure to show in addition to the stage.
     pub figure: Option<Figure>,
@@ -41,7 +41,7 @@ pub struct SceneHeader {
     pub listing: Option<ShownCode>,
     /// The scene's role in a chapter in which the reader builds one program over several exercises.
     pub chapter_role: Option<ChapterRole>,
-    /// The replicas and the checks, if the listing defines a value that replicas merge.
+    /// The settings of a scene about a mergeable value, such as a CRDT. `None` in all other scenes.
     pub lattice: Option<LatticeScene>,
     /// Exercises in ordering the run's operations, which the reader solves before the stage appears.
     pub orders: Vec<OrderTask>,
@@ -53,8 +53,8 @@ pub struct SceneHeader {
     pub network: ManualNetwork,
     /// The moves that a puzzle offers in addition to delivering messages and pressing buttons.
     pub allowed_moves: Vec<AllowedMove>,
-    /// A request that a puzzle sends for the reader as soon as sending it would win. It is stored as an unlabeled
-    /// button.
+    /// The request that finishes a puzzle, such as a read that exposes a lost write. The puzzle sends it for the reader
+    /// as soon as doing so would win. It is stored as an unlabeled button.
     pub finish: Option<SceneButton>,
 }
 
@@ -168,7 +168,8 @@ pub struct Hole {
     pub folds: Vec<FoldedLines>,
     /// The instruction for the reader.
     pub text: String,
-    /// The reader's starting code, line by line. It behaves like the scene's store.
+    /// The code with which the reader starts, line by line. It behaves like the scene's store, in which the safety
+    /// rules in question are switched off.
     pub code: Vec<String>,
     /// The answers that the reader can try without typing.
     pub suggestions: Vec<Suggestion>,

@@ -22,7 +22,7 @@ use crate::{Fate, Input, Links, Pattern};
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[expect(missing_docs, reason = "the doc of each variant covers its fields")]
 pub enum Statement {
-    /// Applies an input that needs no translation, such as a crash.
+    /// Applies an input that is fully known when the line is parsed, such as a crash.
     Act(Input),
     /// Makes a client call an operation. With `expect`, also runs until the operation ends, and checks its outcome.
     Call {
@@ -30,7 +30,8 @@ pub enum Statement {
         call: Arc<Call>,
         expect: Option<ExpectedOutcome>,
     },
-    /// Announces which servers hold which shard. The defaults are the next epoch and, if `to` is empty, all servers.
+    /// Announces a view, which says which servers hold which shard. `epoch` is its number, by default the next one. It
+    /// is sent to the nodes in `to`, or to all servers if `to` is empty.
     View {
         epoch: Option<u32>,
         shards: Vec<Shard>,
@@ -50,7 +51,8 @@ pub enum Statement {
         requests: Option<Probability>,
         replies: Option<Probability>,
     },
-    /// Decides the fate of messages that match `pattern`. `index` picks one match, counting from 1 for the oldest.
+    /// Drops, holds, releases, delivers or duplicates messages that match `pattern`. The optional number picks one
+    /// match, counting from 1 for the oldest.
     Message {
         fate: Fate,
         pattern: Pattern,
@@ -70,7 +72,7 @@ pub enum Statement {
     Ask { question: String, answers: Vec<QuizAnswer> },
     /// Hands control to the reader. The statements after it are the author's solution.
     Task(Task),
-    /// Changes an option of the store, which repeats the run so far.
+    /// Changes an option of the store, and repeats the run so far with the new value.
     Set { option: String, value: String },
     /// Shows a note next to a node.
     Note { node: NodeId, text: String },

@@ -1,4 +1,4 @@
-//! The tokenizer, which splits a line of a schedule into words, quoted texts and signs.
+//! The tokenizer, which splits a line of a schedule into words, quoted texts and signs (punctuation such as `->`).
 //!
 //! The rules for signs and word boundaries are in [`kvs_process::data::quotes`], because the code that prints keys and
 //! values needs them, too, to decide when to quote.

@@ -171,8 +171,8 @@ impl Tightening {
     fn shorten_wait(&mut self, step: &mut PacedStep) {
         let eighths = self.below(8) as u64;
         step.gap = Span::from_us(step.gap.as_us() * eighths / 8);
-        if let PacedCue::Sent { nth, .. } = &mut step.cue {
-            *nth = 1 + self.below(*nth);
+        if let PacedCue::Sent { count, .. } = &mut step.cue {
+            *count = 1 + self.below(*count);
         }
     }
 
@@ -188,8 +188,8 @@ impl Tightening {
     /// and the attempt can only differ in its seed.
     fn soften_link_fault(&mut self, steps: &mut [PacedStep], usual: LinkOptions) {
         for step in steps {
-            if let PacedCue::Input { step, .. } = &mut step.cue
-                && let Input::LinksEverywhere(links) | Input::LinksBetween(_, links) = &mut step.input
+            if let PacedCue::Input { original, .. } = &mut step.cue
+                && let Input::LinksEverywhere(links) | Input::LinksBetween(_, links) = &mut original.input
             {
                 let aspect = LinkAspect::ALL[self.below(LinkAspect::ALL.len())];
                 *links = aspect.reset(*links, usual);

@@ -3,13 +3,10 @@
 //! Most inputs translate directly into a call on the [`World`]. The others involve state that only the [`Sim`] has: its
 //! rules for messages, and the announcements that it repeats to a server after a restart.
 
-use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use kvs_process::message::{Call, Fill, Message, open_traffic, sharding};
-use kvs_process::model::Request;
+use kvs_process::message::{Fill, Message, open_traffic};
 use kvs_process::process::{NodeId, Server};
-use kvs_process::routing::view::{ShardName, ShardView};
 
 use super::Sim;
 use super::validate::require;
@@ -46,8 +43,8 @@ impl Sim {
         Ok(())
     }
 
-    /// Checks an input without applying it. Remembers the view that it announces, so that later inputs are checked as
-    /// if it had been applied.
+    /// Checks an input without applying it to the world. If the input announces a view (a new shard map), that view is
+    /// remembered, because the next one is only valid as its successor.
     pub fn dry_run(&mut self, input: &Input) -> Result<(), Refusal> {
         self.check(input)?;
         if let Input::View { view, .. } = input {
@@ -73,7 +70,8 @@ impl Sim {
         }
     }
 
-    /// Restarts a server, and repeats the announcements that it may have missed or forgotten.
+    /// Restarts a server, and tells it what it may have missed or forgotten: the packet loss if that was changed, and
+    /// otherwise the views and the lost shards.
     fn restart(&mut self, server: NodeId, observer: &mut dyn Observer) -> Result<(), Refusal> {
         let changed_loss = self.changed_loss;
         self.with_rules(observer, |world, observer| -> Result<(), Refusal> {
@@ -85,98 +83,10 @@ impl Sim {
             Ok(())
         })?;
 
-        let needs_views = self.views.len() > 1 || self.always_resends_views;
-        if changed_loss.is_none() && needs_views {
-            self.send_to(
-                &[server],
-                &sharding::Message::View {
-                    views: self.views.clone(),
-                },
-                observer,
-            );
-            for lost in self.lost_shards.clone() {
-                self.send_to(&[server], &lost, observer);
-            }
+        if changed_loss.is_none() {
+            self.repeat_announcements(server, observer);
         }
         Ok(())
-    }
-
-    /// Announces a new view to the nodes in `to`, or to all servers if `to` is empty.
-    fn announce_view(&mut self, view: &ShardView, to: &[NodeId], observer: &mut dyn Observer) {
-        self.remember_view(view);
-        let recipients = if to.is_empty() { self.server_ids() } else { to.to_vec() };
-        self.send_to(
-            &recipients,
-            &sharding::Message::View {
-                views: self.views.clone(),
-            },
-            observer,
-        );
-    }
-
-    fn announce_lost_shard(&mut self, shard: &ShardName, observer: &mut dyn Observer) {
-        let until = self.newest_view().map_or(0, |view| view.epoch);
-        let lost = sharding::Message::Lost {
-            shard: shard.clone(),
-            until,
-        };
-        self.send_to(&self.server_ids(), &lost, observer);
-        self.lost_shards.push(lost);
-    }
-
-    fn server_ids(&self) -> Vec<NodeId> {
-        (0..self.server_count).map(NodeId).collect()
-    }
-
-    fn send_to(&mut self, nodes: &[NodeId], message: &sharding::Message, observer: &mut dyn Observer) {
-        self.with_rules(observer, |world, observer| {
-            for node in nodes {
-                world.send_from_outside(*node, Message::Sharding(message.clone()), observer);
-            }
-        });
-    }
-
-    fn remember_view(&mut self, view: &ShardView) {
-        self.views = self.views.iter().cloned().chain([Arc::new(view.clone())]).collect();
-    }
-
-    /// Returns an input that repeats a request which a client has just made.
-    ///
-    /// Random traffic generates different requests as soon as a run is modified. Replacing the traffic with such inputs
-    /// keeps the requests the same.
-    pub fn input_for_request(&self, request: &Request) -> Option<Input> {
-        let client = request.id.client.node;
-        let call = if self.clients_run_transactions {
-            // The client can't be asked for its pending call: an operation that needs no message has already ended.
-            Call {
-                op: request.op.clone(),
-                to: None,
-            }
-        } else {
-            self.world.node(client).as_client()?.call()?
-        };
-        Some(Input::Call {
-            client,
-            call: Arc::new(call),
-        })
-    }
-
-    /// Returns inputs that repeat the random requests which a client has just begun. There are several if the client
-    /// has begun a transaction.
-    pub(crate) fn inputs_for_traffic(&self, begun: &[Arc<Request>]) -> Vec<Input> {
-        let Some(first) = begun.first() else { return Vec::new() };
-        let client = first.id.client.node;
-        let Some(state) = self.world.node(client).as_client() else {
-            return Vec::new();
-        };
-        state
-            .calls_of_traffic(begun)
-            .into_iter()
-            .map(|call| Input::Call {
-                client,
-                call: call.into(),
-            })
-            .collect()
     }
 }
 

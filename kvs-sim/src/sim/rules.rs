@@ -1,4 +1,4 @@
-//! Rules that hold or drop messages as soon as they are sent.
+//! The rules by which a [`Sim`] holds or drops messages as soon as they are sent.
 //!
 //! The world knows nothing about these rules. While it takes a step, an observer collects the messages that match a
 //! rule. They are held or dropped right after the step, before any of them can arrive.

@@ -1,4 +1,5 @@
-//! Checks that an input makes sense for a store: its nodes exist, its numbers are in range, and the store supports it.
+//! [`Sim::check`] tests whether an input makes sense for a store: its nodes exist, its numbers are in range, and the
+//! store supports it.
 //!
 //! These checks don't depend on the state of the nodes. An input that passes them can still be refused when it is
 //! applied, for example because it crashes a server that is already down.
@@ -159,6 +160,7 @@ impl Sim {
         if !self.is_replicated && view.shards.iter().any(|shard| shard.nodes.len() > 1) {
             return Err(ViewError::NotReplicated.into());
         }
+        // The servers of a consensus group only join and leave together, so a shard must list its whole group.
         if self.has_groups
             && view
                 .shards

@@ -1,4 +1,4 @@
-//! Decides when the writes of a node become durable, and delays the messages and timers that wait for them.
+//! The methods of [`World`] that make a node's writes durable, and delay the messages and timers that wait for them.
 //!
 //! A message that must not leave before a write is durable is *parked* at its sender. While a message or timer waits,
 //! the disk runs a sync. Writes that nothing waits for become durable by a write-back, as when an operating system
@@ -65,6 +65,8 @@ impl World {
         self.start_disk_work(node);
     }
 
+    /// Starts a sync if something waits for the disk, and otherwise a write-back. Does nothing if all writes are
+    /// durable, or while a sync is running, whose completion leads here again.
     fn start_disk_work(&mut self, node: NodeId) {
         let slot = &mut self.nodes[node.index()];
         let last_write = slot.disk.last_write();

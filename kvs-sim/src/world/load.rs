@@ -1,4 +1,4 @@
-//! Models the time that nodes need to handle messages, so that they can be overloaded.
+//! Models the time that the nodes of a [`World`] need to handle messages, so that they can be overloaded.
 //!
 //! Each node has a work queue, in which events wait while it works on the first one. The process sees a message, and
 //! sends its replies, only when that work is finished. Timers wait in the same queue, but take no time. With the
@@ -7,7 +7,7 @@
 use kvs_process::message::Message;
 use kvs_process::model::KVSOperation;
 use kvs_process::process::NodeId;
-use kvs_process::store::invariant::{LossReason, Sequence, WorldEvent};
+use kvs_process::store::invariant::{LossReason, Sequence};
 use kvs_process::store::{LoadOptions, WorkKind};
 use kvs_process::time::Span;
 
@@ -20,6 +20,17 @@ impl NodeSlot {
             WorkKind::Request => load.request_time + self.delay,
             WorkKind::Message => load.message_time + self.delay,
         }
+    }
+
+    /// Whether the node drops this message if its work queue is full. Only the requests of clients are dropped.
+    ///
+    /// A request that moves keys between servers is exempt. It arrives right behind the other messages of that move,
+    /// so if those fill the queue, the request would be dropped again on every retry.
+    fn may_drop_when_full(&self, message: &Message) -> bool {
+        let moves_keys = message
+            .as_request()
+            .is_some_and(|request| matches!(request.op, KVSOperation::Move(_)));
+        self.process.work(message) == WorkKind::Request && !moves_keys
     }
 }
 
@@ -54,32 +65,14 @@ impl World {
     pub(super) fn accept(&mut self, id: Sequence, envelope: Envelope, observer: &mut dyn Observer) {
         let slot = &self.nodes[envelope.to.index()];
         let queue = &slot.work_queue;
-        // A full queue drops only the requests of clients. A request that moves keys between servers arrives behind
-        // other messages of that move, which would fill the queue again at each attempt.
-        let moves_keys = envelope
-            .message
-            .as_request()
-            .is_some_and(|request| matches!(request.op, KVSOperation::Move(_)));
-        let can_be_refused = slot.process.work(&envelope.message) == WorkKind::Request && !moves_keys;
+        let is_droppable = slot.may_drop_when_full(&envelope.message);
         // The event in progress does not count toward the limit.
         let waiting = queue.len().saturating_sub(1);
 
         if queue.is_empty() && slot.service_time(&envelope.message, &self.load) == Span::ZERO {
             self.deliver(id, envelope, observer);
-        } else if can_be_refused && self.load.is_full(waiting) {
-            let Envelope {
-                from, to, ref message, ..
-            } = envelope;
-            observer.on_event(
-                self.now.time,
-                WorldEvent::Lost {
-                    id,
-                    from,
-                    to,
-                    message,
-                    why: LossReason::Overload,
-                },
-            );
+        } else if is_droppable && self.load.is_full(waiting) {
+            observer.on_event(self.now.time, envelope.loss_event(id, LossReason::Overload));
         } else {
             let node = envelope.to;
             self.enqueue_work(node, id, PendingEvent::Arrival(envelope));
@@ -117,10 +110,7 @@ impl World {
             Some((id, PendingEvent::Timer { timer, .. })) => {
                 let timers = &mut self.nodes[node.index()].timers;
                 // The timer doesn't fire if it was reset or canceled while it waited in the queue.
-                if let Some(index) = timers
-                    .iter()
-                    .position(|(set, ticket)| *set == timer && ticket.sequence == id)
-                {
+                if let Some(index) = timers.iter().position(|active| active.is_fired_by(id, &timer)) {
                     timers.swap_remove(index);
                     self.handle_timer(node, timer, observer);
                 }
@@ -140,6 +130,7 @@ mod tests {
     use kvs_process::model::{ClientId, KVSOperation, Key, Request, RequestId};
     use kvs_process::process::{Context, Process, StoreContext};
     use kvs_process::random::{Probability, Stream, StreamPurpose};
+    use kvs_process::store::invariant::WorldEvent;
     use kvs_process::store::{DiskOptions, LinkOptions};
     use kvs_process::time::Time;
 

@@ -1,19 +1,23 @@
-//! Carries messages from their senders to their receivers, and lets the user interfere with single messages.
+//! The methods of [`World`] that carry messages to their receivers, and let the user interfere with single messages.
 //!
 //! A message on a link is either *traveling*, which means that its arrival is in the event queue, or *held* without an
 //! arrival time. The user can hold any message on a link. A FIFO link also holds a message that would overtake an
 //! earlier one; such a message is called *blocked*, and continues by itself when its turn comes.
+//!
+//! Before it gets onto its link, a message may be *parked* at its sender until a write is durable: see
+//! [`disks`](super::disks). Traveling, held and parked messages all count as *in flight*.
 
 use alloc::vec::Vec;
 
 use kvs_process::process::{Event, NodeId};
 use kvs_process::store::invariant::{LossReason, Sequence, WorldEvent};
 
+use super::timing::DrawSite;
 use super::{Envelope, MessageStatus, Observer, PendingEvent, World};
 
 impl World {
     /// Sends a message over its link, or reports it to the observer if it is addressed to the outside of the world.
-    /// Only a message that was parked already has an `id`.
+    /// `id` is `None` for a new message. A message that has waited for its sender's disk keeps the ID that it got then.
     pub(super) fn dispatch(&mut self, id: Option<Sequence>, envelope: Envelope, observer: &mut dyn Observer) {
         let Envelope {
             from, to, ref message, ..
@@ -26,21 +30,12 @@ impl World {
         let id = id.unwrap_or_else(|| self.queue.next_sequence());
         let link = (from, to);
         if let Some(timing) = &mut self.timing {
-            timing.before_draws(self.now.time, link, &mut self.network.random);
+            timing.before_draws(self.now.time, DrawSite::link(from, to), &mut self.network.random);
         }
         let is_cut = self.network.is_cut(link);
         if is_cut || self.network.draw_loss(link) {
             let why = if is_cut { LossReason::Cut } else { LossReason::Random };
-            observer.on_event(
-                self.now.time,
-                WorldEvent::Lost {
-                    id,
-                    from,
-                    to,
-                    message,
-                    why,
-                },
-            );
+            observer.on_event(self.now.time, envelope.loss_event(id, why));
             observer.on_source_line(envelope.line);
             return;
         }
@@ -76,9 +71,7 @@ impl World {
 
     /// Handles a message that reaches the end of its link.
     pub(super) fn arrive(&mut self, id: Sequence, envelope: Envelope, observer: &mut dyn Observer) {
-        let Envelope {
-            from, to, ref message, ..
-        } = envelope;
+        let Envelope { from, to, .. } = envelope;
         // On a FIFO link, the message waits for all earlier ones. `leave_link` queues it again when its turn comes.
         if self
             .network
@@ -98,16 +91,7 @@ impl World {
         } else {
             return self.accept(id, envelope, observer);
         };
-        observer.on_event(
-            self.now.time,
-            WorldEvent::Lost {
-                id,
-                from,
-                to,
-                message,
-                why,
-            },
-        );
+        observer.on_event(self.now.time, envelope.loss_event(id, why));
     }
 
     /// Passes a message to the process of its receiver, which must be up.
@@ -122,14 +106,15 @@ impl World {
                 message: &message,
             },
         );
-        self.delivered += 1;
+        self.messages_delivered += 1;
         self.step_node(to, Event::Receive { from, message }, observer);
     }
 
     /// Records that a message is no longer on its link. If it was blocking the next message on a FIFO link, that
     /// message is scheduled to arrive now.
     pub(super) fn leave_link(&mut self, id: Sequence, from: NodeId, to: NodeId) {
-        if let Some(next) = self.network.remove_fifo((from, to), id)
+        let next = self.network.remove_fifo((from, to), id);
+        if let Some(next) = next
             && self.blocked.contains(&next)
             && let Some(envelope) = self.take_held(next)
         {
@@ -187,25 +172,16 @@ impl World {
         on_link + at_receiver
     }
 
-    /// Drops a message that is in flight or held. Returns false if there is no such message.
+    /// Drops a message that is traveling or held. Returns false if there is no such message.
     pub fn drop_message(&mut self, id: Sequence, observer: &mut dyn Observer) -> bool {
-        let Some(Envelope { from, to, message, .. }) = self.take_from_link(id) else {
+        let Some(envelope) = self.take_from_link(id) else {
             return false;
         };
-        observer.on_event(
-            self.now.time,
-            WorldEvent::Lost {
-                id,
-                from,
-                to,
-                message: &message,
-                why: LossReason::Dropped,
-            },
-        );
+        observer.on_event(self.now.time, envelope.loss_event(id, LossReason::Dropped));
         true
     }
 
-    /// Duplicates a message that is in flight or held. Returns false if there is no such message.
+    /// Duplicates a message that is traveling or held. Returns false if there is no such message.
     pub fn duplicate_message(&mut self, id: Sequence, observer: &mut dyn Observer) -> bool {
         let envelope = match self.queue.find(id) {
             Some((_, event)) => event.envelope(),
@@ -233,10 +209,12 @@ impl World {
     }
 
     /// Holds a message on its link until it is released, delivered or dropped by hand. On a FIFO link, later messages
-    /// wait behind it. Returns false if it is not in flight.
+    /// wait behind it. Returns false unless the message is traveling or blocked.
     pub fn hold_message(&mut self, id: Sequence) -> bool {
-        // A blocked message is already in `held`. Removing it from `blocked` keeps it there when its turn comes.
-        if self.blocked.remove(&id) {
+        // A message that is blocked behind another one is already in `held`. Once it no longer counts as blocked, it
+        // stays there instead of continuing when its turn comes.
+        let was_blocked = self.blocked.remove(&id);
+        if was_blocked {
             return true;
         }
         let Some(envelope) = self.take_traveling(id) else {
@@ -251,7 +229,7 @@ impl World {
         let Some(envelope) = self.take_held(id) else {
             return false;
         };
-        self.resumed += 1;
+        self.events_resumed += 1;
         self.put_on_link(
             id,
             Envelope {
@@ -272,22 +250,10 @@ impl World {
         let Some(envelope) = self.take_from_link(id) else {
             return false;
         };
-        let Envelope {
-            from, to, ref message, ..
-        } = envelope;
-        if self.is_up(to) {
+        if self.is_up(envelope.to) {
             self.deliver(id, envelope, observer);
         } else {
-            observer.on_event(
-                self.now.time,
-                WorldEvent::Lost {
-                    id,
-                    from,
-                    to,
-                    message,
-                    why: LossReason::Down,
-                },
-            );
+            observer.on_event(self.now.time, envelope.loss_event(id, LossReason::Down));
         }
         true
     }
@@ -299,7 +265,7 @@ impl World {
             .is_some_and(|(from, to)| self.messages_before(id, from, to) > 0)
     }
 
-    /// Removes a message that is in flight or held from its link.
+    /// Removes a message that is traveling or held from its link.
     fn take_from_link(&mut self, id: Sequence) -> Option<Envelope> {
         let envelope = self.take_held(id).or_else(|| self.take_traveling(id))?;
         self.leave_link(id, envelope.from, envelope.to);

@@ -14,6 +14,7 @@ mod disks;
 mod load;
 mod messages;
 mod network;
+mod node;
 mod observer;
 mod outside;
 mod queue;
@@ -22,24 +23,23 @@ mod run;
 mod tests;
 mod timing;
 
-use alloc::collections::VecDeque;
 use alloc::string::String;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use clock::Clock;
 pub(crate) use clock::NORMAL_CLOCK_SPEED;
 use kvs_process::data::{CustomPart, SortedSet};
 use kvs_process::disk::{Disk, WriteNumber};
 use kvs_process::message::{Message, Timer};
 use kvs_process::process::{Effect, Event, Mark, NodeId, SourceLine};
 use kvs_process::random::{Stream, StreamPurpose};
-use kvs_process::store::invariant::{ClusterView, Sequence, WorldEvent};
+use kvs_process::store::invariant::{ClusterView, LossReason, Sequence, WorldEvent};
 use kvs_process::store::{DiskOptions, Guard, LinkOptions, LoadOptions, Node};
-use kvs_process::time::{Instant, Span, Time};
+use kvs_process::time::{Instant, Time};
 use network::NetworkState;
+use node::{ActiveTimer, DiskWork, NodeSlot, ParkedMessage};
 pub use observer::Observer;
-use queue::{EventQueue, Ticket};
+use queue::EventQueue;
 use serde::{Deserialize, Serialize};
 pub(crate) use timing::Timing;
 use timing::TimingReplay;
@@ -89,12 +89,25 @@ pub struct Envelope {
     pub line: SourceLine,
 }
 
+impl Envelope {
+    /// Returns the event that tells observers that this message was lost.
+    fn loss_event(&self, id: Sequence, why: LossReason) -> WorldEvent<'_> {
+        WorldEvent::Lost {
+            id,
+            from: self.from,
+            to: self.to,
+            message: &self.message,
+            why,
+        }
+    }
+}
+
 /// The state of a message that was sent and has not arrived.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum MessageStatus {
     /// On the link. It arrives at this time.
     Traveling(Time),
-    /// Held on the link until the user releases it.
+    /// Stopped on the link: either until the user releases it, or behind an earlier message on a FIFO link.
     Held,
     /// Waiting until a write on its sender's disk is durable.
     Parked,
@@ -139,91 +152,25 @@ impl PendingEvent {
     }
 }
 
-/// A message that may not leave its sender until a write is durable.
-#[derive(Clone, Debug)]
-struct ParkedMessage {
-    id: Sequence,
-    /// The write that must be durable first.
-    needs: WriteNumber,
-    /// Whether the message waits for all earlier writes, even those that the node has not synced. See
-    /// [`SendWhen::WhenWritten`](kvs_process::process::SendWhen::WhenWritten).
-    needs_all_writes: bool,
-    envelope: Envelope,
-}
-
-/// What a node's disk is doing.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum DiskWork {
-    Idle,
-    /// Flushing writes that nothing waits for. A sync uses the ticket to cancel the write-back.
-    WritingBack(Ticket),
-    Syncing,
-}
-
-/// A node's process, and everything else that the world keeps for that node.
-#[derive(Clone)]
-struct NodeSlot {
-    process: Arc<Node>,
-    disk: Arc<Disk>,
-    is_up: bool,
-    is_paused: bool,
-    incarnation: u32,
-    clock: Clock,
-    /// The source of the process's random choices.
-    choices: Stream,
-    /// The timers that are set, each with its entry in the event queue.
-    timers: Vec<(Timer, Ticket)>,
-    parked: VecDeque<ParkedMessage>,
-    /// The timers that fire when a write is durable, oldest first.
-    after_sync: VecDeque<(WriteNumber, Timer)>,
-    disk_work: DiskWork,
-    /// Events that came due while the node was paused.
-    backlog: Vec<(Sequence, PendingEvent)>,
-    /// The message or timer that the node is working on, followed by those that wait for their turn.
-    work_queue: VecDeque<(Sequence, PendingEvent)>,
-    time_worked: Span,
-    /// How much longer than usual the node works on each message.
-    delay: Span,
-}
-
-impl NodeSlot {
-    fn new(node: u32, process: &Node, seed: u64, disk_options: &DiskOptions) -> Self {
-        Self {
-            process: Arc::new(process.clone()),
-            disk: Arc::new(disk_options.new_disk()),
-            is_up: true,
-            is_paused: false,
-            incarnation: 0,
-            clock: Clock::EXACT,
-            choices: Stream::new(seed, StreamPurpose::Node { node, incarnation: 0 }),
-            timers: Vec::new(),
-            parked: VecDeque::new(),
-            after_sync: VecDeque::new(),
-            disk_work: DiskWork::Idle,
-            backlog: Vec::new(),
-            work_queue: VecDeque::new(),
-            time_worked: Span::ZERO,
-            delay: Span::ZERO,
-        }
-    }
-}
-
 /// The complete state of a simulation: nodes, links, disks and a clock.
 #[derive(Clone)]
 pub struct World {
     now: Moment,
     seed: u64,
-    events: u64,
-    delivered: u64,
-    actions: u64,
+    events_executed: u64,
+    messages_delivered: u64,
+    actions_triggered: u64,
+    /// The safety rules that have taken effect on any node so far, each listed once.
     applied_rules: Arc<Vec<Mark>>,
-    resumed: usize,
+    /// How many events were queued again after a pause or a hold.
+    events_resumed: usize,
     queue: EventQueue<PendingEvent>,
     network: NetworkState,
     nodes: Vec<NodeSlot>,
     /// The initial state of each node's process, for its first boot and for restarts after a crash.
     initial_nodes: Arc<[Node]>,
     disk_options: DiskOptions,
+    /// Decides what a crash does to unsynced writes.
     disk_random: Stream,
     load: LoadOptions,
     /// Messages that are on a link, but have no arrival time.
@@ -232,6 +179,7 @@ pub struct World {
     blocked: SortedSet<Sequence>,
     /// The buffer for the effects of a step, which is reused to avoid allocations.
     effects: Vec<Effect>,
+    /// Catches the panics of nodes. See [`Self::guarded`].
     guard: Option<CustomPart<dyn Guard>>,
     first_panic: Option<(NodeId, String)>,
     /// Set while the world records its random draws, or repeats those of another run.
@@ -268,11 +216,11 @@ impl World {
         let mut world = Self {
             now: Moment::default(),
             seed,
-            events: 0,
-            delivered: 0,
-            actions: 0,
+            events_executed: 0,
+            messages_delivered: 0,
+            actions_triggered: 0,
             applied_rules: Arc::default(),
-            resumed: 0,
+            events_resumed: 0,
             queue: EventQueue::new(),
             network: NetworkState::new(links, Stream::new(seed, StreamPurpose::Network)),
             nodes,
@@ -317,17 +265,17 @@ impl World {
 
     /// Returns the number of events executed so far, such as arrivals of messages, timers and syncs.
     pub fn events(&self) -> u64 {
-        self.events
+        self.events_executed
     }
 
     /// Returns the number of delivered messages.
     pub fn delivered(&self) -> u64 {
-        self.delivered
+        self.messages_delivered
     }
 
     /// Returns the number of [actions](kvs_process::process::Process::actions) that were triggered.
     pub fn actions(&self) -> u64 {
-        self.actions
+        self.actions_triggered
     }
 
     /// Returns the marks of the [safety rules](kvs_process::process::Context::rule) that have applied on any node.
@@ -406,7 +354,7 @@ impl World {
         let mut timers: Vec<_> = self.nodes[node.index()]
             .timers
             .iter()
-            .filter_map(|(timer, ticket)| Some((timer.clone(), self.queue.due(*ticket)?)))
+            .filter_map(|ActiveTimer { timer, ticket }| Some((timer.clone(), self.queue.due(*ticket)?)))
             .collect();
         timers.sort_by_key(|(_, due)| *due);
         timers
@@ -431,7 +379,7 @@ impl World {
     /// Returns how many events were postponed and later queued again, because a paused node resumed or a held message
     /// was released.
     pub fn resumed(&self) -> usize {
-        self.resumed
+        self.events_resumed
     }
 }
 

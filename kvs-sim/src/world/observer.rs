@@ -11,8 +11,8 @@ pub trait Observer {
     /// Called for each event.
     fn on_event(&mut self, now: Time, event: WorldEvent<'_>);
 
-    /// Reports the line of source code behind the event that was just passed to [`Self::saw`]: the line that sent the
-    /// message, left the mark, or changed the node's data in response to the event. Not every event has a line.
+    /// Reports the line of source code behind the event that was just passed to [`Self::on_event`]: the line that sent
+    /// the message, left the mark, or changed the node's data in response to the event. Not every event has a line.
     fn on_source_line(&mut self, _line: SourceLine) {}
 }
 

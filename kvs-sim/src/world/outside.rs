@@ -1,4 +1,5 @@
-//! Interventions from outside a world: requests, partitions, crashes, pauses, disk damage and clock changes.
+//! The methods by which a [`World`] is changed from outside: requests, partitions, crashes, pauses, disk damage and
+//! clock changes.
 //!
 //! All of them take effect immediately, and don't advance the time. Interventions that affect a single message are in
 //! [`messages`](super::messages).
@@ -13,7 +14,7 @@ use kvs_process::random::{Stream, StreamPurpose};
 use kvs_process::store::invariant::{LossReason, WorldEvent};
 use kvs_process::store::{LinkOptions, Node};
 
-use super::{DiskWork, Envelope, Observer, PendingEvent, World};
+use super::{ActiveTimer, DiskWork, Observer, PendingEvent, World};
 
 impl World {
     /// Delivers a message from outside to a node, immediately. Returns false if the node is down.
@@ -95,25 +96,16 @@ impl World {
         Arc::make_mut(&mut slot.disk).crash(self.disk_options.crash_fate, &mut self.disk_random);
         let work_queue = mem::take(&mut slot.work_queue);
         let backlog = mem::take(&mut slot.backlog);
-        for (_, ticket) in mem::take(&mut slot.timers) {
+        for ActiveTimer { ticket, .. } in mem::take(&mut slot.timers) {
             self.queue.cancel(ticket);
         }
         observer.on_event(self.now.time, WorldEvent::Crashed { node });
 
         // Messages that have reached the node but were not handled yet are lost with its memory.
         for (id, event) in work_queue.into_iter().chain(backlog) {
-            if let PendingEvent::Arrival(Envelope { from, to, message, .. }) = event {
-                self.leave_link(id, from, to);
-                observer.on_event(
-                    self.now.time,
-                    WorldEvent::Lost {
-                        id,
-                        from,
-                        to,
-                        message: &message,
-                        why: LossReason::Down,
-                    },
-                );
+            if let PendingEvent::Arrival(envelope) = event {
+                self.leave_link(id, envelope.from, envelope.to);
+                observer.on_event(self.now.time, envelope.loss_event(id, LossReason::Down));
             }
         }
         true
@@ -177,17 +169,14 @@ impl World {
         }
 
         slot.is_paused = false;
-        self.resumed += slot.backlog.len();
+        self.events_resumed += slot.backlog.len();
         for (id, event) in mem::take(&mut slot.backlog) {
             if let PendingEvent::Timer { timer, .. } = &event {
-                // A message delivered by hand makes even a paused node take a step, which may have reset or canceled
-                // the timer.
-                let still_set = slot
-                    .timers
-                    .iter_mut()
-                    .find(|(set, ticket)| set == timer && ticket.sequence == id);
-                if let Some((_, ticket)) = still_set {
-                    *ticket = self.queue.push_with_sequence(id, self.now.time, event);
+                // Skip a timer that was reset or canceled after it came due. That can happen during a pause, because
+                // even a paused node handles a message that the user delivers by hand.
+                let still_set = slot.timers.iter_mut().find(|active| active.is_fired_by(id, timer));
+                if let Some(active) = still_set {
+                    active.ticket = self.queue.push_with_sequence(id, self.now.time, event);
                 }
             } else {
                 self.queue.push_with_sequence(id, self.now.time, event);
@@ -209,7 +198,7 @@ impl World {
         let old_clock = slot.clock;
         slot.clock.set_speed(speed, now);
 
-        for (timer, ticket) in &mut slot.timers {
+        for ActiveTimer { timer, ticket } in &mut slot.timers {
             // A timer that came due while the node was paused is in its backlog, not in the queue.
             let Some(due) = self.queue.due(*ticket) else { continue };
             let remaining = old_clock.to_local_span(due.since(now));
@@ -234,15 +223,15 @@ impl World {
             .timers
             .iter()
             .enumerate()
-            .filter(|(_, (timer, _))| is_named(timer))
-            .min_by_key(|(_, (_, ticket))| self.queue.due(*ticket));
+            .filter(|(_, active)| is_named(&active.timer))
+            .min_by_key(|(_, active)| self.queue.due(active.ticket));
 
         let timer = if let Some((index, _)) = earliest {
-            let (timer, ticket) = slot.timers.swap_remove(index);
+            let ActiveTimer { timer, ticket } = slot.timers.swap_remove(index);
             self.queue.cancel(ticket);
             timer
         } else if let Some(action) = slot.process.actions().into_iter().find(is_named) {
-            self.actions += 1;
+            self.actions_triggered += 1;
             action
         } else {
             return false;

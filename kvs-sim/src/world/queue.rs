@@ -36,7 +36,8 @@ struct HeapKey {
 
 #[derive(Clone, Debug)]
 pub(super) struct EventQueue<T> {
-    /// The key of a canceled event stays here until it reaches the top. By then its slot is empty or reused.
+    /// Canceling an event only empties its slot. Its key stays in the heap until it reaches the top, where
+    /// `skip_canceled` discards it.
     heap: BinaryHeap<Reverse<HeapKey>>,
     slots: Vec<Option<QueueEntry<T>>>,
     free_slots: Vec<u32>,

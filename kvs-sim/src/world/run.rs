@@ -1,4 +1,4 @@
-//! The event loop, which takes events from the queue and lets nodes handle them.
+//! The event loop of a [`World`], which takes events from the queue and lets nodes handle them.
 //!
 //! A node handles one event in a *step*. It can't send messages or set timers itself, so it requests them as
 //! [`Effect`]s, which the world carries out in order once the step has ended.
@@ -13,7 +13,8 @@ use kvs_process::store::invariant::{Sequence, WorldEvent};
 use kvs_process::time::{Span, Time};
 
 use super::queue::QueueEntry;
-use super::{Envelope, Moment, NodeSlot, Observer, PendingEvent, World};
+use super::timing::DrawSite;
+use super::{ActiveTimer, Envelope, Moment, NodeSlot, Observer, PendingEvent, World};
 
 /// How a node's step has ended.
 #[derive(PartialEq, Eq)]
@@ -29,7 +30,7 @@ impl World {
             return false;
         };
         self.now = self.now.after_event(at);
-        self.events += 1;
+        self.events_executed += 1;
         self.handle_event(sequence, event, observer);
         true
     }
@@ -68,9 +69,10 @@ impl World {
 
         match event {
             PendingEvent::Arrival(envelope) => self.arrive(id, envelope, observer),
+            // A busy node handles a timer only after the messages that are already waiting.
             PendingEvent::Timer { .. } if !slot.work_queue.is_empty() => self.enqueue_work(node, id, event),
             PendingEvent::Timer { timer, .. } => {
-                slot.timers.retain(|(set, _)| *set != timer);
+                slot.timers.retain(|active| active.timer != timer);
                 self.handle_timer(node, timer, observer);
             }
             PendingEvent::Synced { incarnation, write, .. } => {
@@ -115,7 +117,7 @@ impl World {
     fn call_process(&mut self, node: NodeId, event: Event) -> StepExit {
         let slot = &mut self.nodes[node.index()];
         if let Some(timing) = &mut self.timing {
-            timing.before_draws(self.now.time, (node, node), &mut slot.choices);
+            timing.before_draws(self.now.time, DrawSite::node(node), &mut slot.choices);
         }
         let process = Arc::make_mut(&mut slot.process);
         let host = Host {
@@ -194,6 +196,7 @@ impl World {
                         Arc::make_mut(&mut self.applied_rules).push(rule);
                     }
                 }
+                // `Changed` was reported above, and `step_node` handles `Halt`.
                 Effect::Changed(_) | Effect::Halt(_) => {}
             }
         }
@@ -214,19 +217,19 @@ impl World {
                 timer: timer.clone(),
             },
         );
-        match timers.iter_mut().find(|(set, _)| *set == timer) {
-            Some((_, old)) => {
-                let old = mem::replace(old, ticket);
+        match timers.iter_mut().find(|active| active.timer == timer) {
+            Some(active) => {
+                let old = mem::replace(&mut active.ticket, ticket);
                 self.queue.cancel(old);
             }
-            None => timers.push((timer, ticket)),
+            None => timers.push(ActiveTimer { timer, ticket }),
         }
     }
 
     fn cancel_timer(&mut self, node: NodeId, timer: &Timer) {
         let timers = &mut self.nodes[node.index()].timers;
-        if let Some(index) = timers.iter().position(|(set, _)| set == timer) {
-            let (_, ticket) = timers.swap_remove(index);
+        if let Some(index) = timers.iter().position(|active| active.timer == *timer) {
+            let ActiveTimer { ticket, .. } = timers.swap_remove(index);
             self.queue.cancel(ticket);
         }
     }

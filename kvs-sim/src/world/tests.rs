@@ -4,6 +4,7 @@ use kvs_process::message::Fill;
 use kvs_process::model::Request;
 use kvs_process::process::{Context, Process, Server, SyncContext};
 use kvs_process::time::Instant;
+use kvs_process::time::Span;
 
 use super::*;
 

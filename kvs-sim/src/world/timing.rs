@@ -16,8 +16,23 @@ use super::World;
 /// Limits a [`Timing`] to about 12 MB. Draws beyond this limit are neither recorded nor repeated.
 const SNAPSHOTS_MAX: usize = 250_000;
 
-/// Where random numbers are drawn: `(from, to)` for a link, or `(node, node)` for a node's own choices.
-type DrawSite = (NodeId, NodeId);
+/// A link or a node that draws random numbers.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct DrawSite {
+    from: NodeId,
+    to: NodeId,
+}
+
+impl DrawSite {
+    pub(super) fn link(from: NodeId, to: NodeId) -> Self {
+        Self { from, to }
+    }
+
+    /// Returns the site of a node's own choices, which is the same as that of its link to itself.
+    pub(super) fn node(node: NodeId) -> Self {
+        Self::link(node, node)
+    }
+}
 
 /// The state of a random stream just before a site's first draw at some instant.
 #[derive(Clone, Debug)]
@@ -53,7 +68,8 @@ pub(super) struct TimingReplay {
 }
 
 impl TimingReplay {
-    /// Resets `stream` to the state that it had at this instant and site in the followed run, if that is known.
+    /// Resets `stream` to the state that it had at this instant and site in the followed run, if that is known. Then
+    /// records its state for the timing of the current run.
     pub(super) fn before_draws(&mut self, now: Time, site: DrawSite, stream: &mut Stream) {
         // A site resets the stream only once per instant. Otherwise it would draw the same numbers again.
         if self.recorded.snapshots.len() >= SNAPSHOTS_MAX || self.recorded.get(now, site).is_some() {

@@ -41,10 +41,9 @@ impl OriginalRun {
             ..RequestRoutes::default()
         };
         let mut steps = Vec::new();
-        let mut ended = Vec::new();
         // Stop right at the anomaly, even if more events or inputs follow at the same instant.
         while !has_happened(&run, anomaly) && run.runner.has_step_by(anomaly.at) {
-            if let Some(step) = run.transcribe(&mut ended, &mut routes) {
+            if let Some(step) = run.transcribe(&mut routes) {
                 steps.push(step);
             }
         }

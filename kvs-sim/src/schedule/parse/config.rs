@@ -1,5 +1,5 @@
-//! Parses the lines that configure the cluster: `zoo` chooses the store and its options, `fix` changes options for the
-//! second part of a scene, and `names` renames nodes.
+//! The methods of [`Cursor`] that parse the lines that configure the cluster: `zoo` chooses the store and its options,
+//! `fix` changes options for the second part of a scene, and `names` renames nodes.
 
 use alloc::borrow::ToOwned;
 use alloc::string::String;
@@ -19,7 +19,7 @@ const OPTION_WORD_LEN_MAX: usize = 40;
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum UnknownNodes {
     Reject,
-    /// For running a schedule on a different store than it was written for.
+    /// Unknown nodes are not an error, because the schedule runs on a different store than it was written for.
     Accept,
 }
 
@@ -55,7 +55,7 @@ impl Cursor<'_> {
         let mut config = self.config().clone();
         self.apply_options(&mut config)?;
 
-        // A fix must change at least one option.
+        // A `fix` line that changes no option would only start the same store again.
         if config == *self.config() {
             return self.expected("an option, such as replicas=5");
         }

@@ -1,4 +1,4 @@
-//! Parses the header lines that give the reader controls: buttons, settings and sliders.
+//! The methods of [`Cursor`] that parse the header lines that give the reader controls: buttons, settings and sliders.
 //!
 //! A `button` executes fixed statements, a `setting` changes an option of the store, and a `dial` line defines a slider
 //! that inserts its number into a statement. Every value that a control offers is parsed here, so that the author
@@ -185,7 +185,7 @@ impl Cursor<'_> {
     }
 }
 
-/// Splits a button's tokens into one group per statement. The tokenizer doesn't treat `;` as a sign, so each semicolon
+/// Splits a button's tokens into one group per statement. The tokenizer doesn't split words at `;`, so each semicolon
 /// arrives as the end of a word.
 fn split_at_semicolons(tokens: &[LocatedToken]) -> Vec<Vec<LocatedToken>> {
     let mut groups = Vec::new();

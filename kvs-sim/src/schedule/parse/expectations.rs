@@ -1,4 +1,4 @@
-//! Parses expectations, which are the assertions of a schedule.
+//! The methods of [`Cursor`] that parse expectations, which are the assertions of a schedule.
 //!
 //! They come in two forms. A line such as `expect R1 down` checks the state of the run, and a suffix such as the one in
 //! `get x expect none` checks the outcome of an operation. The `goal` of a task has the same grammar as the first form.

@@ -1,7 +1,7 @@
 //! Parses the statements that inject faults into servers, disks, clocks and the network.
 //!
-//! Each rule starts after the keyword of its statement. Faults that take only a server or a set of links, such as
-//! `crash` and `cut`, need no rule of their own.
+//! Each statement is parsed by a method of [`Cursor`], which starts after the keyword. Faults that take only a server
+//! or a set of links, such as `crash` and `cut`, need no method of their own.
 
 use alloc::string::ToString;
 use alloc::vec::Vec;
@@ -60,20 +60,8 @@ impl Cursor<'_> {
             self.server()?
         };
 
-        let input = self.parse_word(
-            "an offset, such as +500ms or -2s, or a speed from 1% to 10000%",
-            |word| {
-                if let Some(percent) = word.strip_suffix('%') {
-                    let percent = percent.parse().ok().filter(|percent| CLOCK_SPEEDS.contains(percent))?;
-                    Some(Input::ClockSpeed { node, percent })
-                } else {
-                    Some(Input::Clock {
-                        node,
-                        offset_us: parse_offset_us(word)?,
-                    })
-                }
-            },
-        )?;
+        let expected = "an offset, such as +500ms or -2s, or a speed from 1% to 10000%";
+        let input = self.parse_word(expected, |word| parse_clock_change(node, word))?;
         Ok(Statement::Act(input))
     }
 
@@ -139,6 +127,15 @@ impl Cursor<'_> {
             _ => None,
         })
     }
+}
+
+fn parse_clock_change(node: NodeId, word: &str) -> Option<Input> {
+    if let Some(percent) = word.strip_suffix('%') {
+        let percent = percent.parse().ok().filter(|percent| CLOCK_SPEEDS.contains(percent))?;
+        return Some(Input::ClockSpeed { node, percent });
+    }
+    let offset_us = parse_offset_us(word)?;
+    Some(Input::Clock { node, offset_us })
 }
 
 /// Parses a duration with an optional sign, such as `-500ms`, into microseconds.

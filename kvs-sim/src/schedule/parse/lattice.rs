@@ -1,7 +1,7 @@
 //! Parses the header lines of a [`LatticeScene`], in which the reader writes and tests a value that replicas merge.
 //!
-//! The `lattice` line creates the scene, and the `replica`, `check` and `break` lines below it add to it. Each rule
-//! starts after the keyword of its line.
+//! The `lattice` line creates the scene, and the `replica`, `check` and `break` lines below it add to it. Each line is
+//! parsed by a method of [`Cursor`], which starts after the keyword.
 
 use alloc::vec::Vec;
 
@@ -17,16 +17,16 @@ impl Cursor<'_> {
         self.require_hole(header)?;
 
         self.expect_word("search")?;
-        let searched = self.update_count()?;
+        let search_depth = self.update_count()?;
         self.expect_word("draw")?;
-        let drawn = self.update_count()?;
+        let figure_depth = self.update_count()?;
         let shows_contents = self.take_word("contents");
         self.expect_sign(":")?;
         let text = self.prose("an instruction")?;
 
         header.lattice = Some(LatticeScene {
-            search_depth: searched,
-            figure_depth: drawn,
+            search_depth,
+            figure_depth,
             shows_contents,
             text,
             replicas: Vec::new(),

@@ -1,8 +1,8 @@
 //! Parses the header lines that show a store's code and turn it into an exercise.
 //!
 //! The lines build on each other, so their order matters. `listing` names the functions to show, and `hole` marks the
-//! lines in them that the reader must write. `fold`, `suggestion`, `attack` and `servers` then add to the hole, and
-//! `also` adds to the last suggestion. Each rule starts after the keyword of its line.
+//! lines in them that the reader must write. `fold`, `suggestion`, `attack` and `servers` then add to the [`Hole`], and
+//! `also` adds to the last suggestion. Each line is parsed by a method of [`Cursor`], which starts after the keyword.
 
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;

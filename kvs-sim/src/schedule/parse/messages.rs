@@ -1,4 +1,4 @@
-//! Parses the statements about messages, and the names of message kinds and timers.
+//! The methods of [`Cursor`] that parse the statements about messages, and the names of message kinds and timers.
 //!
 //! A statement such as `drop Rumor from R1 to R2 #2` consists of a [`Fate`], which says what happens to the message, a
 //! [`Pattern`], which selects messages by kind, sender and receiver, and an optional number that picks one match.
@@ -17,7 +17,8 @@ use crate::schedule::tokens::{Token, parse_fate};
 use crate::schedule::vocabulary::{list_message_kinds, timer_names};
 use crate::{Fate, Pattern};
 
-/// Words with a fixed meaning in message statements. They are never taken for an unlisted message kind.
+/// Words with a fixed meaning in message statements. If a protocol doesn't list its kinds of messages, the parser
+/// accepts unknown words as kinds, but never these.
 const RESERVED_WORDS: [&str; 4] = ["all", "from", "next", "to"];
 
 impl Cursor<'_> {
@@ -29,7 +30,8 @@ impl Cursor<'_> {
         };
         self.advance();
 
-        // `drop next` is a different statement, and a word before a colon is the name of a client.
+        // Leave two cases to other rules: `drop next`, which is a statement of its own, and a word before a colon,
+        // which is the name of a client and not a keyword.
         if self.peek_word() == Some("next") || self.peek() == Some(&Token::Sign(":")) {
             self.step_back();
             return Ok(None);

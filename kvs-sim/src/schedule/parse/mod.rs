@@ -3,6 +3,9 @@
 //! [`ScheduleParser`] reads a schedule line by line, and keeps the state that spans lines. The grammar within a line is
 //! parsed by recursive descent: each rule is a method of [`Cursor`], and the submodules group the rules by topic.
 //! Finally, [`validate`] checks the constraints that need the whole schedule.
+//!
+//! A schedule begins with a *header*, which chooses the store (the `zoo` line) and describes the scene. Statements
+//! follow. A `fix` or `instead` line splits them into two *parts*: see [`Schedule::second_part`].
 
 mod config;
 mod controls;

@@ -1,4 +1,5 @@
-//! Parses the lines that address the reader of a scene: captions, questions, tasks and highlights.
+//! The methods of [`Cursor`] that parse the lines that address the reader of a scene: captions, questions, tasks and
+//! highlights.
 //!
 //! A question or a task spans several lines. Its first line creates the statement, and each [`ContinuationLine`] below
 //! adds an answer, a goal or the success message.

@@ -1,4 +1,4 @@
-//! Parses references to nodes, and to the links between them.
+//! The methods of [`Cursor`] that parse references to nodes, and to the links between them.
 //!
 //! Names are resolved to IDs right away, so that a misspelled name is reported before the run, along with the names
 //! that would be valid in its place.

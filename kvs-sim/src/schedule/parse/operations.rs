@@ -1,4 +1,5 @@
-//! Parses what clients do: single operations such as `put k=x -> R1 expect ok`, transactions, and subscriptions.
+//! The methods of [`Cursor`] that parse what clients do: single operations such as `put k=x -> R1 expect ok`,
+//! transactions, and subscriptions.
 //!
 //! An operation consists of a verb, its arguments, an optional server to send it to, and an optional expected outcome.
 

@@ -1,4 +1,4 @@
-//! The entry point for parsing a line after the header. It picks a grammar rule by the line's keyword.
+//! [`Cursor::statements`] parses a line after a schedule's header. It picks a grammar rule by the line's keyword.
 //!
 //! Most lines become a single [`Statement`]. A few are shorthands that the parser expands: for example, `reboot R1`
 //! becomes a crash and a restart.

@@ -1,4 +1,4 @@
-//! Parses the statements that make clients generate requests.
+//! The methods of [`Cursor`] that parse the statements that make clients generate requests.
 //!
 //! With `traffic`, each client waits for a reply before it sends its next random request. With `open-traffic`, requests
 //! are sent at a given rate, whether or not they are answered. `fill` writes a range of keys once.

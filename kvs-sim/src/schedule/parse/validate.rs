@@ -2,6 +2,8 @@
 //!
 //! They all concern scenes, the interactive schedules of the book: questions need answers, tasks need goals, and a
 //! puzzle, in which time stands still, may contain only statements that the reader could play as moves.
+//!
+//! A `fix` or `instead` line splits a schedule into two [parts](Schedule::parts), each of which may have one task.
 
 use crate::schedule::{Control, Line, ParseError, ParseProblem, QuizAnswer, SceneHeader, Schedule, Statement};
 use crate::{Fate, Input};
@@ -68,7 +70,7 @@ fn offers_value(header: &SceneHeader, option: &str, value: &str) -> bool {
     })
 }
 
-/// Checks that a puzzle has only one part, which consists of moves, captions and expectations.
+/// Checks that a puzzle consists only of moves, captions and expectations, and has no `fix` or `instead` line.
 fn check_puzzle(schedule: &Schedule) -> Result<(), ParseError> {
     if let Some(line) = schedule
         .lines

@@ -20,7 +20,7 @@ pub(super) fn are_clients_idle(world: &World) -> bool {
 
 /// Whether the running replicas of each shard have the same data, and no view change or handoff is in progress.
 pub(super) fn has_converged(world: &World, config: &ClusterConfig) -> bool {
-    let waits_for_all = config.replication().waits_for_all();
+    let is_primary_backup = config.replication().waits_for_all();
 
     // Each server is compared with the first server of its shard. A store without shards uses the key `None`.
     let mut storage_by_shard: SortedMap<Option<&ShardName>, StorageRef<'_>> = SortedMap::new();
@@ -42,6 +42,7 @@ pub(super) fn has_converged(world: &World, config: &ClusterConfig) -> bool {
             return false;
         }
 
+        // In a sharded store, all servers must have the same version of the shard map, and be done handing off keys.
         let mut shard = None;
         if let Some(sharding) = status.shards {
             let view = sharding.map.view();
@@ -57,9 +58,10 @@ pub(super) fn has_converged(world: &World, config: &ClusterConfig) -> bool {
             }
         }
 
-        // With primary-backup replication, a view change is complete only when all servers are in the new view and the
-        // primary has transferred its state to the backups.
-        if waits_for_all {
+        // With primary-backup replication, a change of primary or backups is complete only when all servers of the
+        // shard report the same term, and the primary has transferred its state to the backups. Until then, the primary
+        // has its role but doesn't lead yet.
+        if is_primary_backup {
             let is_transferring_state = status.role.is_some_and(ServerRole::is_leading) && !status.leads;
             let shard_term = *term_by_shard.entry(shard).or_insert(status.term);
             if is_transferring_state || status.term != shard_term {

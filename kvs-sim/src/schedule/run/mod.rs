@@ -2,7 +2,7 @@
 //!
 //! The [`Interpreter`] turns each statement into inputs for a [`Runner`], lets simulated time pass, or checks an
 //! expectation. It stops at the first line that fails. Statements about messages and links are executed in [`network`],
-//! captions and questions in [`narration`], and expectations are checked in [`assertions`].
+//! captions and questions in [`narration`], and expectations are checked in [`assertions`]. [`time`] advances the run.
 
 mod assertions;
 mod convergence;
@@ -10,6 +10,7 @@ mod narration;
 mod network;
 mod operation;
 mod outcome;
+mod time;
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -19,45 +20,19 @@ use kvs_process::message::Call;
 use kvs_process::process::NodeId;
 use kvs_process::routing::view::ShardView;
 use kvs_process::store::{ClusterConfig, Names};
-use kvs_process::time::{Span, Time};
+use kvs_process::time::Time;
 
 pub use self::assertions::{Observations, RunState};
-use self::convergence::{are_clients_idle, has_converged};
 use self::narration::OpenQuestion;
 pub(super) use self::narration::QUESTION_DURATION;
 pub(super) use self::network::selectable_messages;
 use self::operation::{actual_outcome, check_outcome};
 pub use self::outcome::{ExpectedVerdict, LineError, LineProblem, MetExpectation, Narration, ScheduleOutcome};
+pub use self::time::RunLimits;
 use super::{ExpectedOutcome, Line, Schedule, Statement};
 use crate::edit::with_options;
 use crate::world::{Moment, Observer, World};
 use crate::{Input, ManualNetwork, Recording, Refusal, Runner};
-
-/// How much simulated time `settle` gives the cluster to come to rest.
-const SETTLE_TIMEOUT: Span = Span::from_secs(120);
-
-/// Limits on the length of a run, so that a mistaken or malicious schedule can't freeze the program. A line that
-/// exceeds them fails.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct RunLimits {
-    /// The latest simulated time.
-    pub time: Time,
-    /// The maximum number of events.
-    pub events: u64,
-}
-
-impl RunLimits {
-    /// The limits for tests and the command line: a few seconds of computation, and any amount of simulated time.
-    pub const TOOL: Self = Self {
-        time: Time::MAX,
-        events: 10_000_000,
-    };
-    /// The limits in a browser: less than a second of computation, and one hour of simulated time.
-    pub const BROWSER: Self = Self {
-        time: Time::from_us(3_600 * 1_000_000),
-        events: 300_000,
-    };
-}
 
 /// Turns the lines of a schedule into inputs, and checks their expectations.
 pub struct Interpreter<'a> {
@@ -67,12 +42,13 @@ pub struct Interpreter<'a> {
     observations: Observations,
     /// The index of the next line to execute.
     next_index: usize,
-    /// A copy of the configuration whose `links` are the options that were last set for all links at once.
+    /// Holds, in `links`, the options that were last set for all links at once. This is a whole configuration so that
+    /// those options can be set by name and validated.
     link_defaults: ClusterConfig,
     verdicts: Vec<ExpectedVerdict>,
     narration: Vec<(Time, Narration)>,
     open_question: Option<OpenQuestion>,
-    /// Whether a task has been reached, so that the remaining lines are its solution.
+    /// Whether the run has passed a `task` line. The lines after it are the author's solution to that task.
     is_in_solution: bool,
     failure: Option<LineError>,
     limits: RunLimits,
@@ -142,6 +118,7 @@ impl<'a> Interpreter<'a> {
         if line.statement.has_expectation() {
             self.reveal_answer(&line.statement);
         }
+        // Even a line that succeeds can reveal that an earlier question was never answered.
         self.failure.is_none()
     }
 
@@ -152,7 +129,7 @@ impl<'a> Interpreter<'a> {
 
     /// Ends the run and returns its outcome.
     pub fn finish(mut self) -> ScheduleOutcome {
-        self.fail_if_question_is_open();
+        self.record_unanswered_question();
         let end = self.runner.now();
         let (recording, history) = self.runner.finish();
         ScheduleOutcome {
@@ -173,16 +150,10 @@ impl<'a> Interpreter<'a> {
         match line.statement.clone() {
             Statement::Act(Input::Fire { node, timer }) => self.fire(node, timer, observer),
             Statement::Act(input) => self.act(input, observer),
-            Statement::Call {
-                client,
-                call,
-                expect: None,
-            } => self.act(Input::Call { client, call }, observer),
-            Statement::Call {
-                client,
-                call,
-                expect: Some(expected),
-            } => self.call_and_check(client, call, &expected, observer),
+            Statement::Call { client, call, expect } => match expect {
+                Some(expected) => self.call_and_check(client, call, &expected, observer),
+                None => self.act(Input::Call { client, call }, observer),
+            },
             Statement::View { epoch, shards, to } => {
                 let newest = self.runner.sim().view_to_follow()?;
                 let view = ShardView {
@@ -289,6 +260,7 @@ impl<'a> Interpreter<'a> {
             .map_or(0, ClientNode::waiting_count);
         let history_len = self.runner.history().operations().len();
         self.act(Input::Call { client, call }, observer)?;
+        // With `expect pending`, there is no outcome to wait for.
         if *expected == ExpectedOutcome::Pending {
             return Ok(());
         }
@@ -337,84 +309,5 @@ impl<'a> Interpreter<'a> {
         self.observations = Observations::default();
         self.runner = Runner::new(recording, &mut self.observations);
         self.run_to(now.into(), &mut ())
-    }
-
-    /// Runs until all replicas agree and no operation is pending.
-    fn settle(&mut self, observer: &mut dyn Observer) -> Result<(), LineProblem> {
-        let settled = self.step_until(SETTLE_TIMEOUT, observer, |interpreter| {
-            let world = interpreter.world();
-            let is_settled = are_clients_idle(world) && has_converged(world, interpreter.runner.config());
-            is_settled.then_some(())
-        })?;
-
-        if settled.is_some() {
-            Ok(())
-        } else if has_converged(self.world(), self.runner.config()) {
-            Err(LineProblem::NeverIdle(SETTLE_TIMEOUT))
-        } else {
-            Err(LineProblem::DoesNotSettle(SETTLE_TIMEOUT))
-        }
-    }
-
-    fn run_for(&mut self, span: Span, observer: &mut dyn Observer) -> Result<(), LineProblem> {
-        let end = self.world().now() + span;
-        self.run_to(end.into(), observer)
-    }
-
-    fn run_to(&mut self, until: Moment, observer: &mut dyn Observer) -> Result<(), LineProblem> {
-        if until < self.world().moment() {
-            return Err(LineProblem::Past(self.world().now()));
-        }
-        if until.time > self.limits.time {
-            return Err(LineProblem::TooLong {
-                until: until.time,
-                max: self.limits.time,
-            });
-        }
-
-        // Execute the events one by one to enforce the limit on their number, and then move the clock to the end.
-        while self.runner.has_step_by(until) {
-            self.step(observer)?;
-        }
-        self.runner.advance_to(until, &mut (observer, &mut self.observations));
-        Ok(())
-    }
-
-    /// Executes events until `find` returns a value. Returns `None` if `timeout` passes first, or no events are left.
-    fn step_until<T>(
-        &mut self,
-        timeout: Span,
-        observer: &mut dyn Observer,
-        find: impl Fn(&Self) -> Option<T>,
-    ) -> Result<Option<T>, LineProblem> {
-        let deadline = self.world().now() + timeout;
-        loop {
-            if let Some(found) = find(self) {
-                return Ok(Some(found));
-            }
-            if self.world().now() > deadline {
-                return Ok(None);
-            }
-            match self.step(observer) {
-                Err(LineProblem::NoMoreEvents) => return Ok(None),
-                result => result?,
-            }
-        }
-    }
-
-    /// Executes the next event. Fails if there is none, or if the run has reached its limit on events.
-    fn step(&mut self, observer: &mut dyn Observer) -> Result<(), LineProblem> {
-        if self.world().events() >= self.limits.events {
-            return Err(LineProblem::TooManyEvents {
-                by: self.world().now(),
-                max: self.limits.events,
-            });
-        }
-        let has_happened = self.runner.step(&mut (observer, &mut self.observations));
-        if has_happened {
-            Ok(())
-        } else {
-            Err(LineProblem::NoMoreEvents)
-        }
     }
 }

@@ -1,4 +1,4 @@
-//! Executes the statements that address the reader: captions and questions.
+//! The methods of [`Interpreter`] that execute the statements that address the reader: captions and questions.
 //!
 //! A question asks the reader to predict what happens next, and the first expectation after it reveals the answer.
 //! Until then, the question is *open*. The run fails if it reaches another text, or its end, with an open question.
@@ -25,7 +25,7 @@ pub(super) struct OpenQuestion {
 
 impl Interpreter<'_> {
     pub(super) fn show_caption(&mut self, text: String, observer: &mut dyn Observer) -> Result<(), LineProblem> {
-        self.fail_if_question_is_open();
+        self.record_unanswered_question();
         self.advance_past_answer(observer)?;
         self.narration.push((self.world().now(), Narration::Caption(text)));
         Ok(())
@@ -38,7 +38,7 @@ impl Interpreter<'_> {
         line_number: u32,
         observer: &mut dyn Observer,
     ) -> Result<(), LineProblem> {
-        self.fail_if_question_is_open();
+        self.record_unanswered_question();
 
         // A question after a task appears once the task is done, so no expectation has to reveal its answer.
         if !self.is_in_solution {
@@ -71,8 +71,11 @@ impl Interpreter<'_> {
         }
     }
 
-    /// Records a failure at the line of the open question, unless the run has already failed.
-    pub(super) fn fail_if_question_is_open(&mut self) {
+    /// Fails the run if a question is still open, unless the run has already failed.
+    ///
+    /// The error belongs to the question's line and not to the current one, so it is stored instead of returned. The
+    /// interpreter stops once the current line is done.
+    pub(super) fn record_unanswered_question(&mut self) {
         if let Some(question) = self.open_question.take() {
             self.failure.get_or_insert(LineError {
                 line: question.line_number,
@@ -81,14 +84,11 @@ impl Interpreter<'_> {
         }
     }
 
-    /// Lets [`QUESTION_DURATION`] pass if an answer was revealed at the current instant.
+    /// Lets [`QUESTION_DURATION`] pass if an answer was revealed at the current instant, so that the picture of the
+    /// answer doesn't already show what the next line does.
     pub(super) fn advance_past_answer(&mut self, observer: &mut dyn Observer) -> Result<(), LineProblem> {
-        if let Some((
-            _,
-            Narration::Question {
-                shown: Some(answer), ..
-            },
-        )) = self.narration.last()
+        if let Some((_, Narration::Question { shown, .. })) = self.narration.last()
+            && let Some(answer) = shown
             && answer.at == self.world().now()
         {
             self.run_for(QUESTION_DURATION, observer)?;

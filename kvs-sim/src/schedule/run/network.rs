@@ -1,4 +1,4 @@
-//! Executes the statements about messages and links.
+//! The methods of [`Interpreter`] that execute the statements about messages and links.
 //!
 //! These statements are relative to the state of the run: `drop Rumor` means the oldest rumor in flight, and
 //! `links loss=10%` keeps all other options as they are. This module resolves them into inputs that carry a message ID
@@ -50,7 +50,7 @@ impl Interpreter<'_> {
                 fate,
             }
         } else {
-            self.message_input(fate, pattern, index.unwrap_or(0), observer)?
+            self.resolve_or_await_message(fate, pattern, index.unwrap_or(0), observer)?
         };
         self.act(input, observer)
     }
@@ -62,8 +62,8 @@ impl Interpreter<'_> {
         Ok(())
     }
 
-    /// Finds the message that a statement selects in a puzzle. The default is the newest match, because old messages
-    /// that the reader never delivers stay in flight.
+    /// Finds the message that a statement selects in a puzzle. Without an index, that is the newest match rather than
+    /// the oldest, because old messages that the reader never delivers stay in flight forever.
     fn find_in_puzzle(&self, pattern: &Pattern, index: Option<usize>) -> Result<Sequence, LineProblem> {
         let mut matches = selectable_messages(pattern, self.world());
         let id = match index {
@@ -77,7 +77,7 @@ impl Interpreter<'_> {
 
     /// Returns the input that applies `fate` to the matching message at `index`. If nothing matches yet, `drop` applies
     /// to the next match, and `deliver` runs the simulation until the message is sent.
-    fn message_input(
+    fn resolve_or_await_message(
         &mut self,
         fate: Fate,
         pattern: Pattern,
@@ -101,6 +101,13 @@ impl Interpreter<'_> {
             }
         }
 
+        self.check_kind_exists(&pattern)?;
+        Err(LineProblem::NoSuchMessage { in_flight })
+    }
+
+    /// Fails if the pattern names a kind of message that the store never sends. If the protocol doesn't list its kinds,
+    /// any kind passes.
+    fn check_kind_exists(&self, pattern: &Pattern) -> Result<(), LineProblem> {
         let config = self.runner.config();
         if let Some(kind) = pattern.kind.as_deref()
             && !config.protocol.vocabulary().messages.is_empty()
@@ -111,7 +118,7 @@ impl Interpreter<'_> {
                 known: list_message_kinds(config),
             });
         }
-        Err(LineProblem::NoSuchMessage { in_flight })
+        Ok(())
     }
 
     fn list_messages_in_flight(&self) -> String {

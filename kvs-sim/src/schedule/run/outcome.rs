@@ -79,10 +79,10 @@ pub enum LineProblem {
     /// The simulation refused the input.
     #[error(transparent)]
     Refused(#[from] Refusal),
-    /// The options contradict each other.
+    /// The line sets an option to a value that is invalid, or that conflicts with other options.
     #[error(transparent)]
     Option(#[from] OptionError),
-    /// An expectation does not hold.
+    /// The line's expectation was not met.
     #[error("expected {expected}, found {found}")]
     Expected {
         /// The expected result.
@@ -120,13 +120,14 @@ pub enum LineProblem {
         /// A list of the timers that are set at the node.
         set: String,
     },
-    /// A question is not followed by an expectation that reveals its answer.
+    /// The run reached the next caption, question or task, or its end, before any `expect` had revealed the answer to
+    /// this line's question.
     #[error("this question needs an `expect` before the next `say`, `ask` or `task`, to show the answer")]
     UnansweredQuestion,
     /// `at` names a time in the past. The field is the current time.
     #[error("it is already {0}: choose a later time")]
     Past(Time),
-    /// The simulation has no more events.
+    /// The line asks for another event, but the simulation has none left.
     #[error("no more events will happen")]
     NoMoreEvents,
     /// `settle` has timed out because the replicas still differ.

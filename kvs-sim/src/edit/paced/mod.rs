@@ -1,0 +1,108 @@
+//! A script of requests and faults that still makes sense when elections turn out differently.
+//!
+//! After any change to a run, a different server may win an election, at a different time. A crash that was aimed at
+//! the leader would then hit a follower. So a paced script includes the elections as steps, and times each step
+//! relative to the previous one. Playback waits for each election, and substitutes the new winner for the original
+//! winner in all later steps. Likewise, a fault that came right after a message was sent waits for that message.
+//!
+//! `transcribe` turns a run into such steps, and `playback` turns them into a new run. Both use `observe` to notice
+//! elections and messages.
+
+mod observe;
+mod playback;
+mod transcribe;
+
+use alloc::vec::Vec;
+
+use kvs_process::process::NodeId;
+use kvs_process::store::ClusterConfig;
+use kvs_process::time::{Span, Time};
+use serde::{Deserialize, Serialize};
+
+pub(crate) use self::playback::play_paced;
+pub(crate) use self::transcribe::paced_script;
+use super::step::ScriptStep;
+use crate::{Fate, Input, Pattern, Recording};
+
+/// The requests and faults of a run, in a form that can be replayed after the store's code has changed. It identifies
+/// messages by their link and content, and applies the leader's faults to whichever server is elected.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[serde(transparent)]
+pub struct PacedScript(Vec<PacedStep>);
+
+impl PacedScript {
+    /// Transcribes a run up to `until`.
+    pub fn new(recording: &Recording, until: Time) -> Self {
+        Self(without_waits_for_own_sends(paced_script(recording, until)))
+    }
+
+    /// Plays the script up to `until`, with the latencies and timeouts that `seed` produces. Skips the steps that are
+    /// impossible in the new run.
+    pub fn play(&self, config: &ClusterConfig, seed: u64, until: Time) -> Recording {
+        play_paced(&self.0, config, seed, until)
+    }
+}
+
+/// One entry of a paced script: an input to apply, or something to wait for.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(crate) struct PacedStep {
+    /// The time since the previous step. Playback only uses it to delay inputs: a wait takes as long as it needs.
+    pub(crate) gap: Span,
+    pub(crate) cue: PacedCue,
+}
+
+/// What a step of a paced script does.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(crate) enum PacedCue {
+    /// Applies an input once the gap has passed.
+    Input {
+        /// The input, with the node IDs and the moment that it had in the original run.
+        #[serde(rename = "step")]
+        original: ScriptStep,
+        /// Whether the input is a request that was refused or got no reply. Shrinking tries to remove such requests.
+        is_unanswered: bool,
+    },
+    /// Waits until a leader is elected for a new term. The field is the server that won in the original run.
+    Election(NodeId),
+    /// Waits until `count` messages that match `pattern` have been sent since the previous step.
+    Sent {
+        pattern: Pattern,
+        #[serde(rename = "nth")]
+        count: usize,
+    },
+}
+
+impl PacedCue {
+    /// Whether this cue duplicates or releases a message, which the simulator reports as a send.
+    fn resends_message(&self) -> bool {
+        let Self::Input { original, .. } = self else {
+            return false;
+        };
+        let Input::Message { fate, .. } = original.input else {
+            return false;
+        };
+        matches!(fate, Fate::Duplicate | Fate::Release)
+    }
+}
+
+/// Keeps inputs that duplicate or release a message from waiting for their own effect.
+///
+/// Such an input sends a message at the very moment at which it is applied, so the wait before the input has counted
+/// that message, too. This function lowers the count by one, and removes the wait if nothing is left to wait for.
+fn without_waits_for_own_sends(transcribed: Vec<PacedStep>) -> Vec<PacedStep> {
+    let mut steps: Vec<PacedStep> = Vec::new();
+    for mut step in transcribed {
+        if step.cue.resends_message()
+            && let Some(wait) = steps.last_mut()
+            && let PacedCue::Sent { count, .. } = &mut wait.cue
+        {
+            *count -= 1;
+            if *count == 0 {
+                step.gap = wait.gap;
+                steps.pop();
+            }
+        }
+        steps.push(step);
+    }
+    steps
+}
