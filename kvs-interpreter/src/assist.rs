@@ -29,6 +29,7 @@ pub(crate) fn complete(files: &[File], text: &str, offset: usize) -> Option<Vec<
 
 /// Appends a suggested fix to each message of `error`, where possible. Errors without a position are moved to line 1.
 pub(crate) fn with_advice(files: &[File], text: &str, mut error: Error) -> Error {
+    // Detach the further errors first, because `advice` compares `error` with a single error from the checker.
     let further = core::mem::take(&mut error.further);
     error.message += &advice(files, text, &error).unwrap_or_default();
     error.further = further
@@ -43,6 +44,7 @@ fn advice(files: &[File], text: &str, error: &Error) -> Option<String> {
     let file = File::parse(text, SourceOrigin::Reader).ok()?;
     let function = file.function_at(error.position())?;
     let analysis = TypeChecker::analyze(files, &file, function, CheckMode::Advise)?;
+    // The checker's fixes are for the error that it has just found, and are of no use for a different one.
     if analysis.error.as_ref() != Some(error) {
         return None;
     }
@@ -67,7 +69,8 @@ fn try_fix(files: &[File], text: &str, function: usize, error: &Error, fix: &Qui
     let fixed_file = File::parse(&fixed_text, SourceOrigin::Reader).ok()?;
     let analysis = TypeChecker::analyze(files, &fixed_file, function, CheckMode::Advise)?;
 
-    // The checker must get past both the edit and the old error. Measure from the end, which both texts have in common.
+    // The fix works if the checker now gets past both the edit and the old error. The edit has shifted the text after
+    // it, so we find that point in the fixed text by its distance from the end, which hasn't changed.
     let error_offset = byte_offset(text, error.position())?;
     let tail_length = text.len() - replaced.end.max(error_offset);
     let head = fixed_text.get(..fixed_text.len() - tail_length)?;

@@ -19,9 +19,11 @@ pub(crate) enum Native {
     )]
     Identity,
     Panic,
+    /// Stops the program because it uses a feature that the interpreter doesn't support.
     NotCovered,
     Encode,
     Decode,
+    /// Returns the `N` of an array type `[T; N]`.
     LengthOf,
 
     // Derived traits, formatting and hashing.
@@ -32,7 +34,9 @@ pub(crate) enum Native {
     Display,
     Debug,
     DebugPretty,
+    /// Like `Debug`, but needn't match the output of compiled code. It is only used in panic messages.
     DebugLenient,
+    /// Returns the bytes that `Hash` would feed to a hasher.
     HashedBytes,
     SipHash,
 
@@ -43,15 +47,21 @@ pub(crate) enum Native {
 
     // Lists and maps.
     Len,
+    /// `&list[start..end]`.
     Between,
     Push,
+    /// Replaces a range of a list, like `Vec::splice`.
     ReplaceBetween,
+    /// Finds a key in a `BTreeMap`.
     Locate,
+    /// Finds a key in a `HashMap`.
     LocateEqual,
+    /// Returns the order in which a `HashMap` iterates over its entries.
     Shuffled,
 
     // Iterators.
     Iter,
+    /// Iterates over a range of integers.
     Numbers,
     FromFn,
     Map,
@@ -63,7 +73,9 @@ pub(crate) enum Native {
     Next,
     NextBack,
     Peek,
+    /// Returns the number of items that an iterator has left.
     Remaining,
+    /// Clones an iterator.
     Duplicate,
 }
 
@@ -73,8 +85,10 @@ pub(crate) enum Native {
 pub(crate) enum IntegerNative {
     MinValue,
     MaxValue,
+    /// Returns the number of bits of a type.
     WidthOf,
     CountSetBits,
+    /// Converts a number to another integer type, or returns `None` if it is out of range.
     Fit,
     CheckedAdd,
     CheckedSub,
@@ -136,7 +150,8 @@ impl Native {
         Some(Overridable { of_trait, adapter })
     }
 
-    /// Whether this is a comparison, which needs a layout only if the values contain a `&mut` or a handwritten `impl`.
+    /// Whether the function compares values. Such a function can ignore their type, which is faster, unless they
+    /// contain a `&mut` or a type with a handwritten `impl` of the comparison.
     pub(crate) fn compares(self) -> bool {
         matches!(
             self,
@@ -144,8 +159,8 @@ impl Native {
         )
     }
 
-    /// Whether the function needs the layout of its type argument, even though it isn't
-    /// [overridable](Self::overridable).
+    /// Whether the function needs to know the [`Layout`](crate::layout::Layout) of its type argument at run time.
+    /// [Overridable](Self::overridable) functions get a layout anyway, and aren't listed here.
     pub(crate) fn needs_layout(self) -> bool {
         matches!(self, Self::Integer(_) | Self::Encode | Self::Decode | Self::LengthOf)
     }

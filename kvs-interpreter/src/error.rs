@@ -75,7 +75,7 @@ impl Error {
         }
     }
 
-    /// Moves the error to `caller` if its own position is [hidden](Position::HIDDEN).
+    /// Moves the error to `caller` if its own position is [hidden](SourcePosition::HIDDEN).
     pub(crate) fn or_at(self, caller: SourcePosition) -> Self {
         if self.line == SourcePosition::HIDDEN.line {
             Self {
@@ -143,8 +143,8 @@ impl SourceSpan {
 pub(crate) struct Trap {
     /// Whether the compiled program would have panicked or hung here. If not, the code is invalid or unsupported.
     pub(crate) is_panic: bool,
-    /// Whether the program has exceeded a resource limit. If so, it may have stopped far from the code that is to
-    /// blame.
+    /// Whether the program has exceeded a resource limit, in which case it may have stopped far from the code that is
+    /// to blame. This is independent of `is_panic`: an endless loop sets both, but an oversized message only this one.
     pub(crate) is_limit: bool,
     pub(crate) error: Box<Error>,
 }

@@ -9,7 +9,7 @@ use alloc::vec::Vec;
 use kvs_process::store::{FileNotes, SkippedTest};
 
 use crate::check::TypeChecker;
-use crate::error::{Error, Result, Trap, TrapResult};
+use crate::error::{Error, Result, TrapResult};
 use crate::fuel::Fuel;
 use crate::machine::{self, NoHost};
 use crate::program::{CheckedProgram, FunctionId};
@@ -32,8 +32,9 @@ enum TestFailure {
     Skipped(String),
 }
 
-impl From<Error> for TestFailure {
-    fn from(error: Error) -> Self {
+impl TestFailure {
+    /// Skips a test because `error` keeps the interpreter from running it.
+    fn unsupported(error: &Error) -> Self {
         Self::Skipped(format!("the interpreter can't run it; {error}"))
     }
 }
@@ -121,48 +122,33 @@ impl TestSuite {
             return Err(TestFailure::Skipped("it has `#[ignore]`".into()));
         }
         if let Some(error) = &test.error {
-            return Err(error.clone().into());
+            return Err(TestFailure::unsupported(error));
         }
-        let function = function.ok_or_else(|| test.at.error("functions used as tests can not have any arguments"))?;
+        let Some(function) = function else {
+            let error = test.at.error("functions used as tests can not have any arguments");
+            return Err(TestFailure::unsupported(&error));
+        };
 
         let orders = if self.program.has_hash_order() { HASH_ORDERS } else { 1 };
         for hash_seed in 0..orders {
-            let fuel = self.fuel.min(FUEL_FOR_ONE);
-            let outcome = machine::run_with(
-                Fuel::new(fuel),
-                &self.program,
-                function,
-                Vec::new(),
-                &mut NoHost { hash_seed },
-            );
-            self.fuel -= fuel - outcome.fuel.left();
-            judge(test, outcome.result, hash_seed > 0)?;
+            let fuel = Fuel::new(self.fuel.min(FUEL_FOR_ONE));
+            let outcome = machine::run_with(fuel, &self.program, function, Vec::new(), &mut NoHost { hash_seed });
+            self.fuel -= outcome.fuel.burned();
+            judge(test, outcome.result, hash_seed)?;
         }
         Ok(())
     }
 }
 
-/// Decides whether one run of a test has passed. `has_passed` is true if an earlier run with another hash order did.
-fn judge(test: &TestFn, result: TrapResult<Value>, has_passed: bool) -> core::result::Result<(), TestFailure> {
+/// Decides whether the run of a test with `hash_seed` has passed.
+fn judge(test: &TestFn, result: TrapResult<Value>, hash_seed: u32) -> core::result::Result<(), TestFailure> {
+    let skip = |reason: &str| Err(TestFailure::Skipped(reason.into()));
     let why = match (result, &test.expected_panic) {
-        (Err(Trap { is_limit: true, .. }), _) => {
-            return Err(TestFailure::Skipped(
-                "it takes more time or stack than the interpreter allows".into(),
-            ));
-        }
-        (
-            Err(Trap {
-                is_panic: false, error, ..
-            }),
-            _,
-        ) => return Err(error.or_at(test.at).into()),
+        (Err(trap), _) if trap.is_limit => return skip("it takes more time or stack than the interpreter allows"),
+        (Err(trap), _) if !trap.is_panic => return Err(TestFailure::unsupported(&trap.error.or_at(test.at))),
         (Err(trap), Some(expected)) if trap.error.message.contains(expected) => return Ok(()),
         // The interpreter words the panics of `std` differently, so a mismatch doesn't prove that the test fails.
-        (Err(_), Some(_)) => {
-            return Err(TestFailure::Skipped(
-                "it panics, but only `cargo test` has the exact message".into(),
-            ));
-        }
+        (Err(_), Some(_)) => return skip("it panics, but only `cargo test` has the exact message"),
         (Err(trap), None) => trap.error.or_at(test.at),
         (Ok(_), Some(_)) => test.at.error("it did not panic as expected"),
         // A test returns either `()` or a `Result`.
@@ -170,7 +156,8 @@ fn judge(test: &TestFn, result: TrapResult<Value>, has_passed: bool) -> core::re
         (Ok(_), None) => return Ok(()),
     };
 
-    let condition = if has_passed {
+    // Later seeds are only tried if the test has passed with seed 0, so the iteration order must be the cause.
+    let condition = if hash_seed > 0 {
         " if a hash map has another order"
     } else {
         ""

@@ -9,34 +9,45 @@ const UNITS_FOR_COMPARING: usize = 5 * UNITS_PER_STEP;
 
 /// A budget of work. One unit pays for evaluating an expression, or for copying or comparing one value, so the budget
 /// limits both time and memory.
-pub(crate) struct Fuel(usize);
+pub(crate) struct Fuel {
+    initial: usize,
+    left: usize,
+}
 
 impl Fuel {
     pub(crate) fn new(units: usize) -> Self {
-        Self(units)
+        Self {
+            initial: units,
+            left: units,
+        }
     }
 
-    /// Returns the budget for running one step.
+    /// Returns the default budget, which is that of one step of a server.
     pub(crate) fn full() -> Self {
-        Self(UNITS_PER_STEP)
+        Self::new(UNITS_PER_STEP)
     }
 
     /// Returns the budget for comparing the results of steps.
     pub(crate) fn for_comparing() -> Self {
-        Self(UNITS_FOR_COMPARING)
+        Self::new(UNITS_FOR_COMPARING)
     }
 
     pub(crate) fn left(&self) -> usize {
-        self.0
+        self.left
+    }
+
+    /// Returns the units that have been consumed so far.
+    pub(crate) fn burned(&self) -> usize {
+        self.initial - self.left
     }
 
     /// Consumes `units` of fuel. If there isn't enough left, consumes nothing and traps.
     #[inline]
     pub(crate) fn burn(&mut self, units: usize) -> TrapResult<()> {
-        if units > self.0 {
+        if units > self.left {
             return Err(Trap::panic("this step doesn't end, or takes far too long").at_limit());
         }
-        self.0 -= units;
+        self.left -= units;
         Ok(())
     }
 }

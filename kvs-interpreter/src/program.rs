@@ -24,7 +24,7 @@ pub(crate) type FunctionId = usize;
 /// Identifies an [`Expr::Labeled`] within its function.
 pub(crate) type LabelId = usize;
 
-/// The label around the body of each function and closure.
+/// The label around the body of each function and closure, which `return` breaks out of.
 pub(crate) const RETURN: LabelId = 0;
 
 /// A type-checked program.
@@ -64,8 +64,14 @@ impl OwnLines {
         line != SourcePosition::HIDDEN.line && self.0.iter().any(|lines| lines.contains(&line))
     }
 
-    /// Whether a trap may be reported at this line. If the reader hasn't written any lines, every visible line
-    /// qualifies.
+    /// Returns the position at which the first range begins.
+    pub(crate) fn start(&self) -> Option<SourcePosition> {
+        let line = self.0.first()?.start;
+        Some(SourcePosition { line, column: 1 })
+    }
+
+    /// Whether a run-time error may be blamed on this line. That is true of the lines that the reader has written or,
+    /// if there are none, of every line in the file that the reader sees.
     pub(crate) fn may_blame(&self, line: u32) -> bool {
         self.contains(line) || (self.0.is_empty() && line != SourcePosition::HIDDEN.line)
     }
@@ -77,7 +83,8 @@ pub(crate) enum Function {
         slots: usize,
         body: Expr,
     },
-    /// A function built into the machine, with the layout of its last type argument.
+    /// A function built into the machine. Values don't know their types, so a generic function such as `default::<T>`
+    /// comes with the layout of its last type argument.
     Native(Native, Layout),
     /// A function that the host provides, with the layout of its last type argument.
     Host(HostCall, Arc<Layout>),
@@ -85,6 +92,7 @@ pub(crate) enum Function {
     Broken(Error),
 }
 
+/// An expression. A position in a variant says where to report a run-time error.
 pub(crate) enum Expr {
     Constant(Value),
     Variable(Slot),
@@ -163,13 +171,13 @@ impl Expr {
         Self::If([condition, then, otherwise].into())
     }
 
-    /// Returns an expression that evaluates `steps` and then `self`.
-    pub(crate) fn after(self, mut steps: Vec<Self>) -> Self {
-        if steps.is_empty() {
+    /// Returns an expression that evaluates `statements` and then `self`.
+    pub(crate) fn after(self, mut statements: Vec<Self>) -> Self {
+        if statements.is_empty() {
             return self;
         }
-        steps.push(self);
-        Self::Block(steps)
+        statements.push(self);
+        Self::Block(statements)
     }
 
     pub(crate) fn set(slot: Slot, value: Self) -> Self {
@@ -240,6 +248,7 @@ pub(crate) struct Closure {
     pub(crate) body: Expr,
 }
 
+/// A pattern, which tests a value and copies or borrows its parts into variables.
 pub(crate) enum Pattern {
     Any,
     Bind(Slot),
@@ -247,6 +256,7 @@ pub(crate) enum Pattern {
     BindMut(Slot),
     /// Matches the target of a `&mut`.
     Deref(Box<Pattern>),
+    /// Matches a value that equals this constant.
     Equal(Expr),
     Range(RangeInclusive<i128>),
     /// Matches a struct, a tuple or an enum variant. Each subpattern comes with the index of its field.
@@ -255,6 +265,7 @@ pub(crate) enum Pattern {
     List(Vec<Pattern>, Option<usize>),
     /// `name @ pattern`.
     Both(Box<[Pattern; 2]>),
+    /// `a | b`.
     Either(Vec<Pattern>),
 }
 

@@ -115,6 +115,7 @@ fn remove_statement(lines: &mut Vec<String>, index: usize) -> usize {
     let comment_lines = above.take_while(|line| line.starts_with("//") && *line != HOLE).count();
     let start = index - comment_lines;
     lines.drain(start..=block_end(lines, index));
+    // By convention, a variable that is declared directly above was only mutated by the removed statement.
     if let Some(previous) = lines[..start].last_mut() {
         *previous = previous.replace("let mut ", "let ");
     }

@@ -15,7 +15,7 @@ use siphasher::sip::SipHasher13;
 use crate::error::{Trap, TrapResult};
 use crate::fuel::Fuel;
 
-/// The discriminant of an enum variant. Structs and tuples have the tag 0.
+/// The type of a *tag*, the number that says which variant an enum value is. Structs and tuples have the tag 0.
 pub(crate) type Discriminant = i64;
 
 #[derive(Clone, Debug)]
@@ -178,7 +178,8 @@ impl Value {
         }
     }
 
-    /// Returns how many more items the allocation behind a list or slice has room for than the value itself contains.
+    /// Returns the unused room in the allocation behind a list, in items. For a slice, this includes the items of the
+    /// list that lie outside of its range.
     pub(crate) fn spare_capacity(&self) -> usize {
         if let Self::List(items) | Self::Slice(items, _) = self {
             items.capacity() - self.parts().len()

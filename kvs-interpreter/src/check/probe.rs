@@ -15,7 +15,7 @@ use super::types::Type;
 use super::{TypeChecker, Variable};
 use crate::error::{Result, SourcePosition};
 use crate::layout::Layout;
-use crate::program::{Expr, OwnLines, Probe, ProbeRole};
+use crate::program::{Expr, OwnLines, Probe, ProbeRole, Tracing};
 use crate::syntax::{self, BlockLines, ExprKind, Operator, PathRoot};
 use crate::value::Value;
 
@@ -43,10 +43,10 @@ impl Instrumentation<'_> {
 }
 
 impl<'a> TypeChecker<'a> {
-    /// Makes the program report when it reaches `own_lines`. If `is_traced`, it also records the values it computes.
-    pub(crate) fn observe(&mut self, own_lines: OwnLines, is_traced: bool) {
+    /// Makes the program report when it reaches `own_lines`. With tracing, it also records the values it computes.
+    pub(crate) fn observe(&mut self, own_lines: OwnLines, tracing: Tracing) {
         self.program.own_lines = own_lines;
-        self.instrumentation.is_traced = is_traced;
+        self.instrumentation.is_traced = tracing == Tracing::On;
     }
 
     fn is_line_traced(&self, line: u32) -> bool {

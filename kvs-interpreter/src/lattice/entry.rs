@@ -29,7 +29,7 @@ const DEFAULTS: &str = "impl<T> T {
     fn check_updates(&self, updates: &[Crdt::Update]) -> Result<(), String> { Ok(()) }
 }";
 
-/// The signature of the wrapper around a check method.
+/// The signature of the wrapper around a method that checks a replica's state against the updates it has received.
 const CHECK_SIGNATURE: &str = "(value: &Crdt::Self, all: &[Crdt::Update], latest: &[Crdt::Update]) -> Option<String>";
 
 /// An entry point that every lattice has.
@@ -106,7 +106,7 @@ impl LatticeCode {
 
         let files: Vec<_> = library_files()?.iter().chain([&wrappers, file]).collect();
         let mut checker = TypeChecker::new(&files)?;
-        checker.observe(own_lines, tracing == Tracing::On);
+        checker.observe(own_lines, tracing);
         let mut entries = names
             .iter()
             .map(|name| checker.entry(name))

@@ -2,9 +2,10 @@
 //!
 //! A [`Lattice`] is a type-checked source file with an `impl Merge` and an `impl Crdt`. It offers the methods of that
 //! type as pure functions on [`LatticeValue`]s, so that callers can explore any sequence of updates and merges. The
-//! `entry` module generates the glue code through which the methods are called.
+//! `source` module parses the file, and `entry` generates the glue code through which the methods are called.
 
 mod entry;
+mod source;
 
 use alloc::string::String;
 use alloc::sync::Arc;
@@ -19,15 +20,15 @@ use once_cell::race::OnceBox;
 
 pub(crate) use self::entry::library_files;
 use self::entry::{LatticeCode, LatticeEntry};
+pub use self::source::LatticeListing;
 use crate::assist;
 use crate::error::{Error, Result, SourcePosition, Trap};
 use crate::file_tests::file_notes;
 use crate::fuel::Fuel;
-use crate::machine::{self, MachineOutcome, NoHost};
+use crate::machine::{self, NoHost};
 use crate::program::{FunctionId, OwnLines, Tracing};
-use crate::suggestion::Completion;
 use crate::syntax::{File, SourceOrigin};
-use crate::trace::{ExprTrace, LineValues};
+use crate::trace::{LineValues, ServerInfo};
 use crate::value::Value;
 use crate::view::{Printer, View, shortened};
 
@@ -38,38 +39,7 @@ const TEXT_MAX: usize = 200;
 /// The maximum number of updates that are taken from the type's `updates()`.
 const UPDATES_MAX: usize = 100;
 
-/// The source code of a type with `impl Merge` and `impl Crdt`. The type also has these functions:
-///
-/// - `updates() -> Vec<(String, Update)>` returns all updates, each with its name, the simplest first.
-/// - `label(&self) -> String` returns the value in a few words.
-/// - `answer(&self) -> Option<String>` is optional. It returns a replica's final answer to a query, once known.
-/// - Each check has the form `(&self, all: &[Update], latest: &[Update]) -> Result<(), String>`. `all` are the updates
-///   that have reached the replica, and `latest` are the updates in `all` that no later update has seen.
-#[derive(Clone, Copy)]
-pub struct LatticeListing {
-    /// The path of the file in its repository.
-    pub path: &'static str,
-    /// The original contents of the file, before the reader edits it.
-    pub text: &'static str,
-}
-
-impl LatticeListing {
-    /// Whether `text` seems to define a mergeable type rather than a `Process`. Works even if `text` has syntax errors.
-    pub fn is_lattice(text: &str) -> bool {
-        let implements = |name| text.lines().any(|line| implemented_trait(line) == Some(name));
-        !implements("Process") && (implements("Crdt") || implements("Merge"))
-    }
-
-    /// Returns the completions for a word that starts at byte `offset` of `text`.
-    pub fn complete(text: &str, offset: usize) -> Vec<Completion> {
-        library_files()
-            .ok()
-            .and_then(|files| assist::complete(files, text, offset))
-            .unwrap_or_default()
-    }
-}
-
-/// A value of a [`Lattice`]. Copies are cheap.
+/// The state of one replica of a [`Lattice`]. Copies are cheap.
 #[derive(Clone)]
 pub struct LatticeValue {
     value: Value,
@@ -99,6 +69,12 @@ pub enum LatticeOp<S> {
     Merge(S, S),
 }
 
+/// A value of the type's `Crdt::Update`, with the name that the reader sees.
+struct NamedUpdate {
+    name: String,
+    value: Value,
+}
+
 /// A mergeable type that has passed the type checker. It doesn't necessarily obey the laws of a lattice.
 ///
 /// The methods that run interpreted code return an [`Error`] if that code panics or exceeds a resource limit.
@@ -108,10 +84,10 @@ pub struct Lattice {
     notes: FileNotes,
     /// Whether the file defines the optional method `reading`.
     has_reading: bool,
-    /// The names of the check methods.
+    /// The names of the methods that [`Self::run_check`] can call.
     checks: Vec<String>,
-    /// The name and the value of each update.
-    updates: Vec<(String, Value)>,
+    updates: Vec<NamedUpdate>,
+    /// The fuel that all calls have burned, plus the encoded size of all states that they have produced.
     work: AtomicUsize,
     /// The first error that was caused by a resource limit.
     limit_error: OnceBox<Error>,
@@ -120,8 +96,8 @@ pub struct Lattice {
 impl Lattice {
     /// Type-checks `text`, an edited version of `listing`, and runs its tests.
     ///
-    /// `own_lines` are the lines that the reader has written, starting at 1. `checks` are the names of the check
-    /// methods.
+    /// `own_lines` are the lines that the reader has written, starting at 1. `checks` names the methods that
+    /// [`Self::run_check`] can call.
     ///
     /// # Errors
     ///
@@ -142,16 +118,9 @@ impl Lattice {
 
     fn build(original: Option<&File>, text: &str, own_lines: &[Range<u32>], checks: Vec<String>) -> Result<Self> {
         let files = library_files()?;
-        let checked = File::parse(text, SourceOrigin::Reader).and_then(|mut edited| {
-            match original {
-                Some(original) => edited.expect_fixed(&original.fixed)?,
-                None => expect_whole_lattice(&edited)?,
-            }
-            edited.is_standalone = original.is_none();
-            let code = LatticeCode::new(&edited, &checks, OwnLines(own_lines.into()), Tracing::Off)?;
-            Ok((code, edited))
-        });
-        let (code, file) = checked.map_err(|error| assist::with_advice(files, text, error))?;
+        let with_advice = |error| assist::with_advice(files, text, error);
+        let file = source::parse(text, original).map_err(with_advice)?;
+        let code = LatticeCode::new(&file, &checks, OwnLines(own_lines.into()), Tracing::Off).map_err(with_advice)?;
         let notes = file_notes(files, text, &code.program)?;
 
         let mut lattice = Self {
@@ -164,13 +133,24 @@ impl Lattice {
             work: AtomicUsize::new(0),
             limit_error: OnceBox::new(),
         };
-        let updates = lattice.call(LatticeEntry::Updates, Vec::new())?;
-        for pair in updates.parts().iter().take(UPDATES_MAX) {
-            if let [name, update] = pair.parts() {
-                lattice.updates.push((shortened_text(name), update.clone()));
+        // Listing the updates runs interpreted code, which needs the rest of the lattice.
+        lattice.updates = lattice.list_updates()?;
+        Ok(lattice)
+    }
+
+    /// Calls the type's `updates()`.
+    fn list_updates(&self) -> Result<Vec<NamedUpdate>> {
+        let pairs = self.call(LatticeEntry::Updates, Vec::new())?;
+        let mut updates = Vec::new();
+        for pair in pairs.parts().iter().take(UPDATES_MAX) {
+            if let [name, value] = pair.parts() {
+                updates.push(NamedUpdate {
+                    name: shortened_text(name),
+                    value: value.clone(),
+                });
             }
         }
-        Ok(lattice)
+        Ok(updates)
     }
 
     /// Returns remarks about the file to show to the reader, such as how many of its tests passed.
@@ -180,7 +160,7 @@ impl Lattice {
 
     /// Returns the names of the updates.
     pub fn updates(&self) -> impl ExactSizeIterator<Item = &str> {
-        self.updates.iter().map(|(name, _)| name.as_str())
+        self.updates.iter().map(|update| update.name.as_str())
     }
 
     /// Returns the work that all calls so far have done. This is a deterministic stand-in for their running time.
@@ -194,7 +174,7 @@ impl Lattice {
         self.limit_error.get()
     }
 
-    /// Returns the default value.
+    /// Returns the state in which every replica starts: the type's `Default`.
     pub fn bottom(&self) -> Result<LatticeValue> {
         self.new_state(&self.call(LatticeEntry::Bottom, Vec::new())?)
     }
@@ -226,12 +206,12 @@ impl Lattice {
         ))
     }
 
-    /// Returns the final answer of a replica in this state, if it can give one yet.
+    /// Calls the type's optional `answer` method, which answers a query once the replica knows the final result.
     pub fn answer(&self, state: &LatticeValue) -> Result<Option<String>> {
-        self.call_for_message(LatticeEntry::Answer, vec![state.value.clone()])
+        self.call_for_text(LatticeEntry::Answer, vec![state.value.clone()])
     }
 
-    /// Returns the result of `Crdt::reading`.
+    /// Calls `Crdt::reading`. Returns `None` if the type doesn't implement that method.
     pub fn reading(&self, state: &LatticeValue) -> Result<Option<String>> {
         if !self.has_reading {
             return Ok(None);
@@ -242,13 +222,13 @@ impl Lattice {
 
     /// Runs `Crdt::invariant`, and returns its error message if it fails.
     pub fn broken_invariant(&self, state: &LatticeValue) -> Result<Option<String>> {
-        self.call_for_message(LatticeEntry::Invariant, vec![state.value.clone()])
+        self.call_for_text(LatticeEntry::Invariant, vec![state.value.clone()])
     }
 
     /// Runs `Crdt::check_updates`, and returns its error message if it fails. `updates` are indexes into
     /// [`Self::updates`].
     pub fn lost_updates(&self, state: &LatticeValue, updates: &[usize]) -> Result<Option<String>> {
-        self.call_for_message(
+        self.call_for_text(
             LatticeEntry::CheckUpdates,
             vec![state.value.clone(), self.update_list(updates)],
         )
@@ -280,12 +260,12 @@ impl Lattice {
         View::new(&state.value, &self.code.layout).lenient()
     }
 
-    /// Traces `operation`, and the methods `answer` and `label` on the state `read`. Returns the values to show beside
-    /// each source line.
+    /// Returns the values for the editor to show beside each source line. They come from performing `operation`, and
+    /// from calling the type's `answer` and `label` methods on `queried_state`.
     pub fn line_values(
         &self,
         operation: Option<LatticeOp<&LatticeValue>>,
-        read: Option<&LatticeValue>,
+        queried_state: Option<&LatticeValue>,
         names: &Names,
     ) -> Vec<LineValues> {
         let own_lines = self.code.program.own_lines.clone();
@@ -293,13 +273,12 @@ impl Lattice {
             .and_then(|file| LatticeCode::new(&file, &[], own_lines, Tracing::On));
         // The text has been checked before, but the extra code for tracing can push it over the checker's limits.
         let Ok(code) = traced else { return Vec::new() };
-        let program = &code.program;
 
         let mut calls = Vec::new();
         if let Some(operation) = operation {
             calls.push(self.entry_for(operation));
         }
-        if let Some(state) = read {
+        if let Some(state) = queried_state {
             calls.push((LatticeEntry::Answer, vec![state.value.clone()]));
             calls.push((LatticeEntry::Label, vec![state.value.clone()]));
         }
@@ -307,19 +286,10 @@ impl Lattice {
         let mut lines: Vec<LineValues> = Vec::new();
         for (entry, arguments) in calls {
             let mut host = self.host_for(&arguments);
-            let MachineOutcome { result, visits, .. } =
-                machine::run(program, code.function(entry), arguments, &mut host);
-            let trace = ExprTrace {
-                program,
-                visits,
-                is_complete: !result.is_err_and(|trap| trap.is_limit),
-            };
-            for line in trace.lines(
-                trace.own_calls().pop(),
-                "NoServer",
-                &|_, _, _| Vec::new(),
-                Printer::new(names),
-            ) {
+            let outcome = machine::run(&code.program, code.function(entry), arguments, &mut host);
+            let trace = outcome.into_trace(&code.program);
+            let focus = trace.own_calls().pop();
+            for line in trace.lines(focus, ServerInfo::NO_SERVER, Printer::new(names)) {
                 // If several calls run the same line, show the values of the first call.
                 if let Err(index) = lines.binary_search_by_key(&line.line, |known| known.line) {
                     lines.insert(index, line);
@@ -354,7 +324,7 @@ impl Lattice {
     fn update_value(&self, index: usize) -> Value {
         self.updates
             .get(index)
-            .map_or(Value::UNSET, |(_, update)| update.clone())
+            .map_or(Value::UNSET, |update| update.value.clone())
     }
 
     fn update_list(&self, updates: &[usize]) -> Value {
@@ -366,7 +336,7 @@ impl Lattice {
     }
 
     /// Calls an entry point that returns an `Option<String>`.
-    fn call_for_message(&self, entry: LatticeEntry, arguments: Vec<Value>) -> Result<Option<String>> {
+    fn call_for_text(&self, entry: LatticeEntry, arguments: Vec<Value>) -> Result<Option<String>> {
         Ok(self.call(entry, arguments)?.to_option().as_ref().map(shortened_text))
     }
 
@@ -391,8 +361,7 @@ impl Lattice {
     fn run(&self, function: FunctionId, arguments: Vec<Value>) -> Result<Value> {
         let mut host = self.host_for(&arguments);
         let outcome = machine::run(&self.code.program, function, arguments, &mut host);
-        self.work
-            .fetch_add(Fuel::full().left() - outcome.fuel.left(), Ordering::Relaxed);
+        self.work.fetch_add(outcome.fuel.burned(), Ordering::Relaxed);
         outcome.result.map_err(|trap| self.report_trap(trap))
     }
 
@@ -410,8 +379,8 @@ impl Lattice {
 
     /// Converts a trap to an error at a visible line, and remembers the error if a resource limit caused it.
     fn report_trap(&self, trap: Trap) -> Error {
-        let line = self.code.program.own_lines.0.first().map_or(1, |lines| lines.start);
-        let error = trap.error.or_at(SourcePosition { line, column: 1 });
+        let fallback = self.code.program.own_lines.start().unwrap_or(SourcePosition::START);
+        let error = trap.error.or_at(fallback);
         if trap.is_limit {
             self.limit_error.get_or_init(|| error.clone().into());
         }
@@ -419,38 +388,6 @@ impl Lattice {
     }
 }
 
-/// Checks that a standalone file has everything that the interpreter needs, and no item that it would have to skip.
-fn expect_whole_lattice(file: &File) -> Result<()> {
-    let needed = [
-        (
-            "updates",
-            "`fn updates() -> Vec<(String, Update)>`, which lists the updates to try, each with a name",
-        ),
-        (
-            "label",
-            "`fn label(&self) -> String`, which shows a value in a few words",
-        ),
-    ];
-    if !file.implements("Crdt") {
-        return Err(SourcePosition::START.error("a value that merges needs an `impl Crdt`, beside its `impl Merge`"));
-    }
-    for (name, what) in needed {
-        if file.functions.iter().all(|function| function.name != name) {
-            return Err(
-                SourcePosition::START.error(format!("without a compiler, the type of `impl Crdt` also needs {what}"))
-            );
-        }
-    }
-    file.skipped.clone().map_or(Ok(()), Err)
-}
-
 fn shortened_text(value: &Value) -> String {
     shortened(value.text().unwrap_or_default(), TEXT_MAX)
-}
-
-/// Returns `Trait` if `line` has the form `impl path::Trait for …`.
-fn implemented_trait(line: &str) -> Option<&str> {
-    let header = line.trim_start().strip_prefix("impl")?;
-    let (trait_path, _) = header.split_once(" for ")?;
-    trait_path.rsplit([' ', ':']).next()
 }

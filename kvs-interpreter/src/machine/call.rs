@@ -1,4 +1,4 @@
-//! Calls functions and closures.
+//! The methods of [`Machine`] that call functions and closures.
 //!
 //! The caller pushes the arguments onto the machine's stack, where they become the first variables of the new frame. A
 //! closure normally gets a frame of its own, which holds copies of the captured variables. A closure that mutates a
@@ -8,7 +8,7 @@ use alloc::vec::Vec;
 use core::mem::replace;
 
 use super::native::ARGUMENTS_MAX;
-use super::{Exit, Flow, Machine, StackFrame};
+use super::{ClosureId, Exit, Flow, Machine, StackFrame};
 use crate::builtin::Native;
 use crate::error::{SourcePosition, Trap, TrapResult};
 use crate::program::{Closure, Expr, Function, FunctionId};
@@ -23,9 +23,9 @@ const SLOTS_PER_FUEL: usize = 16;
 pub(super) struct ClosureInstance<'a> {
     code: &'a Closure,
     /// The frame in which the closure was created.
-    frame: StackFrame,
+    parent_frame: StackFrame,
     /// The values of the variables in [`Closure::captures`].
-    copies: Vec<Value>,
+    captured: Vec<Value>,
 }
 
 impl<'a> Machine<'a> {
@@ -73,7 +73,7 @@ impl<'a> Machine<'a> {
             Function::Interpreted { slots, body } => {
                 let frame = self.new_frame(start, *slots)?;
                 let result = self.run_body(frame, body);
-                self.is_running[frame.number] = false;
+                self.is_running[frame.id] = false;
                 result
             }
             Function::Native(native, layout) => {
@@ -103,7 +103,7 @@ impl<'a> Machine<'a> {
         self.is_running.push(true);
         Ok(StackFrame {
             start,
-            number: self.is_running.len() - 1,
+            id: self.is_running.len() - 1,
         })
     }
 
@@ -122,46 +122,51 @@ impl<'a> Machine<'a> {
 
     /// Creates a closure, and returns its handle.
     pub(super) fn new_closure(&mut self, code: &'a Closure) -> TrapResult<Value> {
-        let mut copies = Vec::new();
+        let mut captured = Vec::new();
         for &slot in code.captures.iter().flatten() {
-            copies.push(self.variable(slot)?.clone());
+            captured.push(self.variable(slot)?.clone());
         }
-        self.fuel.burn(copies.len())?;
+        self.fuel.burn(captured.len())?;
         self.closures.push(ClosureInstance {
             code,
-            frame: self.frame,
-            copies,
+            parent_frame: self.frame,
+            captured,
         });
         Ok(Value::Handle(self.closures.len() - 1))
     }
 
-    pub(super) fn call_closure(&mut self, handle: usize, arguments: &[Value]) -> TrapResult<Value> {
-        let ClosureInstance { code, mut frame, .. } = *self.closures.get(handle).ok_or_else(Trap::invalid)?;
+    pub(super) fn call_closure(&mut self, handle: ClosureId, arguments: &[Value]) -> TrapResult<Value> {
+        let ClosureInstance { code, parent_frame, .. } = *self.closures.get(handle).ok_or_else(Trap::invalid)?;
         let top = self.stack.len();
-        if code.captures.is_some() {
-            frame = self.new_frame(top, code.slots)?;
-        }
+        let has_own_frame = code.captures.is_some();
+        let frame = if has_own_frame {
+            self.new_frame(top, code.slots)?
+        } else {
+            parent_frame
+        };
+
         let first = self.stack_index(frame, code.first_argument)?;
         self.stack
             .get_mut(first..first + arguments.len())
             .ok_or_else(Trap::invalid)?
             .clone_from_slice(arguments);
 
-        self.swap_copies(handle, frame);
+        // The body may change the captured values, and the next call has to see those changes.
+        self.swap_captured(handle, frame);
         let result = self.run_body(frame, &code.body);
-        self.swap_copies(handle, frame);
+        self.swap_captured(handle, frame);
 
-        if code.captures.is_some() {
-            self.is_running[frame.number] = false;
+        if has_own_frame {
+            self.is_running[frame.id] = false;
         }
         self.stack.truncate(top);
         result
     }
 
     /// Swaps a closure's captured values into their slots in `frame` before a call, and back out afterward.
-    fn swap_copies(&mut self, handle: usize, frame: StackFrame) {
-        let ClosureInstance { code, copies, .. } = &mut self.closures[handle];
-        for (slot, copy) in code.captures.iter().flatten().zip(copies) {
+    fn swap_captured(&mut self, handle: ClosureId, frame: StackFrame) {
+        let ClosureInstance { code, captured, .. } = &mut self.closures[handle];
+        for (slot, copy) in code.captures.iter().flatten().zip(captured) {
             core::mem::swap(&mut self.stack[frame.start + slot], copy);
         }
     }

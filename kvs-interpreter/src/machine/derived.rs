@@ -1,7 +1,7 @@
 //! Built-in implementations of `Default`, the comparison traits, `Debug`, `Display` and `Hash`.
 //!
-//! The interpreter doesn't generate code for `#[derive]`. Instead, these functions walk a value along with the
-//! [`Layout`] of its type. Where a part of the value has a handwritten `impl` of the trait, the layout is a
+//! The interpreter doesn't generate code for `#[derive]`. Instead, these methods of [`Machine`] walk a value along with
+//! the [`Layout`] of its type. Where a part of the value has a handwritten `impl` of the trait, the layout is a
 //! [`Layout::Override`], and that `impl` is called.
 
 use alloc::string::ToString;
@@ -13,7 +13,7 @@ use crate::error::{Trap, TrapResult};
 use crate::integer::Integer;
 use crate::layout::Layout;
 use crate::value::Value;
-use crate::view::View;
+use crate::view::{DebugStyle, View};
 
 /// The byte that `Hash` writes after a string. It never occurs in UTF-8.
 const END_OF_TEXT: u8 = 0xFF;
@@ -54,7 +54,8 @@ impl Machine<'_> {
                 left.compare(right, &mut self.fuel).map(Some)
             }
             Layout::Override(function) => match self.call_with_values(*function, &[left, right])?.to_option() {
-                // Convert the interpreted `Ordering`, whose tags increase from `Less` to `Greater`.
+                // The tags of an interpreted `Ordering` increase from `Less` to `Greater`, so comparing its tag with
+                // that of `Equal` gives the same ordering as a compiled value.
                 Some(order) => Ok(Some(order.number()?.cmp(&Value::from(Ordering::Equal).number()?))),
                 None => Ok(None),
             },
@@ -122,12 +123,9 @@ impl Machine<'_> {
         self.nested(|machine| machine.resolve_value(part, layout))
     }
 
-    pub(super) fn debug(&mut self, value: &Value, layout: &Layout, is_pretty: bool) -> TrapResult<Value> {
+    pub(super) fn debug(&mut self, value: &Value, layout: &Layout, style: DebugStyle) -> TrapResult<Value> {
         let value = self.resolve_value(value, layout)?;
-        Ok(View::new(&value, layout)
-            .debug(is_pretty, &mut self.fuel)?
-            .as_str()
-            .into())
+        Ok(View::new(&value, layout).debug(style, &mut self.fuel)?.as_str().into())
     }
 
     pub(super) fn display(&mut self, value: &Value, layout: &Layout) -> TrapResult<Value> {

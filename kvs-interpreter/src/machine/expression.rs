@@ -1,4 +1,4 @@
-//! Evaluates expressions.
+//! The methods of [`Machine`] that evaluate expressions.
 //!
 //! [`Machine::evaluate`] is the core of the interpreter. It recurses once per level of the expression tree, so the size
 //! of the stack frames in this module determines how deeply an interpreted program can recurse.
@@ -53,21 +53,13 @@ impl<'a> Machine<'a> {
                 at,
             } => {
                 let (left, right) = self.evaluate_pair(operands)?;
-                apply_arithmetic(
-                    self.program.integers[*integer],
-                    *operator,
-                    left.number()?,
-                    right.number()?,
-                    *at,
-                )?
+                let integer = self.program.integers[*integer];
+                apply_arithmetic(integer, *operator, left.number()?, right.number()?, *at)?
             }
             Expr::Cast { operand, integer } => {
                 let number = self.evaluate(operand)?.number()?;
-                Value::Number(
-                    self.program.integers[*integer]
-                        .wrap(number)
-                        .ok_or_else(Trap::large_u128)?,
-                )
+                let integer = self.program.integers[*integer];
+                Value::Number(integer.wrap(number).ok_or_else(Trap::large_u128)?)
             }
             Expr::Compare {
                 comparison,
@@ -89,7 +81,7 @@ impl<'a> Machine<'a> {
                 let arguments = self.evaluate_all(arguments)?;
                 self.call_closure(closure, &arguments)?
             }
-            Expr::Block(steps) => self.evaluate_block(steps)?,
+            Expr::Block(statements) => self.evaluate_block(statements)?,
             Expr::If(parts) => {
                 let [condition, then, otherwise] = &**parts;
                 let is_true = self.evaluate(condition)?.is_true();
@@ -127,12 +119,12 @@ impl<'a> Machine<'a> {
         exprs.iter().map(|expr| self.evaluate(expr)).collect()
     }
 
-    fn evaluate_block(&mut self, steps: &'a [Expr]) -> Flow {
-        let [first @ .., last] = steps else {
+    fn evaluate_block(&mut self, statements: &'a [Expr]) -> Flow {
+        let [first @ .., last] = statements else {
             return Ok(Value::UNIT);
         };
-        for step in first {
-            self.evaluate(step)?;
+        for statement in first {
+            self.evaluate(statement)?;
         }
         self.evaluate(last)
     }
@@ -148,8 +140,8 @@ impl<'a> Machine<'a> {
             }
         };
 
-        // An outer loop always burns a little more than the loops inside it. Require a margin of 25%, so that an
-        // endless inner loop keeps the blame.
+        // If the fuel runs out, the error points at the costliest loop. An outer loop always burns a little more than
+        // the loops inside it, so it has to exceed them by 25%. Otherwise, it would hide an endless inner loop.
         let burned = before - self.fuel.left();
         let is_costliest = burned > self.costliest_loop.fuel * 5 / 4;
         if is_costliest && self.program.own_lines.may_blame(at.line) {

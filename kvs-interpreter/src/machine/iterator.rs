@@ -1,11 +1,11 @@
 //! The built-in lazy iterators, from which the interpreter's library builds all other adapters.
 //!
-//! The state of each iterator lives in a table of the machine, and the program only holds a *handle*: an index into
+//! The state of each iterator lives in a table of the [`Machine`], and the program only holds a *handle*: an index into
 //! that table. An adapter such as `map` refers to its inner iterator and to its closure by their handles, too.
 
 use core::ops::Range;
 
-use super::Machine;
+use super::{ClosureId, IteratorId, Machine};
 use crate::error::{Trap, TrapResult};
 use crate::program::Slot;
 use crate::value::Value;
@@ -16,27 +16,27 @@ pub(super) enum IterState {
     /// A list, and the indexes that are left.
     Items(Value, Range<usize>),
     Numbers(Range<i128>),
-    FromFn(usize),
+    FromFn(ClosureId),
     Map {
-        inner: usize,
-        closure: usize,
+        inner: IteratorId,
+        closure: ClosureId,
     },
     Filter {
-        inner: usize,
-        closure: usize,
+        inner: IteratorId,
+        closure: ClosureId,
     },
     Skip {
-        inner: usize,
+        inner: IteratorId,
         count: usize,
     },
-    /// An iterator whose next item has already been fetched by `peek`. `item` is the `Option` that `inner` returned.
+    /// An iterator whose next item has already been fetched by `peek`. `item` is `None` if `inner` had ended.
     Peeked {
-        inner: usize,
-        item: Value,
+        inner: IteratorId,
+        item: Option<Value>,
     },
-    Rev(usize),
-    Zip(usize, usize),
-    Chain(usize, usize),
+    Rev(IteratorId),
+    Zip(IteratorId, IteratorId),
+    Chain(IteratorId, IteratorId),
 }
 
 /// The end of an iterator from which an item is taken.
@@ -69,7 +69,7 @@ impl Machine<'_> {
         Value::Handle(self.iterators.len() - 1)
     }
 
-    fn iterator(&mut self, handle: usize) -> TrapResult<&mut IterState> {
+    fn iterator(&mut self, handle: IteratorId) -> TrapResult<&mut IterState> {
         self.iterators.get_mut(handle).ok_or_else(Trap::invalid)
     }
 
@@ -84,7 +84,7 @@ impl Machine<'_> {
     }
 
     /// Implements `next` or `next_back`, depending on `end`.
-    pub(super) fn next(&mut self, handle: usize, end: IterEnd) -> TrapResult<Option<Value>> {
+    pub(super) fn next(&mut self, handle: IteratorId, end: IterEnd) -> TrapResult<Option<Value>> {
         self.descend()?;
         let item = match *self.iterator(handle)? {
             IterState::Items(ref list, ref mut indexes) => end.take(indexes).map(|index| list.parts()[index].clone()),
@@ -99,19 +99,11 @@ impl Machine<'_> {
                 Some(item) => Some(self.call_closure(closure, &[item])?),
                 None => None,
             },
-            IterState::Filter { inner, closure } => loop {
-                match self.next(inner, end)? {
-                    Some(item) if !self.call_closure(closure, core::slice::from_ref(&item))?.is_true() => {}
-                    item => break item,
-                }
-            },
+            IterState::Filter { inner, closure } => self.next_matching(inner, closure, end)?,
             IterState::Skip { inner, ref mut count } if end == IterEnd::Front => {
                 let count = core::mem::take(count);
-                if self.discard(inner, count as i128, end)? {
-                    self.next(inner, end)?
-                } else {
-                    None
-                }
+                let has_enough = self.discard(inner, count as i128, end)?;
+                if has_enough { self.next(inner, end)? } else { None }
             }
             // From the back, stop before reaching the items that are to be skipped.
             IterState::Skip { inner, .. } => {
@@ -122,44 +114,35 @@ impl Machine<'_> {
                 }
             }
             IterState::Peeked { inner, ref item } => {
-                let item = item.to_option();
+                let item = item.clone();
                 self.next_after_peek(handle, inner, item, end)?
             }
             IterState::Rev(inner) => self.next(inner, end.opposite())?,
             IterState::Zip(left, right) => self.next_pair(left, right, end)?,
-            IterState::Chain(front, back) => {
-                let (first, second) = if end == IterEnd::Front {
-                    (front, back)
-                } else {
-                    (back, front)
-                };
-                match self.next(first, end)? {
-                    None => self.next(second, end)?,
-                    item => item,
-                }
-            }
+            IterState::Chain(front, back) => self.next_in_chain(front, back, end)?,
         };
         self.depth -= 1;
         Ok(item)
     }
 
     /// Returns the `Option` that the next call of `next` will return.
-    pub(super) fn peek_item(&mut self, handle: usize) -> TrapResult<Value> {
-        let item = Value::from(self.next(handle, IterEnd::Front)?);
+    pub(super) fn peek_item(&mut self, handle: IteratorId) -> TrapResult<Value> {
+        let item = self.next(handle, IterEnd::Front)?;
+        // The program keeps using `handle`, so move the iterator to a new handle, and put the wrapper in its place.
         let rest = self.iterator(handle)?.clone();
         let inner = self.new_iterator(rest).handle()?;
         *self.iterator(handle)? = IterState::Peeked {
             inner,
             item: item.clone(),
         };
-        Ok(item)
+        Ok(item.into())
     }
 
     /// Advances an [`IterState::Peeked`]. Once its peeked `item` is consumed, it turns back into the `inner` iterator.
     fn next_after_peek(
         &mut self,
-        handle: usize,
-        inner: usize,
+        handle: IteratorId,
+        inner: IteratorId,
         item: Option<Value>,
         end: IterEnd,
     ) -> TrapResult<Option<Value>> {
@@ -174,8 +157,30 @@ impl Machine<'_> {
         Ok(item)
     }
 
+    /// Advances an [`IterState::Filter`].
+    fn next_matching(&mut self, inner: IteratorId, predicate: ClosureId, end: IterEnd) -> TrapResult<Option<Value>> {
+        while let Some(item) = self.next(inner, end)? {
+            if self.call_closure(predicate, core::slice::from_ref(&item))?.is_true() {
+                return Ok(Some(item));
+            }
+        }
+        Ok(None)
+    }
+
+    /// Advances an [`IterState::Chain`].
+    fn next_in_chain(&mut self, front: IteratorId, back: IteratorId, end: IterEnd) -> TrapResult<Option<Value>> {
+        let (first, second) = match end {
+            IterEnd::Front => (front, back),
+            IterEnd::Back => (back, front),
+        };
+        match self.next(first, end)? {
+            None => self.next(second, end),
+            item => Ok(item),
+        }
+    }
+
     /// Advances an [`IterState::Zip`].
-    fn next_pair(&mut self, left: usize, right: usize, end: IterEnd) -> TrapResult<Option<Value>> {
+    fn next_pair(&mut self, left: IteratorId, right: IteratorId, end: IterEnd) -> TrapResult<Option<Value>> {
         if end == IterEnd::Back {
             // The extra items at the back of the longer iterator have no partner.
             let surplus = self.remaining(left)? - self.remaining(right)?;
@@ -188,7 +193,7 @@ impl Machine<'_> {
     }
 
     /// Drops `count` items from one end. Returns `false` if the iterator had fewer items.
-    fn discard(&mut self, handle: usize, count: i128, end: IterEnd) -> TrapResult<bool> {
+    fn discard(&mut self, handle: IteratorId, count: i128, end: IterEnd) -> TrapResult<bool> {
         // `enumerate` zips with a huge range, which would take too long to shorten one item at a time.
         if let IterState::Numbers(numbers) = self.iterator(handle)?
             && end == IterEnd::Back
@@ -205,7 +210,7 @@ impl Machine<'_> {
     }
 
     /// Returns the number of items that are left, like `ExactSizeIterator::len`.
-    pub(super) fn remaining(&mut self, handle: usize) -> TrapResult<i128> {
+    pub(super) fn remaining(&mut self, handle: IteratorId) -> TrapResult<i128> {
         self.descend()?;
         let count = match *self.iterator(handle)? {
             IterState::Items(_, ref indexes) => indexes.len() as i128,
@@ -213,7 +218,7 @@ impl Machine<'_> {
             IterState::Map { inner, .. } | IterState::Rev(inner) => self.remaining(inner)?,
             IterState::Skip { inner, count } => self.remaining(inner)? - count as i128,
             IterState::Peeked { inner, ref item } => {
-                let has_item = item.to_option().is_some();
+                let has_item = item.is_some();
                 let rest = self.remaining(inner)?;
                 if has_item { rest + 1 } else { rest }
             }
@@ -227,7 +232,7 @@ impl Machine<'_> {
     }
 
     /// Clones an iterator and the iterators inside it, and returns the handle of the clone. Closures are shared.
-    pub(super) fn duplicate(&mut self, handle: usize) -> TrapResult<usize> {
+    pub(super) fn duplicate(&mut self, handle: IteratorId) -> TrapResult<IteratorId> {
         self.descend()?;
         let mut copy = self.iterator(handle)?.clone();
         match &mut copy {

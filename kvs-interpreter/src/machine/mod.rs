@@ -30,11 +30,18 @@ use crate::error::{SourcePosition, Trap, TrapResult};
 use crate::fuel::Fuel;
 use crate::layout::Layout;
 use crate::program::{CheckedProgram, FunctionId, LabelId};
-use crate::trace::ProbeVisit;
+use crate::trace::{ExprTrace, ProbeVisit};
 use crate::value::Value;
 
 /// The maximum nesting of expressions and calls. The machine recurses, and must fit into the stack of a web worker.
 const DEPTH_MAX: u32 = 600;
+
+/// A `&mut`, as an index into [`Machine::addresses`].
+type AddressId = usize;
+/// An index into [`Machine::closures`].
+type ClosureId = usize;
+/// An index into [`Machine::iterators`].
+type IteratorId = usize;
 
 /// The environment of a program, which provides its network, disk, clock and randomness.
 pub(crate) trait Host {
@@ -75,6 +82,22 @@ pub(crate) struct MachineOutcome {
     pub(crate) visits: Vec<ProbeVisit>,
 }
 
+impl MachineOutcome {
+    /// Whether the program ran any line that the reader has written.
+    pub(crate) fn ran_own_lines(&self) -> bool {
+        self.suspect_position.is_some()
+    }
+
+    /// Returns the values that were recorded while running the traced `program`.
+    pub(crate) fn into_trace(self, program: &CheckedProgram) -> ExprTrace<'_> {
+        ExprTrace {
+            program,
+            visits: self.visits,
+            is_complete: !self.result.is_err_and(|trap| trap.is_limit),
+        }
+    }
+}
+
 /// Calls a function with the fuel of one step.
 pub(crate) fn run(
     program: &CheckedProgram,
@@ -93,14 +116,13 @@ pub(crate) fn run_with(
     arguments: Vec<Value>,
     host: &mut dyn Host,
 ) -> MachineOutcome {
-    let fuel_at_start = fuel.left();
     let mut machine = Machine {
         program,
         host,
         fuel,
         depth: 0,
         stack: arguments,
-        frame: StackFrame { start: 0, number: 0 },
+        frame: StackFrame { start: 0, id: 0 },
         is_running: Vec::new(),
         break_value: Value::UNIT,
         temporaries: Vec::new(),
@@ -117,7 +139,7 @@ pub(crate) fn run_with(
         visits: Vec::new(),
     };
     let result = machine.call(function, 0);
-    machine.finish(result, fuel_at_start)
+    machine.finish(result)
 }
 
 /// The state of a running program.
@@ -131,7 +153,7 @@ struct Machine<'a> {
     stack: Vec<Value>,
     /// The frame of the current function.
     frame: StackFrame,
-    /// For each frame so far, whether it is still on the stack.
+    /// For each frame created so far, whether it is still on the stack. This detects references to dead variables.
     is_running: Vec<bool>,
     /// The value of the `break` or `return` that is currently propagating as an [`Exit::Break`].
     break_value: Value,
@@ -168,7 +190,7 @@ impl Machine<'_> {
         self.fuel.burn(1)
     }
 
-    fn finish(self, result: TrapResult<Value>, fuel_at_start: usize) -> MachineOutcome {
+    fn finish(self, result: TrapResult<Value>) -> MachineOutcome {
         let Self {
             fuel,
             last_own_line,
@@ -178,8 +200,7 @@ impl Machine<'_> {
         } = self;
 
         // A limit can be hit anywhere, but a loop that has burned more than half of the fuel is the likely cause.
-        let burned = fuel_at_start - fuel.left();
-        let is_loop_to_blame = 2 * costliest_loop.fuel > burned;
+        let is_loop_to_blame = 2 * costliest_loop.fuel > fuel.burned();
         let result = match result {
             Err(trap) if trap.is_limit && is_loop_to_blame => Err(trap.moved_to(costliest_loop.at)),
             result => result,
@@ -212,7 +233,7 @@ struct StackFrame {
     /// The index of the frame's first variable in [`Machine::stack`].
     start: usize,
     /// The frame's index in [`Machine::is_running`].
-    number: usize,
+    id: usize,
 }
 
 /// The ways in which an expression can end without a value.

@@ -1,4 +1,4 @@
-//! The built-in functions of the interpreter's standard library.
+//! The methods of [`Machine`] that implement the built-in functions of the interpreter's standard library.
 //!
 //! Most of `library/std` is interpreted. The functions here can't be written that way, or would be too slow. The
 //! library declares each of them without a body, and that declaration shows what the arguments mean. A map is
@@ -10,14 +10,14 @@ use core::cmp::Ordering;
 use siphasher::sip::SipHasher13;
 
 use super::iterator::{IterEnd, IterState};
-use super::{Machine, text};
+use super::{AddressId, IteratorId, Machine, text};
 use crate::builtin::{IntegerNative, Native};
 use crate::error::{Trap, TrapResult};
 use crate::integer::Integer;
 use crate::layout::Layout;
 use crate::operator::Arithmetic;
 use crate::value::Value;
-use crate::view::{View, shortened};
+use crate::view::{DebugStyle, View, shortened};
 
 /// The maximum number of arguments of a built-in function.
 pub(super) const ARGUMENTS_MAX: usize = 4;
@@ -53,7 +53,8 @@ impl Machine<'_> {
             Native::PartialCmp => self.compare(&first, &second, layout)?.map(Value::from).into(),
             Native::Cmp => self.compare(&first, &second, layout)?.ok_or_else(Trap::invalid)?.into(),
             Native::Display => self.display(&first, layout)?,
-            Native::Debug | Native::DebugPretty => self.debug(&first, layout, matches!(native, Native::DebugPretty))?,
+            Native::Debug => self.debug(&first, layout, DebugStyle::OneLine)?,
+            Native::DebugPretty => self.debug(&first, layout, DebugStyle::Pretty)?,
             Native::DebugLenient => {
                 let value = self.resolve_value(&first, layout)?;
                 View::new(&value, layout).lenient_text(QUOTED_VALUE_MAX).as_str().into()
@@ -85,10 +86,9 @@ impl Machine<'_> {
 
             Native::Iter => self.new_iterator(IterState::Items(first.clone(), 0..first.parts().len())),
             Native::Numbers => {
-                // The third argument is `is_inclusive`, which extends the range by one if it is true.
-                self.new_iterator(IterState::Numbers(
-                    first.number()?..second.number()?.saturating_add(third.number()?),
-                ))
+                let is_inclusive = third.is_true();
+                let end = second.number()?.saturating_add(is_inclusive.into());
+                self.new_iterator(IterState::Numbers(first.number()?..end))
             }
             Native::FromFn => self.new_iterator(IterState::FromFn(first.handle()?)),
             Native::Map => self.new_iterator(IterState::Map {
@@ -106,12 +106,17 @@ impl Machine<'_> {
             Native::Rev => self.new_iterator(IterState::Rev(first.handle()?)),
             Native::Zipped => self.new_iterator(IterState::Zip(first.handle()?, second.handle()?)),
             Native::Chained => self.new_iterator(IterState::Chain(first.handle()?, second.handle()?)),
-            Native::Next => self.next(self.load(first.handle()?)?.handle()?, IterEnd::Front)?.into(),
-            Native::NextBack => self.next(self.load(first.handle()?)?.handle()?, IterEnd::Back)?.into(),
-            Native::Peek => self.peek_item(self.load(first.handle()?)?.handle()?)?,
+            Native::Next => self.next(self.borrowed_iterator(&first)?, IterEnd::Front)?.into(),
+            Native::NextBack => self.next(self.borrowed_iterator(&first)?, IterEnd::Back)?.into(),
+            Native::Peek => self.peek_item(self.borrowed_iterator(&first)?)?,
             Native::Remaining => Value::Number(self.remaining(first.handle()?)?),
             Native::Duplicate => Value::Handle(self.duplicate(first.handle()?)?),
         })
+    }
+
+    /// Returns the iterator that a `&mut` points to.
+    fn borrowed_iterator(&self, reference: &Value) -> TrapResult<IteratorId> {
+        self.load(reference.handle()?)?.handle()
     }
 
     /// Decodes a value from the start of a list of bytes. Returns a pair of the value and the remaining bytes.
@@ -126,7 +131,7 @@ impl Machine<'_> {
     }
 
     /// Replaces a range of the list at an address. Returns the items that were there.
-    fn splice(&mut self, address: usize, start: usize, end: usize, new: &[Value]) -> TrapResult<Value> {
+    fn splice(&mut self, address: AddressId, start: usize, end: usize, new: &[Value]) -> TrapResult<Value> {
         let (list, fuel) = self.load_mut(address)?;
         let old = list.slice(start..end)?.parts().to_vec();
         let items = list.items_mut(fuel)?;
@@ -154,7 +159,8 @@ impl Machine<'_> {
         Ok(Value::pair(start.into(), false.into()))
     }
 
-    /// Like [`Self::locate_key`], but for a hash map, whose keys are sorted structurally and not by their `Ord`.
+    /// Like [`Self::locate_key`], but for a hash map, whose keys needn't implement `Ord`. They are kept in the order
+    /// that `#[derive(Ord)]` would give them.
     fn locate_equal_key(&mut self, pairs: &[Value], key: &Value, layout: &Layout) -> TrapResult<Value> {
         if layout.is_plain() {
             return self.locate_key(pairs, key, layout);
@@ -167,7 +173,7 @@ impl Machine<'_> {
             }
         }
 
-        // The key is new. An opaque layout makes the search for its index compare structurally.
+        // The key is new. To find where it belongs, hide its type, so that the search ignores the handwritten `impl`.
         let place = self.locate_key(pairs, key, &Layout::Opaque)?;
         Ok(Value::pair(place.part(0)?.clone(), false.into()))
     }

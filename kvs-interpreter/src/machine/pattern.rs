@@ -1,10 +1,10 @@
-//! Matches values against patterns, and binds their variables.
+//! The methods of [`Machine`] that match values against patterns, and bind their variables.
 //!
 //! The type checker's exhaustiveness check is only partial. A refutable `let`, or a gap in a nested pattern of a
 //! `match`, is reported here instead, when a value turns up that doesn't match.
 
 use super::place::PlaceAddress;
-use super::{Flow, Machine};
+use super::{AddressId, Flow, Machine};
 use crate::error::{SourcePosition, Trap};
 use crate::program::{Arm, Expr, Pattern};
 use crate::value::Value;
@@ -13,7 +13,7 @@ impl<'a> Machine<'a> {
     /// Evaluates `value`, and returns whether it matches `pattern`.
     pub(super) fn evaluate_matches(&mut self, value: &'a Expr, pattern: &'a Pattern) -> Flow<bool> {
         let value = self.evaluate(value)?;
-        self.matches(pattern, &value, None)
+        self.try_bind(pattern, &value, None)
     }
 
     /// Runs `let pattern = value;`.
@@ -27,22 +27,17 @@ impl<'a> Machine<'a> {
     /// Returns the body of the first arm that matches.
     pub(super) fn select_arm(&mut self, value: &'a Expr, arms: &'a [Arm], at: SourcePosition) -> Flow<&'a Expr> {
         let value = self.evaluate(value)?;
-        for Arm {
-            alternatives,
-            guard,
-            body,
-        } in arms
-        {
-            for pattern in alternatives {
-                if !self.matches(pattern, &value, None)? {
+        for arm in arms {
+            for pattern in &arm.alternatives {
+                if !self.try_bind(pattern, &value, None)? {
                     continue;
                 }
-                if let Some(guard) = guard
+                if let Some(guard) = &arm.guard
                     && !self.evaluate(guard)?.is_true()
                 {
                     continue;
                 }
-                return Ok(body);
+                return Ok(&arm.body);
             }
         }
         Err(Trap::from(at.error("non-exhaustive patterns: this `match` has no arm for one of its values")).into())
@@ -50,7 +45,7 @@ impl<'a> Machine<'a> {
 
     /// Returns whether `value` matches, and binds variables along the way. If the value was reached through a `&mut`,
     /// `address` is its address, so that variables can borrow its parts mutably.
-    fn matches(&mut self, pattern: &'a Pattern, value: &Value, address: Option<usize>) -> Flow<bool> {
+    fn try_bind(&mut self, pattern: &'a Pattern, value: &Value, address: Option<AddressId>) -> Flow<bool> {
         self.fuel.burn(1)?;
         match pattern {
             Pattern::Any => {}
@@ -61,7 +56,7 @@ impl<'a> Machine<'a> {
             }
             Pattern::Deref(inner) => {
                 let target = self.load(value.handle()?)?.clone();
-                return self.matches(inner, &target, Some(value.handle()?));
+                return self.try_bind(inner, &target, Some(value.handle()?));
             }
             Pattern::Equal(constant) => return Ok(self.evaluate(constant)?.compare(value, &mut self.fuel)?.is_eq()),
             Pattern::Range(range) => return Ok(range.contains(&value.number()?)),
@@ -69,18 +64,18 @@ impl<'a> Machine<'a> {
             Pattern::Data(tag, fields) => {
                 let address = address.map(|owner| self.new_address(PlaceAddress::Variant { owner, tag: *tag }));
                 for (index, field) in fields {
-                    if !self.matches_part(field, value, *index, address)? {
+                    if !self.try_bind_part(field, value, *index, address)? {
                         return Ok(false);
                     }
                 }
             }
-            Pattern::List(parts, rest) => return self.matches_list(parts, *rest, value, address),
+            Pattern::List(parts, rest) => return self.try_bind_list(parts, *rest, value, address),
             Pattern::Both(both) => {
-                return Ok(self.matches(&both[0], value, address)? && self.matches(&both[1], value, address)?);
+                return Ok(self.try_bind(&both[0], value, address)? && self.try_bind(&both[1], value, address)?);
             }
             Pattern::Either(alternatives) => {
                 for alternative in alternatives {
-                    if self.matches(alternative, value, address)? {
+                    if self.try_bind(alternative, value, address)? {
                         return Ok(true);
                     }
                 }
@@ -91,18 +86,24 @@ impl<'a> Machine<'a> {
     }
 
     /// Matches the field or item of `value` at `index`. `owner` is the address of `value`, if it has one.
-    fn matches_part(&mut self, pattern: &'a Pattern, value: &Value, index: usize, owner: Option<usize>) -> Flow<bool> {
+    fn try_bind_part(
+        &mut self,
+        pattern: &'a Pattern,
+        value: &Value,
+        index: usize,
+        owner: Option<AddressId>,
+    ) -> Flow<bool> {
         let address = owner.map(|owner| self.new_address(PlaceAddress::Part { owner, index }));
-        self.matches(pattern, value.part(index)?, address)
+        self.try_bind(pattern, value.part(index)?, address)
     }
 
     /// Matches a slice pattern. `rest` is the index of the `..` in `parts`, if there is one.
-    fn matches_list(
+    fn try_bind_list(
         &mut self,
         parts: &'a [Pattern],
         rest: Option<usize>,
         list: &Value,
-        address: Option<usize>,
+        address: Option<AddressId>,
     ) -> Flow<bool> {
         let length = list.parts().len();
         let required = if rest.is_some() { parts.len() - 1 } else { parts.len() };
@@ -113,13 +114,13 @@ impl<'a> Machine<'a> {
         for (position, part) in parts.iter().enumerate() {
             let is_match = match rest {
                 Some(rest) if position == rest => {
-                    self.matches(part, &list.slice(rest..rest + length - required)?, None)?
+                    self.try_bind(part, &list.slice(rest..rest + length - required)?, None)?
                 }
                 // The patterns after the `..` line up with the end of the list.
                 Some(rest) if position > rest => {
-                    self.matches_part(part, list, position + length - parts.len(), address)?
+                    self.try_bind_part(part, list, position + length - parts.len(), address)?
                 }
-                _ => self.matches_part(part, list, position, address)?,
+                _ => self.try_bind_part(part, list, position, address)?,
             };
             if !is_match {
                 return Ok(false);

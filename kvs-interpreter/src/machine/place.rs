@@ -1,10 +1,10 @@
-//! Reads and writes places: variables, their fields and items, and the targets of `&mut` references.
+//! The methods of [`Machine`] that read and write *places*: variables, their fields and items, and targets of `&mut`.
 //!
 //! Values are copied on write, so a `&mut` can't be a pointer. Instead, it is an index into the machine's table of
 //! [`PlaceAddress`]es, each of which describes one step of a path such as `state.log[3]`. Every access follows that
 //! path again, starting from the variable.
 
-use super::{Flow, Machine, StackFrame};
+use super::{AddressId, Flow, Machine, StackFrame};
 use crate::error::{SourcePosition, Trap, TrapResult};
 use crate::fuel::Fuel;
 use crate::program::{Expr, Slot};
@@ -20,12 +20,12 @@ pub(super) enum PlaceAddress {
     Temporary(usize),
     /// A field or an item of the value at another address.
     Part {
-        owner: usize,
+        owner: AddressId,
         index: usize,
     },
     /// The value at another address, as long as it has this tag.
     Variant {
-        owner: usize,
+        owner: AddressId,
         tag: Discriminant,
     },
 }
@@ -47,7 +47,7 @@ impl<'a> Machine<'a> {
     }
 
     /// Evaluates `&mut place`, and returns its index in the table of addresses.
-    pub(super) fn evaluate_place(&mut self, place: &'a Expr) -> Flow<usize> {
+    pub(super) fn evaluate_place(&mut self, place: &'a Expr) -> Flow<AddressId> {
         let address = match place {
             Expr::Variable(slot) => PlaceAddress::Variable(self.frame, *slot),
             Expr::Field(owner, index) => PlaceAddress::Part {
@@ -73,21 +73,21 @@ impl<'a> Machine<'a> {
         Ok(self.new_address(address))
     }
 
-    pub(super) fn new_address(&mut self, address: PlaceAddress) -> usize {
+    pub(super) fn new_address(&mut self, address: PlaceAddress) -> AddressId {
         self.addresses.push(address);
         self.addresses.len() - 1
     }
 
     /// Returns the index of a variable in the stack. Traps if the variable's function has already returned.
     pub(super) fn stack_index(&self, frame: StackFrame, slot: Slot) -> TrapResult<usize> {
-        if self.is_running[frame.number] {
+        if self.is_running[frame.id] {
             Ok(frame.start + slot)
         } else {
             Err(Trap::invalid())
         }
     }
 
-    pub(super) fn load(&self, address: usize) -> TrapResult<&Value> {
+    pub(super) fn load(&self, address: AddressId) -> TrapResult<&Value> {
         match *self.addresses.get(address).ok_or_else(Trap::invalid)? {
             PlaceAddress::Variable(frame, slot) => {
                 self.stack.get(self.stack_index(frame, slot)?).ok_or_else(Trap::invalid)
@@ -107,7 +107,7 @@ impl<'a> Machine<'a> {
 
     /// Returns the value at an address for mutation. Also returns the fuel, which the caller couldn't borrow
     /// separately.
-    pub(super) fn load_mut(&mut self, address: usize) -> TrapResult<(&mut Value, &mut Fuel)> {
+    pub(super) fn load_mut(&mut self, address: AddressId) -> TrapResult<(&mut Value, &mut Fuel)> {
         match *self.addresses.get(address).ok_or_else(Trap::invalid)? {
             PlaceAddress::Variable(frame, slot) => {
                 let index = self.stack_index(frame, slot)?;

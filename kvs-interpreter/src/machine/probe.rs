@@ -1,4 +1,4 @@
-//! Records the values of expressions, so that the editor can show them beside the code.
+//! The methods of [`Machine`] that record the values of expressions, so that the editor can show them beside the code.
 //!
 //! In a traced program, the type checker wraps each expression in a probe. Every evaluation of a probe adds a
 //! [`ProbeVisit`] to the trace. The visit is added before the expression runs and completed afterward, so the visits of
@@ -6,7 +6,7 @@
 
 use alloc::vec::Vec;
 
-use super::{Exit, Flow, Machine};
+use super::{AddressId, Exit, Flow, Machine};
 use crate::error::{Trap, TrapResult};
 use crate::layout::Layout;
 use crate::program::{Expr, ProbeRole, RETURN};
@@ -39,7 +39,7 @@ impl<'a> Machine<'a> {
 
     /// Evaluates `&mut place`, and records the address and its current value.
     #[inline(never)]
-    pub(super) fn probe_place(&mut self, probe: usize, place: &'a Expr) -> Flow<usize> {
+    pub(super) fn probe_place(&mut self, probe: usize, place: &'a Expr) -> Flow<AddressId> {
         let visit = self.begin_visit(probe)?;
         let result = self.evaluate_place(place);
         let address = result.as_ref().ok().copied();
@@ -47,7 +47,7 @@ impl<'a> Machine<'a> {
         result
     }
 
-    fn value_at(&self, address: Option<usize>) -> Value {
+    fn value_at(&self, address: Option<AddressId>) -> Value {
         address
             .and_then(|address| self.load(address).ok())
             .map_or(Value::UNSET, Value::clone)
@@ -62,7 +62,7 @@ impl<'a> Machine<'a> {
         self.visits.push(ProbeVisit {
             probe,
             end: index + 1,
-            calls: self.host_calls..self.host_calls,
+            host_calls: self.host_calls..self.host_calls,
             value: Value::UNSET,
             address: None,
             value_after: Value::UNSET,
@@ -72,14 +72,14 @@ impl<'a> Machine<'a> {
 
     /// Completes the visit at `index` with a snapshot of `value`.
     #[inline(never)]
-    fn end_visit(&mut self, index: usize, value: &Value, address: Option<usize>) {
+    fn end_visit(&mut self, index: usize, value: &Value, address: Option<AddressId>) {
         let probe = &self.program.probes[self.visits[index].probe];
         let end = self.visits.len();
         let copy = self.resolve_value(value, &probe.layout).unwrap_or(Value::UNSET);
 
         let visit = &mut self.visits[index];
         visit.end = end;
-        visit.calls.end = self.host_calls;
+        visit.host_calls.end = self.host_calls;
         visit.value = copy;
         visit.address = address;
 

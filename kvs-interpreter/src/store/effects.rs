@@ -11,6 +11,7 @@ use crate::builtin::HostCall;
 use crate::fuel::Fuel;
 use crate::view::View;
 
+/// What an [`Execution`] of a step has done, in a form that can be compared.
 pub(super) struct StepEffects<'a> {
     /// The messages, replies and redirects. Their order is ignored, because the network doesn't preserve it.
     pub(super) sent: Vec<SentMessage<'a>>,
@@ -29,25 +30,26 @@ pub(super) struct StepEffects<'a> {
 pub(super) struct TimerCall<'a> {
     pub(super) timer: View<'a>,
     /// The delay in microseconds, or `None` if the call cancels the timer.
-    pub(super) after: Option<i128>,
+    pub(super) delay: Option<i128>,
 }
 
 impl Execution {
     /// Collects the effects of the step. Returns `None` if a run-time error stopped it.
     pub(super) fn effects(&self, fuel: &mut Fuel) -> Option<StepEffects<'_>> {
-        let state = View::new(self.after.as_ref().ok()?, &self.code.state.own);
+        let state = View::new(self.after.as_ref().ok()?, &self.code.state.layout);
         let mut saved = None;
         let mut writes = Vec::new();
         let mut timers: Vec<TimerCall<'_>> = Vec::new();
         for call in &self.calls {
             match (call.kind, &call.arguments[..]) {
                 (HostCall::Save, [_, value]) => saved = Some(View::new(value, &call.layout)),
-                (HostCall::SetTimer | HostCall::CancelTimer, [_, timer, after @ ..]) => {
+                (HostCall::SetTimer | HostCall::CancelTimer, [_, timer, delay @ ..]) => {
                     timers.retain(|earlier| !earlier.timer.value.equals(timer, fuel));
-                    let after = after.first().and_then(|span| span.part(0).ok()?.number().ok());
+                    // Only `SetTimer` has a third argument: a `Span`, which wraps a number of microseconds.
+                    let delay = delay.first().and_then(|span| span.part(0).ok()?.number().ok());
                     timers.push(TimerCall {
-                        timer: View::new(timer, &self.code.timer.own),
-                        after,
+                        timer: View::new(timer, &self.code.timer.layout),
+                        delay,
                     });
                 }
                 (kind, _) if kind.writes_file() => writes.push(call),
@@ -120,7 +122,7 @@ impl<'a> StepEffects<'a> {
             .rfind(|own| {
                 other
                     .call_for(own.timer, fuel)
-                    .is_none_or(|theirs| theirs.after != own.after)
+                    .is_none_or(|theirs| theirs.delay != own.delay)
             })
             .map(|call| call.timer)
     }

@@ -13,7 +13,7 @@ use crate::builtin::HostCall;
 use crate::error::{Trap, TrapResult};
 use crate::fuel::Fuel;
 use crate::layout::Layout;
-use crate::machine::{self, Host, MachineOutcome};
+use crate::machine::{self, Host};
 use crate::trace::ExprTrace;
 use crate::value::Value;
 
@@ -35,12 +35,7 @@ impl Execution {
         let program = self.code.traced()?;
         let (function, arguments) = self.code.handler(&self.before, &self.event);
         let mut host = ReplayHost(self.calls.iter());
-        let MachineOutcome { result, visits, .. } = machine::run(program, function, arguments, &mut host);
-        Some(ExprTrace {
-            program,
-            visits,
-            is_complete: !result.is_err_and(|trap| trap.is_limit),
-        })
+        Some(machine::run(program, function, arguments, &mut host).into_trace(program))
     }
 }
 

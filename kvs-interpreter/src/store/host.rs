@@ -8,15 +8,16 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use kvs_process::disk::Disk;
-use kvs_process::process::{Context, NodeId, SourceLine, StoreContext, SyncContext};
+use kvs_process::message::{PeerMessage, Timer};
+use kvs_process::process::{Context, NodeId, Process, SourceLine, StoreContext, SyncContext};
 use kvs_process::time::{Instant, Span};
 
 use super::code::StoreCode;
 use super::encoding::{RawBytes, newtype, node_value};
 use super::execution::RecordedCall;
 use super::limits::{self, ResourceUsage, SIZE_MAX, SMALL_SIZE_MAX, file_name};
+use super::options::InterpretedOptions;
 use super::payload::InterpretedPayload;
-use super::process::InterpretedServer;
 use super::sent::{WHEN_SYNCED_TAG, WHEN_WRITTEN_TAG};
 use crate::builtin::HostCall;
 use crate::error::{Trap, TrapResult};
@@ -25,23 +26,31 @@ use crate::layout::Layout;
 use crate::machine::Host;
 use crate::value::Value;
 
-/// The number of possible iteration orders for a server's hash maps. The server draws one on its first iteration.
+/// The number of possible iteration orders for a server's hash maps. A server draws one when it first needs it.
 const HASH_SEEDS: u32 = 1_000;
 
+/// A process whose [`Context`] takes interpreted messages and timers. This is all that a host knows about its server.
+pub(super) trait InterpretedProcess:
+    Process<Message = InterpretedPayload<PeerMessage>, Timer = InterpretedPayload<Timer>, Options = InterpretedOptions>
+{
+}
+
 /// The host for a single step of a server.
-pub(super) struct StepHost<'a, 'b> {
+pub(super) struct StepHost<'a, 'b, P: InterpretedProcess> {
     code: &'a Arc<StoreCode>,
-    cx: &'a mut Context<'b, InterpretedServer>,
+    cx: &'a mut Context<'b, P>,
     usage: &'a mut ResourceUsage,
+    hash_seed: &'a mut Option<u32>,
     /// The calls made so far. Only collected if the program records its steps or compares them with reference code.
     pub(super) calls: Vec<RecordedCall>,
     /// A copy of the disk before the step's first write, on which the reference code can repeat the step.
     pub(super) disk_before: Option<Disk>,
-    /// The index in the context's effects at which those of the most recent call begin.
+    /// The number of effects that the context had before the most recent call. Any later ones belong to that call, and
+    /// are tagged with its source line.
     first_effect: usize,
 }
 
-impl Host for StepHost<'_, '_> {
+impl<P: InterpretedProcess> Host for StepHost<'_, '_, P> {
     /// For calls that send something, `arguments[0]` says when to send it. For methods, it is `self`, and is ignored.
     fn call(
         &mut self,
@@ -55,7 +64,7 @@ impl Host for StepHost<'_, '_> {
         let result = match (kind, arguments) {
             (HostCall::RandomBelow, [_, bound]) => Value::Number(cx.random_below(bound.to()?).into()),
             (HostCall::HashSeed, _) => {
-                let seed = *self.usage.hash_seed.get_or_insert_with(|| cx.random_below(HASH_SEEDS));
+                let seed = *self.hash_seed.get_or_insert_with(|| cx.random_below(HASH_SEEDS));
                 Value::Number(seed.into())
             }
             (HostCall::Rule, [_, rule, applies]) => {
@@ -103,16 +112,18 @@ impl Host for StepHost<'_, '_> {
     }
 }
 
-impl<'a, 'b> StepHost<'a, 'b> {
+impl<'a, 'b, P: InterpretedProcess> StepHost<'a, 'b, P> {
     pub(super) fn new(
         code: &'a Arc<StoreCode>,
-        cx: &'a mut Context<'b, InterpretedServer>,
+        cx: &'a mut Context<'b, P>,
         usage: &'a mut ResourceUsage,
+        hash_seed: &'a mut Option<u32>,
     ) -> Self {
         Self {
             code,
             cx,
             usage,
+            hash_seed,
             calls: Vec::new(),
             disk_before: None,
             first_effect: 0,
@@ -157,13 +168,8 @@ impl<'a, 'b> StepHost<'a, 'b> {
                 self.usage.end_timer(timer, fuel);
             }
             (HostCall::Save, [_, state]) => {
-                self.cx.save(&RawBytes(limits::encode(
-                    layout,
-                    state,
-                    SIZE_MAX,
-                    "saving so much",
-                    fuel,
-                )?));
+                let bytes = limits::encode(layout, state, SIZE_MAX, "saving so much", fuel)?;
+                self.cx.save(&RawBytes(bytes));
             }
             _ => {
                 if self.cx.options().program.reference.is_some() {
@@ -176,7 +182,7 @@ impl<'a, 'b> StepHost<'a, 'b> {
     }
 
     /// Returns a context that holds messages back as `timing` requires, for example until the disk is synced.
-    fn sending_context(&mut self, timing: &Value) -> Context<'_, InterpretedServer> {
+    fn sending_context(&mut self, timing: &Value) -> Context<'_, P> {
         match timing {
             Value::Number(WHEN_WRITTEN_TAG) => self.cx.durably(),
             Value::Number(WHEN_SYNCED_TAG) => self.cx.when_synced(),
@@ -195,7 +201,7 @@ impl<'a, 'b> StepHost<'a, 'b> {
 }
 
 /// Answers a call whose result is constant during a step, such as `cx.me()`. Returns `None` for all other calls.
-pub(super) fn query_context(kind: HostCall, cx: &Context<'_, InterpretedServer>) -> Option<Value> {
+pub(super) fn query_context(kind: HostCall, cx: &Context<'_, impl InterpretedProcess>) -> Option<Value> {
     Some(match kind {
         HostCall::Me => node_value(cx.me()),
         HostCall::Servers => cx.servers().iter().copied().map(node_value).collect::<Vec<_>>().into(),

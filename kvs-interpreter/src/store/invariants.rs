@@ -41,32 +41,28 @@ pub(super) struct StepInvariant;
 
 impl Invariant for StepInvariant {
     fn on_step(&mut self, step: &invariant::ObservedStep<'_>) -> InvariantResult {
-        match step.state.get::<InterpretedServer>() {
-            Some(InterpretedServer {
-                code: Err(Trap { is_panic, error, .. }),
-                ..
-            }) => {
-                let has_line = error.line != SourcePosition::HIDDEN.line;
-                let what = if has_line {
-                    format!("it stops in {error}")
-                } else {
-                    error.message.clone()
-                };
-                let name = if *is_panic { PANIC } else { ERROR };
-                Err(InvariantViolation {
-                    name,
-                    node: Some(step.node),
-                    description: what,
-                    is_user_written: true,
-                })
-            }
-            Some(InterpretedServer { has_differed: true, .. }) => violated_at(
-                DIFFERENCE,
-                step.node,
-                "its step differs from that of the reference".into(),
-            ),
-            _ => Ok(()),
+        let Some(server) = step.state.get::<InterpretedServer>() else {
+            return Ok(());
+        };
+        if let Some(Trap { is_panic, error, .. }) = &server.trap {
+            let has_line = error.line != SourcePosition::HIDDEN.line;
+            let description = if has_line {
+                format!("it stops in {error}")
+            } else {
+                error.message.clone()
+            };
+            return Err(InvariantViolation {
+                name: if *is_panic { PANIC } else { ERROR },
+                node: Some(step.node),
+                description,
+                is_user_written: true,
+            });
         }
+        if server.has_differed {
+            let description = "its step differs from that of the reference";
+            return violated_at(DIFFERENCE, step.node, description.into());
+        }
+        Ok(())
     }
 }
 

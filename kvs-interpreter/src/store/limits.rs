@@ -45,8 +45,6 @@ pub(super) struct ResourceUsage {
     output: usize,
     /// The timers that are running.
     timers: Vec<Value>,
-    /// Determines the iteration order of the server's hash maps. Drawn when it is first needed.
-    pub(super) hash_seed: Option<u32>,
 }
 
 impl ResourceUsage {
@@ -75,6 +73,7 @@ impl ResourceUsage {
     }
 
     pub(super) fn start_timer(&mut self, timer: &Value, fuel: &mut Fuel) -> TrapResult<()> {
+        // Setting a timer that is already running replaces it, so it must not count twice.
         self.end_timer(timer, fuel);
         self.timers.push(timer.clone());
         if self.timers.len() > TIMERS_MAX {

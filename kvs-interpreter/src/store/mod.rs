@@ -3,7 +3,9 @@
 //! There are two kinds. An [`editable`] store has a compiled version, and interprets the reader's edits of its source.
 //! A *standalone* store is [loaded](load) from a file, and has no compiled version.
 //!
-//! - `code` type-checks the source. `program` adds the settings for running it, and `protocol` installs it in a store.
+//! - `source` holds the original text, `code` type-checks an edit of it, and `mapping` converts between their types.
+//! - `program` adds the settings for running the code, `protocol` installs it in a store, and `options` hands it to
+//!   the servers.
 //! - `process` is the server. It reaches the simulator through `host`, within the resource `limits`. `payload` wraps
 //!   its messages and timers, and `invariants` reports its run-time errors.
 //! - Statuses, labels and the store's own invariants come from `compiled`, or from `file` for a standalone store.
@@ -20,6 +22,8 @@ mod file;
 mod host;
 mod invariants;
 mod limits;
+mod mapping;
+mod options;
 mod payload;
 mod process;
 mod program;
@@ -27,19 +31,21 @@ mod protocol;
 mod record;
 mod reference;
 mod sent;
+mod source;
 
 use alloc::vec::Vec;
 
 use kvs_process::store::{AnyProtocol, ClusterConfig, Store, StoreInfo};
 
-pub use self::code::Listing;
-use self::code::{Describer, standalone_library};
+use self::code::Describer;
 pub use self::difference::Difference;
 pub use self::invariants::{DIFFERENCE, ERROR, PANIC, has_differed};
 pub use self::process::last_step;
 pub use self::program::Program;
 use self::protocol::EditableProtocol;
 pub use self::record::{StepId, StepRecord};
+pub use self::source::Listing;
+use self::source::standalone_library;
 use crate::assist;
 use crate::error::Error;
 use crate::file_tests::file_notes;
@@ -56,12 +62,12 @@ use crate::suggestion::Completion;
 pub fn load(path: &str, text: &str) -> Result<Store, Error> {
     let listing = Listing::leak_standalone(path, text);
     let program = Program::new(listing, text, &[])?;
-    let Describer::File(file) = &program.code.describer else {
+    let Describer::File(hooks) = &program.code.describer else {
         unreachable!("this listing is standalone")
     };
 
     let info = StoreInfo::named(listing.path);
-    let mut defaults = file::compose(&program, file, info)?;
+    let mut defaults = file::compose(&program, hooks, info)?;
     defaults.custom.file = file_notes(standalone_library()?, text, &program.code.program)?;
     defaults.protocol = AnyProtocol::new(EditableProtocol {
         original: defaults.protocol,

@@ -12,10 +12,11 @@ use core::fmt;
 use kvs_process::message::{Label, PeerMessage, Timer};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-use super::code::{Describer, StoreCode, TypeMapping};
+use super::code::{Describer, StoreCode};
 use super::encoding::serialize_raw;
 use super::file::{FilePayload, PayloadKind};
 use super::limits::{self, SIZE_MAX, SMALL_SIZE_MAX};
+use super::mapping::TypeMapping;
 use crate::error::TrapResult;
 use crate::fuel::Fuel;
 use crate::value::Value;
@@ -31,7 +32,7 @@ pub(super) struct InterpretedPayload<T> {
 
 impl InterpretedPayload<PeerMessage> {
     pub(super) fn message(code: &Arc<StoreCode>, value: &Value, fuel: &mut Fuel) -> TrapResult<Self> {
-        let bytes = limits::encode(&code.message.own, value, SIZE_MAX, "such a large message", fuel)?;
+        let bytes = limits::encode(&code.message.layout, value, SIZE_MAX, "such a large message", fuel)?;
         let label_source = match &code.describer {
             Describer::Compiled(compiled) => {
                 LabelSource::from_compiled(&code.message, value, &bytes, |bytes| compiled.decode_message(bytes))
@@ -50,7 +51,7 @@ impl InterpretedPayload<PeerMessage> {
 
 impl InterpretedPayload<Timer> {
     pub(super) fn timer(code: &Arc<StoreCode>, value: &Value, fuel: &mut Fuel) -> TrapResult<Self> {
-        let bytes = limits::encode(&code.timer.own, value, SMALL_SIZE_MAX, "such a large timer", fuel)?;
+        let bytes = limits::encode(&code.timer.layout, value, SMALL_SIZE_MAX, "such a large timer", fuel)?;
         let label_source = match &code.describer {
             Describer::Compiled(compiled) => {
                 LabelSource::from_compiled(&code.timer, value, &bytes, |bytes| compiled.decode_timer(bytes))
@@ -135,7 +136,7 @@ impl<T> LabelSource<T> {
             .and_then(|bytes| decode(&bytes))
         {
             Some(compiled) => Self::Compiled(compiled),
-            None => Self::VariantName(mapping.own.variant_name(value).unwrap_or("Other").into()),
+            None => Self::VariantName(mapping.layout.variant_name(value).unwrap_or("Other").into()),
         }
     }
 }

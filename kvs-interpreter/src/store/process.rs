@@ -1,6 +1,6 @@
 //! The [`Process`] that interprets a store's source code.
 //!
-//! For each event, an [`InterpretedServer`] runs the matching handler on its state. If the [`Program`] asks for it, the
+//! For each event, an [`InterpretedServer`] runs the matching handler on its state. If its program asks for it, the
 //! server then compares the step with the reference (the correct code), and keeps a record for the debugger. A run-time
 //! error, or *trap*, stops the server; the `invariants` module reports it.
 
@@ -12,7 +12,6 @@ use core::fmt;
 use kvs_process::data::to_bytes;
 use kvs_process::message::{Label, PeerMessage, Timer};
 use kvs_process::model::{KVSResponse, Request};
-use kvs_process::options::{OptionSpec, OptionValue, Options};
 use kvs_process::process::{Context, NodeId, Process, Server};
 use kvs_process::status::{ServerStatus, ServerValues};
 
@@ -21,73 +20,34 @@ use super::compiled::InspectState;
 use super::encoding::{decode, node_value};
 use super::execution::Execution;
 use super::file::FileState;
-use super::host::StepHost;
+use super::host::{InterpretedProcess, StepHost};
 use super::limits::{self, ResourceUsage, SIZE_MAX};
+use super::options::InterpretedOptions;
 use super::payload::InterpretedPayload;
-use super::program::Program;
 use super::record::{StepId, StepRecord};
 use crate::error::{SourcePosition, Trap, TrapResult};
 use crate::fuel::Fuel;
 use crate::machine::{self, MachineOutcome};
 use crate::value::Value;
 
-/// Returns the last step of a server whose program is [recording steps](Program::recording_steps). If a run-time error
-/// has stopped the server, this is the step that failed.
+/// Returns the last step of a server whose program is [recording steps](super::Program::recording_steps). If a
+/// run-time error has stopped the server, this is the step that failed.
 pub fn last_step(server: &Server) -> Option<&StepRecord> {
     server.get::<InterpretedServer>()?.last_step.as_ref()
-}
-
-/// The configuration that all interpreted servers of a cluster share.
-pub(super) struct InterpretedOptions {
-    pub(super) program: Program,
-    /// The value that `cx.options()` returns to the interpreted code.
-    pub(super) value: Value,
-    /// The store's safety rules, in declaration order.
-    pub(super) rules: Vec<RuleSwitch>,
-}
-
-impl InterpretedOptions {
-    pub(super) fn new(program: &Program, protocol: &dyn Options) -> Self {
-        let layout = &program.code.options;
-        let value = match &program.code.describer {
-            Describer::Compiled(compiled) => decode(layout, &compiled.encode_options(protocol)).unwrap_or(Value::UNSET),
-            Describer::File(hooks) => hooks.options_value(layout, protocol),
-        };
-        let specs = match &program.code.describer {
-            Describer::Compiled(compiled) => compiled.rules().iter().map(Some).collect(),
-            Describer::File(hooks) => hooks.rule_specs(protocol),
-        };
-        let is_on = |spec: &OptionSpec| protocol.get(spec.name) != Some(OptionValue::Switch(false));
-        let rules = specs
-            .into_iter()
-            .map(|spec| RuleSwitch {
-                spec,
-                is_on: spec.is_none_or(is_on),
-            })
-            .collect();
-        Self {
-            program: program.clone(),
-            value,
-            rules,
-        }
-    }
-}
-
-pub(super) struct RuleSwitch {
-    /// The option that turns the rule off, or `None` if the rule is always on.
-    pub(super) spec: Option<&'static OptionSpec>,
-    pub(super) is_on: bool,
 }
 
 /// A server that runs interpreted code. After a trap, it keeps its last state and ignores all events.
 #[derive(Clone)]
 pub(super) struct InterpretedServer {
-    /// The code to run, or the trap that has stopped the server.
-    pub(super) code: TrapResult<Arc<StoreCode>>,
+    code: Arc<StoreCode>,
+    /// The run-time error that has stopped the server, if any.
+    pub(super) trap: Option<Trap>,
     state: Value,
     /// `state`, converted for figures and checkers. `None` until the server has booted.
     pub(super) inspectable: Option<Arc<dyn InspectState>>,
     usage: ResourceUsage,
+    /// Determines the iteration order of the server's hash maps. Drawn when it is first needed.
+    hash_seed: Option<u32>,
     /// The number of steps in this incarnation.
     steps: u32,
     /// The position in the reader's own lines to blame if other code hits a resource limit.
@@ -104,7 +64,7 @@ impl InterpretedServer {
     }
 
     fn step(&mut self, event: ServerEvent, cx: &mut Context<'_, Self>) {
-        if self.code.is_err() {
+        if self.trap.is_some() {
             return;
         }
         let id = StepId {
@@ -114,6 +74,7 @@ impl InterpretedServer {
         };
         self.steps += 1;
 
+        // The program may ask for this one step to be corrected, by running the reference instead of the reader's code.
         let program = &cx.options().program;
         let correction = program.correction(id);
         let runs_own_code = correction.is_none();
@@ -121,12 +82,14 @@ impl InterpretedServer {
 
         let before = self.state.clone();
         let (function, arguments) = code.handler(&before, &event);
-        let mut host = StepHost::new(&code, cx, &mut self.usage);
+        let mut host = StepHost::new(&code, cx, &mut self.usage, &mut self.hash_seed);
         let outcome = machine::run(&code.program, function, arguments, &mut host);
         let StepHost { calls, disk_before, .. } = host;
-        program.count_step(Fuel::full().left() - outcome.fuel.left());
+        program.count_step(outcome.fuel.burned());
 
-        let ran_own_lines = runs_own_code && outcome.suspect_position.is_some();
+        // Only what the reader has written can make a step differ from the reference: either a line that the step has
+        // run, or an item such as a constant, whose uses aren't tracked.
+        let ran_own_lines = runs_own_code && outcome.ran_own_lines();
         let may_differ = ran_own_lines || (runs_own_code && code.has_own_items);
         let after = self.finish_step(outcome, &code);
         let own = Execution {
@@ -167,28 +130,35 @@ impl InterpretedServer {
             ..
         } = outcome;
         self.suspect_position = suspect_position.or(self.suspect_position);
-        let Err(mut trap) = result.and_then(|state| self.set_state(state, code, &mut fuel)) else {
-            return Ok(self.state.clone());
-        };
-
-        if let Some(suspect) = self.suspect_position {
-            // A resource can run out on any line, but the cause is most likely in the code that the reader wrote.
-            let hit_limit_elsewhere = trap.is_limit && !code.program.own_lines.contains(trap.error.line);
-            trap = if hit_limit_elsewhere {
-                trap.moved_to(suspect)
-            } else {
-                trap.or_at(suspect)
-            };
+        match result.and_then(|state| self.set_state(state, code, &mut fuel)) {
+            Ok(()) => Ok(self.state.clone()),
+            Err(trap) => {
+                let trap = self.blame(trap, code);
+                self.trap = Some(trap.clone());
+                Err(trap)
+            }
         }
-        self.code = Err(trap.clone());
-        Err(trap)
+    }
+
+    /// Chooses the position at which to report a trap.
+    fn blame(&self, trap: Trap, code: &StoreCode) -> Trap {
+        let Some(suspect) = self.suspect_position else {
+            return trap;
+        };
+        // A resource can run out on any line, but the cause is most likely in the code that the reader wrote.
+        let hit_limit_elsewhere = trap.is_limit && !code.program.own_lines.contains(trap.error.line);
+        if hit_limit_elsewhere {
+            trap.moved_to(suspect)
+        } else {
+            trap.or_at(suspect)
+        }
     }
 
     /// Stores the result of a step, and charges the server for the fuel that the step has burned.
     fn set_state(&mut self, state: Value, code: &Arc<StoreCode>, fuel: &mut Fuel) -> TrapResult<()> {
         // Converting the state is expensive, so skip it if nothing has changed.
         if self.inspectable.is_none() || state.compare(&self.state, fuel)?.is_ne() {
-            let bytes = limits::encode(&code.state.own, &state, SIZE_MAX, "such a large state", fuel)?;
+            let bytes = limits::encode(&code.state.layout, &state, SIZE_MAX, "such a large state", fuel)?;
             self.inspectable = Some(match &code.describer {
                 Describer::Compiled(compiled) => code
                     .state
@@ -199,9 +169,11 @@ impl InterpretedServer {
             });
             self.state = state;
         }
-        self.usage.count_step(Fuel::full().left() - fuel.left())
+        self.usage.count_step(fuel.burned())
     }
 }
+
+impl InterpretedProcess for InterpretedServer {}
 
 impl Process for InterpretedServer {
     type Message = InterpretedPayload<PeerMessage>;
@@ -211,14 +183,13 @@ impl Process for InterpretedServer {
     fn boot(cx: &mut Context<'_, Self>) -> Self {
         let code = cx.options().program.code.clone();
         let mut server = Self {
-            suspect_position: code.program.own_lines.0.first().map(|lines| SourcePosition {
-                line: lines.start,
-                column: 1,
-            }),
-            code: Ok(code),
+            suspect_position: code.program.own_lines.start(),
+            code,
+            trap: None,
             state: Value::UNSET,
             inspectable: None,
             usage: ResourceUsage::default(),
+            hash_seed: None,
             steps: 0,
             has_differed: false,
             last_step: None,
@@ -227,22 +198,17 @@ impl Process for InterpretedServer {
         server
     }
 
-    fn on_request(
-        &mut self,
-        Request {
-            id,
-            op,
-            called,
-            context,
-            ..
-        }: Request,
-        cx: &mut Context<'_, Self>,
-    ) {
-        let Ok(code) = &self.code else { return };
-        match decode(&code.request, &to_bytes(&(id, op, called, context))) {
+    fn on_request(&mut self, request: Request, cx: &mut Context<'_, Self>) {
+        if self.trap.is_some() {
+            return;
+        }
+
+        // The interpreter's library declares `Request` with only these fields.
+        let bytes = to_bytes(&(request.id, request.op, request.called, request.context));
+        match decode(&self.code.request, &bytes) {
             Some(request) => self.step(ServerEvent::Request(request), cx),
             // The interpreter's library covers only some of the operations.
-            None => cx.reply(id, KVSResponse::UNSUPPORTED),
+            None => cx.reply(request.id, KVSResponse::UNSUPPORTED),
         }
     }
 
@@ -262,20 +228,24 @@ impl Process for InterpretedServer {
     }
 
     fn actions(&self) -> Vec<Self::Timer> {
-        let Ok(code) = &self.code else { return Vec::new() };
+        if self.trap.is_some() {
+            return Vec::new();
+        }
         let Some(state) = &self.inspectable else {
             return Vec::new();
         };
 
-        // The actions are encoded as the compiled timer type, which the reader may have edited.
+        // Actions are timers, and arrive encoded as the compiled timer type. Convert them to the reader's version of
+        // that type, and drop any that it can't represent.
+        let code = &self.code;
         let fuel = &mut Fuel::full();
         state
             .encoded_actions()
             .into_iter()
             .filter_map(|bytes| {
-                let action = decode(&code.action.own, &bytes)?;
+                let action = decode(&code.action.layout, &bytes)?;
                 let bytes = code.action.encode_for_counterpart(&action, &bytes)?;
-                let timer = decode(&code.timer.own, &bytes)?;
+                let timer = decode(&code.timer.layout, &bytes)?;
                 InterpretedPayload::timer(code, &timer, fuel).ok()
             })
             .collect()

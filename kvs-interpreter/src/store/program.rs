@@ -9,8 +9,9 @@ use core::fmt;
 use core::ops::Range;
 use core::sync::atomic::{AtomicU32, Ordering};
 
-use super::code::{Listing, StoreCode};
+use super::code::StoreCode;
 use super::record::StepId;
+use super::source::Listing;
 use crate::error::Result;
 use crate::program::OwnLines;
 
@@ -41,8 +42,8 @@ pub(super) struct ReferenceCode {
 impl Program {
     /// Type-checks `text`, an edited version of the listing.
     ///
-    /// `own_lines` are the lines that the reader has written, counted from 1. A blank line or a comment counts as
-    /// having run when execution passes its position.
+    /// `own_lines` are the lines that the reader has written, counted from 1. Each step notes whether it has run any of
+    /// them. They needn't contain code: a blank line or a comment counts as run when execution passes its position.
     ///
     /// # Errors
     ///

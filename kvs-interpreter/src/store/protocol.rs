@@ -16,10 +16,11 @@ use kvs_process::store::{
     AnyProtocol, Claim, ClusterConfig, OptionError, PartNames, StoreProtocol, Survives, Testability,
 };
 
-use super::code::Listing;
 use super::invariants::{CompiledInvariant, StepInvariant};
-use super::process::{InterpretedOptions, InterpretedServer};
+use super::options::InterpretedOptions;
+use super::process::InterpretedServer;
 use super::program::Program;
+use super::source::Listing;
 
 /// An interpreted step uses up as much of a search's budget as this many compiled steps.
 const INTERPRETED_STEP_COST: u64 = 20;

@@ -16,7 +16,7 @@ use super::execution::Execution;
 use super::sent::{describe_sent, sent_messages};
 use crate::error::Error;
 use crate::fuel::Fuel;
-use crate::trace::{ExprTrace, LineValues};
+use crate::trace::{ExprTrace, LineValues, ServerInfo, VisitId};
 use crate::value::Value;
 use crate::view::{Printer, View};
 
@@ -81,15 +81,13 @@ impl StepRecord {
                 .or(focus);
         }
 
-        let server_type = View::new(&Value::UNIT, &own.code.state.own).name();
-        trace.lines(
-            focus,
-            server_type,
-            &|host_calls, printer, width| {
+        let server = ServerInfo {
+            type_name: View::new(&Value::UNIT, &own.code.state.layout).name(),
+            describe_sent: &|host_calls, printer, width| {
                 describe_sent(&sent_messages(&own.code, &own.calls[host_calls]), printer, width)
             },
-            Printer::new(names),
-        )
+        };
+        trace.lines(focus, server, Printer::new(names))
     }
 }
 
@@ -98,15 +96,15 @@ fn call_with_unmatched_message(
     own: &Execution,
     reference: &Execution,
     trace: &ExprTrace<'_>,
-    calls: &[usize],
-) -> Option<usize> {
+    calls: &[VisitId],
+) -> Option<VisitId> {
     let fuel = &mut Fuel::for_comparing();
     let effects = own.effects(fuel)?;
     let expected = reference.effects(fuel)?;
     let unmatched = *effects.unmatched_messages(&expected, fuel).first()?;
 
     calls.iter().copied().find(|&call| {
-        let host_calls = &own.calls[trace.visits[call].calls.clone()];
+        let host_calls = &own.calls[trace.visits[call].host_calls.clone()];
         // Compare addresses, because the step may have sent several equal messages.
         sent_messages(&own.code, host_calls)
             .iter()

@@ -13,8 +13,7 @@ use kvs_process::process::Context;
 use super::code::ServerEvent;
 use super::encoding::decode;
 use super::execution::{Execution, RecordedCall};
-use super::host::{decode_saved, query_context, read_file, write_file};
-use super::process::InterpretedServer;
+use super::host::{InterpretedProcess, decode_saved, query_context, read_file, write_file};
 use super::program::ReferenceCode;
 use crate::builtin::HostCall;
 use crate::error::{Trap, TrapResult};
@@ -29,10 +28,11 @@ impl ReferenceCode {
         &self,
         own: &Execution,
         disk: Option<Disk>,
-        cx: &mut Context<'_, InterpretedServer>,
+        cx: &mut Context<'_, impl InterpretedProcess>,
     ) -> Execution {
         let code = self.code.clone();
         let Some((before, event)) = self.convert_inputs(own) else {
+            // The reference can't take this step. Report that as a failed execution, whose inputs are placeholders.
             let after = Err(Trap::invalid());
             return Execution {
                 code,
@@ -62,24 +62,22 @@ impl ReferenceCode {
 
     /// Converts the state and the event of a step to the reference's types. Returns `None` if that is impossible, for
     /// example because the event is a kind of message that the reader has added.
-    fn convert_inputs(
-        &self,
-        Execution {
+    fn convert_inputs(&self, own: &Execution) -> Option<(Value, ServerEvent)> {
+        let Execution {
             code, before, event, ..
-        }: &Execution,
-    ) -> Option<(Value, ServerEvent)> {
+        } = own;
         let mut event = event.clone();
         if self.has_same_types || matches!(event, ServerEvent::Boot) {
             return Some((before.clone(), event));
         }
         match &mut event {
             ServerEvent::Message { message, .. } => {
-                *message = convert(message, &code.message.own, &self.code.message.own)?
+                *message = convert(message, &code.message.layout, &self.code.message.layout)?
             }
-            ServerEvent::Timer(timer) => *timer = convert(timer, &code.timer.own, &self.code.timer.own)?,
+            ServerEvent::Timer(timer) => *timer = convert(timer, &code.timer.layout, &self.code.timer.layout)?,
             ServerEvent::Boot | ServerEvent::Request(_) => {}
         }
-        Some((convert(before, &code.state.own, &self.code.state.own)?, event))
+        Some((convert(before, &code.state.layout, &self.code.state.layout)?, event))
     }
 }
 
@@ -94,16 +92,16 @@ fn convert(value: &Value, from: &Layout, to: &Layout) -> Option<Value> {
 }
 
 /// A host that records calls without passing their effects on to the simulator.
-struct DryRunHost<'a, 'b> {
+struct DryRunHost<'a, 'b, P: InterpretedProcess> {
     /// The step of the reader's code that is being repeated.
     own: &'a Execution,
-    cx: &'a mut Context<'b, InterpretedServer>,
+    cx: &'a mut Context<'b, P>,
     /// A copy of the server's disk, once one is needed.
     disk: Option<Disk>,
     calls: Vec<RecordedCall>,
 }
 
-impl Host for DryRunHost<'_, '_> {
+impl<P: InterpretedProcess> Host for DryRunHost<'_, '_, P> {
     fn call(
         &mut self,
         kind: HostCall,
@@ -132,7 +130,7 @@ impl Host for DryRunHost<'_, '_> {
     }
 }
 
-impl DryRunHost<'_, '_> {
+impl<P: InterpretedProcess> DryRunHost<'_, '_, P> {
     fn disk(&mut self) -> &mut Disk {
         self.disk.get_or_insert_with(|| self.cx.disk().clone())
     }

@@ -55,7 +55,7 @@ pub(super) fn sent_messages<'a>(code: &'a StoreCode, calls: &'a [RecordedCall]) 
             continue;
         };
         let (to, content) = match kind {
-            HostCall::SendMessage => (View::new(to, &code.node), View::new(content, &code.message.own)),
+            HostCall::SendMessage => (View::new(to, &code.node), View::new(content, &code.message.layout)),
             HostCall::SendReply => (View::new(to, &code.request_id), View::new(content, &code.response)),
             HostCall::SendRedirect => (View::new(to, &code.request_id), View::new(content, &code.redirect)),
             _ => continue,
@@ -93,7 +93,8 @@ impl<'a> SentMessage<'a> {
             .unwrap_or(self.content)
     }
 
-    /// Formats the body in about `width` characters. The reply to a read shows only its values, without their context.
+    /// Formats the body in about `width` characters. The reply to a read shows only its values, without their causal
+    /// context.
     pub(super) fn brief(self, printer: &mut Printer<'_>, width: usize) -> String {
         let body = self.body();
         if self.kind == HostCall::SendReply && body.name() == "GetResult" {

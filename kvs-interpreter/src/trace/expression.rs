@@ -1,19 +1,19 @@
 //! Decides what the editor shows beside each kind of expression.
 //!
 //! A `let` shows `term: 2`, a comparison `1 < 1 is false`, an assignment `1 → 2`, and a send `Vote to Berlin`. Most
-//! other expressions show nothing. Throughout this file, an evaluated expression is given as the index of its visit in
-//! the trace.
+//! other expressions show nothing. A [visit](super::ProbeVisit) is one evaluation of an expression, and its
+//! [role](ProbeRole) says what kind of expression that is.
 
 use alloc::string::String;
 use alloc::vec::Vec;
 use core::ops::Range;
 
-use super::margin::{CodeMargin, FULL_WIDTH, InlineValueKind};
-use super::{ExprTrace, children};
+use super::margin::{CodeMargin, FULL_WIDTH, InlineValueKind, LineValues};
+use super::{ExprTrace, VisitId, children};
 use crate::fuel::Fuel;
 use crate::layout::Layout;
 use crate::program::ProbeRole;
-use crate::view::{Printer, View, WIDTH, shortened};
+use crate::view::{DebugStyle, Printer, View, WIDTH, shortened};
 
 /// The maximum length of a character in UTF-8.
 const BYTES_PER_CHAR_MAX: usize = 4;
@@ -21,19 +21,33 @@ const BYTES_PER_CHAR_MAX: usize = 4;
 const RESULT_WIDTH: usize = " is true".len();
 
 /// Describes the messages that were sent in a range of the step's host calls. The last argument is the width for each.
-pub(super) type DescribeSent<'a> = &'a dyn Fn(Range<usize>, &mut Printer<'_>, usize) -> Vec<String>;
+type DescribeSent<'a> = &'a dyn Fn(Range<usize>, &mut Printer<'_>, usize) -> Vec<String>;
+
+/// What the annotations need to know about the server whose step was traced.
+#[derive(Clone, Copy)]
+pub(crate) struct ServerInfo<'a> {
+    /// The name of the server's state struct, whose values are left out.
+    pub(crate) type_name: &'a str,
+    pub(crate) describe_sent: DescribeSent<'a>,
+}
+
+impl ServerInfo<'_> {
+    /// For code that runs outside of a server, and so sends no messages.
+    pub(crate) const NO_SERVER: Self = Self {
+        type_name: "NoServer",
+        describe_sent: &|_, _, _| Vec::new(),
+    };
+}
 
 /// Writes the values of expressions into the margin.
 pub(super) struct Annotator<'a> {
     pub(super) trace: &'a ExprTrace<'a>,
-    /// The name of the server's state struct, whose values are left out.
-    pub(super) server_type: &'a str,
-    pub(super) describe_sent: DescribeSent<'a>,
+    pub(super) server: ServerInfo<'a>,
     pub(super) margin: CodeMargin<'a>,
 }
 
 impl Annotator<'_> {
-    pub(super) fn show_expression(&mut self, visit: usize, parent: usize, operands: &[usize]) {
+    pub(super) fn show_expression(&mut self, visit: VisitId, parent: VisitId, operands: &[VisitId]) {
         let trace = self.trace;
         let line = trace.probe(visit).line;
         let value = trace.view(visit);
@@ -94,7 +108,7 @@ impl Annotator<'_> {
     }
 
     fn is_informative(&self, value: View<'_>) -> bool {
-        !value.is_opaque() && !value.is_unit() && value.name() != self.server_type
+        !value.is_opaque() && !value.is_unit() && value.name() != self.server.type_name
     }
 
     fn show_value(&mut self, line: u32, prefix: &str, value: View<'_>) {
@@ -105,7 +119,7 @@ impl Annotator<'_> {
         }
     }
 
-    fn show_pattern_test(&mut self, line: u32, scrutinee: usize, verdict: &str) {
+    fn show_pattern_test(&mut self, line: u32, scrutinee: VisitId, verdict: &str) {
         let value = self.trace.view(scrutinee);
         self.margin.add(line, InlineValueKind::Condition, &|printer, width| {
             format!("{} {verdict}", printer.brief(value, width - verdict.len()))
@@ -113,7 +127,7 @@ impl Annotator<'_> {
     }
 
     /// Shows what a call mutates, its result if that is a `bool`, and the messages that it sends.
-    fn show_call(&mut self, call: usize, parent: usize, name: &str, operands: &[usize]) {
+    fn show_call(&mut self, call: VisitId, parent: VisitId, name: &str, operands: &[VisitId]) {
         let trace = self.trace;
         let is_statement = matches!(trace.role(parent), ProbeRole::Statement { .. });
         if is_statement {
@@ -122,14 +136,16 @@ impl Annotator<'_> {
 
         // A discarded result, as in `votes.insert(from);`, isn't a condition.
         let is_discarded = is_statement && children(&trace.visits, parent).count() == 1 && trace.view(parent).is_unit();
-        if trace.view(call).is_bool() && !is_discarded && name != "rule" {
+        // `cx.rule(…, condition)` only wraps a condition so that it can be switched off.
+        let is_rule_switch = name == "rule";
+        if trace.view(call).is_bool() && !is_discarded && !is_rule_switch {
             self.show_predicate(call, name, operands);
         }
         self.show_messages(call, operands);
     }
 
     /// Shows a call that returns a `bool`, as in `{Lima}.contains(Tokyo) is false`.
-    fn show_predicate(&mut self, call: usize, name: &str, operands: &[usize]) {
+    fn show_predicate(&mut self, call: VisitId, name: &str, operands: &[VisitId]) {
         let trace = self.trace;
         let is_method = matches!(trace.role(call), ProbeRole::Method(_));
         let values: Vec<_> = operands
@@ -137,40 +153,21 @@ impl Annotator<'_> {
             .map(|&operand| trace.view(operand))
             .map(|value| self.is_informative(value).then_some(value))
             .collect();
-        let shown_count = values.iter().flatten().count();
+        let line = trace.probe(call).line;
+        let result = trace.view(call).name();
+        let (receiver, arguments) = match &values[..] {
+            [receiver, arguments @ ..] if is_method => (*receiver, arguments),
+            arguments => (None, arguments),
+        };
 
-        self.margin
-            .add(trace.probe(call).line, InlineValueKind::Condition, &|printer, width| {
-                let operand_width = width.saturating_sub(name.len() + RESULT_WIDTH) / shown_count.max(1);
-                let mut receiver = String::new();
-                let mut arguments = Vec::new();
-                for (index, &value) in values.iter().enumerate() {
-                    let is_receiver = is_method && index == 0;
-                    match value {
-                        Some(value) if is_receiver => {
-                            let text = printer.brief(value, operand_width);
-                            let needs_parentheses = value.is_atom() && text.contains(' ');
-                            receiver = if needs_parentheses {
-                                format!("({text}).")
-                            } else {
-                                text + "."
-                            };
-                        }
-                        Some(value) => arguments.push(printer.brief(value, operand_width)),
-                        None if is_receiver => {}
-                        None => arguments.push("…".into()),
-                    }
-                }
-                format!(
-                    "{receiver}{name}({}) is {}",
-                    arguments.join(", "),
-                    trace.view(call).name()
-                )
-            });
+        self.margin.add(line, InlineValueKind::Condition, &|printer, width| {
+            let call = format_call(printer, receiver, name, arguments, width.saturating_sub(RESULT_WIDTH));
+            format!("{call} is {result}")
+        });
     }
 
     /// Shows the old and the new value of each operand that an assignment or a call could mutate.
-    fn show_changes(&mut self, line: u32, operands: &[usize]) {
+    fn show_changes(&mut self, line: u32, operands: &[VisitId]) {
         let trace = self.trace;
         for &place in operands {
             let before = trace.view(place);
@@ -188,15 +185,15 @@ impl Annotator<'_> {
     }
 
     /// Shows the messages that a call sends, except for any that were sent while evaluating its operands.
-    fn show_messages(&mut self, call: usize, operands: &[usize]) {
+    fn show_messages(&mut self, call: VisitId, operands: &[VisitId]) {
         let trace = self.trace;
-        let mut host_calls = trace.visits[call].calls.clone();
+        let mut host_calls = trace.visits[call].host_calls.clone();
         if let Some(&last) = operands.last() {
-            host_calls.start = trace.visits[last].calls.end;
+            host_calls.start = trace.visits[last].host_calls.end;
         }
 
-        let short_texts = (self.describe_sent)(host_calls.clone(), &mut self.margin.printer, WIDTH);
-        let full_texts = (self.describe_sent)(host_calls, &mut self.margin.printer, FULL_WIDTH);
+        let short_texts = (self.server.describe_sent)(host_calls.clone(), &mut self.margin.printer, WIDTH);
+        let full_texts = (self.server.describe_sent)(host_calls, &mut self.margin.printer, FULL_WIDTH);
         for (short, full) in short_texts.iter().zip(&full_texts) {
             self.margin
                 .add(trace.probe(call).line, InlineValueKind::Value, &|_, width| {
@@ -206,7 +203,7 @@ impl Annotator<'_> {
     }
 
     /// Shows the result of a function or a closure beside the tail expression that computed it.
-    fn show_result(&mut self, body: usize, prefix: &str) {
+    fn show_result(&mut self, body: VisitId, prefix: &str) {
         let trace = self.trace;
         let is_code = |&child: &usize| !matches!(trace.role(child), ProbeRole::OwnLines);
         let mut tail = body;
@@ -221,7 +218,8 @@ impl Annotator<'_> {
             }
         }
 
-        // A `return` (whose own value is opaque) and a comparison have already shown the result.
+        // A `return` or a comparison shows the result itself, so don't repeat it. A `return` jumps away without
+        // yielding a value, which is why it appears as opaque here.
         if !trace.view(tail).is_opaque() && !matches!(trace.role(tail), ProbeRole::Comparison(_)) {
             self.show_value(trace.probe(tail).line, prefix, trace.view(body));
         }
@@ -229,7 +227,7 @@ impl Annotator<'_> {
 
     /// Shows a collection that is used on a line that the reader wrote, unless its contents already appear between
     /// `first_line`, where the function starts, and that line.
-    pub(super) fn show_collection(&mut self, visit: usize, name: &str, first_line: u32) {
+    pub(super) fn show_collection(&mut self, visit: VisitId, name: &str, first_line: u32) {
         let line = self.trace.probe(visit).line;
         if !self.trace.program.own_lines.contains(line) {
             return;
@@ -238,19 +236,19 @@ impl Annotator<'_> {
         let value = self.trace.view(visit);
         let prefix = format!("{name}: ");
         let contents = self.margin.printer.brief(value, FULL_WIDTH);
+        let shows_contents = |entry: &LineValues| {
+            // On an earlier line, equal contents only count if they appear under the same name.
+            entry
+                .values
+                .iter()
+                .filter(|shown| entry.line == line || shown.text.starts_with(&prefix))
+                .any(|shown| shown.text.contains(&contents) || shown.full.contains(&contents))
+        };
         let is_shown = self
             .margin
             .lines
             .iter()
-            .filter(|entry| (first_line..=line).contains(&entry.line))
-            .any(|entry| {
-                // On an earlier line, equal contents only count if they appear under the same name.
-                entry
-                    .values
-                    .iter()
-                    .filter(|shown| entry.line == line || shown.text.starts_with(&prefix))
-                    .any(|shown| shown.text.contains(&contents) || shown.full.contains(&contents))
-            });
+            .any(|entry| (first_line..=line).contains(&entry.line) && shows_contents(entry));
         if !is_shown && self.margin.entry(line).has_room() {
             self.show_value(line, &prefix, value);
             // Move the collection to the front, before the values that were computed from it.
@@ -259,7 +257,7 @@ impl Annotator<'_> {
     }
 
     /// If `visit` is a `dbg!` or a `println!`, shows its output.
-    pub(super) fn show_output(&mut self, visit: usize) {
+    pub(super) fn show_output(&mut self, visit: VisitId) {
         let trace = self.trace;
         let Some(argument) = children(&trace.visits, visit).next() else {
             return;
@@ -287,6 +285,36 @@ impl Annotator<'_> {
     }
 }
 
+/// Formats `receiver.name(arguments)`, giving each value an equal share of the width. A `None` argument becomes `…`.
+fn format_call(
+    printer: &mut Printer<'_>,
+    receiver: Option<View<'_>>,
+    name: &str,
+    arguments: &[Option<View<'_>>],
+    width: usize,
+) -> String {
+    let value_count = receiver.iter().chain(arguments.iter().flatten()).count();
+    let value_width = width.saturating_sub(name.len()) / value_count.max(1);
+
+    let receiver = receiver.map_or_else(String::new, |value| {
+        let text = printer.brief(value, value_width);
+        let needs_parentheses = value.is_atom() && text.contains(' ');
+        if needs_parentheses {
+            format!("({text}).")
+        } else {
+            text + "."
+        }
+    });
+    let arguments: Vec<_> = arguments
+        .iter()
+        .map(|argument| match argument {
+            Some(value) => printer.brief(*value, value_width),
+            None => "…".into(),
+        })
+        .collect();
+    format!("{receiver}{name}({})", arguments.join(", "))
+}
+
 /// Formats two values so that their difference is visible. Each gets half the width, plus what the other doesn't need.
 fn format_pair(printer: &mut Printer<'_>, left: View<'_>, operator: &str, right: View<'_>, width: usize) -> String {
     let mut contrast = |value: View<'_>, other: View<'_>| {
@@ -308,13 +336,13 @@ fn format_println(printer: &mut Printer<'_>, pieces: View<'_>, width: usize) -> 
 
         let format = piece.part(0).value.text().unwrap_or_default();
         let value = piece.part(1);
+        // Formatting burns one unit of fuel per byte, so this gives up on text that is too long even for a tooltip.
+        let fuel = &mut Fuel::new(BYTES_PER_CHAR_MAX * FULL_WIDTH);
         let exact = match (format, value.layout) {
             ("display", Layout::Char) => value.value.char().map(String::from),
             ("display", _) => value.value.text().map(|text| shortened(text, width)),
-            _ => {
-                let is_pretty = is_tooltip && format == "debug_pretty";
-                value.debug(is_pretty, &mut Fuel::new(BYTES_PER_CHAR_MAX * FULL_WIDTH))
-            }
+            ("debug_pretty", _) if is_tooltip => value.debug(DebugStyle::Pretty, fuel),
+            _ => value.debug(DebugStyle::OneLine, fuel),
         };
         text += &exact.unwrap_or_else(|_| printer.brief(value, width));
     }

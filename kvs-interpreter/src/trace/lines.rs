@@ -1,14 +1,17 @@
-//! Chooses which parts of a trace to show beside the code.
+//! Chooses which parts of an [`ExprTrace`] to show beside the code.
 //!
 //! A line can run many times in one step, but its margin only has room for a few values. [`TraceWalker`] therefore
-//! picks one call of each function and one pass of each loop, by their [`PassRank`]. It hands the expressions in them
+//! picks one call of each function and one pass of each loop, by their [`VisitRank`]. It hands the expressions in them
 //! to an [`Annotator`], and marks the lines that they skipped.
+//!
+//! A [probe](crate::program::Probe) is a piece of code whose value is recorded, and a [visit](super::ProbeVisit) is one
+//! evaluation of it.
 
 use alloc::vec::Vec;
 
-use super::expression::{Annotator, DescribeSent};
+use super::expression::{Annotator, ServerInfo};
 use super::margin::{CodeMargin, InlineValueKind, LineValues};
-use super::{ExprTrace, children};
+use super::{ExprTrace, VisitId, children};
 use crate::program::{FunctionId, ProbeRole};
 use crate::view::Printer;
 
@@ -18,13 +21,11 @@ const RESULTS_MAX: usize = 3;
 impl ExprTrace<'_> {
     /// Returns the values to show beside each line, sorted by line.
     ///
-    /// `focus` is a function call that must be shown, along with its callers and callees. `server_type` is the name of
-    /// the server's state struct, whose values are left out.
+    /// `focus` is a function call that must be shown, along with its callers and callees.
     pub(crate) fn lines(
         &self,
-        focus: Option<usize>,
-        server_type: &str,
-        describe_sent: DescribeSent<'_>,
+        focus: Option<VisitId>,
+        server: ServerInfo<'_>,
         printer: Printer<'_>,
     ) -> Vec<LineValues> {
         let margin = CodeMargin {
@@ -35,10 +36,10 @@ impl ExprTrace<'_> {
             trace: self,
             focus,
             visit_counts: vec![0; self.program.probes.len()],
+            pending_collections: Vec::new(),
             annotator: Annotator {
                 trace: self,
-                server_type,
-                describe_sent,
+                server,
                 margin,
             },
         };
@@ -46,7 +47,7 @@ impl ExprTrace<'_> {
         let mut best_calls = vec![None; self.program.functions.len()];
         for call in (0..self.visits.len()).filter(|&visit| self.function_name(visit).is_some()) {
             let best = &mut best_calls[self.probe(call).function];
-            *best = Some(walker.relevance(call)).max(*best);
+            *best = Some(walker.rank(call)).max(*best);
         }
         for best in best_calls.iter().flatten() {
             walker.walk_call(best.visit);
@@ -62,7 +63,8 @@ impl ExprTrace<'_> {
 
 /// Ranks the calls of a function, or the passes of a loop. The greatest is shown, and earlier fields take priority.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-struct PassRank {
+struct VisitRank {
+    /// Whether it leads to the *focus*, the function call that must be shown.
     contains_focus: bool,
     is_inside_focus: bool,
     /// Whether it runs a line that the reader has written.
@@ -70,22 +72,30 @@ struct PassRank {
     /// False for the last pass of a `while` loop, which only tests the condition.
     enters_body: bool,
     /// Breaks ties in favor of the latest visit.
-    visit: usize,
+    visit: VisitId,
 }
 
 struct TraceWalker<'a> {
     trace: &'a ExprTrace<'a>,
-    focus: Option<usize>,
+    focus: Option<VisitId>,
     /// For each probe, the number of its visits in the chosen calls and passes.
     visit_counts: Vec<usize>,
+    /// The collections that the current call has used. They are annotated after the rest of the call.
+    pending_collections: Vec<CollectionUse<'a>>,
     annotator: Annotator<'a>,
 }
 
-impl<'a> TraceWalker<'a> {
-    fn relevance(&self, visit: usize) -> PassRank {
+/// A use of a variable or a field that holds a collection.
+struct CollectionUse<'a> {
+    visit: VisitId,
+    name: &'a str,
+}
+
+impl TraceWalker<'_> {
+    fn rank(&self, visit: VisitId) -> VisitRank {
         let trace = self.trace;
         let function = trace.probe(visit).function;
-        PassRank {
+        VisitRank {
             contains_focus: self.focus.is_some_and(|focus| trace.subtree(visit).contains(&focus)),
             is_inside_focus: self.focus.is_some_and(|focus| trace.subtree(focus).contains(&visit)),
             runs_own_lines: trace
@@ -99,30 +109,29 @@ impl<'a> TraceWalker<'a> {
     }
 
     /// Annotates the lines of a function with the values from one of its calls.
-    fn walk_call(&mut self, call: usize) {
+    fn walk_call(&mut self, call: VisitId) {
         let probe = self.trace.probe(call);
-        let mut collections = Vec::new();
-        self.walk(call, call, &mut collections);
+        self.walk(call, call);
 
         // Collections are added last, because they are only shown if no other annotation contains them.
-        for (visit, name) in collections {
+        for CollectionUse { visit, name } in self.pending_collections.drain(..) {
             self.annotator.show_collection(visit, name, probe.line);
         }
         self.mark_statements(probe.function);
     }
 
-    /// Annotates the children of a visit, and then the visit itself. A variable or field that holds a collection is
-    /// instead added to `collections`, with its name.
-    fn walk(&mut self, visit: usize, parent: usize, collections: &mut Vec<(usize, &'a str)>) {
+    /// Annotates the children of a visit, and then the visit itself.
+    fn walk(&mut self, visit: VisitId, parent: VisitId) {
         let mut children = self.children_to_show(visit);
         for &child in &children {
-            self.walk(child, visit, collections);
+            self.walk(child, visit);
         }
 
         let trace = self.trace;
         let probe = trace.probe(visit);
-        self.annotator.margin.entry(probe.line).has_run = true;
+        self.annotator.margin.mark_run(probe.line);
 
+        // A closure may run once per item of a list. Show its first few results, and a single `…` for all others.
         let count = &mut self.visit_counts[trace.visits[visit].probe];
         *count += 1;
         if *count > RESULTS_MAX {
@@ -138,7 +147,7 @@ impl<'a> TraceWalker<'a> {
         if let ProbeRole::Variable(name) | ProbeRole::Field(name) = &probe.role
             && trace.view(visit).collection().is_some()
         {
-            collections.push((visit, name));
+            self.pending_collections.push(CollectionUse { visit, name });
         } else {
             // The closures that a method calls are among its children, but they aren't its operands.
             children.retain(|&child| !matches!(trace.role(child), ProbeRole::Closure));
@@ -147,7 +156,7 @@ impl<'a> TraceWalker<'a> {
     }
 
     /// Returns the children of a visit, except for the bodies of called functions and all but one pass of a loop.
-    fn children_to_show(&self, visit: usize) -> Vec<usize> {
+    fn children_to_show(&self, visit: VisitId) -> Vec<VisitId> {
         let trace = self.trace;
         let function = trace.probe(visit).function;
         let mut shown: Vec<_> = children(&trace.visits, visit)
@@ -158,7 +167,7 @@ impl<'a> TraceWalker<'a> {
         let best_pass = shown
             .iter()
             .filter(|&&child| is_pass(child))
-            .map(|&pass| self.relevance(pass))
+            .map(|&pass| self.rank(pass))
             .max();
         if let Some(best) = best_pass {
             shown.retain(|&child| child == best.visit || !is_pass(child));
@@ -182,11 +191,10 @@ impl<'a> TraceWalker<'a> {
             let has_run = self.visit_counts[index] > 0
                 || (probe.is_in_closure && trace.visits.iter().any(|visit| visit.probe == index));
             if has_run {
-                margin.entry(probe.line).has_run = true;
+                margin.mark_run(probe.line);
             } else if trace.is_complete {
-                // A new entry marks its line as skipped. Lines on which other code has run stay as they are.
                 for line in probe.line..=last_line {
-                    margin.entry(line);
+                    margin.mark_skipped(line);
                 }
             }
         }

@@ -81,6 +81,15 @@ impl CodeMargin<'_> {
         &mut self.lines[index]
     }
 
+    pub(super) fn mark_run(&mut self, line: u32) {
+        self.entry(line).has_run = true;
+    }
+
+    /// Marks a line as skipped, unless other code on it has run.
+    pub(super) fn mark_skipped(&mut self, line: u32) {
+        self.entry(line);
+    }
+
     /// Adds a value to a line, unless the line is full. `format` must format the value for the width that it is given.
     pub(super) fn add(&mut self, line: u32, kind: InlineValueKind, format: &dyn Fn(&mut Printer<'_>, usize) -> String) {
         if self.entry(line).values.len() >= VALUES_MAX {

@@ -14,20 +14,24 @@ use alloc::vec::Vec;
 use core::iter::successors;
 use core::ops::Range;
 
+pub(crate) use self::expression::ServerInfo;
 pub use self::margin::{InlineValue, InlineValueKind, LineValues};
 use crate::fuel::Fuel;
 use crate::program::{CheckedProgram, Probe, ProbeRole};
 use crate::value::Value;
 use crate::view::View;
 
+/// An index into [`ExprTrace::visits`].
+pub(crate) type VisitId = usize;
+
 /// One evaluation of a [`Probe`].
 pub(crate) struct ProbeVisit {
     /// An index into [`CheckedProgram::probes`].
     pub(crate) probe: usize,
     /// The index of the first visit that began after this one had ended.
-    pub(crate) end: usize,
+    pub(crate) end: VisitId,
     /// The host calls, such as sends, that were made during this visit. They are numbered from the start of the step.
-    pub(crate) calls: Range<usize>,
+    pub(crate) host_calls: Range<usize>,
     /// The expression's value, or [`Value::UNSET`] if a jump or an error ended it early.
     pub(crate) value: Value,
     /// The address of the value, if the enclosing expression may mutate it.
@@ -37,11 +41,12 @@ pub(crate) struct ProbeVisit {
 }
 
 /// Iterates over the visits directly inside `parent`.
-pub(crate) fn children(visits: &[ProbeVisit], parent: usize) -> impl Iterator<Item = usize> {
+pub(crate) fn children(visits: &[ProbeVisit], parent: VisitId) -> impl Iterator<Item = VisitId> {
     successors(Some(parent + 1), |&child| Some(visits.get(child)?.end))
         .take_while(move |&child| child < visits[parent].end)
 }
 
+/// The values that were recorded during one run of a traced program.
 pub(crate) struct ExprTrace<'a> {
     pub(crate) program: &'a CheckedProgram,
     /// All visits, in the order in which they began.
@@ -51,25 +56,25 @@ pub(crate) struct ExprTrace<'a> {
 }
 
 impl ExprTrace<'_> {
-    fn probe(&self, visit: usize) -> &Probe {
+    fn probe(&self, visit: VisitId) -> &Probe {
         &self.program.probes[self.visits[visit].probe]
     }
 
-    fn role(&self, visit: usize) -> &ProbeRole {
+    fn role(&self, visit: VisitId) -> &ProbeRole {
         &self.probe(visit).role
     }
 
-    fn view(&self, visit: usize) -> View<'_> {
+    fn view(&self, visit: VisitId) -> View<'_> {
         View::new(&self.visits[visit].value, &self.probe(visit).layout)
     }
 
     /// Returns the indexes of a visit and of all its descendants.
-    fn subtree(&self, visit: usize) -> Range<usize> {
+    fn subtree(&self, visit: VisitId) -> Range<VisitId> {
         visit..self.visits[visit].end
     }
 
     /// If `visit` covers the whole body of a function, returns the function's name.
-    fn function_name(&self, visit: usize) -> Option<&str> {
+    fn function_name(&self, visit: VisitId) -> Option<&str> {
         if let ProbeRole::Function(name) = self.role(visit) {
             Some(name)
         } else {
@@ -77,12 +82,13 @@ impl ExprTrace<'_> {
         }
     }
 
-    fn calls_of(&self, name: Option<&str>) -> impl Iterator<Item = usize> {
+    fn calls_of(&self, name: Option<&str>) -> impl Iterator<Item = VisitId> {
         (0..self.visits.len()).filter(move |&visit| self.function_name(visit) == name)
     }
 
-    /// Returns the outermost function calls whose own body ran a line that the reader has written.
-    pub(crate) fn own_calls(&self) -> Vec<usize> {
+    /// Returns the function calls that ran one of the reader's lines directly, rather than through another function.
+    /// Calls that are nested inside such a call are left out.
+    pub(crate) fn own_calls(&self) -> Vec<VisitId> {
         let mut calls = Vec::new();
         let mut visit = 0;
         while visit < self.visits.len() {
@@ -101,7 +107,7 @@ impl ExprTrace<'_> {
 
     /// Returns the first of `calls` whose result differs from that of the corresponding call in `other`. Only calls to
     /// the same function as the last of `calls` are considered.
-    pub(crate) fn first_differing_call(&self, calls: &[usize], other: &Self) -> Option<usize> {
+    pub(crate) fn first_differing_call(&self, calls: &[VisitId], other: &Self) -> Option<VisitId> {
         let name = self.function_name(*calls.last()?);
         let fuel = &mut Fuel::for_comparing();
         self.calls_of(name)

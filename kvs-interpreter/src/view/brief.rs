@@ -9,6 +9,7 @@ use core::mem::take;
 
 use kvs_process::store::Names;
 
+use super::detail::{DETAILS, DetailLevel};
 use super::{Collection, View};
 use crate::fuel::Fuel;
 use crate::layout::Layout;
@@ -17,117 +18,6 @@ use crate::layout::Layout;
 pub(crate) const WIDTH: usize = 70;
 /// The maximum number of characters in a formatted value, regardless of the requested width.
 const LENGTH_MAX: usize = 600;
-
-/// How much of a value is written.
-#[derive(Clone, Copy)]
-struct DetailLevel {
-    /// Whether request IDs are written beside other fields.
-    has_ids: bool,
-    /// Whether a field is named even if it has the name of its type, as in `ballot 1.2`.
-    has_all_names: bool,
-    /// The maximum number of fields per struct, not counting a field that differs.
-    fields: usize,
-    /// The maximum number of items per collection.
-    items: usize,
-    /// The maximum nesting of brackets.
-    depth: usize,
-}
-
-impl DetailLevel {
-    /// Returns the level for the contents of a pair of brackets.
-    fn nested(self) -> Self {
-        Self {
-            depth: self.depth.saturating_sub(1),
-            ..self
-        }
-    }
-
-    /// Whether the field of `view` at `index` is a request ID that this level leaves out.
-    fn hides_id(self, view: View<'_>, index: usize) -> bool {
-        !self.has_ids && view.len() > 1 && view.part(index).is_request_id()
-    }
-
-    /// Whether to write a field's name before its value.
-    fn shows_name(self, name: &str, value: View<'_>) -> bool {
-        let is_self_explanatory = value.is_operation() || value.is_request_id();
-        let repeats_type = name.eq_ignore_ascii_case(value.library_struct());
-        !is_self_explanatory && (self.has_all_names || !repeats_type)
-    }
-}
-
-/// The levels to try, from the most detailed to the shortest.
-const DETAILS: [DetailLevel; 10] = [
-    DetailLevel {
-        has_ids: true,
-        has_all_names: true,
-        fields: 12,
-        items: 12,
-        depth: 9,
-    },
-    DetailLevel {
-        has_ids: false,
-        has_all_names: true,
-        fields: 12,
-        items: 6,
-        depth: 9,
-    },
-    DetailLevel {
-        has_ids: false,
-        has_all_names: false,
-        fields: 12,
-        items: 6,
-        depth: 9,
-    },
-    DetailLevel {
-        has_ids: false,
-        has_all_names: false,
-        fields: 12,
-        items: 2,
-        depth: 9,
-    },
-    DetailLevel {
-        has_ids: false,
-        has_all_names: false,
-        fields: 12,
-        items: 1,
-        depth: 9,
-    },
-    DetailLevel {
-        has_ids: false,
-        has_all_names: false,
-        fields: 12,
-        items: 1,
-        depth: 2,
-    },
-    DetailLevel {
-        has_ids: false,
-        has_all_names: false,
-        fields: 4,
-        items: 1,
-        depth: 2,
-    },
-    DetailLevel {
-        has_ids: false,
-        has_all_names: false,
-        fields: 3,
-        items: 1,
-        depth: 2,
-    },
-    DetailLevel {
-        has_ids: false,
-        has_all_names: false,
-        fields: 2,
-        items: 1,
-        depth: 1,
-    },
-    DetailLevel {
-        has_ids: false,
-        has_all_names: false,
-        fields: 0,
-        items: 1,
-        depth: 0,
-    },
-];
 
 /// How a node is written: as `Lima`, `n2` or `NodeId(2)`.
 enum NodeStyle<'a> {
@@ -248,7 +138,7 @@ impl<'a> Printer<'a> {
         }
     }
 
-    /// Formats a value for which [`View::is_atom`] holds.
+    /// Formats a value that has [a notation of its own](View::is_atom), such as `put x=1` for an operation.
     pub(super) fn atom(&self, view: View<'_>) -> String {
         let first = view.part(0);
         let second = view.part(1);
@@ -286,35 +176,35 @@ impl<'a> Printer<'a> {
         self.text.push(if has_names { '{' } else { '(' });
         let start = self.text.len();
         for (index, part) in view.parts().enumerate() {
-            let is_differing = differing == Some(index);
             let is_hidden_id = detail.hides_id(view, index);
             let fits = detail.depth > 0 && index < detail.fields && !is_hidden_id;
-            if is_differing || is_wrapper || fits {
+            if differing == Some(index) {
+                let counterpart = other.map(|other| other.counterpart(view, index));
                 self.write_comma(start);
-                let part = if detail.has_ids || is_differing {
-                    part
-                } else {
-                    without_id(part)
-                };
-                if let Some(name) = view.field_name(index)
-                    && detail.shows_name(name, part)
-                {
-                    self.text.extend([name, " "]);
-                }
-                let counterpart = if is_differing {
-                    other.map(|other| other.counterpart(view, index))
-                } else {
-                    None
-                };
-                self.write(part, counterpart, inner);
+                self.write_field(view.field_name(index), part, counterpart, inner);
+            } else if is_wrapper || fits {
+                let part = if detail.has_ids { part } else { without_id(part) };
+                self.write_comma(start);
+                self.write_field(view.field_name(index), part, None, inner);
             } else if !(has_names && is_hidden_id) {
+                // Every omitted field leaves a `…`, except for a request ID among named fields.
                 self.write_ellipsis(start);
             }
         }
         self.text.push(if has_names { '}' } else { ')' });
     }
 
-    /// Returns the first field that differs from `other`. A hidden request ID is only chosen if no later field differs.
+    fn write_field(&mut self, name: Option<&str>, value: View<'_>, other: Option<View<'_>>, detail: DetailLevel) {
+        if let Some(name) = name
+            && detail.shows_name(name, value)
+        {
+            self.text.extend([name, " "]);
+        }
+        self.write(value, other, detail);
+    }
+
+    /// Returns the first field that differs from `other`. A request ID that `detail` would leave out is only chosen if
+    /// no later field differs.
     fn differing_field(&mut self, view: View<'_>, other: View<'_>, detail: DetailLevel) -> Option<usize> {
         let first = view.next_difference(other, 0, &mut self.fuel)?;
         if detail.hides_id(view, first) {
@@ -339,7 +229,8 @@ impl<'a> Printer<'a> {
         } else {
             detail.items.min(list.len())
         };
-        let first = differing.unwrap_or(usize::MAX).min(list.len() - count);
+        let tail_start = list.len() - count;
+        let first = differing.map_or(tail_start, |index| index.min(tail_start));
         let inner = detail.nested();
 
         self.text.push(if kind == Collection::List { '[' } else { '{' });

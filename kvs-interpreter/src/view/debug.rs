@@ -17,9 +17,18 @@ use crate::error::{Trap, TrapResult};
 use crate::fuel::Fuel;
 use crate::layout::Layout;
 
+/// The two formats of `Debug`.
+#[derive(Clone, Copy)]
+pub(crate) enum DebugStyle {
+    /// `{:?}`.
+    OneLine,
+    /// `{:#?}`.
+    Pretty,
+}
+
 impl<'a> View<'a> {
-    /// Formats the value with `{:?}`, or with `{:#?}` if `is_pretty`.
-    pub(crate) fn debug(self, is_pretty: bool, fuel: &mut Fuel) -> TrapResult<String> {
+    /// Formats the value exactly as its compiled `Debug` would, or traps if that output is unknown.
+    pub(crate) fn debug(self, style: DebugStyle, fuel: &mut Fuel) -> TrapResult<String> {
         let view = DebugView {
             view: self,
             is_exact: true,
@@ -29,10 +38,9 @@ impl<'a> View<'a> {
             fuel,
             trap: None,
         };
-        let result = if is_pretty {
-            write!(output, "{view:#?}")
-        } else {
-            write!(output, "{view:?}")
+        let result = match style {
+            DebugStyle::OneLine => write!(output, "{view:?}"),
+            DebugStyle::Pretty => write!(output, "{view:#?}"),
         };
         match result {
             Ok(()) => Ok(output.text),
@@ -166,6 +174,7 @@ impl Debug for DebugView<'_> {
             (_, "RequestId") if let Ok(id) = view.to_compiled::<RequestId>(&mut Fuel::full()) => id.fmt(f),
             (_, "ReplicaId") if let Ok(id) = view.to_compiled::<ReplicaId>(&mut Fuel::full()) => id.fmt(f),
             (_, "Duration") if let Ok(duration) = view.to_compiled::<Duration>(&mut Fuel::full()) => duration.fmt(f),
+            // `fmt_by_shape` would print only the maps inside these two, without the structs around them.
             (_, "KeyValue" | "VectorClock") => self.fmt_derived(f),
             _ => self.fmt_by_shape(f),
         }

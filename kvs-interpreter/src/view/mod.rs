@@ -4,16 +4,18 @@
 //! *parts* (fields or items). Navigating a view never fails: a missing part is [`View::ABSENT`].
 //!
 //! - `debug` formats a value exactly as compiled Rust would.
-//! - `brief` abbreviates a value to fit beside a line of code, or into a sentence.
+//! - `brief` abbreviates a value to fit beside a line of code, or into a sentence. `detail` says what it drops first.
 //! - `compact` leaves out field names, for the small labels in figures.
 
 mod brief;
 mod compact;
 mod debug;
+mod detail;
 
 use serde::de::DeserializeOwned;
 
 pub(crate) use self::brief::{Printer, WIDTH, format_duration, shortened};
+pub(crate) use self::debug::DebugStyle;
 use crate::error::{SourcePosition, TrapResult};
 use crate::fuel::Fuel;
 use crate::layout::{Layout, Variant};
@@ -113,7 +115,7 @@ impl<'a> View<'a> {
         matches!(self.layout, Layout::Opaque) || OPAQUE.contains(&self.library_struct())
     }
 
-    /// Whether the value is shown as a unit instead of field by field, like the ballot `1.2`.
+    /// Whether the value has a notation of its own, like `1.2` for a ballot, and so isn't shown field by field.
     pub(crate) fn is_atom(self) -> bool {
         const ATOMS: [&str; 12] = [
             "NodeId",

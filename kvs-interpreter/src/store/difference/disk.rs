@@ -2,6 +2,9 @@
 //!
 //! A server can persist a whole value with `cx.save`, or work with files through `cx.disk()`. Of the saved values, only
 //! the last one matters. File operations are compared in order, because their order decides what survives a crash.
+//!
+//! These methods of [`Differ`] return a [`Difference`], which has a phrase for each of the two [`Sides`]: `own` is the
+//! reader's code, and `reference` is the correct code that it is compared with.
 
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -60,7 +63,8 @@ impl Differ<'_> {
             });
         }
 
-        // A write may be missing or out of order, so mention the last write that both sides share for context.
+        // The reader's code omits a write, or makes it at another point. Say what each side does after the last write
+        // that they have in common.
         Some(Difference::from_fn(&mut |side| {
             let writes = &phrases[side];
             match (writes[..index].last(), writes.get(index)) {

@@ -3,6 +3,9 @@
 //! Messages that both sides send are ignored; the others are *unmatched*. Two messages are *similar* if they have the
 //! same receiver and the same variant. If an unmatched message has a similar one on the other side, the description
 //! points out the detail that differs. Otherwise, it says what each side sends or fails to send.
+//!
+//! These methods of [`Differ`] return a [`Difference`], which has a phrase for each of the two [`Sides`]: `own` is the
+//! reader's code, and `reference` is the correct code that it is compared with.
 
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
@@ -50,7 +53,8 @@ impl<'a> Differ<'a> {
             return Some(difference);
         }
 
-        // Both sides give the same answer to the same client, but for different requests.
+        // Equal phrases mean that both sides give the same answer to the same client, but for different requests.
+        // Name the requests instead.
         Some(Difference::from_fn(&mut |side| {
             let request_id = chosen[side].unwrap_or(example).to;
             format!("answers {}", self.quote(request_id))
@@ -162,7 +166,8 @@ impl<'a> Differ<'a> {
         unmatched: &Sides<Vec<SentMessage<'a>>>,
         part: &DifferingPart<'a>,
     ) -> Difference {
-        // List only the receivers for which the phrase about the reference is true as well.
+        // The sentence names the receivers once, but makes a claim about both sides. So list only the receivers to
+        // which the reference sends the content that we are about to quote.
         let mut common = unmatched.own.clone();
         common.retain(|&own| {
             unmatched.reference.iter().any(|&other| {

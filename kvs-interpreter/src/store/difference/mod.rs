@@ -47,7 +47,7 @@ impl Difference {
 
 /// Describes the difference between two executions that are known to differ.
 pub(super) fn describe(own: &Execution, reference: &Execution, mut printer: Printer<'_>) -> Difference {
-    let state_before = View::new(&own.before, &own.code.state.own);
+    let state_before = View::new(&own.before, &own.code.state.layout);
     let mut difference = match (own.effects(&mut printer.fuel), reference.effects(&mut printer.fuel)) {
         (Some(own), Some(reference)) => Differ {
             effects: &Sides { own, reference },
@@ -88,6 +88,7 @@ struct Differ<'a> {
 
 impl<'a> Differ<'a> {
     fn first_difference(&mut self, state_before: View<'a>) -> Difference {
+        // The steps are known to differ. If no difference turns up, assume that comparing them ran out of fuel.
         self.diff_messages()
             .or_else(|| self.diff_state(state_before))
             .or_else(|| self.diff_saved())
@@ -110,7 +111,7 @@ impl<'a> Differ<'a> {
         let name = format!("the timer {}", self.quote(timer));
         Some(Difference::from_fn(&mut |side| {
             let name = side.name_or_pronoun(&name);
-            let other_sets_it = calls[side.other()].is_some_and(|call| call.after.is_some());
+            let other_sets_it = calls[side.other()].is_some_and(|call| call.delay.is_some());
             let Some(call) = calls[side] else {
                 return if other_sets_it {
                     format!("doesn't set {name}")
@@ -118,8 +119,8 @@ impl<'a> Differ<'a> {
                     format!("doesn't cancel {name}")
                 };
             };
-            match call.after {
-                Some(after) if other_sets_it => format!("sets {name} to {}", format_duration(after)),
+            match call.delay {
+                Some(delay) if other_sets_it => format!("sets {name} to {}", format_duration(delay)),
                 Some(_) => format!("sets {name}"),
                 None => format!("cancels {name}"),
             }

@@ -2,6 +2,9 @@
 //!
 //! Each side is described as a change from the state before the step: "sets `term` to 3", or "leaves it at 2". For a
 //! collection, the description names the items that only one side removes or adds.
+//!
+//! These methods of [`Differ`] return a [`Difference`], which has a phrase for each of the two [`Sides`]: `own` is the
+//! reader's code, and `reference` is the correct code that it is compared with.
 
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -63,11 +66,10 @@ impl<'a> Differ<'a> {
     fn diff_removed(&mut self, kind: Collection, removed: &Sides<Vec<View<'a>>>, name: &str) -> Option<Difference> {
         for side in [CodeSide::Own, CodeSide::Reference] {
             let lost = self.subtract(&removed[side], &removed[side.other()]);
-            if lost.is_empty() {
+            let Some(items) = self.format_items(kind, &lost) else {
                 continue;
-            }
+            };
 
-            let items = self.format_items(kind, &lost);
             let them = if lost.len() == 1 { "it" } else { "them" };
             return Some(match side {
                 CodeSide::Own => Difference {
@@ -88,17 +90,19 @@ impl<'a> Differ<'a> {
             own: self.subtract(&added.own, &added.reference),
             reference: self.subtract(&added.reference, &added.own),
         };
-        let mut texts = exclusive.map(|items| self.format_items(kind, items));
-        if added.own.is_empty() {
-            texts.own = "nothing".into();
-        }
-        if added.reference.is_empty() {
-            texts.reference = "nothing".into();
-        }
 
-        // A text is empty if one side adds a subset of the other side's items, which this wording can't express.
-        let Sides { own, reference } = texts;
-        if own == reference || own.is_empty() || reference.is_empty() {
+        // A side that adds only some of the other side's items has no item of its own to name, and yet "adds nothing"
+        // would be false. Leave that case to the caller's more general wording.
+        let mut describe = |side| {
+            if added[side].is_empty() {
+                Some("nothing".into())
+            } else {
+                self.format_items(kind, &exclusive[side])
+            }
+        };
+        let own = describe(CodeSide::Own)?;
+        let reference = describe(CodeSide::Reference)?;
+        if own == reference {
             return None;
         }
         Some(Difference {
@@ -118,17 +122,16 @@ impl<'a> Differ<'a> {
         .collect()
     }
 
-    /// Names the first item and counts the others, as in "Lima and 2 more". Returns an empty string if there are none.
-    fn format_items(&mut self, kind: Collection, items: &[View<'_>]) -> String {
-        let Some((&first, rest)) = items.split_first() else {
-            return String::new();
-        };
-        match self.format_request(first).or_else(|| self.format_item(kind, first)) {
+    /// Names the first item and counts the others, as in "Lima and 2 more". Returns `None` if there are none.
+    fn format_items(&mut self, kind: Collection, items: &[View<'_>]) -> Option<String> {
+        let (&first, rest) = items.split_first()?;
+        let first_text = self.format_request(first).or_else(|| self.format_item(kind, first));
+        Some(match first_text {
             Some(text) if rest.is_empty() => text,
             Some(text) => format!("{text} and {} more", rest.len()),
             None if rest.is_empty() => "an entry".into(),
             None => format!("{} entries", items.len()),
-        }
+        })
     }
 
     /// Formats an item of a collection, unless it is too complex for a sentence.

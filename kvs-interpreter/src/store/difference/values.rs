@@ -57,7 +57,8 @@ impl<'a> Differ<'a> {
         };
         let mut innermost_named = current.clone();
         while let Some(inner) = self.descend(&current, descent) {
-            // The content of a `Some` or a tuple has no name of its own, so only a field inside it can be the answer.
+            // Stepping into a `Some` or a tuple leaves the path unchanged. The path still names the whole wrapper, so
+            // keep that as the result, unless a named field turns up further down.
             if inner.path != current.path {
                 innermost_named = inner.clone();
             }

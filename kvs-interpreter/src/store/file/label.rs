@@ -65,8 +65,8 @@ impl FilePayload {
 
     fn view(&self) -> View<'_> {
         let layout = match self.kind {
-            PayloadKind::Message => &self.code.message.own,
-            PayloadKind::Timer => &self.code.timer.own,
+            PayloadKind::Message => &self.code.message.layout,
+            PayloadKind::Timer => &self.code.timer.layout,
         };
         View::new(&self.value, layout)
     }
@@ -76,7 +76,8 @@ impl FilePayload {
             return custom.label();
         }
 
-        // Derive the label's kind as compiled code does, so that a schedule still works if the file is compiled.
+        // Schedules refer to a message or a timer by the kind of its label. Take the kind from the `Debug` output, as
+        // compiled code does, so that the same schedule works whether the file is interpreted or compiled.
         let fallback = match self.kind {
             PayloadKind::Message => "Message",
             PayloadKind::Timer => "Timer",
@@ -174,18 +175,19 @@ impl CustomLabel {
     }
 }
 
-/// Decodes the `Label` of `library/file.rs`. The fields must be in the same order.
+/// The decoded form of an interpreted `Label`. The fields must be in the same order as in `library/file.rs`.
 #[derive(Deserialize)]
 struct LibraryLabel {
     kind: String,
     words: String,
     is_idle: bool,
     is_action: bool,
+    /// The color and meaning of `kind`, if the file has declared them with `Label::among`.
     look: Option<LibraryMessageKind>,
     writes: Vec<(Key, model::Value)>,
 }
 
-/// Decodes the `MessageKind` of `library/file.rs`. The fields must be in the same order.
+/// The decoded form of an interpreted `MessageKind`. The fields must be in the same order as in `library/file.rs`.
 #[derive(Deserialize)]
 struct LibraryMessageKind {
     name: String,

@@ -6,9 +6,11 @@
 //! - `protocol` builds the store from the result of the file's `server` function.
 //! - `settings` handles its `rules!` and `options!`.
 //! - `status` describes its servers, and `label` describes its messages and timers.
+//! - `reported` has the types into which `status` decodes the results of the file's methods.
 
 mod label;
 mod protocol;
+mod reported;
 mod settings;
 mod status;
 
@@ -32,8 +34,8 @@ use crate::view::shortened;
 
 /// The maximum number of characters in a label, a field, or the message of a failed check.
 const TEXT_MAX: usize = 400;
-/// The maximum size of a table of interned values. The interpreter doesn't check lifetimes, so code that rustc would
-/// reject could otherwise leak an unlimited number of names.
+/// The maximum size of a table of interned values, which are never freed. The interpreter doesn't check lifetimes, so
+/// a file can pass off any number of computed strings as `&'static str` names.
 const INTERNED_MAX: usize = 5_000;
 
 /// The settings of a standalone file, and the functions that compose and describe its store.
@@ -82,6 +84,7 @@ impl FileHooks {
         Ok(Self {
             settings: file.settings.clone(),
             status: optional("status", "status")?,
+            // A status computes its fields on demand, so they have an entry point of their own.
             fields: optional("fields", "status")?,
             values: optional("values", "values")?,
             actions: optional("actions", "actions")?,
@@ -126,8 +129,7 @@ impl EntryPoint {
     fn call(&self, program: &CheckedProgram, arguments: Vec<Value>, fuel: &mut Fuel) -> TrapResult<Value> {
         let outcome = machine::run(program, self.function, arguments, &mut NoHost::default());
         let value = outcome.result.map_err(|trap| trap.or_at(self.at))?;
-        let burned = Fuel::full().left() - outcome.fuel.left();
-        fuel.burn(burned).map_err(|trap| trap.or_at(self.at))?;
+        fuel.burn(outcome.fuel.burned()).map_err(|trap| trap.or_at(self.at))?;
         Ok(value)
     }
 

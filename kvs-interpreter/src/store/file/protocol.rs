@@ -29,14 +29,15 @@ use super::{EntryPoint, FileHooks, TEXT_MAX, intern};
 use crate::error::{self, Error, TrapResult};
 use crate::fuel::Fuel;
 use crate::store::invariants::ERROR;
-use crate::store::process::{InterpretedOptions, InterpretedServer};
+use crate::store::options::InterpretedOptions;
+use crate::store::process::InterpretedServer;
 use crate::store::program::Program;
 use crate::view::shortened;
 
 /// The plain data of a `Servers` builder. The fields must be in the same order as in `library/file.rs`.
 #[derive(Deserialize)]
 struct ServersSummary {
-    /// Each guarantee, with the faults that end it.
+    /// Each guarantee, with the faults under which it no longer holds.
     claims: Vec<(Guarantee, Vec<Fault>)>,
     flags: StoreFlags,
     routing: String,
@@ -55,7 +56,7 @@ struct StoreFlags {
     lacks_clients: bool,
     has_invariant: bool,
     /// Whether the file declares a liveness condition with `Servers::eventually`.
-    has_conditions: bool,
+    has_liveness_condition: bool,
 }
 
 /// Runs the file's `server` function, and returns the store's default configuration.
@@ -85,9 +86,12 @@ pub(in crate::store) fn compose(
             .map(|(guarantee, ended_by)| Claim::new(*guarantee, ended_by))
             .collect(),
         flags,
-        options: settings
+        settings: settings
             .iter()
-            .map(|setting| (setting.leak_spec(&code.text), setting.default))
+            .map(|setting| FileSetting {
+                spec: setting.leak_spec(&code.text),
+                value: setting.default,
+            })
             .collect(),
     };
     let routing = match routing.as_str() {
@@ -108,14 +112,21 @@ pub(in crate::store) fn compose(
     Ok(config)
 }
 
+/// The protocol of a store that exists only as an interpreted file.
 #[derive(Clone)]
 struct FileProtocol {
     program: Program,
     hooks: Arc<FileHooks>,
     claims: Vec<Claim>,
     flags: StoreFlags,
-    /// The file's rules and options, with their current values.
-    options: Vec<(&'static OptionSpec, OptionValue)>,
+    settings: Vec<FileSetting>,
+}
+
+/// One of the file's rules or options, with its current value.
+#[derive(Clone)]
+struct FileSetting {
+    spec: &'static OptionSpec,
+    value: OptionValue,
 }
 
 impl FileProtocol {
@@ -145,11 +156,11 @@ impl StoreProtocol for FileProtocol {
     fn survives(&self, _: &ClusterConfig) -> Option<Survives> {
         // An error can be ignored here, because `validate` reports it.
         let declared = self.declared_survival().ok()?;
-        declared.or(self.flags.has_conditions.then_some(Survives::TransientFaults))
+        declared.or(self.flags.has_liveness_condition.then_some(Survives::TransientFaults))
     }
 
     fn eventually(&self, servers: &[NodeId], cluster: &dyn ClusterView) -> Option<Result<(), String>> {
-        if !self.flags.has_conditions {
+        if !self.flags.has_liveness_condition {
             return None;
         }
         Some(
@@ -186,7 +197,7 @@ impl StoreProtocol for FileProtocol {
 
     fn testability(&self) -> Testability {
         Testability {
-            has_invariants: self.flags.has_invariant || self.flags.has_conditions,
+            has_invariants: self.flags.has_invariant || self.flags.has_liveness_condition,
             tolerates_early_timers: self.flags.tolerates_early_timers,
             takes_concurrent_requests: self.flags.takes_concurrent_requests,
             ..Testability::UNSTATED
@@ -202,19 +213,19 @@ impl StoreProtocol for FileProtocol {
 
 impl Options for FileProtocol {
     fn specs(&self) -> Vec<&'static OptionSpec> {
-        self.options.iter().map(|(spec, _)| *spec).collect()
+        self.settings.iter().map(|setting| setting.spec).collect()
     }
 
     fn get(&self, option: &str) -> Option<OptionValue> {
-        self.options
+        self.settings
             .iter()
-            .find(|(spec, _)| spec.name == option)
-            .map(|(_, value)| *value)
+            .find(|setting| setting.spec.name == option)
+            .map(|setting| setting.value)
     }
 
     fn set(&mut self, option: &str, value: OptionValue) {
-        if let Some((_, old)) = self.options.iter_mut().find(|(spec, _)| spec.name == option) {
-            *old = value;
+        if let Some(setting) = self.settings.iter_mut().find(|setting| setting.spec.name == option) {
+            setting.value = value;
         }
     }
 }
@@ -223,16 +234,20 @@ impl PartialEq for FileProtocol {
     fn eq(&self, other: &Self) -> bool {
         self.program == other.program
             && self
-                .options
+                .settings
                 .iter()
-                .all(|(spec, value)| other.get(spec.name) == Some(*value))
+                .all(|FileSetting { spec, value }| other.get(spec.name) == Some(*value))
     }
 }
 
 impl fmt::Debug for FileProtocol {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_map()
-            .entries(self.options.iter().map(|(spec, value)| (spec.name, value)))
+            .entries(
+                self.settings
+                    .iter()
+                    .map(|FileSetting { spec, value }| (spec.name, value)),
+            )
             .finish()
     }
 }

@@ -1,4 +1,4 @@
-//! Connects the `rules!` and `options!` of a standalone file to the simulator's options.
+//! The methods of [`FileHooks`] that connect the `rules!` and `options!` of a standalone file to the simulator.
 //!
 //! The interpreter doesn't expand these macros; it parses each entry into a [`SettingDecl`]. This module does the work
 //! of the expansion: it builds an [`OptionSpec`] for each entry, and assembles the options' current values into the
@@ -106,6 +106,7 @@ impl SettingDecl {
         let (min, max) = self.range.unwrap_or((0, u32::MAX));
         let plain = option(name, label).between(min, max);
         let mut spec = match (&self.mark, self.default) {
+            // Only a rule has a mark: the note that says what a server did because the rule was off.
             (Some(mark), _) => switch(name, label, leak(mark), help),
             (None, OptionValue::Switch(_)) => plain.of_field::<bool>(help),
             (None, OptionValue::Span(_)) => plain.of_field::<Span>(help),

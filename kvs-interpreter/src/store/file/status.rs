@@ -10,13 +10,11 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::fmt;
 
-use kvs_process::model::{self, KVSOperation, Key, RequestId};
-use kvs_process::process::NodeId;
-use kvs_process::status::{Field, FieldValue, LogEntry, ServerRole, ServerStatus, ServerValues, Term};
+use kvs_process::status::{Field, LogEntry, ServerStatus, ServerValues};
 use kvs_process::time::Span;
-use serde::Deserialize;
 
-use super::{FileHooks, TEXT_MAX, intern};
+use super::reported::{ReportedFieldValue, ReportedLogEntry, ReportedValues, StatusHead};
+use super::{EntryPoint, FileHooks, intern};
 use crate::error::{Trap, TrapResult};
 use crate::fuel::Fuel;
 use crate::layout::Layout;
@@ -24,7 +22,7 @@ use crate::store::code::StoreCode;
 use crate::store::compiled::InspectState;
 use crate::store::payload::InterpretedPayload;
 use crate::value::Value;
-use crate::view::{Collection, Printer, View, shortened};
+use crate::view::{Collection, Printer, View};
 
 /// The maximum number of fields to show if the file doesn't choose them.
 const FIELDS_MAX: usize = 6;
@@ -45,12 +43,13 @@ pub(in crate::store) struct FileState {
     /// The timer from `head`, with its name interned.
     timer: Option<(&'static str, Span)>,
     log: Option<Vec<CachedLogEntry>>,
-    values: LibraryValues,
+    values: ReportedValues,
     /// The encoded timers that the file's `actions` method has returned.
     actions: Vec<Vec<u8>>,
 }
 
 impl FileState {
+    /// Calls the file's methods on `state`. Log entries that are unchanged since the `previous` state are reused.
     pub(in crate::store) fn new(
         code: &Arc<StoreCode>,
         hooks: &Arc<FileHooks>,
@@ -58,39 +57,23 @@ impl FileState {
         previous: Option<&Self>,
         fuel: &mut Fuel,
     ) -> TrapResult<Self> {
-        let mut head = StatusHead::default();
-        let mut log = None;
-        if let Some(entry) = &hooks.status {
-            // The result has the type `(StatusHead, Option<Vec<LogEntry>>)`.
-            let status = entry.call(&code.program, vec![state.clone()], fuel)?;
-            let status = View::new(&status, &entry.result);
-            head = status.part(0).to_compiled(fuel)?;
-            if let Some(entries) = status.part(1).parts().next() {
-                let cache = previous
-                    .and_then(|previous| previous.log.as_deref())
-                    .unwrap_or_default();
-                log = Some(convert_log(entries, cache, fuel)?);
-            }
-        }
-
+        let cache = previous
+            .and_then(|previous| previous.log.as_deref())
+            .unwrap_or_default();
+        let (head, log) = match &hooks.status {
+            Some(entry) => call_status(entry, code, state, cache, fuel)?,
+            None => (StatusHead::default(), None),
+        };
         let values = match &hooks.values {
             Some(entry) => entry.call_as(&code.program, vec![state.clone()], fuel)?,
-            None => LibraryValues::Hidden,
+            None => ReportedValues::Hidden,
         };
-
-        let mut actions = Vec::new();
-        if let Some(entry) = &hooks.actions {
-            let timers = entry.call(&code.program, vec![state.clone()], fuel)?;
-            if timers.parts().len() > ACTIONS_MAX {
-                return Err(Trap::not_covered("so many actions").or_at(entry.at));
-            }
-            for timer in timers.parts() {
-                actions.push(InterpretedPayload::timer(code, timer, fuel)?.bytes);
-            }
-        }
-
-        let timer = match head.timer.take() {
-            Some((name, span)) => Some((intern(&name)?, span)),
+        let actions = match &hooks.actions {
+            Some(entry) => call_actions(entry, code, state, fuel)?,
+            None => Vec::new(),
+        };
+        let timer = match &head.timer {
+            Some((name, span)) => Some((intern(name)?, *span)),
             None => None,
         };
         Ok(Self {
@@ -106,7 +89,7 @@ impl FileState {
     }
 
     fn view(&self) -> View<'_> {
-        View::new(&self.state, &self.code.state.own)
+        View::new(&self.state, &self.code.state.layout)
     }
 
     /// Returns the fields that the file's `status` declares, or else the default fields.
@@ -129,9 +112,9 @@ impl FileState {
 
     /// Returns the name and the value of the state's first few fields, except those that the status already shows.
     ///
-    /// All values are plain text. Other kinds of fields guide the search for bugs, which must behave the same as if the
-    /// file were compiled.
-    fn default_fields(&self) -> Vec<(String, Option<LibraryFieldValue>)> {
+    /// Every value is reported as plain text, even a server or a term. The search for bugs is guided by fields of the
+    /// other kinds, so adding any here would make it take a different path than it does for the compiled file.
+    fn default_fields(&self) -> Vec<(String, Option<ReportedFieldValue>)> {
         let is_in_status = |name: &str, part: View<'_>| match name {
             "role" => self.head.role.is_some(),
             "term" => self.head.term.is_some(),
@@ -146,13 +129,13 @@ impl FileState {
                 let is_option = matches!(part.name(), "None" | "Some");
                 let content = if is_option { part.parts().next() } else { Some(part) };
                 let text = content.map(|content| Printer::with_ids().terse(content, FIELD_WIDTH));
-                (name.replace('_', " "), text.map(LibraryFieldValue::Text))
+                (name.replace('_', " "), text.map(ReportedFieldValue::Text))
             })
             .collect()
     }
 
     /// Returns a `key = value` line for each entry of the state's first map whose keys have the type `Key`.
-    fn lines(&self) -> Vec<String> {
+    fn key_value_lines(&self) -> Vec<String> {
         let pairs = flattened_fields(self.view())
             .into_iter()
             .find_map(|(_, part)| match part.collection()? {
@@ -197,7 +180,7 @@ impl InspectState for FileState {
             status = status.with_log_after(snapshot, log.iter().map(|entry| entry.converted.clone()), applied);
         }
         if self.hooks.values.is_none() {
-            status.lines = Some(Box::new(|| self.lines()));
+            status.lines = Some(Box::new(|| self.key_value_lines()));
         }
         let error_field = |trap: Trap| vec![Field::text("error", Some(trap.error.to_string()))];
         status.with_fields(move || self.fields().unwrap_or_else(error_field))
@@ -205,9 +188,9 @@ impl InspectState for FileState {
 
     fn values(&self) -> ServerValues<'_> {
         match &self.values {
-            LibraryValues::Hidden => ServerValues::Hidden,
-            LibraryValues::Pairs(pairs) => pairs.iter().map(|(key, value)| (key, value)).collect(),
-            LibraryValues::Siblings(pairs) => {
+            ReportedValues::Hidden => ServerValues::Hidden,
+            ReportedValues::Pairs(pairs) => pairs.iter().map(|(key, value)| (key, value)).collect(),
+            ReportedValues::Siblings(pairs) => {
                 ServerValues::Siblings(pairs.iter().map(|(key, value)| (key, value)).collect())
             }
         }
@@ -222,6 +205,38 @@ impl fmt::Debug for FileState {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.view().lenient().fmt(f)
     }
+}
+
+/// Calls the file's `status` method. The log, if the status has one, is converted separately with the help of `cache`.
+fn call_status(
+    entry: &EntryPoint,
+    code: &StoreCode,
+    state: &Value,
+    cache: &[CachedLogEntry],
+    fuel: &mut Fuel,
+) -> TrapResult<(StatusHead, Option<Vec<CachedLogEntry>>)> {
+    // The interpreted result has the type `(StatusHead, Option<Vec<LogEntry>>)`.
+    let status = entry.call(&code.program, vec![state.clone()], fuel)?;
+    let status = View::new(&status, &entry.result);
+    let head = status.part(0).to_compiled(fuel)?;
+    let log = match status.part(1).parts().next() {
+        Some(entries) => Some(convert_log(entries, cache, fuel)?),
+        None => None,
+    };
+    Ok((head, log))
+}
+
+/// Calls the file's `actions` method, and encodes each timer that it returns.
+fn call_actions(entry: &EntryPoint, code: &Arc<StoreCode>, state: &Value, fuel: &mut Fuel) -> TrapResult<Vec<Vec<u8>>> {
+    let timers = entry.call(&code.program, vec![state.clone()], fuel)?;
+    if timers.parts().len() > ACTIONS_MAX {
+        return Err(Trap::not_covered("so many actions").or_at(entry.at));
+    }
+    timers
+        .parts()
+        .iter()
+        .map(|timer| Ok(InterpretedPayload::timer(code, timer, fuel)?.bytes))
+        .collect()
 }
 
 /// Whether `pairs` is a list of pairs whose first element is the library's `Key`.
@@ -264,75 +279,9 @@ fn convert_log(entries: View<'_>, cache: &[CachedLogEntry], fuel: &mut Fuel) -> 
             Some(cached) if cached.value.equals(entry.value, fuel) => cached.clone(),
             _ => CachedLogEntry {
                 value: entry.value.clone(),
-                converted: entry.to_compiled::<LibraryLogEntry>(fuel)?.into(),
+                converted: entry.to_compiled::<ReportedLogEntry>(fuel)?.into(),
             },
         });
     }
     Ok(log)
-}
-
-// The following types decode values of `library/file.rs`. Fields and variants must be in the same order as there.
-
-/// The parts of a [`ServerStatus`] other than its log and its fields.
-#[derive(Default, Deserialize)]
-struct StatusHead {
-    role: Option<ServerRole>,
-    leads: bool,
-    term: Option<Term>,
-    snapshot: u64,
-    applied: u64,
-    may_diverge: bool,
-    votes: Option<(u32, u32)>,
-    timer: Option<(String, Span)>,
-    waiting: u32,
-}
-
-#[derive(Deserialize)]
-enum ReportedCommand {
-    Nothing,
-    Request(RequestId, KVSOperation),
-    Custom(String),
-}
-
-#[derive(Deserialize)]
-struct LibraryLogEntry {
-    command: ReportedCommand,
-    term: Option<Term>,
-}
-
-impl From<LibraryLogEntry> for LogEntry {
-    fn from(LibraryLogEntry { command, term }: LibraryLogEntry) -> Self {
-        let entry = match command {
-            ReportedCommand::Nothing => Self::no_op(),
-            ReportedCommand::Request(id, op) => Self::of(id, op),
-            ReportedCommand::Custom(text) => Self::custom(&format_args!("{text}")),
-        };
-        Self { term, ..entry }
-    }
-}
-
-#[derive(Deserialize)]
-enum LibraryFieldValue {
-    Text(String),
-    Server(NodeId),
-    Term(Term),
-    Entry(LibraryLogEntry),
-}
-
-impl From<LibraryFieldValue> for FieldValue {
-    fn from(value: LibraryFieldValue) -> Self {
-        match value {
-            LibraryFieldValue::Text(text) => Self::Text(shortened(&text, TEXT_MAX)),
-            LibraryFieldValue::Server(server) => Self::Server(server),
-            LibraryFieldValue::Term(term) => Self::Term(term),
-            LibraryFieldValue::Entry(entry) => Self::Entry(entry.into()),
-        }
-    }
-}
-
-#[derive(Deserialize)]
-enum LibraryValues {
-    Hidden,
-    Pairs(Vec<(Key, model::Value)>),
-    Siblings(Vec<(Key, model::Value)>),
 }
