@@ -26,7 +26,7 @@ const HEAD_START: Duration = Duration::from_millis(500);
 
 /// A client of a cluster. It runs one operation after the other.
 pub struct BlockingClient {
-    calls: SyncSender<InboxMessage>,
+    inbox: SyncSender<InboxMessage>,
     outcomes: Receiver<Outcome>,
 }
 
@@ -38,10 +38,11 @@ impl BlockingClient {
     /// Runs an operation, and returns its outcome when it is known or the client has given up.
     pub fn call(&self, op: KVSOperation) -> Outcome {
         let message = Message::Invoke(Arc::new(Call { op, to: None }));
-        match self.calls.send(InboxMessage {
+        let sent = self.inbox.send(InboxMessage {
             from: NodeId::OUTSIDE,
             message,
-        }) {
+        });
+        match sent {
             Ok(()) => self.outcomes.recv().unwrap_or(Outcome::Maybe),
             Err(_) => Outcome::Maybe,
         }
@@ -51,7 +52,7 @@ impl BlockingClient {
     /// guard is dropped.
     pub fn start_traffic(self, start: Message, stop: Message) -> TrafficGuard {
         let guard = TrafficGuard {
-            inbox: self.calls,
+            inbox: self.inbox,
             stop: Some(stop),
         };
         guard.send(start);
@@ -76,7 +77,7 @@ impl BlockingClient {
         // The result can be ignored: a host fails only on storage faults, and a client has no files.
         thread::spawn(move || NodeHost::new(id, node, client_transport).run(&receiver));
         Self {
-            calls: sender,
+            inbox: sender,
             outcomes,
         }
     }
@@ -85,6 +86,7 @@ impl BlockingClient {
 /// Stops a client's random requests when dropped. Requests that are in flight still complete.
 pub struct TrafficGuard {
     inbox: SyncSender<InboxMessage>,
+    /// The message that ends the requests. It is an `Option` only so that `drop` can move it out.
     stop: Option<Message>,
 }
 
@@ -120,7 +122,7 @@ impl Transport for ClientTransport {
         }
         (self.history_hook)(from, &message);
         if let Message::Returned(returned) = message {
-            // The caller may be gone.
+            // Sending fails if nobody waits for outcomes anymore, as after `start_traffic`.
             let _ = self.outcome_sender.send(returned.outcome.clone());
         }
     }

@@ -54,9 +54,10 @@ pub struct ClusterSettings {
 struct ClusterMember {
     nodes: Vec<NodeId>,
     address: String,
+    /// `None` while the member is down.
     process: Option<Child>,
-    /// The byte offset of the first output in the log file that belongs to this run and hasn't been reported yet.
-    log_start: u64,
+    /// Where the unread part of the log file begins. Starting the process skips the output of its earlier runs.
+    log_offset: u64,
 }
 
 impl LocalCluster {
@@ -151,7 +152,8 @@ impl LocalCluster {
             .join(",")
     }
 
-    /// Returns the arguments that a process always needs, whether the cluster or a user starts it.
+    /// Returns the arguments of `kvs` that start a member. They are also part of the [`command`](Self::command) for
+    /// users, so they leave out the flags that only a child of this process needs.
     fn arguments(&self, member: usize) -> Vec<OsString> {
         let names = Names::new(&self.config);
         let mut peers = Vec::new();
@@ -190,7 +192,7 @@ impl LocalCluster {
 
     fn spawn_child(&mut self, member: usize) -> io::Result<Child> {
         let log = File::options().create(true).append(true).open(self.log_path(member))?;
-        self.members[member].log_start = log.metadata()?.len();
+        self.members[member].log_offset = log.metadata()?.len();
 
         // With `--until-eof` and a pipe as its input, the child exits when this process does, even after a crash.
         let mut command = Command::new(&self.program);
@@ -303,7 +305,7 @@ impl LocalCluster {
         for member in 0..self.members.len() {
             let text = self.unread_log(member);
             let complete_bytes = text.iter().rposition(|byte| *byte == b'\n').map_or(0, |end| end + 1);
-            self.members[member].log_start += complete_bytes as u64;
+            self.members[member].log_offset += complete_bytes as u64;
             let text = String::from_utf8_lossy(&text[..complete_bytes]);
             lines.extend(without_connection_errors(&text).map(String::from));
         }
@@ -313,7 +315,7 @@ impl LocalCluster {
     /// Returns the last few unread lines of a process's log, and marks the whole log as read.
     fn take_log_tail(&mut self, member: usize) -> String {
         let text = self.unread_log(member);
-        self.members[member].log_start += text.len() as u64;
+        self.members[member].log_offset += text.len() as u64;
         let text = String::from_utf8_lossy(&text);
         let lines: Vec<&str> = without_connection_errors(&text).collect();
         lines[lines.len().saturating_sub(ERROR_LINES_MAX)..].join("\n")
@@ -323,7 +325,7 @@ impl LocalCluster {
         let mut text = Vec::new();
         // Without a log, there is nothing to show.
         let _ = File::open(self.log_path(member)).and_then(|mut log| {
-            log.seek(SeekFrom::Start(self.members[member].log_start))?;
+            log.seek(SeekFrom::Start(self.members[member].log_offset))?;
             log.read_to_end(&mut text)
         });
         text
@@ -360,13 +362,14 @@ fn assign_ports(groups: Vec<Vec<NodeId>>, first_port: u16) -> Result<Vec<Cluster
             nodes,
             address,
             process: None,
-            log_start: 0,
+            log_offset: 0,
         });
         listeners.push(listener);
     }
     Ok(members)
 }
 
+/// Binds to the port `first_port + offset`, or to any free port if `first_port` is 0.
 fn reserve_port(first_port: u16, offset: u16) -> Result<TcpListener> {
     let port = if first_port == 0 {
         Some(0)

@@ -14,7 +14,7 @@ use kvs_process::disk::frame::records;
 use kvs_process::disk::{Disk, DiskWrite, Honesty, StorageFault};
 use kvs_process::store::ClusterConfig;
 
-/// The file that says which node of which store wrote the others. Nodes don't see it.
+/// The file that records which node of which store owns the directory. It isn't loaded into the node's [`Disk`].
 const OWNER_FILE: &str = "written-by";
 /// The temporary name under which [`OWNER_FILE`] is written.
 const OWNER_TEMP_FILE: &str = "written-by.new";
@@ -47,7 +47,11 @@ pub(crate) fn open(path: &Path, name: &str, config: &ClusterConfig) -> Result<No
             why: why.to_string(),
         })?;
     }
+    load(directory, config)
+}
 
+/// Reads the files of a directory into a [`Disk`], syncs them, and collects warnings about any damage.
+fn load(mut directory: Directory, config: &ClusterConfig) -> Result<NodeFiles, StorageFault> {
     let mut disk = Disk::new(Honesty::Honest);
     let mut warnings = Vec::new();
     let files: Vec<String> = directory
@@ -55,6 +59,7 @@ pub(crate) fn open(path: &Path, name: &str, config: &ClusterConfig) -> Result<No
         .into_iter()
         .filter(|file| file != OWNER_FILE)
         .collect();
+    // The ledger records how much of each file was synced. A file that no longer matches it has lost data.
     if directory.has_lost_ledger() {
         warnings.push("the file `synced` is missing or damaged, so data loss in other files can't be detected".into());
     }
@@ -143,20 +148,20 @@ fn describe_format(config: &ClusterConfig) -> String {
     description
 }
 
-/// Fails if another node or store wrote the files of this directory. A new directory belongs to the first store that
-/// opens it.
-fn claim_directory(directory: &mut Directory, store: &str) -> Result<(), StorageFault> {
+/// Records `claimant`, which describes a store and a node, as the owner of a new directory. Fails if the directory
+/// already has a different owner.
+fn claim_directory(directory: &mut Directory, claimant: &str) -> Result<(), StorageFault> {
     if let Some(synced) = directory.losses().get(OWNER_FILE) {
         return Err(synced.fault(OWNER_FILE, directory.length(OWNER_FILE)?));
     }
 
     match directory.read(OWNER_FILE)? {
-        Some(owner) if *owner == *store.as_bytes() => directory.sync(OWNER_FILE),
+        Some(owner) if *owner == *claimant.as_bytes() => directory.sync(OWNER_FILE),
         Some(owner) if !owner.is_empty() => {
             let owner = String::from_utf8_lossy(&owner);
             let why = format!(
-                "the files here are from `{owner}`, which `{store}` can't read: start the former, or choose another \
-                 folder"
+                "the files here are from `{owner}`, which `{claimant}` can't read: start the former, or choose \
+                 another folder"
             );
             Err(StorageFault::Io {
                 file: OWNER_FILE.into(),
@@ -166,7 +171,7 @@ fn claim_directory(directory: &mut Directory, store: &str) -> Result<(), Storage
         _ => {
             // Write the file atomically. If a crash cut it short, it would seem to name a different store.
             directory.truncate(OWNER_TEMP_FILE)?;
-            directory.append(OWNER_TEMP_FILE, store.as_bytes())?;
+            directory.append(OWNER_TEMP_FILE, claimant.as_bytes())?;
             directory.sync(OWNER_TEMP_FILE)?;
             directory.rename(OWNER_TEMP_FILE, OWNER_FILE)?;
             directory.sync_directory()
@@ -179,41 +184,29 @@ fn claim_directory(directory: &mut Directory, store: &str) -> Result<(), Storage
 /// Syncs where the node has asked for it, and also before switching to another file.
 pub(crate) fn write_out(disk: &mut Disk, directory: &mut Directory) -> Result<(), StorageFault> {
     let mut unsynced = UnsyncedChanges::default();
-    for (write, is_synced) in disk.pending_with_syncs() {
+    for (write, is_followed_by_sync) in disk.pending_with_syncs() {
         match write {
-            DiskWrite::Append { file, .. } | DiskWrite::Truncate { file } => {
-                if unsynced.file != Some(file) {
-                    unsynced.sync(directory)?;
-                    unsynced = UnsyncedChanges {
-                        file: Some(file),
-                        has_changed_names: directory.length(file)?.is_none(),
-                    };
-                }
-                match write {
-                    DiskWrite::Append { bytes, .. } => directory.append(file, bytes)?,
-                    _ => directory.truncate(file)?,
-                }
+            DiskWrite::Append { file, bytes } => {
+                unsynced.switch_to(file, directory)?;
+                directory.append(file, bytes)?;
+            }
+            DiskWrite::Truncate { file } => {
+                unsynced.switch_to(file, directory)?;
+                directory.truncate(file)?;
             }
             DiskWrite::Remove { file } => {
                 unsynced.sync(directory)?;
                 directory.remove(file)?;
-                unsynced = UnsyncedChanges {
-                    file: None,
-                    has_changed_names: true,
-                };
+                unsynced.has_changed_names = true;
             }
             DiskWrite::Rename { from, to } => {
                 unsynced.sync(directory)?;
                 directory.rename(from, to)?;
-                unsynced = UnsyncedChanges {
-                    file: None,
-                    has_changed_names: true,
-                };
+                unsynced.has_changed_names = true;
             }
         }
-        if is_synced {
+        if is_followed_by_sync {
             unsynced.sync(directory)?;
-            unsynced = UnsyncedChanges::default();
         }
     }
     unsynced.sync(directory)?;
@@ -230,14 +223,27 @@ struct UnsyncedChanges<'a> {
     has_changed_names: bool,
 }
 
-impl UnsyncedChanges<'_> {
-    fn sync(&self, directory: &mut Directory) -> Result<(), StorageFault> {
+impl<'a> UnsyncedChanges<'a> {
+    /// Prepares for a write to `file`, by syncing any changes that don't belong to it. Call this before the write,
+    /// because it has to see whether the write will create the file.
+    fn switch_to(&mut self, file: &'a String, directory: &mut Directory) -> Result<(), StorageFault> {
+        if self.file != Some(file) {
+            self.sync(directory)?;
+            self.file = Some(file);
+            self.has_changed_names = directory.length(file)?.is_none();
+        }
+        Ok(())
+    }
+
+    /// Makes the changes durable, and forgets them.
+    fn sync(&mut self, directory: &mut Directory) -> Result<(), StorageFault> {
         if let Some(file) = self.file {
             directory.sync(file)?;
         }
         if self.has_changed_names {
             directory.sync_directory()?;
         }
+        *self = Self::default();
         Ok(())
     }
 }

@@ -7,7 +7,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::sync::mpsc::{Receiver, RecvTimeoutError, SyncSender, sync_channel};
 use std::time::{Duration, Instant, SystemTime};
-use std::{iter, mem};
+use std::{fmt, iter, mem};
 
 use kvs_core::storage::engine::Directory;
 use kvs_process::disk::{Disk, Honesty, StorageFault};
@@ -59,32 +59,37 @@ pub trait Transport: Send + Sync {
     fn send(&self, from: NodeId, to: NodeId, message: Message);
 }
 
+struct RunningTimer {
+    timer: Timer,
+    due: Instant,
+}
+
 /// A node with its clock, disk and timers.
 pub struct NodeHost {
     me: NodeId,
     node: Node,
+    /// How often the node has been started before with the same files.
     incarnation: u32,
     booted_at: Instant,
-    choices: Stream,
+    random: Stream,
     disk: Arc<Disk>,
     /// Where the disk is persisted. `None` for a node without files, such as a client.
     directory: Option<Directory>,
-    /// The running timers with their deadlines.
-    timers: Vec<(Timer, Instant)>,
+    timers: Vec<RunningTimer>,
     /// Messages that wait until the node's writes are durable.
     parked: Vec<(NodeId, Message)>,
     /// Timers that fire as soon as the node's writes are durable.
     after_sync: Vec<Timer>,
     /// The deadline for syncing writes that nothing is waiting for.
-    write_back: Option<Instant>,
+    write_back_deadline: Option<Instant>,
     /// A buffer that is reused for the effects of each step.
     effects: Vec<Effect>,
-    /// Why the node refuses to start.
-    fault: Option<StorageFault>,
+    /// The problem with the node's files that makes [`boot`](Self::boot) fail, if any.
+    boot_fault: Option<StorageFault>,
     transport: Arc<dyn Transport>,
     has_booted: bool,
     /// Whether no other node can have a copy of what this one writes.
-    is_alone: bool,
+    is_only_replica: bool,
     /// The protocol events by which a booting node signals that its files are damaged, and that it needs other nodes
     /// to recover.
     damage_marks: &'static [Mark],
@@ -116,20 +121,20 @@ impl NodeHost {
             directory: Some(directory),
             name,
             warnings,
-            is_alone: is_alone(me, config),
+            is_only_replica: is_only_replica(me, config),
             damage_marks: config.protocol.vocabulary().damage_marks,
             ..Self::new(me, node, transport)
         })
     }
 
-    /// Creates a node without files.
+    /// Creates a host whose disk exists only in memory.
     pub fn new(me: NodeId, node: Node, transport: Arc<dyn Transport>) -> Self {
         Self {
             me,
             node,
             incarnation: 0,
             booted_at: Instant::now(),
-            choices: Stream::new(
+            random: Stream::new(
                 random_u64(),
                 StreamPurpose::Node {
                     node: me.0,
@@ -141,12 +146,12 @@ impl NodeHost {
             timers: Vec::new(),
             parked: Vec::new(),
             after_sync: Vec::new(),
-            write_back: None,
+            write_back_deadline: None,
             effects: Vec::new(),
-            fault: None,
+            boot_fault: None,
             transport,
             has_booted: false,
-            is_alone: false,
+            is_only_replica: false,
             damage_marks: &[],
             warnings: Vec::new(),
             name: me.to_string(),
@@ -167,7 +172,7 @@ impl NodeHost {
             self.has_booted = true;
             self.step(Event::Boot);
         }
-        if let Some(fault) = &self.fault {
+        if let Some(fault) = &self.boot_fault {
             return Err(fault.clone());
         }
 
@@ -192,7 +197,12 @@ impl NodeHost {
         while !is_over() {
             self.sync_if_due()?;
 
-            let deadline = self.timers.iter().map(|(_, due)| *due).chain(self.write_back).min();
+            let deadline = self
+                .timers
+                .iter()
+                .map(|running| running.due)
+                .chain(self.write_back_deadline)
+                .min();
             let received = match deadline {
                 Some(deadline) => inbox.recv_timeout(deadline.saturating_duration_since(Instant::now())),
                 None => inbox.recv().map_err(|_| RecvTimeoutError::Disconnected),
@@ -214,21 +224,29 @@ impl NodeHost {
     }
 
     fn set_timer(&mut self, timer: Timer, after: Duration) {
-        self.timers.retain(|(running, _)| *running != timer);
-        self.timers.push((timer, Instant::now() + after));
+        self.cancel_timer(&timer);
+        self.timers.push(RunningTimer {
+            timer,
+            due: Instant::now() + after,
+        });
+    }
+
+    fn cancel_timer(&mut self, timer: &Timer) {
+        self.timers.retain(|running| running.timer != *timer);
     }
 
     fn fire_timers(&mut self) {
         let now = Instant::now();
         // Look for the earliest timer again each time, because a handler may restart or cancel other timers.
-        while let Some((index, &(_, due))) = self.timers.iter().enumerate().min_by_key(|(_, (_, due))| *due)
-            && due <= now
+        while let Some((index, earliest)) = self.timers.iter().enumerate().min_by_key(|(_, running)| running.due)
+            && earliest.due <= now
         {
-            let (timer, _) = self.timers.swap_remove(index);
+            let timer = self.timers.swap_remove(index).timer;
             self.step(Event::Timer(timer));
         }
     }
 
+    /// Passes an event to the node, and carries out the effects that it asks for.
     fn step(&mut self, event: Event) {
         let is_boot = matches!(event, Event::Boot);
         let clocks = ClockReadings {
@@ -241,7 +259,7 @@ impl NodeHost {
             clocks,
             effects: &mut self.effects,
             disk: &mut self.disk,
-            choices: &mut self.choices,
+            choices: &mut self.random,
         };
         self.node.step(event, host);
 
@@ -252,27 +270,32 @@ impl NodeHost {
                     to, message, leaves, ..
                 } => self.send_or_park(to, message, leaves),
                 Effect::SetTimer { timer, after } => self.set_timer(timer, Duration::from_micros(after.as_us())),
+                // The node wants this timer to fire once its writes are durable, which they may be already.
                 Effect::Sync(timer) if self.disk.admits(self.disk.last_write()) => {
                     self.set_timer(timer, Duration::ZERO);
                 }
                 Effect::Sync(timer) => self.after_sync.push(timer),
-                Effect::CancelTimer(timer) => self.timers.retain(|(running, _)| *running != timer),
-                Effect::Halt(fault) => self.fault = Some(fault),
+                Effect::CancelTimer(timer) => self.cancel_timer(&timer),
+                Effect::Halt(fault) => self.boot_fault = Some(fault),
                 Effect::Changed(_) | Effect::RuleApplied(_) => {}
                 Effect::Mark { mark, subject, .. } => {
                     if is_boot && self.damage_marks.contains(&mark) {
                         self.note_damage(mark);
                     }
                     if self.prints_events {
-                        let name = &self.name;
-                        let seconds = self.booted_at.elapsed().as_secs_f32();
-                        // The node must keep running even if its output pipe is closed.
-                        let _ = print(format_args!("{seconds:>10.3} s  {name}: {} ({subject})\n", mark.0));
+                        self.print_event(mark, subject);
                     }
                 }
             }
         }
         self.effects = effects;
+    }
+
+    fn print_event(&self, mark: Mark, subject: impl fmt::Display) {
+        let name = &self.name;
+        let seconds = self.booted_at.elapsed().as_secs_f32();
+        // The node must keep running even if its output pipe is closed.
+        let _ = print(format_args!("{seconds:>10.3} s  {name}: {} ({subject})\n", mark.0));
     }
 
     /// Sends a message, or holds it back if it depends on a write that isn't durable yet.
@@ -292,10 +315,10 @@ impl NodeHost {
     /// Records a warning that the node has to recover its data from other nodes. A node without peers must not start
     /// at all: it would wait forever, and overwrite files that its operator could still repair.
     fn note_damage(&mut self, mark: Mark) {
-        if self.is_alone {
+        if self.is_only_replica {
             let details: String = self.warnings.iter().map(|warning| format!("\n  {warning}")).collect();
             let why = format!("a file is damaged, and no other node has a copy of its data: restore it{details}");
-            self.fault = Some(StorageFault::Io {
+            self.boot_fault = Some(StorageFault::Io {
                 file: "journal-*".into(),
                 why,
             });
@@ -311,7 +334,7 @@ impl NodeHost {
         }
         if self.parked.is_empty() && self.after_sync.is_empty() {
             let now = Instant::now();
-            let deadline = *self.write_back.get_or_insert(now + WRITE_BACK_DELAY);
+            let deadline = *self.write_back_deadline.get_or_insert(now + WRITE_BACK_DELAY);
             if now < deadline {
                 return Ok(());
             }
@@ -322,7 +345,7 @@ impl NodeHost {
             Some(directory) => files::write_out(disk, directory)?,
             None => disk.reach_medium(disk.last_write()),
         }
-        self.write_back = None;
+        self.write_back_deadline = None;
 
         for timer in mem::take(&mut self.after_sync) {
             self.set_timer(timer, Duration::ZERO);
@@ -334,8 +357,9 @@ impl NodeHost {
     }
 }
 
-/// Whether a server is the only one with its role in its instance of the protocol.
-fn is_alone(me: NodeId, config: &ClusterConfig) -> bool {
+/// Whether no other server can have a copy of this one's data: among the servers that run the protocol with it, such
+/// as those of its shard, none has the same role.
+fn is_only_replica(me: NodeId, config: &ClusterConfig) -> bool {
     let mut group = config
         .groups()
         .filter(|group| group.contains(&me.0))

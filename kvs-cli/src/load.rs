@@ -85,7 +85,7 @@ impl Load {
         Arc::new(move |node: NodeId, message: &Message| {
             // The time is read under the lock, so that times and events have the same order.
             let mut history = history.lock().unwrap_or_else(PoisonError::into_inner);
-            history.on_event(since(began), WorldEvent::ToOutside { node, message });
+            history.on_event(history_time(began), WorldEvent::ToOutside { node, message });
         })
     }
 
@@ -111,7 +111,7 @@ impl Load {
         }
     }
 
-    /// Ends the load.
+    /// Makes all calls of [`send`](Self::send) return after their current operation.
     pub fn stop(&self) {
         self.is_over.store(true, Ordering::Relaxed);
     }
@@ -121,8 +121,8 @@ impl Load {
         self.replies.load(Ordering::Relaxed)
     }
 
-    /// Reads every key that was in use. If a write is lost, the read shows it. Fails if the store does not reply within
-    /// `timeout`.
+    /// Reads every key that was in use, so that a lost write shows up in the history. Fails if one of the reads gets no
+    /// reply within `timeout`.
     pub fn read_all(&self, client: &BlockingClient, timeout: Duration) -> Result<()> {
         for generation in 0..=self.generation() {
             for index in 0..ACTIVE_KEYS {
@@ -135,7 +135,8 @@ impl Load {
     /// Returns the history in Jepsen's format, which `kvs check` and the playground can read.
     pub fn to_jepsen(&self) -> String {
         let mut text = String::new();
-        // The load has only puts and gets, so the model of the single server fits the histories of all stores.
+        // The export needs a store in order to choose a data model for the checker. This history has only puts and
+        // gets, so the simplest store will do, whichever one the cluster really runs.
         let simplest = stores::local::store().config();
         // Writing to a string doesn't fail.
         let _ = export::jepsen(&mut text, &simplest, &self.history());
@@ -204,11 +205,11 @@ impl Load {
         }
         thread::sleep(WARM_UP);
 
-        let from = since(self.began);
+        let from = history_time(self.began);
         wait();
         let history = self.history();
         let latencies = load_curve::latencies(&history, from);
-        let period = since(self.began).since(from);
+        let period = history_time(self.began).since(from);
         drop(history);
         drop(guards);
 
@@ -233,7 +234,8 @@ impl Load {
     }
 }
 
-fn since(began: Instant) -> Time {
+/// Returns the current time as the history counts it, which is from the moment when the test began.
+fn history_time(began: Instant) -> Time {
     Time::from_us(u64::try_from(began.elapsed().as_micros()).unwrap_or(u64::MAX))
 }
 

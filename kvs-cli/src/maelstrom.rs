@@ -19,7 +19,7 @@ use kvs_process::process::NodeId;
 use kvs_process::store::{ClusterConfig, Names};
 use serde_json::{Value, json};
 
-use crate::client::{BlockingClient, new_client};
+use crate::client::{BlockingClient, HistoryHook, new_client};
 use crate::host::{Inbox, InboxMessage, NodeHost, Transport};
 use crate::{Error, Result, assign_servers, error, log, text};
 
@@ -110,6 +110,7 @@ pub(crate) fn run(config: &ClusterConfig, workload: MaelstromWorkload, data: Opt
     let mut clients: BTreeMap<String, Sender<Value>> = BTreeMap::new();
     for line in lines {
         let message = parse_message(line)?;
+        // Only messages between our own nodes have this field. All others are requests from Maelstrom's clients.
         if message["body"]["kvs"].is_string() {
             router.receive(&message)?;
             continue;
@@ -137,7 +138,7 @@ fn input_error(why: &io::Error) -> Error {
 fn start_servers(config: &ClusterConfig, data: Option<&Path>, router: &Arc<MaelstromRouter>) -> Result<()> {
     let names = Names::new(config);
     let nodes = config.build();
-    for &id in &router.nodes[router.me] {
+    for &id in &router.servers[router.me] {
         let Inbox { sender, receiver } = Inbox::default();
         router.add(id, sender);
 
@@ -164,7 +165,8 @@ fn start_client(config: &ClusterConfig, workload: MaelstromWorkload, router: &Ar
     let id = router.local_client_id(id);
     let inbox = Inbox::default();
     router.add(id, inbox.sender.clone());
-    let client = BlockingClient::start(id, node, inbox, router.clone(), Arc::new(|_, _| {}));
+    let ignore_history: HistoryHook = Arc::new(|_, _| {});
+    let client = BlockingClient::start(id, node, inbox, router.clone(), ignore_history);
 
     let (sender, requests) = channel();
     let router = router.clone();
@@ -288,7 +290,7 @@ struct MaelstromRouter {
     /// The names that Maelstrom has given to the processes, such as `n1`.
     processes: Vec<String>,
     /// The servers of each process, in the order of `processes`.
-    nodes: Vec<Vec<NodeId>>,
+    servers: Vec<Vec<NodeId>>,
     server_count: u32,
     /// The index of this process in `processes`.
     me: usize,
@@ -311,11 +313,11 @@ impl MaelstromRouter {
             .position(|process| body["node_id"] == **process)
             .ok_or_else(|| error(format!("the first message is not a valid `init`: {init}")))?;
 
-        let mut nodes = assign_servers(config, processes.len());
-        nodes.resize(processes.len(), Vec::new());
+        let mut servers = assign_servers(config, processes.len());
+        servers.resize(processes.len(), Vec::new());
         Ok(Self {
             processes,
-            nodes,
+            servers,
             server_count: config.servers,
             me,
             local_inboxes: RwLock::default(),
@@ -329,18 +331,19 @@ impl MaelstromRouter {
             .insert(node, inbox);
     }
 
-    /// Lowers a client's ID so that, modulo the number of processes, it is the index of this process. Any server can
-    /// then tell from the ID where to send its reply.
+    /// Adjusts a client's random ID so that any server can tell from it which process to reply to: modulo the number of
+    /// processes, the result is the index of this process. The ID is always rounded down, so it can't overflow.
     fn local_client_id(&self, client: NodeId) -> NodeId {
         let count = self.processes.len();
-        let id = client.index() / count * count - count + self.me;
+        let lower_multiple = (client.index() / count - 1) * count;
+        let id = lower_multiple + self.me;
         NodeId(u32::try_from(id).unwrap_or(client.0))
     }
 
     /// Returns the index of the process that runs a node.
     fn process(&self, node: NodeId) -> Option<usize> {
         if node.0 < self.server_count {
-            return self.nodes.iter().position(|nodes| nodes.contains(&node));
+            return self.servers.iter().position(|servers| servers.contains(&node));
         }
         Some(node.index() % self.processes.len())
     }

@@ -75,13 +75,8 @@ impl ProcessSettings {
         let (exit_sender, exits) = channel();
         for (node, inbox) in nodes.into_iter().zip(inboxes) {
             let folder = data.join(names.name(node));
-            let host = NodeHost::with_files(
-                node,
-                fresh_nodes[node.index()].clone(),
-                &folder,
-                &config,
-                network.clone(),
-            );
+            let fresh_node = fresh_nodes[node.index()].clone();
+            let host = NodeHost::with_files(node, fresh_node, &folder, &config, network.clone());
             let storage_error = move |why| error(format!("{}: {why}", folder.display()));
             let mut host = host.map_err(&storage_error)?.printing_events(prints_events);
             // Boot on this thread, so that damaged files are reported before the process accepts connections.

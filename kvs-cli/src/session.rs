@@ -33,7 +33,8 @@ pub(crate) struct ClientSession {
 }
 
 impl ClientSession {
-    /// Connects to the cluster of these servers. Requests go to the first of them that is up, if it has the key.
+    /// Connects to the cluster that these servers belong to. Requests prefer the first of them that is up, unless their
+    /// key belongs to another shard.
     pub(crate) fn open(addresses: &[String], secret: Option<Secret>, catalog: &Catalog) -> Result<Self> {
         let (cluster, contacted) = discover(addresses, secret.as_ref(), catalog)?;
         let config = cluster.config.clone();
@@ -87,12 +88,8 @@ impl ClientSession {
             }
         }
 
-        self.run(vec![Call {
-            op,
-            to: servers.first().copied(),
-        }])?
-        .pop()
-        .ok_or_else(stopped_error)
+        let to = servers.first().copied();
+        self.run(vec![Call { op, to }])?.pop().ok_or_else(stopped_error)
     }
 
     /// Runs operations in order, such as the steps of a transaction, without adding any reads. Runs nothing unless the
@@ -136,7 +133,8 @@ impl ClientSession {
         }
     }
 
-    /// Returns the servers from which a write must read its key first. The write goes to the first of them.
+    /// Returns the servers from which a write must first read its key, to learn which versions it replaces. The write
+    /// then goes to the first of them. The list is empty if no read is needed.
     fn servers_to_read_before(&self, op: &KVSOperation) -> Vec<NodeId> {
         let (KVSOperation::Put(key, _) | KVSOperation::Delete(key)) = op else {
             return Vec::new();
@@ -170,46 +168,34 @@ impl ClientSession {
     /// acknowledge an unsupported request without doing anything.
     fn check(&self, request: &str, input: impl FnOnce(NodeId) -> Input) -> Result<()> {
         let client = self.config.client_ids().next().ok_or_else(stopped_error)?;
-        Sim::new(&self.config, 0, &mut ())
-            .check(&input(client))
-            .map_err(|refusal| {
-                let why = match refusal {
-                    Refusal::NoKeys => "it keeps a counter or a set: use add and read".into(),
-                    Refusal::NeedsKeyless => "that needs the store gossip with values=counter or values=set".into(),
-                    Refusal::NoTransactions => "that needs the store transactions".into(),
-                    Refusal::UnsupportedOperation | Refusal::NoCas | Refusal::NoNotifications => {
-                        "it doesn't support that; see kvs --help".into()
-                    }
-                    other => other.to_string(),
-                };
-                error(format!(
-                    "{request}: the cluster runs {}, and {why}",
-                    self.config.info().common_name()
-                ))
-            })
+        let any_seed = 0;
+        let sim = Sim::new(&self.config, any_seed, &mut ());
+        sim.check(&input(client)).map_err(|refusal| {
+            let store = self.config.info().common_name();
+            let why = explain_refusal(&refusal);
+            error(format!("{request}: the cluster runs {store}, and {why}"))
+        })
     }
 
     /// Reads all keys from every shard, and merges the results.
     fn read_all(&mut self) -> Result<Outcome> {
         let shards = self.client.router().map().view().shards.len();
-        let server = |shard| {
-            if shards > 1 {
-                self.client.router().server(shard)
-            } else {
-                None
-            }
-        };
+        let is_sharded = shards > 1;
         let calls = (0..shards)
             .map(|shard| Call {
                 op: KVSOperation::GetAll,
-                to: server(shard),
+                to: if is_sharded {
+                    self.client.router().server(shard)
+                } else {
+                    None
+                },
             })
             .collect();
 
         let mut all = Vec::new();
         for outcome in self.run(calls)? {
             match outcome {
-                Outcome::Ok(KVSResponse::All { items, .. }) if shards > 1 => all.extend(items.iter().cloned()),
+                Outcome::Ok(KVSResponse::All { items, .. }) if is_sharded => all.extend(items.iter().cloned()),
                 // Either there is only one shard and nothing to merge, or a shard has failed, which fails the read.
                 other => return Ok(other),
             }
@@ -243,6 +229,19 @@ impl ClientSession {
             self.client = client;
         }
         Ok(std::mem::take(&mut transport.results().outcomes))
+    }
+}
+
+/// Rewords the simulator's refusal for the command line, to complete the sentence "the cluster runs raft, and …".
+fn explain_refusal(refusal: &Refusal) -> String {
+    match refusal {
+        Refusal::NoKeys => "it keeps a counter or a set: use add and read".into(),
+        Refusal::NeedsKeyless => "that needs the store gossip with values=counter or values=set".into(),
+        Refusal::NoTransactions => "that needs the store transactions".into(),
+        Refusal::UnsupportedOperation | Refusal::NoCas | Refusal::NoNotifications => {
+            "it doesn't support that; see kvs --help".into()
+        }
+        other => other.to_string(),
     }
 }
 

@@ -10,13 +10,15 @@ use kvs_process::store::{ClusterConfig, LinkOptions, Names};
 use kvs_process::time::Span;
 use kvs_sim::{Input, Recording, Runner};
 
+/// The seed of every simulation. It is fixed, so that the same cluster always gets the same warnings.
+const SEED: u64 = 1;
 /// The least time that a store gets to elect a leader, replace a server or spread a write.
 const RECOVERY_MIN: Span = Span::from_secs(3);
 /// How often each server is asked before the store counts as stopped.
 const ATTEMPTS: usize = 2;
 /// The most steps that one operation may take in the simulator.
 const STEPS_MAX: u32 = 100_000;
-/// The most keys that are tried to find one for each shard.
+/// How many candidate keys are generated in order to find one that belongs to each shard.
 const KEYS_MAX: u32 = 1_000;
 
 /// Returns a sentence for each process whose death stops the store, or some of its shards. `processes` has the nodes of
@@ -25,7 +27,7 @@ pub(crate) fn warnings(config: &ClusterConfig, processes: &[Vec<NodeId>]) -> Vec
     let names = Names::new(config);
     let mut warnings = Vec::new();
     for nodes in processes {
-        let Some(ProcessOutage { is_total, loses_data }) = CrashExperiment::new(config).kill(nodes) else {
+        let Some(ProcessOutage { is_total, loses_data }) = CrashExperiment::new(config).outage_without(nodes) else {
             continue;
         };
         let nodes = nodes.iter().map(|node| names.name(*node)).collect::<Vec<_>>().join(",");
@@ -55,8 +57,8 @@ pub(crate) fn availability_without(config: &ClusterConfig, absent: &[NodeId]) ->
     let mut experiment = CrashExperiment::new(config);
     let mut probes = probes(config);
     let mut servers: Vec<NodeId> = config.server_ids().collect();
-    experiment.fill(&probes);
-    // A write that fails even before the crash says nothing about the restart.
+    experiment.write_initial_values(&probes);
+    // Write to each shard again, and ignore those that fail even now: they would say nothing about the restart.
     probes.retain(|probe| experiment.call(&probe.write).is_some());
 
     experiment.act(&servers, Input::Crash);
@@ -95,15 +97,15 @@ impl CrashExperiment {
         };
         let live_servers = config.entry_points().collect();
         Self {
-            runner: Runner::new(Recording::new(config, 1), &mut ()),
+            runner: Runner::new(Recording::new(config, SEED), &mut ()),
             live_servers,
         }
     }
 
     /// Crashes these nodes, and reports the resulting outage. Returns `None` if every shard still accepts writes.
-    fn kill(mut self, nodes: &[NodeId]) -> Option<ProcessOutage> {
+    fn outage_without(mut self, nodes: &[NodeId]) -> Option<ProcessOutage> {
         let probes = probes(self.runner.config());
-        self.fill(&probes);
+        self.write_initial_values(&probes);
         let before: Vec<_> = probes.iter().map(|probe| self.read(&probe.read)).collect();
 
         let all = self.live_servers.clone();
@@ -126,7 +128,7 @@ impl CrashExperiment {
     }
 
     /// Writes to each shard of a new store.
-    fn fill(&mut self, probes: &[ShardProbe]) {
+    fn write_initial_values(&mut self, probes: &[ShardProbe]) {
         self.settle();
         for probe in probes {
             self.call(&probe.write);
@@ -144,7 +146,7 @@ impl CrashExperiment {
     /// Crashes or restarts each of the nodes, and lets the cluster settle.
     fn act(&mut self, nodes: &[NodeId], input: fn(NodeId) -> Input) {
         for node in nodes {
-            // Every server of a built-in store can crash and restart.
+            // The result can be ignored, because the simulator lets every server of a built-in store crash and restart.
             let _ = self.runner.act(input(*node), &mut ());
         }
         self.settle();
@@ -180,15 +182,11 @@ impl CrashExperiment {
             op: op.clone(),
             to: Some(server),
         };
-        self.runner
-            .act(
-                Input::Call {
-                    client,
-                    call: call.into(),
-                },
-                &mut (),
-            )
-            .ok()?;
+        let input = Input::Call {
+            client,
+            call: call.into(),
+        };
+        self.runner.act(input, &mut ()).ok()?;
 
         for _ in 0..STEPS_MAX {
             self.runner.step(&mut ());
@@ -219,6 +217,7 @@ fn probes(config: &ClusterConfig) -> Vec<ShardProbe> {
         }];
     }
 
+    // Ask a client's router where each candidate key belongs, and keep the first key of each shard.
     let client = config.new_client(0);
     let mut keys: Vec<Key> = (0..KEYS_MAX)
         .map(|number| Key::abridged(&format!("k{number}")))

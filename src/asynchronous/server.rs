@@ -43,7 +43,7 @@ pub struct CallId {
 pub enum Timer<Action> {
     /// Lets tokio fire the timers that are due. This is periodic, because tokio doesn't expose its next deadline.
     Tick,
-    /// The sync with this number has ended.
+    /// The disk has finished a sync. The number identifies the call of [`AsyncContext::sync`] that waits for it.
     Synced(u64),
     /// One of the [`AsyncProcess::actions`] is triggered.
     Action(Action),

@@ -8,7 +8,7 @@ use std::time::Duration;
 use kvs_process::data::Encoded;
 use kvs_process::message::Watch;
 use kvs_process::model::{
-    BatchOperation, BatchResult, CrdtWrite, CustomOp, KVSOperation as Op, KVSResponse as Answer, Key, Value,
+    BatchOperation, BatchResult, CrdtWrite, CustomOp, KVSOperation as Op, KVSResponse, Key, Value,
 };
 use kvs_sim::Input;
 
@@ -99,10 +99,10 @@ impl<V: Crdt> Client<'_, V> {
             is_write: false,
             data,
         };
-        self.send(Op::Custom(read.into()), |answer| match answer {
-            Answer::Custom(value) => Some(Some(decode(&value.bytes))),
-            // A missing key is answered like a plain get.
-            answer => answer.values().map(|_| None),
+        self.send(Op::Custom(read.into()), |response| match response {
+            KVSResponse::Custom(value) => Some(Some(decode(&value.bytes))),
+            // If the key is missing, the server sends the response of an ordinary get, with no values.
+            response => response.values().map(|_| None),
         })
     }
 }
@@ -157,8 +157,8 @@ impl Client<'_, KVStoreSMR> {
     ///
     /// Returns [`Error::Unavailable`] if no reply comes. See also the errors of [any request](Client#errors).
     pub fn exists(&mut self, key: &str) -> Result<bool, Error> {
-        self.send(Op::Exists(Key::new(key)?), |answer| match answer {
-            Answer::Exists(exists) => Some(*exists),
+        self.send(Op::Exists(Key::new(key)?), |response| match response {
+            KVSResponse::Exists(exists) => Some(*exists),
             _ => None,
         })
     }
@@ -169,8 +169,8 @@ impl Client<'_, KVStoreSMR> {
     ///
     /// Returns [`Error::Unavailable`] if no reply comes. See also the errors of [any request](Client#errors).
     pub fn list_keys(&mut self) -> Result<Vec<String>, Error> {
-        self.send(Op::ListKeys, |answer| match answer {
-            Answer::Keys(keys) => Some(keys.iter().map(|key| key.as_str().into()).collect()),
+        self.send(Op::ListKeys, |response| match response {
+            KVSResponse::Keys(keys) => Some(keys.iter().map(|key| key.as_str().into()).collect()),
             _ => None,
         })
     }
@@ -181,8 +181,8 @@ impl Client<'_, KVStoreSMR> {
     ///
     /// Returns [`Error::Unavailable`] if no reply comes. See also the errors of [any request](Client#errors).
     pub fn size(&mut self) -> Result<u64, Error> {
-        self.send(Op::Size, |answer| match answer {
-            Answer::Size(size) => Some(*size),
+        self.send(Op::Size, |response| match response {
+            KVSResponse::Size(size) => Some(*size),
             _ => None,
         })
     }
@@ -204,8 +204,8 @@ impl Client<'_, KVStoreSMR> {
     /// Returns [`Error::Invalid`] for no operations or more than 16, and [`Error::Refused`] with the reason for which
     /// the store refused one. See also the errors of [any request](Client#errors).
     pub fn batch(&mut self, operations: impl IntoIterator<Item = BatchOperation>) -> Result<Vec<BatchResult>, Error> {
-        self.send(Op::Batch(operations.into_iter().collect()), |answer| match answer {
-            Answer::Batch(results) => Some(results.to_vec()),
+        self.send(Op::Batch(operations.into_iter().collect()), |response| match response {
+            KVSResponse::Batch(results) => Some(results.to_vec()),
             _ => None,
         })
     }
@@ -252,8 +252,8 @@ impl Client<'_, Versioned> {
     pub fn put(&mut self, key: &str, value: &str, expected: Version) -> Result<Version, Error> {
         self.send(
             Op::PutIf(Key::new(key)?, Value::new(value)?, expected),
-            |answer| match answer {
-                Answer::PutAt(version) => Some(*version),
+            |response| match response {
+                KVSResponse::PutAt(version) => Some(*version),
                 _ => None,
             },
         )
@@ -265,10 +265,10 @@ impl Client<'_, Versioned> {
     ///
     /// Returns [`Error::Unavailable`] if no reply comes. See also the errors of [any request](Client#errors).
     pub fn get(&mut self, key: &str) -> Result<Option<Versioned>, Error> {
-        self.send(Op::Get(Key::new(key)?), |answer| match answer {
-            Answer::GetAt(versioned) => Some(Some(versioned.clone())),
-            // A missing key is answered like a plain get.
-            answer => answer.values().map(|_| None),
+        self.send(Op::Get(Key::new(key)?), |response| match response {
+            KVSResponse::GetAt(versioned) => Some(Some(versioned.clone())),
+            // If the key is missing, the server sends the response of an ordinary get, with no values.
+            response => response.values().map(|_| None),
         })
     }
 }

@@ -4,7 +4,7 @@
 //! strings; `built_in.rs` has the rest.
 
 use kvs_process::message::Call;
-use kvs_process::model::{KVSOperation as Op, KVSResponse as Answer, Key, Value};
+use kvs_process::model::{KVSOperation as Op, KVSResponse, Key, Value};
 use kvs_sim::Input;
 
 use crate::machine::{from_response, to_op};
@@ -27,7 +27,8 @@ use crate::{Cluster, Error, NodeId, StateMachine};
 /// - [`Error::Failed`] if your code panics or breaks its laws or invariants meanwhile.
 pub struct Client<'a, V, P = ()> {
     pub(super) cluster: &'a mut Cluster<V, P>,
-    /// An error if the cluster has run out of clients. Requests return it, so that [`Cluster::client`] doesn't have to.
+    /// This client's node, or an error if the cluster has run out of clients. Each request returns that
+    /// error, so that [`Cluster::client`] doesn't have to return a `Result`.
     pub(super) node: Result<NodeId, Error>,
     /// The server that was chosen with [`at`](Self::at).
     server: Option<NodeId>,
@@ -58,23 +59,23 @@ impl<'a, V, P> Client<'a, V, P> {
             .transpose()
     }
 
-    /// Sends a request, and waits for the answer. `extract` takes the result out of the answer, or returns `None` if
-    /// the answer doesn't fit this kind of request.
-    pub(super) fn send<T>(&mut self, op: Op, extract: impl FnOnce(&Answer) -> Option<T>) -> Result<T, Error> {
+    /// Sends a request, and waits for the response. `extract` takes the result out of the response, or returns `None`
+    /// if the response doesn't fit this kind of request.
+    pub(super) fn send<T>(&mut self, op: Op, extract: impl FnOnce(&KVSResponse) -> Option<T>) -> Result<T, Error> {
         let to = self.target()?;
         let request = op.to_string();
-        let answer = self.cluster.call(self.node.clone()?, Call { op, to })?;
-        extract(&answer).ok_or_else(|| Error::Invalid(format!("`{answer}` is no reply to `{request}`")))
+        let response = self.cluster.call(self.node.clone()?, Call { op, to })?;
+        extract(&response).ok_or_else(|| Error::Invalid(format!("`{response}` is no reply to `{request}`")))
     }
 
     pub(super) fn write(&mut self, op: Op) -> Result<(), Error> {
-        self.send(op, |answer| answer.is_confirmation().then_some(()))
+        self.send(op, |response| response.is_confirmation().then_some(()))
     }
 
     /// Returns all values of a key. There can be several if the store keeps concurrent writes.
     pub(super) fn read(&mut self, key: &str) -> Result<Vec<String>, Error> {
-        self.send(Op::Get(Key::new(key)?), |answer| {
-            Some(answer.values()?.iter().map(|value| value.as_str().into()).collect())
+        self.send(Op::Get(Key::new(key)?), |response| {
+            Some(response.values()?.iter().map(|value| value.as_str().into()).collect())
         })
     }
 }

@@ -2,26 +2,26 @@
 //!
 //! A [`Cluster`] turns each call into an input for the simulator, and checks the store's invariants after every step.
 //! It lends out two handles: a [`Client`] sends requests, and [`Messages`] interferes with the network. `built_in` adds
-//! the methods that exist only for particular value types.
+//! the methods that exist only for particular value types, and `simulation` has the private ones that drive the
+//! simulator.
 
 #[cfg(feature = "stores")]
 mod built_in;
 mod client;
 mod messages;
+mod simulation;
 
 use std::marker::PhantomData;
 use std::time::Duration;
 
-use kvs_process::message::{Call, Message, Notice};
-use kvs_process::model::{KVSResponse as Answer, Outcome};
+use kvs_process::message::{Message, Notice};
 use kvs_process::status::ServerStatus;
 use kvs_process::store::guard::watch;
 use kvs_process::store::invariant::WorldEvent;
 use kvs_process::store::{Names, Node};
 use kvs_process::time::{Span, Time};
 use kvs_sim::check::{CheckedRun, RECOVERY_TIME, Violation, catching_up_time, count_distinct_states, have_caught_up};
-use kvs_sim::explore::{CheckTarget, Counterexample, RunCheck, replay_checked};
-use kvs_sim::search::{Search, check_determinism};
+use kvs_sim::explore::{CheckTarget, RunCheck};
 use kvs_sim::story::contents;
 use kvs_sim::world::Observer;
 use kvs_sim::{Input, Links, Recording, Runner};
@@ -29,7 +29,6 @@ use kvs_sim::{Input, Links, Recording, Runner};
 pub use self::client::Client;
 pub use self::messages::Messages;
 use crate::erased_store::ErasedStore;
-use crate::hunt::report::{self, StoryForm};
 use crate::{Error, Guarantee, NodeId, Process, Seed, StateMachine, Testable};
 
 /// The number of client nodes. All are created at the start, and [`Cluster::client`] assigns them to names.
@@ -104,7 +103,8 @@ impl<V, P> Cluster<V, P> {
         Ok(cluster)
     }
 
-    /// Stops checking laws and invariants, so that a run can go on until a mistake reaches a client.
+    /// Stops checking the servers' internal state: invariants, and laws such as those of a CRDT's merge. The run can
+    /// then go on until a mistake reaches a client.
     #[must_use]
     pub fn without_invariants(self) -> Self {
         Self {
@@ -279,7 +279,8 @@ impl<V, P> Cluster<V, P> {
 
     /// Lets time pass until all replicas that are up have equal data.
     ///
-    /// If the servers' states need not become equal, as with a [`Process`](crate::Process), five seconds pass.
+    /// Some stores don't promise that their servers become equal, such as those with a [`Process`](crate::Process) of
+    /// your own. For them, this simply lets five seconds pass.
     ///
     /// # Errors
     ///
@@ -322,46 +323,6 @@ impl<V, P> Cluster<V, P> {
     ///   was answered.
     pub fn check(&self, guarantee: Guarantee) -> Result<(), Error> {
         with_watchdog(self.seed(), || self.check_replay(guarantee))
-    }
-
-    /// Replays the run from the start, to find the first moment at which it breaks the guarantee.
-    fn check_replay(&self, guarantee: Guarantee) -> Result<(), Error> {
-        // This search never runs. Starting it only verifies that the guarantee applies to the store.
-        let search = Search::new(self.runner.config().clone(), CheckTarget::Goal(guarantee), &["clients"]);
-        search.start().map_err(Error::invalid)?;
-
-        let mut checks = RunCheck::new(CheckTarget::Goal(guarantee), self.runner.config());
-        if let Err(why) = check_determinism(self.runner.recording(), self.runner.now()) {
-            // A replay would differ from what happened, so judge the original run. A violation there is more useful to
-            // report than the nondeterminism.
-            checks
-                .judge(&self.runner)
-                .map_err(|violation| self.failure(violation))?;
-            return Err(Error::invalid(why));
-        }
-        if let Some(mut counterexample) = replay_checked(&mut checks, self.runner.recording(), self.runner.now()) {
-            counterexample.recording.truncate(counterexample.at.into());
-            return Err(report::failed_run(&counterexample, StoryForm::Recorded, &self.store));
-        }
-
-        // Finding no violation only counts as a pass if the check was conclusive.
-        if !self
-            .runner
-            .history()
-            .operations()
-            .iter()
-            .any(kvs_sim::Operation::is_answered)
-        {
-            return Err(Error::invalid(
-                "no request was answered, so there is nothing to check: send some first",
-            ));
-        }
-        if checks.is_undecided() {
-            return Err(Error::Invalid(format!(
-                "{guarantee:?} can't be decided: settle the cluster first, and write each value only once"
-            )));
-        }
-        Ok(())
     }
 
     /// Returns an [`Error::Failed`] that describes the run so far, for a check of your own that has failed.
@@ -435,75 +396,12 @@ impl<V, P> Cluster<V, P> {
         Ok(self.runner.world().node(server))
     }
 
-    /// Sends a client's request, and runs the simulation until the reply arrives or the client gives up.
-    pub(crate) fn call(&mut self, client: NodeId, call: Call) -> Result<Answer, Error> {
-        let index = self.runner.history().operations().len();
-        self.act(Input::Call {
-            client,
-            call: call.into(),
-        })?;
-        with_watchdog(self.seed(), || self.run_until_answer(index))
-    }
-
-    /// Runs until the operation with this index in the history has ended.
-    fn run_until_answer(&mut self, index: usize) -> Result<Answer, Error> {
-        loop {
-            if let Some(operation) = self.runner.history().operations().get(index)
-                && let Some(ended) = &operation.ended
-            {
-                return outcome_to_result(&ended.outcome);
-            }
-
-            let has_stepped = self.runner.step(&mut (&mut self.checks, &mut self.notices));
-            if !has_stepped {
-                return Err(Error::Unknown);
-            }
-            self.check_step()?;
-        }
-    }
-
-    /// Applies an input, such as a request or a fault, and checks the resulting state.
-    pub(crate) fn act(&mut self, input: Input) -> Result<(), Error> {
-        with_watchdog(self.seed(), || {
-            self.runner
-                .act(input, &mut (&mut self.checks, &mut self.notices))
-                .map_err(Error::invalid)?;
-            self.check_step()
-        })
-    }
-
-    fn run_until(&mut self, time: Time) -> Result<(), Error> {
-        with_watchdog(self.seed(), || {
-            while self.runner.has_step_by(time) {
-                self.runner.step(&mut (&mut self.checks, &mut self.notices));
-                self.check_step()?;
-            }
-            self.runner.advance_to(time, &mut ());
-            Ok(())
-        })
-    }
-
     fn seed(&self) -> u64 {
         self.runner.recording().seed
     }
 
     fn status_of(&self, server: NodeId) -> ServerStatus<'_> {
         with_watchdog(self.seed(), || self.runner.world().node(server).status())
-    }
-
-    fn check_step(&mut self) -> Result<(), Error> {
-        self.checks
-            .after_step(&self.runner)
-            .map_err(|violation| self.failure(violation))
-    }
-
-    /// Reports a violation, with the steps of the run if it can be replayed.
-    fn failure(&self, violation: Violation) -> Error {
-        let found = Counterexample::new(violation, &self.runner);
-        match check_determinism(&found.recording, found.at) {
-            Ok(()) => report::failed_run(&found, StoryForm::Recorded, &self.store),
-            Err(why) => report::unrepeatable_run(&found, Seed(found.recording.seed), &why.to_string()),
-        }
     }
 }
 
@@ -535,18 +433,8 @@ impl Observer for NoticeLog {
     }
 }
 
-fn outcome_to_result(outcome: &Outcome) -> Result<Answer, Error> {
-    match outcome {
-        Outcome::Ok(answer) => match answer.refusal() {
-            Some(refusal) => Err(Error::Refused(refusal)),
-            None => Ok(answer.clone()),
-        },
-        Outcome::Unavailable => Err(Error::Unavailable),
-        Outcome::Maybe | Outcome::MaybeClosed => Err(Error::Unknown),
-    }
-}
-
-/// Runs `code`, which may call into the user's code. If it hangs, the watchdog identifies the cluster by its seed.
+/// Runs `code` under the [watchdog](watch), which reports a user's code that hangs, and names the cluster by its seed.
+/// Wrap everything in this that may call into the user's code.
 fn with_watchdog<T>(seed: u64, code: impl FnOnce() -> T) -> T {
     watch(format!("the cluster with seed {seed}"), code)
 }

@@ -57,29 +57,34 @@ pub fn check_engine<S: Storage>(
                 source: &mut source,
                 number: 0,
             };
-
-            let batch = random_batch(&model, random)?;
-            check_equal(
-                &format!("{batch:?}"),
-                &store.batch(&mut files, &batch),
-                &model.batch(&batch),
-            )?;
-
-            let key = Key::new(random.pick(&TEXTS))?;
-            check_equal(&format!("get({key})"), &store.get(&files, &key), &Ok(model.get(&key)))?;
-
-            let range = KeyRange {
-                from: random_bound(random)?,
-                to: random_bound(random)?,
-            };
-            check_equal(
-                &format!("a scan of {range:?}"),
-                &store.scan(&files, &range),
-                &Ok(model.scan(&range)),
-            )?;
+            check_round(&mut store, &mut files, &mut model, random)?;
         }
     }
     Ok(())
+}
+
+/// Applies a random batch, read and scan to both the engine and the model, and compares their results.
+fn check_round(
+    store: &mut impl Storage,
+    files: &mut Disk,
+    model: &mut EngineModel,
+    random: &mut Random<'_>,
+) -> Result<(), Error> {
+    let batch = random_batch(model, random)?;
+    check_equal(&format!("{batch:?}"), &store.batch(files, &batch), &model.batch(&batch))?;
+
+    let key = Key::new(random.pick(&TEXTS))?;
+    check_equal(&format!("get({key})"), &store.get(files, &key), &Ok(model.get(&key)))?;
+
+    let range = KeyRange {
+        from: random_bound(random)?,
+        to: random_bound(random)?,
+    };
+    check_equal(
+        &format!("a scan of {range:?}"),
+        &store.scan(files, &range),
+        &Ok(model.scan(&range)),
+    )
 }
 
 /// The data that a correct engine would have. The methods mirror those of [`Storage`].
@@ -128,7 +133,8 @@ fn random_batch(model: &EngineModel, random: &mut Random<'_>) -> Result<Batch, E
 fn random_change(model: &EngineModel, random: &mut Random<'_>) -> Result<Change, Error> {
     let key = Key::new(random.pick(&TEXTS))?;
     let value = Value::new(random.pick(&TEXTS))?;
-    // The first batch must succeed, so that the store has its generation in its files when it is opened again.
+    // Versions include a `Generation`, which an engine without files takes from the incarnation that opens it. Make
+    // the first batch succeed, so that the engine saves its generation, and still matches the model once reopened.
     if model.entries.is_empty() {
         return Ok(Change::Put {
             key,

@@ -24,7 +24,8 @@ const SHRINKING_NOTICE_DELAY: Duration = Duration::from_secs(5);
 /// About how many requests a run has, unless [`Hunt::requests`] is called.
 const DEFAULT_REQUESTS: u32 = 20;
 
-/// The simulator measures a workload in steps, of which only some send a request.
+/// Converts a number of requests to the length of a workload. The simulator measures that length in steps, and only
+/// some of the steps send a request.
 const STEPS_PER_REQUEST: u32 = 2;
 
 /// How many random runs follow a replay in which no request was answered.
@@ -67,11 +68,11 @@ pub fn hunt(store: &impl Testable) -> Hunt {
 ///
 /// In every other block of 100 seeds, the search also varies some options that you haven't set, such as `crash-fate`.
 ///
-/// If the store says what it [survives](crate::Servers::surviving), each run also gets a second ending, which checks
-/// progress. As many servers as the store survives stay down or cut off, usually including the leader. The others must
-/// serve each kind of request within a minute of attempts, and the messages that a request causes must die down. What
-/// must [eventually](crate::Servers::eventually) hold is checked there, too. If the store stalls, the search tries 100
-/// more runs, because a wrong reply would be the more informative failure.
+/// If the store says how many failed servers it [survives](crate::Servers::surviving), each run also checks progress,
+/// in an alternative ending in which that many servers stay down or cut off, usually including the leader. The others
+/// must serve each kind of request within a minute of attempts, and the messages that a request causes must die down.
+/// What must [eventually](crate::Servers::eventually) hold is checked there, too. If the store stalls, the search tries
+/// 100 more runs before it reports that, because a wrong reply would be the more informative failure.
 ///
 /// A search is deterministic: it finds the same run with any number of threads, and the same as `kvs hunt` and the
 /// playground. Only if shrinking takes more than two minutes does it stop early, and say so.
@@ -92,7 +93,7 @@ pub struct Hunt {
     store: ErasedStore,
     limits: Limits,
     requests: u32,
-    /// The kinds of fault that were switched on or off, in order.
+    /// The calls of [`with`](Self::with) (true) and [`without`](Self::without) (false). Later calls take precedence.
     faults: Vec<(Fault, bool)>,
     checks_invariants: bool,
     checks_progress: bool,
@@ -104,48 +105,28 @@ pub struct Hunt {
 impl Hunt {
     /// Sets the number of runs. The default is 500, which finds most mistakes. A rare race can take thousands, so try
     /// 10,000 once before you trust a protocol.
-    pub fn runs(self, runs: u32) -> Self {
-        Self {
-            limits: Limits {
-                runs: Some(runs),
-                ..self.limits
-            },
-            ..self
-        }
+    pub fn runs(mut self, runs: u32) -> Self {
+        self.limits.runs = Some(runs);
+        self
     }
 
     /// Searches for this much real time. With [`runs`](Self::runs), the search ends at the first of the two limits.
-    pub fn time(self, time: Duration) -> Self {
-        Self {
-            limits: Limits {
-                time: Some(time),
-                ..self.limits
-            },
-            ..self
-        }
+    pub fn time(mut self, time: Duration) -> Self {
+        self.limits.time = Some(time);
+        self
     }
 
     /// Sets the number of threads. The default, or 0, is one for each core. With 1, all runs are on the calling thread,
     /// which a library with global state may need.
-    pub fn threads(self, threads: usize) -> Self {
-        Self {
-            limits: Limits {
-                threads: NonZeroUsize::new(threads),
-                ..self.limits
-            },
-            ..self
-        }
+    pub fn threads(mut self, threads: usize) -> Self {
+        self.limits.threads = NonZeroUsize::new(threads);
+        self
     }
 
     /// Sets the seed of the first run. Later runs use the following numbers. The default is 1.
-    pub fn seed(self, seed: Seed) -> Self {
-        Self {
-            limits: Limits {
-                seed: Some(seed.0),
-                ..self.limits
-            },
-            ..self
-        }
+    pub fn seed(mut self, seed: Seed) -> Self {
+        self.limits.seed = Some(seed.0);
+        self
     }
 
     /// Sets about how many requests a run has. The default is 20. Runs with few faults have up to three times as many.
@@ -186,7 +167,8 @@ impl Hunt {
         }
     }
 
-    /// Leaves out laws and invariants, to see how a mistake reaches a client.
+    /// Skips the checks of the servers' internal state: invariants, and laws such as those of a CRDT's merge. A run
+    /// then goes on after a mistake, which shows how the mistake reaches a client.
     pub fn without_invariants(self) -> Self {
         Self {
             checks_invariants: false,
@@ -300,25 +282,29 @@ impl Hunt {
         let set_by_user: Vec<&str> = self.store.options.iter().map(|(name, _)| name.as_str()).collect();
         let mut search = Search::new(self.store.config(CLIENTS_MIN)?, target, &set_by_user);
 
-        let hunt = &mut search.settings;
+        let settings = &mut search.settings;
         for &(fault, is_on) in &self.faults {
-            hunt.faults = if is_on {
-                hunt.faults.with(&[fault])
+            settings.faults = if is_on {
+                settings.faults.with(&[fault])
             } else {
-                hunt.faults.without(&[fault])
+                settings.faults.without(&[fault])
             };
         }
-        if let Some(fault) = hunt.faults.iter().find(|fault| !Faults::INJECTABLE.contains(*fault)) {
+        if let Some(fault) = settings
+            .faults
+            .iter()
+            .find(|fault| !Faults::INJECTABLE.contains(*fault))
+        {
             return Err(Error::Invalid(format!(
                 "a search can't inject `Fault::{fault:?}`: leave it out"
             )));
         }
 
-        hunt.workload.moves = self.requests.saturating_mul(STEPS_PER_REQUEST);
-        hunt.checks_progress = self.checks_progress;
-        hunt.checks_invariants = self.checks_invariants;
+        settings.workload.moves = self.requests.saturating_mul(STEPS_PER_REQUEST);
+        settings.checks_progress = self.checks_progress;
+        settings.checks_invariants = self.checks_invariants;
         if !self.varies_options {
-            hunt.varied.clear();
+            settings.varied.clear();
         }
         Ok(search)
     }
@@ -331,13 +317,11 @@ impl Hunt {
         if !summary.guarantees.is_empty() && summary.answered == 0 {
             // Even a correct store may be unable to answer under the saved faults. But a store that never answers must
             // not pass, and a few random runs show the difference.
-            self.check_random_runs(
-                search,
-                Limits {
-                    runs: Some(RUNS_AFTER_UNANSWERED_REPLAY),
-                    ..self.limits
-                },
-            )?;
+            let limits = Limits {
+                runs: Some(RUNS_AFTER_UNANSWERED_REPLAY),
+                ..self.limits
+            };
+            self.check_random_runs(search, limits)?;
         }
         Ok(summary)
     }

@@ -60,6 +60,7 @@ fn check_run(
 ) -> Result<(), Error> {
     let mut checks = search.settings.checks();
     if let Some(mut found) = replay_checked(&mut checks, recording, until) {
+        // Leave the inputs after the failure out of the report.
         found.recording.truncate(found.at.into());
         return Err(report::failed_run(&found, StoryForm::for_search(search), store));
     }

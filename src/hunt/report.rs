@@ -4,7 +4,7 @@
 //! the user's code again. If that code panics or isn't deterministic, the failure is reported without its steps.
 
 use std::path::{Path, PathBuf};
-use std::{fs, io, thread};
+use std::{fmt, fs, io, thread};
 
 use kvs_process::store::guard::catch;
 use kvs_sim::explore::Counterexample;
@@ -67,28 +67,13 @@ fn failure_with_steps(
     store: &ErasedStore,
     saved: Option<String>,
 ) -> Failure {
-    // A schedule has to name its store, and an explanation recommends options or related stores. So both are only
-    // available for stores in the catalog.
-    let is_in_catalog = found.recording.config.name() != UNNAMED;
-    let is_explained = is_in_catalog && found.violation.property.guarantee().is_some();
-    let try_report = |form| {
-        catch(|| match form {
-            StoryForm::Moves if is_explained => Report::reduced(found),
-            StoryForm::Recorded if is_explained => Report::in_full(found),
-            _ => Report::unexplained(found, form == StoryForm::Moves),
-        })
-    };
-
-    // Reducing a run to moves visits new states, in which the user's code may panic. If so, fall back to the recording.
-    let mut report = match try_report(form).or_else(|_| try_report(StoryForm::Recorded)) {
+    let report = match build_report(found, form) {
         Ok(report) => report,
         Err(panic) => return failure_without_steps(found, seed, &format!("the code that describes them {panic}")),
     };
-    if !is_explained {
-        report.verdict = reason_with_names(&report);
-    }
 
-    let schedule = is_in_catalog.then(|| found.schedule().to_string());
+    // A schedule refers to its store by name, so only a store from the catalog can have one.
+    let schedule = is_in_catalog(found).then(|| found.schedule().to_string());
     let contents = [("html", html_page(&report)), ("run", saved.clone()), ("kvs", schedule)];
     let files =
         write_files(&file_stem(store, seed), &contents).map_err(|error| format!("can't write to {FOLDER}: {error}"));
@@ -111,6 +96,33 @@ fn failure_with_steps(
         notes: notes::collect(&report.counterexample),
         files,
     }
+}
+
+/// Replays a run to write its story. Fails if the user's code panics during the replay.
+fn build_report(found: &Counterexample, form: StoryForm) -> Result<Report, impl fmt::Display> {
+    // An explanation recommends options or related stores that keep the broken guarantee, which needs the catalog.
+    let is_explained = is_in_catalog(found) && found.violation.property.guarantee().is_some();
+    let try_report = |form| {
+        catch(|| match form {
+            StoryForm::Moves if is_explained => Report::reduced(found),
+            StoryForm::Recorded if is_explained => Report::in_full(found),
+            _ => Report::unexplained(found, form == StoryForm::Moves),
+        })
+    };
+
+    // Reducing a run to moves visits new states, in which the user's code may panic. If so, fall back to the recording.
+    let result = try_report(form).or_else(|_| try_report(StoryForm::Recorded));
+    result.map(|mut report| {
+        if !is_explained {
+            report.verdict = reason_with_names(&report);
+        }
+        report
+    })
+}
+
+/// Whether the run's store is one of the named stores that the playground and `kvs` know.
+fn is_in_catalog(found: &Counterexample) -> bool {
+    found.recording.config.name() != UNNAMED
 }
 
 fn failure_without_steps(found: &Counterexample, seed: Seed, why: &str) -> Failure {

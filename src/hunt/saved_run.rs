@@ -20,10 +20,12 @@ struct Head {
     options: Vec<(String, String)>,
 }
 
-/// The last line, which keeps the file useful after the store's code has changed.
+/// The last line, which keeps the file useful after the store's code has changed. The hash reveals that the run now
+/// has different events, and the script lets us try the same requests and faults with other seeds.
 #[derive(Serialize, Deserialize)]
 struct Tail {
-    trace: u64,
+    #[serde(rename = "trace")]
+    trace_hash: u64,
     script: PacedScript,
 }
 
@@ -57,7 +59,7 @@ impl SavedRun {
             recording,
             until: head.until,
             script: tail.script,
-            trace_hash: tail.trace,
+            trace_hash: tail.trace_hash,
         })
     }
 
@@ -82,7 +84,7 @@ pub(super) fn to_text(counterexample: &Counterexample, config: &ClusterConfig) -
         options,
     };
     let tail = Tail {
-        trace: trace_hash(recording, until),
+        trace_hash: trace_hash(recording, until),
         script: PacedScript::new(recording, until),
     };
 

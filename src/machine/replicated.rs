@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 use kvs_core::catalog::parts::ValueKind;
 use kvs_process::data::{encode, fail};
-use kvs_process::model::{KVSOperation as Op, KVSResponse as Answer, Key, MachineState, Value, takes_operations};
+use kvs_process::model::{KVSOperation as Op, KVSResponse, Key, MachineState, Value, takes_operations};
 use kvs_process::store::InitialState;
 use kvs_process::store::guard::catch;
 use serde::{Deserialize, Serialize};
@@ -29,6 +29,7 @@ pub(crate) fn add_to<M: StateMachine>(mut store: ErasedStore) -> ErasedStore {
     } else if machine.get::<KeyValue>().is_some() {
         store.config = ValueKind::KeyValue.apply_to(store.config);
     } else {
+        // The backend can run a machine directly if its commands are key-value operations. Others need decoding.
         let initial = if takes_operations::<M>() {
             machine
         } else {
@@ -46,12 +47,14 @@ struct PerKey<M>(BTreeMap<Key, Arc<M>>);
 
 impl<M: StateMachine> StateMachine for PerKey<M> {
     type Command = Op;
-    type Response = Answer;
+    type Response = KVSResponse;
 
-    fn apply_command(&mut self, op: &Op) -> Answer {
-        let Op::Custom(op) = op else { return Answer::UNSUPPORTED };
+    fn apply_command(&mut self, op: &Op) -> KVSResponse {
+        let Op::Custom(op) = op else {
+            return KVSResponse::UNSUPPORTED;
+        };
         let Some(command) = op.data.to() else {
-            return Answer::UNSUPPORTED;
+            return KVSResponse::UNSUPPORTED;
         };
 
         let before = self.0.get(&op.key).cloned().unwrap_or_default();
@@ -59,7 +62,7 @@ impl<M: StateMachine> StateMachine for PerKey<M> {
         if op.is_write {
             self.0.insert(op.key.clone(), Arc::new(after));
         }
-        Answer::Custom(encode(&response))
+        KVSResponse::Custom(encode(&response))
     }
 
     fn random_command(random: &mut Random<'_>) -> Op {

@@ -108,13 +108,11 @@ fn print_report(report: &HistoryReport, file: &str, format: OutputFormat) -> Res
         });
         say!("{object}")?;
     } else {
-        say!(
-            "{file}: {}",
-            HistoryReport {
-                headline: paint(style, &report.headline),
-                ..report.clone()
-            }
-        )?;
+        let painted = HistoryReport {
+            headline: paint(style, &report.headline),
+            ..report.clone()
+        };
+        say!("{file}: {painted}")?;
     }
     Ok(status)
 }

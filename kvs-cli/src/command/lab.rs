@@ -55,11 +55,12 @@ pub(super) struct Arguments {
     timeout: u32,
 }
 
-/// A test with the number of its part.
+/// A test, preceded by the number of the part of the lab that it belongs to.
 type NumberedTest = (usize, &'static Test);
 
+/// What the grader's thread reports about a test. See [`TestGrade`] for the fields.
 enum GraderVerdict {
-    Passed { tested: Option<String> },
+    Passed { coverage: Option<String> },
     Failed { report: String },
 }
 
@@ -69,12 +70,14 @@ struct TestGrade {
     part: usize,
     name: &'static str,
     /// What the test requires of a solution, as a sentence.
-    demands: &'static str,
+    #[serde(rename = "demands")]
+    requirement: &'static str,
     /// The section that explains the requirement, as a path within the book.
     link: &'static str,
     passed: bool,
-    /// If a random test has passed, which runs it tried.
-    tested: Option<String>,
+    /// A description of the runs that the solution has passed, if this is a test with random runs.
+    #[serde(rename = "tested")]
+    coverage: Option<String>,
     /// If the test has failed, what went wrong.
     report: Option<String>,
 }
@@ -173,6 +176,7 @@ impl Arguments {
             };
             let result = TestGrade::new(test, verdict);
             if format == OutputFormat::Text {
+                // The heading waits for the first verdict, so that a file that can't be loaded gets only an error.
                 if results.is_empty() {
                     say!("== {}", escaped(file))?;
                 }
@@ -197,7 +201,7 @@ impl Arguments {
             for (_, test) in tests {
                 let verdict = match lab.grade(test, &config, seed, runs) {
                     Ok(summary) => GraderVerdict::Passed {
-                        tested: summary.as_ref().map(kvs_lesson::lab::describe_runs),
+                        coverage: summary.as_ref().map(kvs_lesson::lab::describe_runs),
                     },
                     Err(failure) => GraderVerdict::Failed {
                         report: failure.to_string(),
@@ -234,13 +238,13 @@ impl Arguments {
         let first_failure = results.iter().find(|result| !result.passed);
         if let Some(TestGrade {
             name,
-            demands,
+            requirement,
             link,
             report: Some(report),
             ..
         }) = first_failure
         {
-            say!("\nThe first failure is {name}. {demands} See {link} in the book.\n")?;
+            say!("\nThe first failure is {name}. {requirement} See {link} in the book.\n")?;
             // The report may quote the solution. The prefix keeps such text from passing for the grader's own output.
             report.lines().try_for_each(|line| say!("| {line}"))?;
         }
@@ -249,31 +253,20 @@ impl Arguments {
 }
 
 impl TestGrade {
-    fn new(
-        (
-            part,
-            &Test {
-                name,
-                requirement: demands,
-                section,
-                ..
-            },
-        ): NumberedTest,
-        verdict: GraderVerdict,
-    ) -> Self {
-        let (tested, report) = match verdict {
-            GraderVerdict::Passed { tested } => (tested, None),
+    fn new((part, test): NumberedTest, verdict: GraderVerdict) -> Self {
+        let (coverage, report) = match verdict {
+            GraderVerdict::Passed { coverage } => (coverage, None),
             GraderVerdict::Failed { report } => {
                 (None, Some(report.lines().map(escaped).collect::<Vec<_>>().join("\n")))
             }
         };
         Self {
             part,
-            name,
-            demands,
-            link: section,
+            name: test.name,
+            requirement: test.requirement,
+            link: test.section,
             passed: report.is_none(),
-            tested,
+            coverage,
             report,
         }
     }
@@ -287,16 +280,15 @@ impl TestGrade {
         let remark = self
             .report
             .as_ref()
-            .or(self.tested.as_ref())
+            .or(self.coverage.as_ref())
             .and_then(|text| text.lines().next());
-        format!(
+        let line = format!(
             "{word}  {}  {:22}  {}",
             self.part,
             self.name,
             remark.unwrap_or_default()
-        )
-        .trim_end()
-        .into()
+        );
+        line.trim_end().into()
     }
 }
 

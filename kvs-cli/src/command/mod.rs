@@ -125,13 +125,10 @@ fn print_usage(usage: &clap::Error) -> Result<Status> {
     })
 }
 
-fn execute(
-    Arguments {
+fn execute(arguments: Arguments, format: OutputFormat, library: &Library) -> Result<Status> {
+    let Arguments {
         command, connection, ..
-    }: Arguments,
-    format: OutputFormat,
-    library: &Library,
-) -> Result<Status> {
+    } = arguments;
     let sends_requests = matches!(command, KvsCommand::Request(_) | KvsCommand::Load(_));
     if connection.is_given() && !sends_requests {
         return Err(error(

@@ -155,7 +155,7 @@ pub(super) struct Addend {
     value: Value,
 }
 
-/// What a command asks of the cluster.
+/// The work that a subcommand gives to its [`ClientSession`].
 enum SessionAction {
     Call(KVSOperation),
     /// A statement in the schedule language. It can't be parsed until the cluster has told us which store it runs.
@@ -230,7 +230,7 @@ impl RequestCommand {
             }
             Self::Batch(RequestArgs { arguments, connection }) => {
                 let steps = arguments.words.join(" ");
-                // Schedules put the steps in braces.
+                // The line is parsed as a schedule, which requires braces that the user may have left out.
                 let line = if steps.starts_with('{') {
                     format!("batch {steps}")
                 } else {

@@ -89,8 +89,8 @@ fn scenes_at(path: &Path) -> Result<Vec<ScheduleSource>> {
     Ok(scenes)
 }
 
-/// Returns the scenes of our book that switch off an option, such as a safety rule. The playground replays them to
-/// expose wrong answers for a hole.
+/// Returns the scenes of our own book that switch off an option, such as a safety rule. Such a scene shows what breaks
+/// without the rule, so its run is a good extra test case for a suggestion that may have left the rule out.
 fn attacks_of_book() -> Vec<String> {
     static SCENES: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/../book/src/scenes");
     let is_attack = |text: &&str| {

@@ -16,7 +16,7 @@ use super::source::{self, ScheduleSource};
 use crate::store::store_names;
 use crate::{Result, error, set_options, suggestion};
 
-/// The steps for a store that has no opening. They expect nothing, because the store may guarantee nothing.
+/// The steps for a store without a built-in schedule. They have no `expect`, because the store may guarantee nothing.
 const PUT_AND_GET: &str = "C1: put x=1\nrun 2s\nC2: get x\nrun 2s\n";
 
 /// Reads and parses a schedule, and applies `NAME=VALUE` options to its store.
@@ -24,9 +24,10 @@ pub(super) fn load(name: &str, options: &[String], library: &Library) -> Result<
     let text = read_and_link(name, library)?;
     let invalid = |why| error(format!("{name}: {why}"));
 
+    // Parse twice: first to learn which store the schedule runs, and then again with the adjusted configuration.
     let mut config = Schedule::parse(&text, library.catalog()).map_err(invalid)?.config;
     if store_named(name, library).is_some_and(|store| !store.opening.is_empty()) {
-        // The captions of an opening use names such as Berlin, so the events have to use them too.
+        // The captions of a built-in schedule say "Berlin" instead of `S1`, so the printed events must do the same.
         config.store = config.store.map(|store| store.with_plain_names());
         config.name_by_site();
     }

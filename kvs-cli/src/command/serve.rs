@@ -137,19 +137,16 @@ impl Arguments {
             processes.entry(address.clone()).or_default().push(*node);
         }
 
+        let cluster = Deployment {
+            config: config.clone(),
+            addresses,
+        };
         let settings = ProcessSettings {
             listen: self.member.listen.clone(),
             secret: self.secret.as_deref().map(Secret::read).transpose()?,
             allows_faults: self.member.allow_faults,
             prints_events: self.events,
-            ..ProcessSettings::new(
-                Deployment {
-                    config: config.clone(),
-                    addresses,
-                },
-                nodes,
-                data,
-            )
+            ..ProcessSettings::new(cluster, nodes, data)
         };
         let running = settings.start()?;
 
@@ -188,48 +185,61 @@ impl Arguments {
 
     /// Prints where the processes run, which of them must not die, and how to send a request.
     fn announce(&self, cluster: &LocalCluster, data: &Path, format: OutputFormat) -> Result<()> {
-        let config = cluster.config();
-        let addresses = cluster.addresses();
-        for (member, address) in addresses.iter().enumerate() {
-            let Some(process) = cluster.process_id(member) else {
-                continue;
-            };
-            let names = cluster.names(member);
-            match format {
-                OutputFormat::Text => say!("{} runs at {address}, process {process}", paint(BOLD, names))?,
-                OutputFormat::Json => {
-                    let nodes: Vec<&str> = names.split(',').collect();
-                    say!("{}", json!({ "nodes": nodes, "address": address, "process": process }))?;
-                }
-            }
+        print_processes(cluster, format)?;
+        self.warn_about_single_points_of_failure(cluster.config());
+        if format == OutputFormat::Text {
+            say!(
+                "The files are in {}. Ctrl-C stops the cluster. In another terminal, try: kvs {}",
+                data.display(),
+                self.example_request(cluster)
+            )?;
         }
+        Ok(())
+    }
 
+    /// Warns about each process that the store can't do without, and says so if one more process would fix that.
+    fn warn_about_single_points_of_failure(&self, config: &ClusterConfig) {
         let warnings = survival::warnings(config, &assign_servers(config, self.local.cluster.into()));
         warnings.iter().for_each(warn);
         let larger_size = usize::from(self.local.cluster) + 1;
         if !warnings.is_empty() && survival::warnings(config, &assign_servers(config, larger_size)).is_empty() {
             log(format_args!("With --cluster {larger_size}, any one process may die."));
         }
+    }
 
-        if format == OutputFormat::Json {
-            return Ok(());
-        }
-        let mut request = String::from(if config.workload().has_keys() {
+    /// Returns the arguments of `kvs` for a first write to this cluster.
+    fn example_request(&self, cluster: &LocalCluster) -> String {
+        let mut request = String::from(if cluster.config().workload().has_keys() {
             "put x 1"
         } else {
             "add 1"
         });
         if self.local.port != DEFAULT_PORT {
-            request += &format!(" --server {}", addresses.join(","));
+            request += &format!(" --server {}", cluster.addresses().join(","));
         }
         if let Some(secret) = &self.secret {
             request += &format!(" --secret {}", secret.display());
         }
-        say!(
-            "The files are in {}. Ctrl-C stops the cluster. In another terminal, try: kvs {request}",
-            data.display()
-        )
+        request
     }
+}
+
+/// Prints the nodes, the address and the ID of each process that is up.
+fn print_processes(cluster: &LocalCluster, format: OutputFormat) -> Result<()> {
+    for (member, address) in cluster.addresses().iter().enumerate() {
+        let Some(process) = cluster.process_id(member) else {
+            continue;
+        };
+        let names = cluster.names(member);
+        match format {
+            OutputFormat::Text => say!("{} runs at {address}, process {process}", paint(BOLD, names))?,
+            OutputFormat::Json => {
+                let nodes: Vec<&str> = names.split(',').collect();
+                say!("{}", json!({ "nodes": nodes, "address": address, "process": process }))?;
+            }
+        }
+    }
+    Ok(())
 }
 
 /// Fails if the store has already run in this folder, but can't recover from a restart of all its servers.
@@ -238,7 +248,8 @@ fn check_restart(config: &ClusterConfig, data: &Path) -> Result<()> {
     let has_run = config
         .server_ids()
         .all(|node| files::has_run(&data.join(names.name(node))));
-    if has_run && survival::availability_without(config, &[]) == Availability::Stopped {
+    let absent_servers = [];
+    if has_run && survival::availability_without(config, &absent_servers) == Availability::Stopped {
         return Err(error(format!(
             "this store already ran in {}. It keeps its data only in memory, so it stops for good once all its \
              processes exit. Remove that folder, or choose another --data",

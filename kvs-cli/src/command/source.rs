@@ -76,24 +76,16 @@ impl ScheduleSource {
     }
 
     /// Finds the file and line of a mistake, which may be in the text itself or in a file that it refers to.
-    pub(super) fn locate(
-        &self,
-        Mistake {
-            file,
-            line,
-            column,
-            message,
-        }: Mistake,
-    ) -> LocatedMistake {
-        let (file, line) = match file {
-            Some(path) => (self.resolve(&path), line),
-            None => (self.file.clone(), self.lines_above + line),
+    pub(super) fn locate(&self, mistake: Mistake) -> LocatedMistake {
+        let (file, line) = match &mistake.file {
+            Some(path) => (self.resolve(path), mistake.line),
+            None => (self.file.clone(), self.lines_above + mistake.line),
         };
         LocatedMistake {
             file: file.display().to_string(),
             line,
-            column,
-            message,
+            column: mistake.column,
+            message: mistake.message,
         }
     }
 }

@@ -6,7 +6,7 @@ use std::time::Duration;
 use clap::builder::PossibleValuesParser;
 use kvs_check::Verdict;
 use kvs_core::stores::versioned;
-use kvs_process::options::{OptionKind, OptionSpec};
+use kvs_process::options::OptionKind;
 use kvs_process::random::Probability;
 use kvs_process::time::Span;
 use kvs_sim::explore::shrink;
@@ -46,18 +46,13 @@ pub(super) struct Arguments {
 
 /// Returns the names of the storage engines that the versioned store offers.
 fn engines() -> impl Iterator<Item = &'static str> {
-    let choices = match versioned::store()
-        .config()
+    let config = versioned::store().config();
+    let option = config
         .options()
-        .find(|(option, _)| option.name == "engine")
-    {
-        Some((
-            OptionSpec {
-                kind: OptionKind::Choice(choices),
-                ..
-            },
-            _,
-        )) => *choices,
+        .map(|(option, _)| option)
+        .find(|option| option.name == "engine");
+    let choices = match option.map(|option| &option.kind) {
+        Some(OptionKind::Choice(choices)) => *choices,
         _ => &[],
     };
     choices.iter().map(|(name, _)| *name)
@@ -88,28 +83,33 @@ impl Arguments {
 
         let mut worst = Status::Success;
         for engine in engines().filter(|engine| self.engine == "all" || self.engine == *engine) {
-            let report = self.simulate(&config, engine)?;
-            if report.linearizable == Verdict::Holds && report.clients.iter().all(|client| client.puts == 0) {
-                return Err(error(
-                    "no put was confirmed, so nothing was tested: lower the loss, or run for longer",
-                ));
-            }
-
-            let setting = describe(&config, &report);
-            let counterexample = report
-                .counterexample()
-                .map(|found| shrink(&found, &mut |_| true).schedule().to_string());
-            match format {
-                OutputFormat::Text => print_text(engine, &setting, &report, counterexample.as_deref())?,
-                OutputFormat::Json => print_json(engine, &setting, &report, counterexample.as_deref())?,
-            }
-            worst = worst.max(match report.linearizable {
-                Verdict::Holds => Status::Success,
-                Verdict::Broken(_) => Status::Failure,
-                Verdict::Undecided(_) => Status::Error,
-            });
+            worst = worst.max(self.test_engine(&config, engine, format)?);
         }
         Ok(worst)
+    }
+
+    /// Runs the stress test with one storage engine, and prints its report.
+    fn test_engine(&self, config: &StressConfig, engine: &str, format: OutputFormat) -> Result<Status> {
+        let report = self.simulate(config, engine)?;
+        if report.linearizable == Verdict::Holds && report.clients.iter().all(|client| client.puts == 0) {
+            return Err(error(
+                "no put was confirmed, so nothing was tested: lower the loss, or run for longer",
+            ));
+        }
+
+        let setting = describe(config, &report);
+        let counterexample = report
+            .counterexample()
+            .map(|found| shrink(&found, &mut |_| true).schedule().to_string());
+        match format {
+            OutputFormat::Text => print_text(engine, &setting, &report, counterexample.as_deref())?,
+            OutputFormat::Json => print_json(engine, &setting, &report, counterexample.as_deref())?,
+        }
+        Ok(match report.linearizable {
+            Verdict::Holds => Status::Success,
+            Verdict::Broken(_) => Status::Failure,
+            Verdict::Undecided(_) => Status::Error,
+        })
     }
 
     fn simulate(&self, config: &StressConfig, engine: &str) -> Result<StressReport> {
@@ -145,13 +145,8 @@ fn describe(config: &StressConfig, report: &StressReport) -> String {
 }
 
 fn mean_latency(client: &ClientReport) -> Span {
-    Span::from_us(
-        client
-            .total_latency
-            .as_us()
-            .checked_div(client.operations())
-            .unwrap_or(0),
-    )
+    let total_us = client.total_latency.as_us();
+    Span::from_us(total_us.checked_div(client.operations()).unwrap_or(0))
 }
 
 fn print_text(engine: &str, setting: &str, report: &StressReport, counterexample: Option<&str>) -> Result<()> {

@@ -14,7 +14,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, Write};
 use std::net::{TcpListener, TcpStream};
 use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
-use std::sync::{Arc, Condvar, Mutex, PoisonError, RwLock, RwLockWriteGuard};
+use std::sync::{Arc, Condvar, Mutex, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
 use std::thread;
 use std::time::{Duration, Instant};
 
@@ -37,7 +37,7 @@ const QUEUE_CAPACITY: usize = 4_096;
 /// The pause before a failed attempt to connect, bind or accept is repeated.
 const RETRY_DELAY: Duration = Duration::from_millis(100);
 
-/// What every process of a cluster knows.
+/// Describes a cluster of real processes: which store it runs, and where its servers are.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Deployment {
     /// The store and its options.
@@ -55,8 +55,14 @@ pub enum FaultInjection {
     Refused,
 }
 
-/// The frames that wait to be sent on a connection. `None` tells the writing thread that the connection is lost.
-type FrameQueue = SyncSender<Option<Frame>>;
+/// An item in the queue of the thread that writes to a connection.
+enum WriterCommand {
+    Send(Frame),
+    /// Ends the writing, because the reading thread has lost the connection.
+    Stop,
+}
+
+type WriterQueue = SyncSender<WriterCommand>;
 
 /// Routes the messages of this process's nodes, both among themselves and to other processes.
 pub struct TcpNetwork {
@@ -66,7 +72,7 @@ pub struct TcpNetwork {
     /// The inboxes of the nodes in this process.
     local_nodes: BTreeMap<NodeId, SyncSender<InboxMessage>>,
     /// The connections to the nodes of other processes.
-    remote_nodes: RwLock<BTreeMap<NodeId, Arc<FrameQueue>>>,
+    remote_nodes: RwLock<BTreeMap<NodeId, Arc<WriterQueue>>>,
     /// The links that are cut, as (sender, receiver). Their messages are dropped on arrival.
     cuts: RwLock<BTreeSet<(NodeId, NodeId)>>,
     error_log: ErrorLog,
@@ -94,12 +100,10 @@ impl TcpNetwork {
         }
 
         let mut by_address: BTreeMap<String, Vec<NodeId>> = BTreeMap::new();
-        for (node, address) in cluster
-            .addresses
-            .iter()
-            .filter(|(node, _)| !local_nodes.contains_key(node))
-        {
-            by_address.entry(address.clone()).or_default().push(*node);
+        for (node, address) in &cluster.addresses {
+            if !local_nodes.contains_key(node) {
+                by_address.entry(address.clone()).or_default().push(*node);
+            }
         }
 
         let network = Arc::new(Self {
@@ -115,11 +119,11 @@ impl TcpNetwork {
         });
 
         for (address, nodes) in by_address {
-            let (queue, frames) = sync_channel(QUEUE_CAPACITY);
+            let (queue, commands) = sync_channel(QUEUE_CAPACITY);
             let queue = Arc::new(queue);
             write_lock(&network.remote_nodes).extend(nodes.iter().map(|node| (*node, queue.clone())));
             let network = network.clone();
-            thread::spawn(move || network.keep_connected(&address, &nodes, &queue, &frames));
+            thread::spawn(move || network.keep_connected(&address, &nodes, &queue, &commands));
         }
         (network, inboxes)
     }
@@ -211,10 +215,10 @@ impl TcpNetwork {
         }
 
         // Clients have no address that we could connect to, so their replies go back over this connection.
-        let (queue, frames) = sync_channel(QUEUE_CAPACITY);
+        let (queue, commands) = sync_channel(QUEUE_CAPACITY);
         let queue = Arc::new(queue);
         let network = self.clone();
-        thread::Builder::new().spawn(move || network.write_frames(outgoing, &frames))?;
+        thread::Builder::new().spawn(move || network.write_frames(outgoing, &commands))?;
         write_lock(&self.remote_nodes).extend(clients.into_iter().map(|client| (client, queue.clone())));
         let result = self.read_frames(&mut incoming);
         // Remove only the routes over this connection, because a client may have reconnected in the meantime.
@@ -227,25 +231,20 @@ impl TcpNetwork {
         self: &Arc<Self>,
         address: &str,
         nodes: &[NodeId],
-        queue: &FrameQueue,
-        frames: &Receiver<Option<Frame>>,
+        queue: &WriterQueue,
+        commands: &Receiver<WriterCommand>,
     ) {
         let name = format!("connection to {address}");
         let mut pause = RETRY_DELAY;
         loop {
             let attempt = self.connect(address, nodes);
-            self.first_attempts
-                .lock()
-                .unwrap_or_else(PoisonError::into_inner)
-                .entry(address.to_owned())
-                .or_insert(attempt.is_ok());
-            self.attempt_finished.notify_all();
+            self.record_attempt(address, attempt.is_ok());
             if attempt.is_ok() {
                 self.error_log.forget(&name);
                 pause = RETRY_DELAY;
             }
 
-            let result = attempt.and_then(|peer| self.run_outgoing(peer, queue, frames));
+            let result = attempt.and_then(|peer| self.run_outgoing(peer, queue, commands));
             if let Err(why) = result {
                 // Only servers log the error. A client tries another server, and tells its user if none replies.
                 if self.local_nodes.keys().any(|node| self.cluster.config.is_server(*node)) {
@@ -262,8 +261,18 @@ impl TcpNetwork {
 
             thread::sleep(pause);
             // The frames that piled up while we were disconnected are stale.
-            frames.try_iter().for_each(drop);
+            commands.try_iter().for_each(drop);
         }
+    }
+
+    /// Tells [`reachable`](Self::reachable) how an attempt to connect has ended. Only the first per address counts.
+    fn record_attempt(&self, address: &str, has_succeeded: bool) {
+        self.first_attempts
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+            .entry(address.to_owned())
+            .or_insert(has_succeeded);
+        self.attempt_finished.notify_all();
     }
 
     /// Connects to a process, and checks that it runs our store and the given `nodes`.
@@ -287,8 +296,8 @@ impl TcpNetwork {
     fn run_outgoing(
         &self,
         peer: PeerConnection,
-        queue: &FrameQueue,
-        frames: &Receiver<Option<Frame>>,
+        queue: &WriterQueue,
+        commands: &Receiver<WriterCommand>,
     ) -> io::Result<()> {
         let PeerConnection {
             connection,
@@ -300,10 +309,10 @@ impl TcpNetwork {
             let reader = thread::Builder::new().spawn_scoped(scope, || {
                 let result = self.read_frames(&mut incoming);
                 // Tell the writer to stop. If the queue is full, it will notice the lost connection at its next write.
-                let _ = queue.try_send(None);
+                let _ = queue.try_send(WriterCommand::Stop);
                 result
             })?;
-            let write_result = self.write_frames(outgoing, frames);
+            let write_result = self.write_frames(outgoing, commands);
             connection.shut_down();
 
             let read_result = match reader.join() {
@@ -315,11 +324,13 @@ impl TcpNetwork {
     }
 
     /// Writes queued frames until the connection is lost, and flushes whenever the queue runs empty.
-    fn write_frames(&self, mut outgoing: Outgoing, frames: &Receiver<Option<Frame>>) -> io::Result<()> {
-        while let Ok(Some(first)) = frames.recv() {
+    fn write_frames(&self, mut outgoing: Outgoing, commands: &Receiver<WriterCommand>) -> io::Result<()> {
+        while let Ok(WriterCommand::Send(first)) = commands.recv() {
             self.write_or_drop(&mut outgoing, &first)?;
-            for frame in frames.try_iter() {
-                let Some(frame) = frame else { return Ok(()) };
+            for command in commands.try_iter() {
+                let WriterCommand::Send(frame) = command else {
+                    return Ok(());
+                };
                 self.write_or_drop(&mut outgoing, &frame)?;
             }
             outgoing.flush()?;
@@ -369,14 +380,10 @@ impl TcpNetwork {
         Ok(())
     }
 
+    /// Puts a message into the inbox of a local node. Drops it if the node isn't here, or if the link is cut.
     fn deliver(&self, from: NodeId, to: NodeId, message: Message) {
         let Some(inbox) = self.local_nodes.get(&to) else { return };
-        if !self
-            .cuts
-            .read()
-            .unwrap_or_else(PoisonError::into_inner)
-            .contains(&(from, to))
-        {
+        if !read_lock(&self.cuts).contains(&(from, to)) {
             // The message is dropped if the node can't keep up.
             let _ = inbox.try_send(InboxMessage { from, message });
         }
@@ -387,14 +394,9 @@ impl Transport for TcpNetwork {
     fn send(&self, from: NodeId, to: NodeId, message: Message) {
         if self.local_nodes.contains_key(&to) {
             self.deliver(from, to, message);
-        } else if let Some(queue) = self
-            .remote_nodes
-            .read()
-            .unwrap_or_else(PoisonError::into_inner)
-            .get(&to)
-        {
+        } else if let Some(queue) = read_lock(&self.remote_nodes).get(&to) {
             // The message is dropped if the connection can't keep up.
-            let _ = queue.try_send(Some(Frame::Envelope { from, to, message }));
+            let _ = queue.try_send(WriterCommand::Send(Frame::Envelope { from, to, message }));
         }
     }
 }
@@ -410,6 +412,10 @@ fn bind_with_retries(address: &str) -> io::Result<TcpListener> {
             result => return result,
         }
     }
+}
+
+fn read_lock<T>(lock: &RwLock<T>) -> RwLockReadGuard<'_, T> {
+    lock.read().unwrap_or_else(PoisonError::into_inner)
 }
 
 fn write_lock<T>(lock: &RwLock<T>) -> RwLockWriteGuard<'_, T> {

@@ -99,8 +99,8 @@ pub struct ServerRunner<'a> {
     stress: &'a StressConfig,
     random: Stream,
     runner: Runner,
-    /// The number of history events that have been counted.
-    counted: usize,
+    /// How many events of the history are already reflected in the clients' reports.
+    counted_events: usize,
     clients: Vec<ClientState>,
 }
 
@@ -139,7 +139,7 @@ impl<'a> ServerRunner<'a> {
             stress,
             random,
             runner,
-            counted: 0,
+            counted_events: 0,
             clients,
         }
     }
@@ -157,7 +157,7 @@ impl<'a> ServerRunner<'a> {
         let end = Time::ZERO + self.stress.duration;
         let mut reported = Time::ZERO;
         while self.now() < end {
-            self.start_operations(end);
+            self.start_operations();
             self.step(end);
             if self.now().since(reported) >= PROGRESS_INTERVAL {
                 reported = self.now();
@@ -186,14 +186,11 @@ impl<'a> ServerRunner<'a> {
     }
 
     /// Starts the next operation of each client whose pause is over.
-    fn start_operations(&mut self, end: Time) {
+    fn start_operations(&mut self) {
         let now = self.now();
         for index in 0..self.clients.len() {
-            if now < end
-                && self.clients[index]
-                    .next_start
-                    .is_some_and(|next_start| next_start <= now)
-            {
+            let is_due = self.clients[index].next_start.is_some_and(|start| start <= now);
+            if is_due {
                 let Some(op) = self.random_operation(index) else {
                     continue;
                 };
@@ -214,7 +211,8 @@ impl<'a> ServerRunner<'a> {
 
         let client = self.clients.get_mut(index)?;
         client.puts_started += 1;
-        // Every value is unique. The client adds the version that it last read or put.
+        // Every value is unique, so a read shows which put it saw. No version is needed here: the client node makes
+        // the put conditional on the version that it last read or put.
         let value = Value::new(&format!("{}.{}", index + 1, client.puts_started)).ok()?;
         Some(KVSOperation::Put(key, value))
     }
@@ -230,13 +228,8 @@ impl<'a> ServerRunner<'a> {
 
     /// Runs the next event, or advances time to when the next client starts an operation.
     fn step(&mut self, end: Time) {
-        let wake = self
-            .clients
-            .iter()
-            .filter_map(|client| client.next_start)
-            .min()
-            .unwrap_or(end)
-            .min(end);
+        let next_start = self.clients.iter().filter_map(|client| client.next_start).min();
+        let wake = next_start.unwrap_or(end).min(end);
         if self.runner.has_step_by(wake) {
             self.runner.step(&mut ());
         } else {
@@ -247,7 +240,8 @@ impl<'a> ServerRunner<'a> {
 
     /// Counts the operations that have ended, and starts the pause of each client.
     fn record_finished(&mut self) {
-        for event in self.runner.history().events().get(self.counted..).unwrap_or_default() {
+        let events = self.runner.history().events();
+        for event in events.get(self.counted_events..).unwrap_or_default() {
             let HistoryEvent::Returned(index) = *event else {
                 continue;
             };
@@ -267,7 +261,7 @@ impl<'a> ServerRunner<'a> {
             client.report.count(operation);
             client.next_start = Some(ended.at + pause);
         }
-        self.counted = self.runner.history().events().len();
+        self.counted_events = events.len();
     }
 
     /// Keeps simulating until no client has an open operation.
@@ -312,6 +306,7 @@ impl<'a> ServerRunner<'a> {
     }
 }
 
+/// Configures the versioned store with the clients, retries and loss rates of a stress test.
 fn cluster_for(stress: &StressConfig, engine: &str) -> Result<ClusterConfig, OptionError> {
     let defaults = versioned::store().config();
     let client_options = |client: &StressClient| ClientOptions {

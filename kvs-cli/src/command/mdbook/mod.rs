@@ -4,22 +4,21 @@
 //! block becomes a `<kvs-zoo>` element, with a still picture as its fallback. These scenes, and the files that
 //! handwritten `<kvs-zoo>` tags refer to, are checked as in `kvs scenes`. Any mistake fails the build.
 
+mod html;
 mod markdown;
 
-use std::fmt::{Display, Write};
+use std::fmt::Display;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use kvs_lesson::author::{Mistake, check_on_open, is_rust_file, load_store, named_files};
+use kvs_lesson::author::{Mistake, is_rust_file, load_store};
 use kvs_lesson::library::Library;
-use kvs_lesson::scene::{Moments, PassageText, Scene, Still, StillKind};
-use serde_json::{Map, Value};
+use serde_json::Value;
 
 use self::markdown::{SceneBlock, attribute, continuation_prefix, find_blocks, find_tags};
 use super::input;
 use super::output::{Status, print_error, say};
 use super::scenes::SceneChecks;
-use super::schedules::parse_with_plain_names;
 use super::source::{LocatedMistake, ScheduleSource};
 use crate::{Result, error};
 
@@ -71,7 +70,7 @@ impl Arguments {
         let mut preprocessor = Preprocessor {
             library,
             folder,
-            script,
+            script: (!script.is_empty()).then_some(script),
             scenes: Vec::new(),
             mistakes: Vec::new(),
         };
@@ -90,13 +89,13 @@ impl Arguments {
     }
 }
 
-/// A walk through the chapters of a book.
+/// Rewrites the chapters of a book, and collects their scenes and mistakes along the way.
 struct Preprocessor<'a> {
     library: &'a Library,
     /// The folder that has the chapters.
     folder: PathBuf,
-    /// The address of the element's script. Empty if the book loads it by itself.
-    script: &'a str,
+    /// The URL of the script that defines `<kvs-zoo>`, or `None` if the book loads that script by itself.
+    script: Option<&'a str>,
     /// The scenes that are yet to be checked.
     scenes: Vec<ScheduleSource>,
     mistakes: Vec<LocatedMistake>,
@@ -118,43 +117,43 @@ impl Preprocessor<'_> {
             let original = ScheduleSource::new(&file, fs::read_to_string(&file).unwrap_or_else(|_| content.into()));
 
             let replaced = self.replace_blocks(content, &original);
-            self.follow_tags(content, original);
+            self.load_tags(content, original);
             chapter["content"] = replaced.into();
             self.visit(&mut chapter["sub_items"]);
         }
     }
 
-    fn follow_tags(&mut self, content: &str, mut original: ScheduleSource) {
+    /// Loads the files that the handwritten `<kvs-zoo>` tags in `content` refer to, and records any mistakes.
+    /// `original` is the chapter as it is on disk, which provides the line numbers.
+    fn load_tags(&mut self, content: &str, mut original: ScheduleSource) {
         // Resolve paths as `<kvs-zoo>` does in the browser, where it tries the book's top folder first.
         original.folders.insert(0, self.folder.clone());
         for tag in find_tags(content) {
-            if let Err(mistake) = self.follow_tag(tag, &original) {
+            if let Err(mistake) = self.load_tag(tag, &original) {
                 let lines_above = original
                     .text
                     .find(tag)
                     .map_or(0, |start| line_breaks(&original.text[..start]));
-                self.mistakes.push(
-                    ScheduleSource {
-                        lines_above,
-                        ..original.clone()
-                    }
-                    .locate(mistake),
-                );
+                let source = ScheduleSource {
+                    lines_above,
+                    ..original.clone()
+                };
+                self.mistakes.push(source.locate(mistake));
             }
         }
     }
 
     /// Loads the scene or store that a tag refers to, unless its path is absolute or a URL.
-    fn follow_tag(&mut self, tag: &str, chapter: &ScheduleSource) -> Result<(), Mistake> {
+    fn load_tag(&mut self, tag: &str, chapter: &ScheduleSource) -> Result<(), Mistake> {
         let local_path =
             |name| attribute(tag, name).filter(|path| !path.starts_with('/') && !path.contains([':', '?', '%']));
         if let Some(path) = local_path("src") {
             let scene = ScheduleSource::read(&chapter.resolve(path)).map_err(at_first_line)?;
             // These attributes change the run, so checking the file would say nothing about what readers see.
-            if ["at", "options", "seed"]
+            let changes_run = ["at", "options", "seed"]
                 .iter()
-                .all(|name| attribute(tag, name).is_none())
-            {
+                .any(|name| attribute(tag, name).is_some());
+            if !changes_run {
                 self.scenes.push(scene);
             }
         } else if let Some(path) = local_path("store")
@@ -173,6 +172,8 @@ impl Preprocessor<'_> {
         let mut replaced = String::new();
         let mut copied_up_to = 0;
         for SceneBlock { range, words, schedule } in &blocks {
+            // A mistake should point to a line that the author can edit, so look for the same block on disk. If
+            // there is none, an include has changed it, and we can only count lines in the expanded chapter.
             let source = match sources.iter().position(|source| has_same_lines(&source.text, schedule)) {
                 Some(index) => sources.remove(index),
                 None => ScheduleSource {
@@ -186,7 +187,7 @@ impl Preprocessor<'_> {
             copied_up_to = range.end;
 
             let words: Vec<&str> = words.iter().map(String::as_str).collect();
-            match to_html(&source, &words, self.library) {
+            match html::render_block(&source, &words, self.library) {
                 Ok(mut html) => {
                     // Markdown needs an empty line to end a block of HTML.
                     html.push('\n');
@@ -202,11 +203,10 @@ impl Preprocessor<'_> {
         }
         replaced.push_str(&markdown[copied_up_to..]);
 
-        if !blocks.is_empty() && !self.script.is_empty() {
-            replaced.push_str(&format!(
-                "\n\n<script type=\"module\" src=\"{}\"></script>\n",
-                escape(self.script)
-            ));
+        if !blocks.is_empty()
+            && let Some(script) = self.script
+        {
+            replaced.push_str(&html::script_tag(script));
         }
         replaced
     }
@@ -244,99 +244,4 @@ fn at_first_line(message: impl Display) -> Mistake {
 
 fn line_breaks(text: &str) -> u32 {
     u32::try_from(text.matches('\n').count()).unwrap_or(u32::MAX)
-}
-
-/// Returns the HTML for a block with these words after `kvs`.
-fn to_html(source: &ScheduleSource, words: &[&str], library: &Library) -> Result<String, Mistake> {
-    if source.text.contains("{{#include") {
-        return Err(at_first_line(format!(
-            "this file is not included; check the path, and that book.toml has: {SETUP}"
-        )));
-    }
-    let schedule = parse_with_plain_names(&source.link(library)?, library)?;
-    let scene = Scene::new(&schedule, library)?;
-    check_on_open(&schedule, &scene, &source.text)?;
-
-    let moments = match words {
-        [] => return scene_element(&scene, source, library),
-        ["still"] => Moments::Story,
-        ["steps"] => Moments::Steps,
-        _ => {
-            let message = format!(
-                "expected `kvs`, `kvs still` or `kvs steps`, not `kvs {}`",
-                words.join(" ")
-            );
-            return Err(at_first_line(message));
-        }
-    };
-    Ok(format!(
-        "<p><img {}></p>",
-        image_attributes(&scene, &[scene.main_picture()], moments)
-    ))
-}
-
-/// Returns the `<kvs-zoo>` element for an interactive scene, with a picture of the end of the run as its fallback.
-fn scene_element(scene: &Scene, source: &ScheduleSource, library: &Library) -> Result<String, Mistake> {
-    let image = image_attributes(scene, &scene.pictures(), Moments::End);
-    let asks_reader = scene.parts[0]
-        .passages
-        .iter()
-        .any(|passage| matches!(passage.text, PassageText::Ask(_) | PassageText::Task(_)));
-    let content = if asks_reader {
-        // The picture would give away the answer, so it must not appear while the scene is loading.
-        format!("<noscript><img {image}></noscript><img hidden {image}>")
-    } else {
-        format!("<img {image}>")
-    };
-
-    let files = files_attribute(source, library)?;
-    Ok(format!(
-        "<kvs-zoo schedule=\"{}\"{files}>\n{content}\n</kvs-zoo>",
-        escape(&source.text)
-    ))
-}
-
-/// Returns an attribute that embeds the files that a scene refers to. A chapter can appear on several pages of the
-/// book, and no relative path would work from all of them.
-fn files_attribute(source: &ScheduleSource, library: &Library) -> Result<String, Mistake> {
-    let mut files = Map::new();
-    for path in named_files(&source.text, library) {
-        let text = source.read_referenced(&path).map_err(at_first_line)?;
-        files.insert(path, text.into());
-    }
-    if files.is_empty() {
-        return Ok(String::new());
-    }
-    Ok(format!(" files=\"{}\"", escape(&Value::from(files).to_string())))
-}
-
-/// Draws the first part of a scene, and returns the `src` and `alt` attributes for the image. The image is a data URL,
-/// because a preprocessor can't add files to a book.
-fn image_attributes(scene: &Scene, pictures: &[StillKind], moments: Moments) -> String {
-    let svg = Still::new(pictures).draw_scene(scene, &scene.parts[0], moments);
-
-    let mut url = String::from("data:image/svg+xml,");
-    for byte in svg.bytes() {
-        if byte.is_ascii_alphanumeric() || b"-.,:;=/()".contains(&byte) {
-            url.push(byte.into());
-        } else {
-            let _infallible = write!(url, "%{byte:02X}");
-        }
-    }
-
-    let label = svg
-        .split("aria-label=\"")
-        .nth(1)
-        .and_then(|rest| rest.split('"').next())
-        .unwrap_or_default();
-    format!("src=\"{url}\" alt=\"{}\"", label.replace('\n', " "))
-}
-
-/// Escapes the value of an attribute, and keeps it on one line.
-fn escape(text: &str) -> String {
-    text.replace('&', "&amp;")
-        .replace('"', "&quot;")
-        .replace('<', "&lt;")
-        .replace('\r', "")
-        .replace('\n', "&#10;")
 }

@@ -1,0 +1,218 @@
+//! `kvs hunt`: searches for a run that breaks a guarantee.
+//!
+//! There are two kinds of search, each with its own group of options: random runs ([`RandomOptions`]), and every order
+//! of the messages in a given schedule ([`ExhaustiveOptions`]). Both produce a [`HuntResult`]. A failing run is printed
+//! as a schedule with the explanation in comments, so that the output can be saved and replayed.
+
+mod exhaustive;
+mod random;
+
+use std::io::{IsTerminal, stdout};
+
+use kvs_lesson::author::is_rust_file;
+use kvs_lesson::library::Library;
+use kvs_process::message::Call;
+use kvs_process::process::NodeId;
+use kvs_process::store::ClusterConfig;
+use kvs_sim::explore::{CheckTarget, Counterexample, shrink};
+use kvs_sim::schedule::{Schedule, Statement};
+use kvs_sim::search::Search;
+use kvs_sim::story::Report;
+use serde_json::{Value, json};
+
+use self::exhaustive::ExhaustiveOptions;
+use self::random::RandomOptions;
+use super::output::{BAD, OutputFormat, Status, paint, say};
+use super::{schedules, source};
+use crate::{Result, error, log, print, set_options};
+
+const AFTER_HELP: &str = "\
+Explains the smallest failing run that it finds, and prints it as a schedule, which `kvs run` replays.
+
+Examples:
+  kvs hunt raft replicas=5                            does Raft keep its guarantees?
+  kvs hunt gossip --guarantee linearizable            why isn't gossip linearizable?
+  kvs hunt mine.rs                                    is my own store or lattice correct?
+  kvs hunt local dedupe=off > found.kvs               what breaks without this rule?
+  kvs hunt found.kvs --exhaustive --duplicates 1      try every order of the messages
+
+KVS_HUNT_RUNS, KVS_HUNT_TIME, KVS_HUNT_SEED and KVS_HUNT_THREADS replace the defaults of their options.
+The result is the same with any number of threads. Exits with 1 if it finds a violation.";
+
+/// Search random runs for one that breaks a guarantee, and shrink it
+#[derive(clap::Args)]
+#[command(after_help = AFTER_HELP)]
+pub(super) struct Arguments {
+    /// A store (see `kvs stores`), a store or lattice FILE.rs, or a schedule FILE.kvs (- for standard input)
+    store: String,
+    /// Options of the store, such as replicas=5 (see `kvs stores STORE`)
+    #[arg(value_name = "NAME=VALUE")]
+    options: Vec<String>,
+    /// Print the run as it was found, without shrinking it
+    #[arg(long)]
+    keep: bool,
+    #[command(flatten, next_help_heading = "Random runs")]
+    random: RandomOptions,
+    #[command(flatten, next_help_heading = "Every order")]
+    exhaustive: ExhaustiveOptions,
+}
+
+/// The store to search.
+struct HuntTarget {
+    config: ClusterConfig,
+    /// The requests of each client, if the store was given as a schedule. Only the exhaustive search uses them.
+    calls: Vec<(NodeId, Call)>,
+}
+
+struct HuntResult {
+    /// The failing run, if one was found.
+    counterexample: Option<Counterexample>,
+    /// Why the failing run may not repeat, if the store turned out to be nondeterministic.
+    nondeterminism: Option<String>,
+    /// Statistics about the search, as an object for `--json`.
+    summary: Value,
+}
+
+impl Arguments {
+    pub(super) fn execute(self, format: OutputFormat, library: &Library) -> Result<Status> {
+        let target = self.target(library)?;
+        if self.exhaustive.is_requested() {
+            self.hunt_exhaustively(&target, format)
+        } else {
+            self.hunt_randomly(target.config, format, library)
+        }
+    }
+
+    fn hunt_randomly(&self, config: ClusterConfig, format: OutputFormat, library: &Library) -> Result<Status> {
+        let fixed_options: Vec<&str> = self
+            .options
+            .iter()
+            .filter_map(|option| option.split('=').next())
+            .collect();
+        let search = Search {
+            shrinks: !self.keep,
+            ..self.random.build_search(config, &fixed_options, library)
+        };
+        let result = self.random.run(&search)?;
+        self.print_result(result, &search, format)
+    }
+
+    fn hunt_exhaustively(&self, target: &HuntTarget, format: OutputFormat) -> Result<Status> {
+        // This random search never runs. Starting it only verifies that the store has something to check, and its
+        // settings decide how a failure is reported.
+        let fixed_options = [];
+        let search = Search::new(target.config.clone(), CheckTarget::Claims, &fixed_options);
+        search
+            .start()
+            .map_err(|why| error(format!("{why} (--guarantee NAME, without --exhaustive)")))?;
+
+        let mut result = self.exhaustive.run(&target.config, &target.calls)?;
+        if !self.keep {
+            result.counterexample = result.counterexample.map(|found| shrink(&found, &mut |_| true));
+        }
+        self.print_result(result, &search, format)
+    }
+
+    fn print_result(&self, result: HuntResult, search: &Search, format: OutputFormat) -> Result<Status> {
+        let HuntResult {
+            counterexample,
+            nondeterminism,
+            mut summary,
+        } = result;
+        let Some(found) = counterexample else {
+            if format == OutputFormat::Json {
+                summary["violation"] = Value::Null;
+                say!("{summary}")?;
+            }
+            return Ok(Status::Success);
+        };
+
+        let explanation = match nondeterminism {
+            Some(why) => format!("{}\nThe run may not repeat, because {why}.", found.describe()),
+            None => self.report(&found, search).to_string(),
+        };
+        // The schedule language can't express the requests of a user-defined data type.
+        let has_schedule = found.recording.config.custom.specification.is_none();
+        let schedule = has_schedule.then(|| found.schedule().to_string());
+        if format == OutputFormat::Json {
+            summary["violation"] = json!({
+                "name": found.violation.name(),
+                "explanation": explanation,
+                "schedule": schedule,
+                "run": { "seed": found.recording.seed, "inputs": found.recording.inputs() },
+            });
+            say!("{summary}")?;
+            return Ok(Status::Failure);
+        }
+
+        let (headline, rest) = explanation.split_at(explanation.find('\n').unwrap_or(explanation.len()));
+        say!("# {}{}", paint(BAD, headline), rest.replace('\n', "\n# "))?;
+        if let Some(schedule) = schedule {
+            print(format_args!("#\n# In real time, it fails at {}:\n{schedule}", found.at))?;
+            if stdout().is_terminal() {
+                log("To watch this run, add `> found.kvs` to the command, and then run `kvs run found.kvs`.");
+            }
+        }
+        Ok(Status::Failure)
+    }
+
+    /// Explains a failing run. If the search allows it, a shrunk run is reduced further, to the few
+    /// [moves](kvs_sim::moves) that cause the failure.
+    fn report(&self, found: &Counterexample, search: &Search) -> Report {
+        let mut report = if self.keep {
+            Report::from_run(found)
+        } else if search.allows_moves() {
+            Report::reduced(found)
+        } else {
+            Report::in_full(found)
+        };
+        if let Some(varied_options) = search.settings.describe_varied_options(found) {
+            report.conclusion.push(varied_options);
+        }
+        report
+    }
+
+    /// Whether the first argument is a schedule, rather than the name or the source file of a store.
+    fn names_schedule(&self) -> bool {
+        self.store == "-" || (self.store.contains(['.', '/']) && !is_rust_file(&self.store))
+    }
+
+    /// Loads the store that the first argument names, either directly or through a schedule.
+    fn target(&self, library: &Library) -> Result<HuntTarget> {
+        let Self { store, options, .. } = self;
+        if !self.names_schedule() {
+            let config = set_options(source::store(store, library)?.config(), options)?;
+            return Ok(HuntTarget {
+                config,
+                calls: Vec::new(),
+            });
+        }
+
+        let schedule = schedules::load(store, options, library)?;
+        // A schedule can cut a hole into its store for a reader to fill. The code that runs is then a placeholder, so a
+        // search would say nothing about the store's file.
+        let has_hole = library
+            .file(schedule.config.name())
+            .is_some_and(|file| file.running_text() != file.text);
+        if has_hole {
+            return Err(error(format!(
+                "{store} runs the starting code of its hole: use `kvs scenes`, or run `kvs hunt` on its FILE.rs"
+            )));
+        }
+        Ok(HuntTarget {
+            calls: calls(&schedule),
+            config: schedule.config,
+        })
+    }
+}
+
+/// Returns the requests in a schedule, each with the client that sends it.
+fn calls(schedule: &Schedule) -> Vec<(NodeId, Call)> {
+    let mut calls = Vec::new();
+    for line in &schedule.lines {
+        if let Statement::Call { client, call, .. } = &line.statement {
+            calls.push((*client, Call::clone(call)));
+        }
+    }
+    calls
+}
