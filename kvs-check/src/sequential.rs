@@ -1,7 +1,7 @@
 //! Sequential consistency: there is one order of all operations that explains all answers and keeps the order within
 //! each process. Unlike for linearizability, this order need not agree with real time.
 //!
-//! The search is depth-first. Each step *takes* the next operation of some process, that is, appends it to the order
+//! The search is depth-first. It repeatedly *takes* the next operation of some process, which adds it to the order
 //! and applies it to the model. Keys can't be checked separately, because keys that are each sequentially consistent
 //! need not be so together. A violation isn't final either: since real time doesn't count, a later write may explain an
 //! earlier read.
@@ -20,13 +20,13 @@ const ATTEMPT_BUDGET: Budget = Budget {
 };
 /// The maximum length of a history whose proof is shrunk. For longer ones, the proof consists of all operations.
 const SHRINKABLE_OPERATIONS_MAX: usize = 400;
-/// A step scans all processes, and the history of an overloaded store has thousands. To keep the budget in proportion
-/// to time, each full batch of this many processes costs [`STEPS_PER_BATCH`] extra steps.
+/// Each step of the search scans all processes, and a history can have thousands. So that the budget still limits
+/// the running time, a step is charged [`STEPS_PER_BATCH`] extra for every this many processes.
 const PROCESSES_PER_BATCH: u64 = 64;
 const STEPS_PER_BATCH: u64 = 8;
 
 #[derive(Clone)]
-struct SessionOperation<Op> {
+struct ProcessOperation<Op> {
     number: OperationNumber,
     /// The part of the store, such as a key, that the operation uses.
     part: u32,
@@ -36,10 +36,10 @@ struct SessionOperation<Op> {
 
 /// An operation that the search has taken, with what is needed to undo it.
 #[derive(Clone)]
-struct SequenceStep<State> {
+struct TakenOperation<State> {
     process: usize,
-    /// The previous state of the operation's part.
-    state: State,
+    /// The state of the operation's part before the operation was applied.
+    previous_state: State,
     /// The process to try next after backtracking. None if there is no alternative.
     alternative: Option<usize>,
 }
@@ -49,7 +49,7 @@ struct SequenceStep<State> {
 pub struct SequentialConsistency<M: Model> {
     model: M,
     /// The operations of each process, in the order of their calls.
-    processes: Vec<Vec<SessionOperation<M::Op>>>,
+    processes: Vec<Vec<ProcessOperation<M::Op>>>,
     /// The process of each operation.
     process_of: Vec<u32>,
     /// For each process, how many of its operations have been taken.
@@ -57,7 +57,8 @@ pub struct SequentialConsistency<M: Model> {
     /// The state of each part after the taken operations.
     states: Vec<M::State>,
     /// The order built so far.
-    path: Vec<SequenceStep<M::State>>,
+    path: Vec<TakenOperation<M::State>>,
+    /// The configurations that the search has reached. A *configuration* consists of `taken` and `states`.
     visited: Memo,
     /// The process to try next.
     next_process: usize,
@@ -96,7 +97,7 @@ impl<M: Model> SequentialConsistency<M> {
             self.states.push(self.model.initial());
         }
 
-        self.processes[process as usize].push(SessionOperation {
+        self.processes[process as usize].push(ProcessOperation {
             number,
             part,
             op,
@@ -107,7 +108,7 @@ impl<M: Model> SequentialConsistency<M> {
         number
     }
 
-    /// Adds the return of an operation with its outcome.
+    /// Adds the return of an operation with its outcome. Ignores an operation that was never called.
     pub fn returned(&mut self, number: OperationNumber, op: M::Op) {
         let Some(process) = self.process_of.get(number as usize) else {
             return;
@@ -128,9 +129,9 @@ impl<M: Model> SequentialConsistency<M> {
     /// Checks whether the history is sequentially consistent. If not, returns operations that prove it, in order of
     /// their calls.
     pub fn judge(&mut self, budget: Budget) -> Verdict<Vec<OperationNumber>> {
-        // Try the last proof first: it usually still holds.
+        // The operations that proved the last violation usually still contradict each other, which is quick to check.
         if let Some(proof) = &self.proof
-            && self.relaxed(proof).run(ATTEMPT_BUDGET).is_broken()
+            && self.is_proof(proof)
         {
             return Verdict::Broken(proof.clone());
         }
@@ -147,13 +148,14 @@ impl<M: Model> SequentialConsistency<M> {
         }
     }
 
+    /// Continues the search until it has a verdict or the budget runs out.
     fn run(&mut self, mut budget: Budget) -> Verdict<()> {
         loop {
             self.take_reads();
             if self.is_done() {
                 return Verdict::Holds;
             }
-            if !budget.take() {
+            if !budget.try_spend_step() {
                 return Verdict::Undecided(Undecided::OutOfSteps);
             }
             budget.charge(self.processes.len() as u64 / PROCESSES_PER_BATCH * STEPS_PER_BATCH);
@@ -161,8 +163,12 @@ impl<M: Model> SequentialConsistency<M> {
                 return Verdict::Undecided(Undecided::OutOfMemory);
             }
 
-            let has_moved = self.take_write() || self.backtrack();
-            if has_moved {
+            let took_write = self.take_write();
+            if took_write {
+                continue;
+            }
+            let has_alternative = self.backtrack();
+            if has_alternative {
                 continue;
             }
             if !self.has_grown {
@@ -195,9 +201,9 @@ impl<M: Model> SequentialConsistency<M> {
                     break;
                 }
                 self.taken[process] += 1;
-                self.path.push(SequenceStep {
+                self.path.push(TakenOperation {
                     process,
-                    state: state.clone(),
+                    previous_state: state.clone(),
                     alternative: None,
                 });
             }
@@ -220,34 +226,38 @@ impl<M: Model> SequentialConsistency<M> {
             let Some(state) = self.model.step(&self.states[part], &operation.op) else {
                 continue;
             };
-            let before = core::mem::replace(&mut self.states[part], state);
+
+            // The fingerprint covers all processes and parts. To avoid copying them, apply the write in place, and
+            // revert it if the search has been there before.
+            let previous_state = core::mem::replace(&mut self.states[part], state);
             self.taken[process] += 1;
-            if self.visited.insert(fingerprint(&(&self.taken, &self.states))) {
-                self.path.push(SequenceStep {
+            let is_new = self.visited.insert(fingerprint(&(&self.taken, &self.states)));
+            if is_new {
+                self.path.push(TakenOperation {
                     process,
-                    state: before,
+                    previous_state,
                     alternative: Some(self.next_process),
                 });
                 self.next_process = 0;
                 return true;
             }
             self.taken[process] -= 1;
-            self.states[part] = before;
+            self.states[part] = previous_state;
         }
         false
     }
 
-    /// Backtracks to the last step that has an alternative. Returns false if there is none.
+    /// Undoes operations up to the latest one that has an alternative. Returns false if none has.
     fn backtrack(&mut self) -> bool {
-        while let Some(SequenceStep {
+        while let Some(TakenOperation {
             process,
-            state,
+            previous_state,
             alternative,
         }) = self.path.pop()
         {
             self.taken[process] -= 1;
             let part = self.processes[process][self.taken[process]].part;
-            self.states[part as usize] = state;
+            self.states[part as usize] = previous_state;
             if let Some(alternative) = alternative {
                 self.next_process = alternative;
                 return true;
@@ -270,7 +280,7 @@ impl<M: Model> SequentialConsistency<M> {
             while from < kept.len() {
                 let until = (from + chunk).min(kept.len());
                 let rest: Vec<_> = kept[..from].iter().chain(&kept[until..]).copied().collect();
-                if self.relaxed(&rest).run(ATTEMPT_BUDGET).is_broken() {
+                if self.is_proof(&rest) {
                     kept = rest;
                 } else {
                     from = until;
@@ -279,6 +289,11 @@ impl<M: Model> SequentialConsistency<M> {
             chunk = if chunk == 1 { 0 } else { chunk.div_ceil(2) };
         }
         kept
+    }
+
+    /// Whether a short search shows that `operations` contradict each other, whatever the other operations did.
+    fn is_proof(&self, operations: &[OperationNumber]) -> bool {
+        self.relaxed(operations).run(ATTEMPT_BUDGET).is_broken()
     }
 
     /// Builds a history in which only the `kept` operations are mandatory. Every other write gets a process of its own

@@ -12,7 +12,10 @@ use crate::model::{Access, Id, Modification, Observed, StoreModel, StoreOp};
 use crate::numbers::{Numbering, number};
 use crate::{Budget, CheckProgress, Verdict};
 
-/// The rules that depend on the store.
+/// The group of an operation that names no key, and of every operation once all keys are in one group.
+const DEFAULT_GROUP: u32 = 0;
+
+/// What a store promises, as far as it affects which histories are legal.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Semantics {
     /// Whether operations on several keys are atomic. Otherwise, each key is read at a moment of its own, and lists of
@@ -32,8 +35,8 @@ pub struct StoreHistory {
     /// Whether all keys are in one group.
     is_single_group: bool,
     search: Linearizability<StoreModel>,
-    /// For each call, the range of operations in `search` that it was split into. Operations in the gap after a range
-    /// are the possible expiries of the values that the call wrote.
+    /// For each call, the range of operations in `search` that it was split into. A call that writes expiring values
+    /// also adds an operation for each expiry. These follow the range without being part of it, as they never return.
     calls: Vec<Range<u32>>,
 }
 
@@ -108,7 +111,7 @@ impl StoreHistory {
         has_merged
     }
 
-    /// Returns the number of the group that a key belongs to.
+    /// Returns the number of the group that a key belongs to. A new key is put into a group of its own.
     fn group_of(&mut self, key: Id) -> u32 {
         let number = number(&mut self.keys, &key);
         if self.parents.len() <= number as usize {
@@ -133,15 +136,19 @@ impl StoreHistory {
             self.add_to_search(key, part.clone());
         }
         self.calls.push(start..self.next_number());
+        self.add_expiries(&op);
+    }
 
-        for write in unbatch(&op) {
+    /// Adds a delete for each expiring value that `op` writes. The delete never returns, so the search may place it at
+    /// any later time, or leave it out.
+    fn add_expiries(&mut self, op: &StoreOp) {
+        for write in unbatch(op) {
             if let StoreOp::One(Access {
                 key,
                 change: Modification::PutExpiring(value),
                 ..
             }) = *write
             {
-                // Model the expiry as a delete that never returns, so that it may happen at any later time, or never.
                 let expiry = Access {
                     key,
                     found: Observed::Expiring(value),
@@ -153,10 +160,9 @@ impl StoreHistory {
     }
 
     fn add_to_search(&mut self, key: Option<Id>, op: StoreOp) {
-        let group = if self.is_single_group {
-            0
-        } else {
-            key.map_or(0, |key| self.group_of(key))
+        let group = match key {
+            Some(key) if !self.is_single_group => self.group_of(key),
+            _ => DEFAULT_GROUP,
         };
         self.search.call(group, op);
     }
@@ -168,7 +174,8 @@ impl StoreHistory {
     /// Adds the return of the call with this index. `op` describes what the operation actually did.
     pub fn returned(&mut self, call: usize, op: StoreOp) {
         let op = self.allow_for_eviction(op);
-        // A refused operation has fewer parts than its call had. The missing parts return as no-ops.
+        // If the store refused the operation, `op` may have fewer parts than the call had. Every part must still
+        // return, so the remaining ones return as no-ops.
         let mut parts = self.semantics.parts(&op).iter().cloned();
         for number in self.calls[call].clone() {
             self.search
@@ -210,13 +217,7 @@ impl StoreHistory {
                 StoreOp::Size(_) | StoreOp::List(_) if has_written => StoreOp::List(None),
                 op => with_expiry(op),
             };
-            has_written |= matches!(
-                op,
-                StoreOp::One(Access {
-                    change: Modification::PutExpiring(_),
-                    ..
-                })
-            );
+            has_written |= is_expiring_put(&op);
             op
         });
         StoreOp::Batch(weakened.collect())
@@ -224,7 +225,8 @@ impl StoreHistory {
 }
 
 impl Semantics {
-    /// Splits an operation into the parts that take effect atomically.
+    /// Splits an operation into parts that each take effect at one instant. An operation with nothing to check has no
+    /// parts: an empty batch, or a count or list of the keys in a store that isn't atomic.
     fn parts(self, op: &StoreOp) -> &[StoreOp] {
         match op {
             StoreOp::Batch(ops) if !self.is_atomic || ops.is_empty() => ops,
@@ -256,6 +258,10 @@ fn unbatch(op: &StoreOp) -> &[StoreOp] {
         StoreOp::Batch(ops) => ops,
         op => core::slice::from_ref(op),
     }
+}
+
+fn is_expiring_put(op: &StoreOp) -> bool {
+    matches!(op, StoreOp::One(access) if matches!(access.change, Modification::PutExpiring(_)))
 }
 
 fn key_of(op: &StoreOp) -> Option<Id> {

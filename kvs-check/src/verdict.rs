@@ -47,8 +47,9 @@ pub enum Undecided {
     NothingTested,
     /// The run must continue before the check can decide. The text says what it waits for.
     NotYet(&'static str),
-    /// No checker applies. The history has operations that only the linearizability checker can judge. Linearizability
-    /// would imply the requested guarantee, but it is violated or undecided.
+    /// No checker applies, because some operations of the history can only be checked for linearizability. A
+    /// linearizable history would also have the weaker guarantee that was requested, but this one isn't known to be
+    /// linearizable.
     Unknown,
 }
 
@@ -128,7 +129,7 @@ impl Budget {
     };
 
     /// Takes one step off the budget. Returns false if none was left.
-    pub(crate) fn take(&mut self) -> bool {
+    pub(crate) fn try_spend_step(&mut self) -> bool {
         match self.steps.checked_sub(1) {
             Some(left) => {
                 self.steps = left;

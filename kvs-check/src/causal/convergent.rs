@@ -3,6 +3,9 @@
 //! If a read has two writes of its key among its causes and returns the value of only one, that write has won the
 //! conflict. The *conflict order* puts the loser before the winner. A history is convergent if the conflict order and
 //! the causal order together have no cycle.
+//!
+//! The methods here extend [`CausalHistory`], which keeps the causal order. The *causes* of an operation are all that
+//! precede it in that order.
 
 use alloc::vec::Vec;
 

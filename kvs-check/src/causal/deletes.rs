@@ -3,6 +3,8 @@
 //! A read that saw a delete depends on that delete and on all of its causes. But all deletes of a key look the same to
 //! a read. So this module guesses a *matching* of empty reads with deletes, rewrites the history as if each delete had
 //! written a unique value, and checks the result. If that has a bad pattern, it backtracks to the next matching.
+//!
+//! The methods here extend [`CausalHistory`]. A [`BadPattern`] is a violation of causal consistency.
 
 use alloc::vec::Vec;
 
@@ -16,8 +18,18 @@ const PAIRS_PER_STEP: u64 = 16;
 /// the current guess, and the others have yet to be tried.
 type Guesses = Vec<Option<OperationNumber>>;
 
+/// A copy of a history in which deletes write unique values, and empty reads return them.
+struct RewrittenHistory {
+    history: CausalHistory,
+    /// The guesses that the copy is based on, with exactly one entry for each of its formerly empty reads.
+    matching: Vec<Guesses>,
+}
+
 impl CausalHistory {
-    /// Whether a matching is needed: some read found nothing after a delete of its key, and deletes remove all values.
+    /// Whether some read found nothing after a delete of its key, and so has to be matched with a delete.
+    ///
+    /// Always false if the history has a [`CausalOp::DeleteKnown`]. Such a delete may leave values behind, so it can't
+    /// be rewritten as a write.
     pub(super) fn has_unmatched_reads(&self) -> bool {
         self.nodes.iter().all(|node| node.op != CausalOp::DeleteKnown)
             && self
@@ -30,11 +42,11 @@ impl CausalHistory {
     pub(super) fn match_deletes(&self, notion: CausalNotion, mut budget: Budget) -> Verdict<BadPattern> {
         // First assume that each read saw the latest delete, as on a single server. Backtracking could take exponential
         // time to reach this matching.
-        let mut latest = self
+        let latest = self
             .empty_reads()
             .map(|read| vec![self.deletes_before(read).next_back()])
             .collect();
-        if self.rewrite(notion, &mut latest).find_patterns(notion, budget) == Verdict::Holds {
+        if self.rewrite(notion, latest).history.find_patterns(notion, budget) == Verdict::Holds {
             return Verdict::Holds;
         }
 
@@ -43,11 +55,13 @@ impl CausalHistory {
         let mut matching = Vec::new();
         let mut first_pattern = None;
         loop {
-            let proof = match self.rewrite(notion, &mut matching).find_patterns(notion, budget) {
+            let rewritten = self.rewrite(notion, matching);
+            let proof = match rewritten.history.find_patterns(notion, budget) {
                 Verdict::Broken(pattern) => first_pattern.get_or_insert(pattern),
                 verdict => return verdict,
             };
 
+            matching = rewritten.matching;
             backtrack(&mut matching);
             if matching.is_empty() {
                 return Verdict::Broken(proof.clone());
@@ -59,11 +73,11 @@ impl CausalHistory {
         }
     }
 
-    /// Returns a copy of the history in which each empty read returns the unique value of its guessed delete. The copy
-    /// ends at its first bad pattern.
+    /// Copies the history so that each empty read returns the unique value of the delete that `matching` guesses for
+    /// it. Reads beyond the end of `matching` get fresh guesses.
     ///
-    /// Extends or truncates `matching`, so that it has exactly one entry for each empty read in the copy.
-    fn rewrite(&self, notion: CausalNotion, matching: &mut Vec<Guesses>) -> Self {
+    /// The copy ends at its first bad pattern, so that backtracking skips the later reads, which can't be the reason.
+    fn rewrite(&self, notion: CausalNotion, mut matching: Vec<Guesses>) -> RewrittenHistory {
         let mut rewritten = Self::default();
         let mut empty_reads = 0;
         for (number, CausalNode { session, key, op, .. }) in (0..).zip(&self.nodes) {
@@ -87,7 +101,10 @@ impl CausalHistory {
             }
         }
         matching.truncate(empty_reads);
-        rewritten
+        RewrittenHistory {
+            history: rewritten,
+            matching,
+        }
     }
 
     /// Returns what an empty read may have seen, given the `rewritten` history before it. Guesses that give the read no
@@ -112,6 +129,7 @@ impl CausalHistory {
             .filter(|delete| !is_replaced(*delete))
             .map(Some)
             .collect();
+        // The read can only have seen the initial state if its session knew of no write to the key.
         if known_writes().next().is_none() {
             guesses.push(None);
         }

@@ -5,6 +5,9 @@
 //! until nothing changes: if a read of the session saw a write, then every other write of that key that happened before
 //! the read also happened before that write. Causal memory is violated if this creates a cycle, or puts a write before
 //! a read that found nothing.
+//!
+//! The methods here extend [`CausalHistory`], which keeps the causal order. A *session* is the sequence of one client's
+//! operations.
 
 use alloc::vec::Vec;
 
@@ -84,7 +87,7 @@ impl<'a> HappenedBefore<'a> {
                     continue;
                 };
                 for &write in history.writes_of(history.node(read).key) {
-                    if !budget.take() {
+                    if !budget.try_spend_step() {
                         return Verdict::Undecided(Undecided::OutOfSteps);
                     }
                     let needs_edge = write != winner && self.precedes(write, read) && !self.precedes(write, winner);

@@ -1,9 +1,10 @@
-//! Causal consistency: a client that sees an effect also sees its causes.
+//! Causal consistency: a client that sees an effect also sees its causes. The operations of one client form a
+//! *session*.
 //!
 //! Bouajjani, Enea, Guerraoui and Hamza ("On verifying causal consistency", POPL 2017) define the patterns that violate
 //! it, provided that no value is written twice to one key. Session order and "this read saw that write" generate the
 //! causal order CO. The table shows which patterns violate causal consistency (CC), causal convergence (CCv) and causal
-//! memory (CM). This file finds the first three, `convergent` finds CyclicCF, and `memory` finds the last two.
+//! memory (CM). `reads` finds the first three, `convergent` finds CyclicCF, and `memory` finds the last two.
 //!
 //! | pattern | means | CC | CCv | CM |
 //! |---|---|---|---|---|
@@ -29,6 +30,7 @@
 mod convergent;
 mod deletes;
 mod memory;
+mod reads;
 mod sessions;
 
 use alloc::vec::Vec;
@@ -47,8 +49,8 @@ pub const OPERATIONS_MAX: u32 = 4_000;
 pub enum CausalOp {
     /// A write of this value; None deletes.
     Write(Option<u32>),
-    /// A delete of the values that its session had read or written under the key. Values that the session knew only
-    /// through other keys may stay.
+    /// A delete that removes only the values that its session has read or written under this key. Other values may
+    /// survive, even if they causally precede the delete by way of another key.
     DeleteKnown,
     /// A read that returned these values: none, one, or several.
     Read(Vec<u32>),
@@ -151,7 +153,7 @@ pub struct CausalHistory {
     /// The first pattern that violates CC, and therefore CCv and CM as well.
     first_violation: Option<BadPattern>,
     conflicts: convergent::Conflicts,
-    sessions: sessions::FirstViolations,
+    session_violations: sessions::FirstViolations,
     /// Whether a read returned a value that was written to its key more than once.
     is_ambiguous: bool,
     /// Whether operations were dropped because the history had reached [`OPERATIONS_MAX`].
@@ -198,6 +200,8 @@ impl CausalHistory {
         self.verdict(found.cloned())
     }
 
+    /// Turns the result of looking for a violation into a verdict. Finding none proves nothing if a part of the history
+    /// couldn't be checked.
     fn verdict<Proof>(&self, found: Option<Proof>) -> Verdict<Proof> {
         match found {
             Some(proof) => Verdict::Broken(proof),
@@ -222,16 +226,11 @@ impl CausalHistory {
         }
 
         let previous = self.last_in_session[session as usize].replace(number);
-        let mut sources = Vec::new();
-        if let CausalOp::Read(values) = &op {
-            sources = self.match_values(number, key, values);
-            if values.is_empty()
-                && let Some(previous) = previous
-                && let Some(delete) = self.delete_seen(previous, key)
-            {
-                sources.push(delete);
-            }
-        }
+        let sources = match (&op, previous) {
+            (CausalOp::Read(values), _) if !values.is_empty() => self.match_values(number, key, values),
+            (CausalOp::Read(_), Some(previous)) => self.delete_seen(previous, key).into_iter().collect(),
+            _ => Vec::new(),
+        };
 
         let mut past = FixedBitSet::with_capacity(number as usize + 1);
         for cause in previous.iter().chain(&sources) {
@@ -255,143 +254,6 @@ impl CausalHistory {
         number
     }
 
-    /// Returns the write of each value that `read` returned. A value without a write is recorded as a violation, and a
-    /// value with several writes makes the history ambiguous.
-    fn match_values(&mut self, read: OperationNumber, key: u32, values: &[u32]) -> Vec<OperationNumber> {
-        let mut sources = Vec::new();
-        for &value in values {
-            let mut writes = self
-                .writes_of(key)
-                .iter()
-                .filter(|write| self.node(**write).op == CausalOp::Write(Some(value)));
-            match (writes.next(), writes.next()) {
-                (Some(&write), None) => sources.push(write),
-                (Some(_), Some(_)) => self.is_ambiguous = true,
-                (None, _) => {
-                    self.first_violation.get_or_insert_with(|| BadPattern {
-                        pattern: BadPatternKind::ThinAirRead,
-                        operations: vec![read],
-                    });
-                }
-            }
-        }
-        sources
-    }
-
-    /// Returns the delete that an empty read of `key` must have seen, where `previous` precedes the read in its
-    /// session. This is certain only if the session knew of a value, and the key has exactly one delete.
-    fn delete_seen(&self, previous: OperationNumber, key: u32) -> Option<OperationNumber> {
-        let mut deletes = self.deletes_of(key);
-        let delete = deletes.next()?;
-        if deletes.next().is_some() {
-            return None;
-        }
-
-        let has_removed_known_value = self.writes_of(key).iter().any(|&write| {
-            if write == delete || !self.is_cause_or_same(write, previous) {
-                return false;
-            }
-            // A `DeleteKnown` explains the read only if both sessions had observed the same value under this key.
-            self.node(delete).op != CausalOp::DeleteKnown
-                || (self.had_observed_before(delete, write) && self.has_observed(previous, write))
-        });
-        has_removed_known_value.then_some(delete)
-    }
-
-    /// Whether `last`, or an earlier operation of its session, is `write` or has read from it.
-    fn has_observed(&self, last: OperationNumber, write: OperationNumber) -> bool {
-        let mut operations = core::iter::once(last).chain(self.earlier_in_session(last));
-        operations.any(|operation| operation == write || self.node(operation).sources.contains(&write))
-    }
-
-    /// Whether the session of `operation` had made `write`, or read from it, before that operation.
-    fn had_observed_before(&self, operation: OperationNumber, write: OperationNumber) -> bool {
-        self.is_cause(write, operation)
-            && self
-                .node(operation)
-                .previous
-                .is_some_and(|previous| self.has_observed(previous, write))
-    }
-
-    fn check_read(&mut self, read: OperationNumber) {
-        let writes = self.writes_of(self.node(read).key);
-        let missed = writes
-            .iter()
-            .copied()
-            .find(|write| self.is_cause(*write, read) && self.is_stale(read, *write));
-        if let Some(missed) = missed {
-            if self.first_violation.is_none() {
-                self.first_violation = Some(self.stale_read_pattern(read, missed));
-            }
-            // Only a read that has missed one of its causes can break a session guarantee.
-            self.check_sessions(read);
-        }
-        self.check_conflicts(read);
-    }
-
-    /// Whether `read` returned a value that `write` had replaced, or found nothing although it should have seen `write`
-    /// or a later write.
-    ///
-    /// Returns false if the value was written several times, or if a delete may explain that the read found nothing.
-    fn is_stale(&self, read: OperationNumber, write: OperationNumber) -> bool {
-        let CausalNode {
-            key,
-            op: CausalOp::Read(values),
-            sources,
-            ..
-        } = self.node(read)
-        else {
-            return false;
-        };
-        if !values.is_empty() {
-            return sources.iter().any(|source| self.is_cause(*source, write));
-        }
-        !self.node(write).op.is_delete() && self.deletes_of(*key).all(|delete| self.is_cause(delete, write))
-    }
-
-    /// Builds the proof that `read` is stale, given the `missed` write among its causes.
-    fn stale_read_pattern(&self, read: OperationNumber, missed: OperationNumber) -> BadPattern {
-        let sources = &self.node(read).sources;
-        let mut operations: Vec<_> = sources
-            .iter()
-            .copied()
-            .filter(|source| self.is_cause(*source, missed))
-            .collect();
-        let pattern = if operations.is_empty() {
-            BadPatternKind::WriteCoInitRead
-        } else {
-            BadPatternKind::WriteCoRead
-        };
-
-        operations.push(missed);
-        if !sources.contains(&missed) {
-            operations.extend(self.causal_link(missed, read));
-        }
-        operations.push(read);
-        BadPattern { pattern, operations }
-    }
-
-    /// Returns the operations through which the session of `read` first learned of `write`: either a read of `write`
-    /// itself, or a write that depends on it and a read of that write. Empty if the session made `write`.
-    fn causal_link(&self, write: OperationNumber, read: OperationNumber) -> Vec<OperationNumber> {
-        if self.node(write).session == self.node(read).session {
-            return Vec::new();
-        }
-
-        let earlier: Vec<_> = self.earlier_in_session(read).collect();
-        for operation in earlier.into_iter().rev() {
-            for &source in &self.node(operation).sources {
-                if source == write {
-                    return vec![operation];
-                }
-                if self.is_cause(write, source) {
-                    return vec![source, operation];
-                }
-            }
-        }
-        Vec::new()
-    }
-
     fn deletes_of(&self, key: u32) -> impl Iterator<Item = OperationNumber> {
         self.writes_of(key)
             .iter()
@@ -407,6 +269,7 @@ impl CausalHistory {
         &self.nodes[operation as usize]
     }
 
+    /// Whether `cause` precedes `effect` in the causal order.
     fn is_cause(&self, cause: OperationNumber, effect: OperationNumber) -> bool {
         self.node(effect).past.contains(cause as usize)
     }

@@ -2,6 +2,9 @@
 //!
 //! Each guarantee names certain writes that a read must reflect. When a read turns out to be stale, this module goes
 //! through these writes to find out which guarantees the read has broken.
+//!
+//! The methods here extend [`CausalHistory`]. A *session* is the sequence of one client's operations, and the *sources*
+//! of a read are the writes that it saw.
 
 use alloc::vec::Vec;
 
@@ -29,12 +32,13 @@ impl CausalHistory {
     /// Checks whether every session kept a guarantee. If not, returns the operations that prove it, causes before
     /// effects.
     pub fn judge_sessions(&self, guarantee: SessionGuarantee) -> Verdict<Vec<OperationNumber>> {
-        self.verdict(self.sessions.0[guarantee as usize].clone())
+        self.verdict(self.session_violations.0[guarantee as usize].clone())
     }
 
     /// Records the guarantees that a stale read is the first to break.
     pub(super) fn check_sessions(&mut self, read: OperationNumber) {
-        let violations = core::mem::take(&mut self.sessions);
+        // The check borrows the whole history, so move the violations out while it adds to them.
+        let violations = core::mem::take(&mut self.session_violations);
         let mut check = StaleReadCheck {
             history: self,
             read,
@@ -44,7 +48,7 @@ impl CausalHistory {
             check.compare_with_earlier(earlier);
         }
         check.compare_returned_values();
-        self.sessions = check.violations;
+        self.session_violations = check.violations;
     }
 }
 
@@ -75,21 +79,27 @@ impl StaleReadCheck<'_> {
             }
 
             // Writes of the session itself are covered by read-your-writes.
-            if self.is_same_session(seen, self.read) {
-                continue;
+            if !self.is_same_session(seen, self.read) {
+                self.compare_with_writer(seen, earlier);
             }
-            for cause in history.earlier_in_session(seen) {
-                if let Some(outdated) = self.outdated_by(cause) {
-                    self.report(SessionGuarantee::MonotonicWrites, outdated, &[cause, seen, earlier]);
-                }
-                for &source in &history.node(cause).sources {
-                    if let Some(outdated) = self.outdated_by(source) {
-                        self.report(
-                            SessionGuarantee::WritesFollowReads,
-                            outdated,
-                            &[source, cause, seen, earlier],
-                        );
-                    }
+        }
+    }
+
+    /// Checks that the read reflects what another session wrote or saw before it made the write `seen`, which the
+    /// reading session saw in its `earlier` read.
+    fn compare_with_writer(&mut self, seen: OperationNumber, earlier: OperationNumber) {
+        let history = self.history;
+        for cause in history.earlier_in_session(seen) {
+            if let Some(outdated) = self.outdated_by(cause) {
+                self.report(SessionGuarantee::MonotonicWrites, outdated, &[cause, seen, earlier]);
+            }
+            for &source in &history.node(cause).sources {
+                if let Some(outdated) = self.outdated_by(source) {
+                    self.report(
+                        SessionGuarantee::WritesFollowReads,
+                        outdated,
+                        &[source, cause, seen, earlier],
+                    );
                 }
             }
         }
@@ -154,6 +164,7 @@ impl StaleReadCheck<'_> {
             return Some(observed);
         }
 
+        // Otherwise, the read only counts as outdated if every value that it returned causally precedes `write`.
         let are_all_older =
             sources.len() == values.len() && sources.iter().all(|source| history.is_cause(*source, write));
         if !are_all_older {

@@ -42,6 +42,7 @@ pub(super) fn judge<M: Model>(
         let index = event.operation as usize;
         let operation = &history.operations()[index];
         if event.is_call {
+            // A failed operation had no effect and is left out, but a missing key in it is still an error.
             let call = ModelCall::new(operation, keys, &history.datums)?;
             if operation.end == OperationEnd::Failed {
                 continue;
@@ -55,7 +56,7 @@ pub(super) fn judge<M: Model>(
         } else if let Some(search_index) = to_search_index[index] {
             match operation.end {
                 OperationEnd::Done => search.returned_as_called(search_index),
-                OperationEnd::Open if history.is_closed(operation) => search.returned_unknown(search_index),
+                OperationEnd::Open if history.is_settled_at_return(operation) => search.returned_unknown(search_index),
                 OperationEnd::Open | OperationEnd::Failed => {}
             }
         }
@@ -68,7 +69,7 @@ pub(super) fn judge<M: Model>(
 /// Translates the calls of the model `kv`.
 pub(super) struct TextTranslator {
     /// The strings that have been read. Reads of the same string share one copy.
-    seen: BTreeMap<DatumId, ObservedText>,
+    observed: BTreeMap<DatumId, ObservedText>,
     /// Whether the history has appends. If so, every written value must be a string.
     has_appends: bool,
 }
@@ -76,7 +77,7 @@ pub(super) struct TextTranslator {
 impl TextTranslator {
     pub(super) fn new(history: &ForeignHistory) -> Self {
         Self {
-            seen: BTreeMap::new(),
+            observed: BTreeMap::new(),
             has_appends: history.has(Function::Append),
         }
     }
@@ -85,11 +86,11 @@ impl TextTranslator {
     pub(super) fn translate(&mut self, call: &ModelCall<'_>) -> Result<Option<TextOp>, Error> {
         if call.operation.function == Function::Get {
             let Some(answer) = call.answer else { return Ok(None) };
-            let seen = self
-                .seen
+            let observed = self
+                .observed
                 .entry(answer.id)
                 .or_insert_with(|| ObservedText::new(&to_text(answer.datum)));
-            return Ok(Some(TextOp::Get(seen.clone())));
+            return Ok(Some(TextOp::Get(observed.clone())));
         }
 
         call.check_acknowledgment()?;

@@ -9,7 +9,7 @@ use core::fmt;
 use super::datum_table::{DatumId, DatumTable, InternedDatum};
 use super::error::{Error, datum_excerpt};
 use super::event::Function;
-use super::history::{ForeignOperation, OperationEnd};
+use super::history::{CallArgument, ForeignOperation, OperationEnd};
 use super::keys::KeySource;
 use crate::Datum;
 
@@ -23,7 +23,8 @@ pub(super) struct ModelCall<'a> {
 }
 
 impl<'a> ModelCall<'a> {
-    /// Fails if the key should be in the operation's values, but isn't.
+    /// Separates the key of an operation from its values. Fails if `keys` says that values have the form `[key value]`,
+    /// but those of this operation don't.
     pub(super) fn new(operation: &'a ForeignOperation, keys: KeySource, datums: &'a DatumTable) -> Result<Self, Error> {
         let answer = if operation.end == OperationEnd::Done {
             operation.answer
@@ -33,7 +34,10 @@ impl<'a> ModelCall<'a> {
         let call = Self {
             operation,
             key: operation.key,
-            argument: datums.resolve(operation.argument),
+            argument: match operation.argument {
+                CallArgument::Value(id) => datums.resolve(id),
+                CallArgument::Transaction(_) => datums.identify(&Datum::Nil),
+            },
             answer: answer.map(|id| datums.resolve(id)),
         };
         if keys == KeySource::Apart || !operation.function.has_key() {

@@ -1,4 +1,4 @@
-//! The public errors of this module, and helpers that keep their messages short and uniform.
+//! The errors from reading and judging a history file, and helpers that keep their messages short and uniform.
 
 use alloc::string::{String, ToString};
 use core::fmt;
@@ -45,15 +45,15 @@ pub enum CheckOptionError {
     /// The string is not the name of a model.
     #[error("unknown model `{found}`: expected one of {expected}")]
     Model {
-        /// The beginning of the string.
+        /// The invalid string, shortened if it is long.
         found: String,
         /// The valid names.
         expected: String,
     },
-    /// The string is not the name of a key source.
+    /// The string is not the name of a [`KeySource`](super::KeySource), which says where a history writes its keys.
     #[error("expected {expected}, not `{found}`")]
     Keys {
-        /// The beginning of the string.
+        /// The invalid string, shortened if it is long.
         found: String,
         /// The valid names.
         expected: String,
@@ -61,7 +61,7 @@ pub enum CheckOptionError {
     /// The string is not a single EDN value.
     #[error("`{found}` is not a value such as nil, true, 3, \"text\" or [1 2]")]
     Initial {
-        /// The beginning of the string.
+        /// The invalid string, shortened if it is long.
         found: String,
     },
 }

@@ -50,7 +50,7 @@ impl OperationFields<'_> {
         let kind = required_word(syntax, "type", self.kind)?;
         let kind = kind.parse().map_err(|_| FieldError::UnknownType(excerpt(kind)))?;
         let function = self.parse_function(syntax, kind, history)?;
-        let error = self.parse_error(syntax);
+        let error = self.parse_error_field(syntax);
 
         let mut value = Datum::Nil;
         let mut requests = None;
@@ -59,7 +59,8 @@ impl OperationFields<'_> {
         } else if self.requests.is_some() || kind.is_fail_or_info() {
             requests = self.requests;
         } else {
-            // The value wasn't recognized as a transaction. Either it is an empty list, or this reports its mistake.
+            // The event is a transaction, but its value wasn't recognized as a list of requests. Parse it again: an
+            // empty list is valid, and anything else gives an error that says what is wrong.
             let text = self.value.ok_or(FieldError::Missing("value"))?;
             requests = Some(requests::parse(&mut Scanner::new(syntax, text), history)?);
         }
@@ -128,6 +129,7 @@ impl OperationFields<'_> {
         if kind.is_fail_or_info() && history.has_transactions() {
             return true;
         }
+        // An empty list is a transaction without requests.
         self.value
             .is_some_and(|value| syntax.parse_first(value) == Ok(Datum::List(Vec::new())))
     }
@@ -143,7 +145,7 @@ impl OperationFields<'_> {
     }
 
     /// Parses the field `error`. It may hold any text, so whatever can't be parsed is kept as it is.
-    fn parse_error(&self, syntax: Syntax) -> Option<Datum> {
+    fn parse_error_field(&self, syntax: Syntax) -> Option<Datum> {
         let text = self.error?;
         match syntax.parse_single(text) {
             Some(Datum::Nil) => None,

@@ -45,9 +45,9 @@ impl ForeignHistory {
             text += &format!(" {}", self.datums.get(key));
         }
 
-        let argument = self.datums.get(operation.argument);
-        if operation.function == Function::Txn {
-            for request in self.transactions.requests_of(operation.argument) {
+        let argument = self.argument(operation);
+        if let CallArgument::Transaction(index) = operation.argument {
+            for request in self.transactions.requests_of(index) {
                 text += &format!(" {}", describe_request(request, &self.datums));
             }
         } else if *argument != Datum::Nil || operation.function == Function::Write {
@@ -58,7 +58,8 @@ impl ForeignHistory {
             OperationEnd::Open => text += " → ?",
             OperationEnd::Failed => text += " → failed",
             OperationEnd::Done => {
-                let echoes_argument = operation.answer == Some(operation.argument) && *argument != Datum::Nil;
+                let echoes_argument =
+                    operation.answer.map(CallArgument::Value) == Some(operation.argument) && *argument != Datum::Nil;
                 if !echoes_argument && let Some(answer) = operation.answer {
                     text += &format!(" → {}", self.datums.get(answer));
                 }
@@ -84,6 +85,14 @@ impl ForeignHistory {
         self.datums.get(operation.process)
     }
 
+    /// Returns the value that an operation was called with, or nil for a transaction.
+    pub(super) fn argument(&self, operation: &ForeignOperation) -> &Datum {
+        match operation.argument {
+            CallArgument::Value(id) => self.datums.get(id),
+            CallArgument::Transaction(_) => &Datum::Nil,
+        }
+    }
+
     /// Returns the name of the error that an operation ended with: `version` for both `:version` and `[:version 3]`.
     pub(super) fn error_name(&self, operation: &ForeignOperation) -> Option<&str> {
         match self.datums.get(operation.error?) {
@@ -100,8 +109,9 @@ impl ForeignHistory {
         }
     }
 
-    /// Whether an operation with an unknown outcome can no longer take effect after its return.
-    pub(super) fn is_closed(&self, operation: &ForeignOperation) -> bool {
+    /// Whether an operation with an unknown outcome either took effect before its return or never will. A history says
+    /// so with the error `maybe-closed`. Without it, the operation could still take effect at any later time.
+    pub(super) fn is_settled_at_return(&self, operation: &ForeignOperation) -> bool {
         self.error_name(operation) == Some("maybe-closed")
     }
 
@@ -112,14 +122,15 @@ impl ForeignHistory {
             return self.add_call(process, event, line);
         }
 
-        let called = self
+        let pending_function = self
             .pending_calls
             .get(&process)
             .map(|index| self.operations[*index as usize].function);
-        if called == Some(Function::Txn) && event.kind.is_fail_or_info() {
-            // Such a return may lack the requests by which the parser recognizes a transaction.
+        if pending_function == Some(Function::Txn) && event.kind.is_fail_or_info() {
+            // A transaction that didn't succeed need not repeat its requests when it returns, so the parser may not
+            // have recognized this return as that of a transaction.
             event.function = Function::Txn;
-        } else if called.is_none() && event.function == Function::Txn {
+        } else if pending_function.is_none() && event.function == Function::Txn {
             self.add_implied_call(process, &event, line)?;
         }
         self.add_return(process, event, line)
@@ -153,7 +164,8 @@ impl ForeignHistory {
             ));
         }
         let index = to_u32(self.operations.len());
-        if let Some(pending) = self.pending_calls.insert(process, index) {
+        let already_pending = self.pending_calls.insert(process, index);
+        if let Some(pending) = already_pending {
             let called = self.operations[pending as usize].called;
             let cause = format!(
                 "process {} has not returned yet from its call in line {called}",
@@ -164,9 +176,9 @@ impl ForeignHistory {
 
         let key = event.key.map(|key| self.datums.intern(key));
         let argument = if event.function == Function::Txn {
-            self.transactions.begin(event.requests.unwrap_or_default(), self.now())
+            CallArgument::Transaction(self.transactions.begin(event.requests.unwrap_or_default(), self.now()))
         } else {
-            self.datums.intern(event.value)
+            CallArgument::Value(self.datums.intern(event.value))
         };
         self.operations.push(ForeignOperation {
             function: event.function,
@@ -211,9 +223,9 @@ impl ForeignHistory {
             return Err(Error::new(line, cause));
         }
 
-        if event.function == Function::Txn {
+        if let CallArgument::Transaction(transaction) = operation.argument {
             self.transactions
-                .end(operation.argument, event.kind, event.requests.unwrap_or_default(), now);
+                .end(transaction, event.kind, event.requests.unwrap_or_default(), now);
         } else {
             operation.answer = Some(self.datums.intern(event.value));
         }
@@ -251,8 +263,7 @@ pub struct ForeignOperation {
     pub returned: Option<u64>,
     pub(super) process: DatumId,
     pub(super) key: Option<DatumId>,
-    /// The value of the call. For a transaction, this is an index into [`Transactions::all`] instead.
-    pub(super) argument: DatumId,
+    pub(super) argument: CallArgument,
     /// The value of the return. Always None for a transaction.
     pub(super) answer: Option<DatumId>,
     pub(super) error: Option<DatumId>,
@@ -276,6 +287,14 @@ impl ForeignOperation {
     pub(super) fn is_successful_read(&self) -> bool {
         self.function == Function::Read && self.end == OperationEnd::Done
     }
+}
+
+/// What an operation was called with.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum CallArgument {
+    Value(DatumId),
+    /// The requests of the transaction with this index in [`Transactions::all`].
+    Transaction(u32),
 }
 
 /// How an operation ended.

@@ -96,7 +96,8 @@ impl<'a> InitialValues<'a> {
         };
         let values = match self.strip_prefix(read, prefix) {
             Some(appended) => appended.to_vec(),
-            // A read without the initial elements is wrong. A value that was never appended makes the checker say so.
+            // A read that lacks the initial elements is a violation. Replace its result with a value that nobody
+            // appended, so that the isolation checker reports it.
             None => vec![UNUSED_CODE],
         };
         *request = MicroOp::ReadList {

@@ -42,7 +42,7 @@ impl KeySource {
         let mut line_without_key = None;
         let mut ambiguous_line = None;
         for operation in history.operations() {
-            let first_line = match KeyEvidence::new(model, operation.function, history.datums.get(operation.argument)) {
+            let first_line = match KeyEvidence::new(model, operation.function, history.argument(operation)) {
                 KeyEvidence::HasKey => &mut line_with_key,
                 KeyEvidence::HasNoKey => &mut line_without_key,
                 KeyEvidence::AmbiguousRead => &mut ambiguous_line,
@@ -61,15 +61,17 @@ impl KeySource {
                 "this value can be a pair or [key value]: call reads with nil or [key nil]",
             )),
             (None, Some(_), _) => Ok(Self::Apart),
+            // The set model has no keys, so a pair that is added to it is just an element.
             (None, None, None) if model == ModelName::Set => Ok(Self::Apart),
             (_, None, _) => Ok(Self::InValues),
         }
     }
 
-    /// Extends an error of [`detect`](Self::detect) by suggesting the key sources that `validate` accepts.
+    /// Extends an error of [`detect`](Self::detect) with advice on how to set the option `keys`. `validate` checks
+    /// whether the history can be read with a given setting.
     ///
-    /// If it accepts neither, setting the option wouldn't help, so its error for [`InValues`](Self::InValues) is
-    /// returned instead.
+    /// If neither setting works, the advice wouldn't help, so this returns the error for [`InValues`](Self::InValues)
+    /// instead.
     pub(super) fn add_suggestion(mut error: Error, validate: impl Fn(Self) -> Result<(), Error>) -> Error {
         let results = Self::ALL.map(validate);
         if let [Err(in_values_error), Err(_)] = results {

@@ -68,6 +68,8 @@ impl LineParser {
         Ok(())
     }
 
+    /// Returns what is known about the file after `line`. Fails if a `history.txt` has a line that is neither an
+    /// operation nor the continuation of one.
     fn next_state(self, line: &ParsedLine, number: u64) -> Result<Self, Error> {
         match (self, line) {
             (Self::Log, _) | (Self::Operations { may_continue: true }, ParsedLine::Other) => Ok(self),
@@ -139,13 +141,13 @@ pub(super) fn parse_line(text: &str, history: &mut ForeignHistory) -> Result<Par
         ..OperationFields::default()
     };
 
-    let Some(event) = fields.into_event(Syntax::Edn, history).transpose() else {
-        return Ok(ParsedLine::Nemesis);
-    };
-    if rest.is_empty() {
-        return Err(FieldError::TruncatedLine);
+    match fields.into_event(Syntax::Edn, history) {
+        Ok(None) => Ok(ParsedLine::Nemesis),
+        // If a client's line was cut off, report that instead of whichever field is invalid as a result.
+        Ok(Some(_)) | Err(_) if rest.is_empty() => Err(FieldError::TruncatedLine),
+        Ok(Some(event)) => Ok(ParsedLine::Client(event)),
+        Err(error) => Err(error),
     }
-    event.map(ParsedLine::Client)
 }
 
 /// Whether a line that begins with these two words is meant as an operation. After a process number, any keyword

@@ -19,6 +19,7 @@ const LIST_NAMES: [&str; 4] = ["history", "operations", "ops", "events"];
 /// In EDN, this prefix comments out the next value.
 const DISCARD: &str = "#_";
 
+/// Parses operation maps from consecutive chunks of a file.
 #[derive(Clone, Copy)]
 pub(super) struct MapParser {
     syntax: Syntax,
@@ -87,7 +88,7 @@ impl MapParser {
             let after_blanks = self.skip_blanks(rest, end, line, history)?;
             line += count_newlines(&rest[..rest.len() - after_blanks.len()]);
             rest = after_blanks;
-            // A comment that hasn't been skipped continues in the next chunk.
+            // `skip_blanks` stops at a comment whose line isn't complete yet. Wait for the next chunk in that case.
             let is_in_comment = self.syntax == Syntax::Edn && rest.starts_with(';');
             if rest.is_empty() || is_in_comment {
                 return Ok(rest.len());
@@ -221,6 +222,7 @@ fn enter_list_in_map(scanner: &mut Scanner<'_>) -> Result<Option<Bracket>, ScanE
             return Ok(None);
         }
         if LIST_NAMES.contains(&name) {
+            // Look ahead on a copy: the field only holds the operations if its list is empty or begins with a map.
             let mut list = fields.clone();
             if let Some(bracket) = list.begin_value(None)?.and_then(DataToken::list_bracket) {
                 let first_item = list.clone().begin_value(Some(bracket))?;

@@ -96,6 +96,7 @@
 
 // Parsing a file into events.
 mod fields;
+mod literal;
 mod log;
 mod maps;
 mod operation_map;
@@ -117,6 +118,7 @@ mod call;
 mod initial_values;
 mod judge;
 mod keys;
+mod model_choice;
 mod report;
 mod store;
 

@@ -30,6 +30,7 @@ impl<'a> OperationMap<'a> {
             if name == "value" {
                 map.fields.requests = requests::try_parse(scanner, history);
             }
+            // `try_parse` moves the scanner only if the value is a transaction. Any other value is still ahead.
             let is_consumed = scanner.position() > start;
             if !is_consumed {
                 skip_field_value(scanner, name)?;

@@ -67,7 +67,8 @@ fn parse_request(
 
     match name {
         "r" => {
-            // A register can hold a list too, but only after a `w`, which would have implied the register model.
+            // A read that returns a list usually shows the appends to its key. But if the history writes with `w`,
+            // its keys are registers, and the list is just one value that was written as a whole.
             if let Some(list) = value_start.list_bracket()
                 && *implied_model != Some(ModelName::RwRegister)
             {

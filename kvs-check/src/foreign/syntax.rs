@@ -7,14 +7,12 @@
 use alloc::string::String;
 use alloc::vec::Vec;
 
-use super::error::{datum_excerpt, excerpt};
+use super::error::datum_excerpt;
+use super::literal::{parse_atom, unescape};
 use crate::Datum;
 
 /// The maximum nesting depth of a parsed value, which bounds the recursion. Skipped values may be nested deeper.
 const DEPTH_MAX: u32 = 8;
-
-/// The number of hex digits after `\u` in a string.
-const UNICODE_ESCAPE_DIGITS: usize = 4;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Syntax {
@@ -224,7 +222,8 @@ impl<'a> Scanner<'a> {
         Ok(self.text_since(start))
     }
 
-    /// Reads the next key of a map. Returns None at the end of the map, and "" if the key is a collection.
+    /// Reads the next key of a map, or returns None at the end of the map. A key that is itself a collection has no
+    /// name, so it is returned as `""`, which callers skip like any unknown field.
     pub(super) fn field_name(&mut self) -> Result<Option<&'a str>, ScanError> {
         let start = self.position;
         let Some(token) = self.begin_value(Some(Bracket::Map))? else {
@@ -311,6 +310,7 @@ impl<'a> Scanner<'a> {
     #[inline]
     fn token(&mut self) -> Result<DataToken<'a>, ScanError> {
         let bytes = self.text.as_bytes();
+        // Only JSON has a third separator. Repeating the space for EDN keeps the syntax check out of the loops.
         let separator = if self.syntax == Syntax::Json { b':' } else { b' ' };
         let is_separator = |byte: u8| byte == b' ' || byte == b',' || byte == separator;
         let mut start = self.position;
@@ -323,7 +323,8 @@ impl<'a> Scanner<'a> {
             Some(b']') => (DataToken::Close(']'), start + 1),
             Some(b'"') => {
                 self.position = start;
-                self.string_token(1).map(|(token, length)| (token, start + length))?
+                self.string_token(b"\"".len())
+                    .map(|(token, length)| (token, start + length))?
             }
             Some(b'0'..=b'9' | b'a'..=b'z' | b':') => {
                 let mut end = start + 1;
@@ -333,10 +334,10 @@ impl<'a> Scanner<'a> {
                 {
                     end += 1;
                 }
-                if !bytes
+                let is_whole_word = bytes
                     .get(end)
-                    .is_some_and(|byte| is_separator(*byte) || matches!(byte, b']' | b'}'))
-                {
+                    .is_some_and(|byte| is_separator(*byte) || matches!(byte, b']' | b'}'));
+                if !is_whole_word {
                     return self.any_token();
                 }
                 (DataToken::Atom(&self.text[start..end]), end)
@@ -356,7 +357,7 @@ impl<'a> Scanner<'a> {
             ('{', _) => (DataToken::Open(Bracket::Map), 1),
             ('(', Syntax::Edn) => (DataToken::Open(Bracket::List), 1),
             (']' | '}', _) | (')', Syntax::Edn) => (DataToken::Close(first), 1),
-            ('"', _) => self.string_token(1)?,
+            ('"', _) => self.string_token(b"\"".len())?,
             ('#', Syntax::Edn) => self.hash_token()?,
             // Clojure's metadata, which annotates the value after it.
             ('^', Syntax::Edn) => (DataToken::Discard, 1),
@@ -400,7 +401,7 @@ impl<'a> Scanner<'a> {
             '\'' => (DataToken::Tag, 2),
             // A regular expression.
             '"' => {
-                let (_, length) = self.string_token(2)?;
+                let (_, length) = self.string_token(b"#\"".len())?;
                 (DataToken::Atom(&rest[..length]), length)
             }
             // An object that can't be read back, such as `#<Timeout java.net.SocketTimeoutException: Read timed out>`.
@@ -457,93 +458,6 @@ fn angle_brackets_length(text: &str) -> Option<usize> {
         }
     }
     None
-}
-
-/// Parses a number or a word. The keyword `:x` and the symbol `x` become the same value.
-fn parse_atom(syntax: Syntax, word: &str) -> Result<Datum, ScanError> {
-    if let Some(number) = parse_integer(syntax, word) {
-        return Ok(number);
-    }
-    match (word, syntax) {
-        ("nil", Syntax::Edn) | ("null", Syntax::Json) => Ok(Datum::Nil),
-        ("true", _) => Ok(Datum::Bool(true)),
-        ("false", _) => Ok(Datum::Bool(false)),
-        (_, Syntax::Edn) => Ok(Datum::Other(keyword_name(word).into())),
-        (_, Syntax::Json) => {
-            let is_number = word.starts_with(|c: char| c == '-' || c.is_ascii_digit());
-            // NaN and Infinity are not valid JSON, but Python writes them anyway.
-            if is_number || matches!(word, "NaN" | "Infinity") {
-                return Ok(Datum::Other(word.into()));
-            }
-            Err(ScanError::InvalidJson(excerpt(word)))
-        }
-    }
-}
-
-/// Parses an integer of any length into a canonical form, so that `1`, `+1`, `1N` and `1.0` are all equal.
-fn parse_integer(syntax: Syntax, word: &str) -> Option<Datum> {
-    let word = if syntax == Syntax::Edn {
-        word.strip_suffix('N').unwrap_or(word)
-    } else {
-        word
-    };
-    // JSON has only one type of number, so 1.0 equals 1. EDN follows suit, to get the same verdicts.
-    let word = match word.split_once('.') {
-        Some((whole, decimals)) if !decimals.is_empty() && decimals.bytes().all(|digit| digit == b'0') => whole,
-        _ => word,
-    };
-    let digits = word.strip_prefix(['+', '-']).unwrap_or(word);
-    if digits.is_empty() || !digits.bytes().all(|digit| digit.is_ascii_digit()) {
-        return None;
-    }
-
-    if let Ok(number) = word.parse() {
-        return Some(Datum::Int(number));
-    }
-    // The number doesn't fit into 64 bits, so keep its digits.
-    let sign = if word.starts_with('-') { "-" } else { "" };
-    Some(Datum::Other(format!("{sign}{}", digits.trim_start_matches('0'))))
-}
-
-/// Resolves the escape sequences in the content of a string.
-fn unescape(raw: &str) -> Result<String, ScanError> {
-    if !raw.contains('\\') {
-        return Ok(raw.into());
-    }
-
-    // A `\u` escape is a UTF-16 code unit, which may be only half of a character. So decode only at the end.
-    let mut units: Vec<u16> = Vec::with_capacity(raw.len());
-    let mut rest = raw;
-    while let Some((plain, escape)) = rest.split_once('\\') {
-        units.extend(plain.encode_utf16());
-        let (unit, after) = parse_escape(escape)?;
-        units.push(unit);
-        rest = after;
-    }
-    units.extend(rest.encode_utf16());
-    Ok(String::from_utf16_lossy(&units))
-}
-
-/// Parses what follows a backslash. Returns the UTF-16 code unit that it stands for, and the remaining text.
-fn parse_escape(text: &str) -> Result<(u16, &str), ScanError> {
-    if let Some(hex) = text.strip_prefix('u') {
-        let (digits, rest) = hex
-            .split_at_checked(UNICODE_ESCAPE_DIGITS)
-            .ok_or(ScanError::InvalidUnicodeEscape)?;
-        let unit = u16::from_str_radix(digits, 16).map_err(|_| ScanError::InvalidUnicodeEscape)?;
-        return Ok((unit, rest));
-    }
-
-    let byte = match text.bytes().next() {
-        Some(b'n') => b'\n',
-        Some(b'r') => b'\r',
-        Some(b't') => b'\t',
-        Some(b'b') => b'\x08',
-        Some(b'f') => b'\x0c',
-        Some(byte @ (b'"' | b'\\' | b'/')) => byte,
-        _ => return Err(ScanError::UnknownEscape(text.chars().take(1).collect())),
-    };
-    Ok((byte.into(), &text[1..]))
 }
 
 /// Removes the leading colon from a keyword such as `:read`. Other words are returned unchanged.

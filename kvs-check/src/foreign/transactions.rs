@@ -16,7 +16,8 @@ use super::model::ModelName;
 use crate::Datum;
 use crate::transactions::{CommitStatus, MicroOp, Transaction, to_u32};
 
-/// Codes below this limit are integers that stand for themselves. The others are this limit plus a [`DatumId`].
+/// Splits the 32-bit codes of values into two ranges. An integer below this limit is its own code. Any other value
+/// is interned, and its code is this limit plus its [`DatumId`].
 const FIRST_INTERNED_CODE: u32 = 1 << 31;
 
 /// A code that no value of a history has.

@@ -106,8 +106,8 @@ fn bucket(configuration: u128) -> u64 {
     configuration as u64
 }
 
-/// Returns the fingerprint of an operation. The fingerprint of a set of operations is the exclusive or of its members'
-/// fingerprints.
+/// Returns the fingerprint of an operation as a member of a set. The fingerprint of the set is the exclusive or of
+/// its members' fingerprints. The result is never zero, so adding a member always changes the set's fingerprint.
 pub(crate) fn member_fingerprint(operation: u32) -> u128 {
     fingerprint(&operation) | 1
 }

@@ -20,7 +20,7 @@ use search::{OrderSearch, ReturnStatus, SearchStatus};
 use crate::model::Model;
 use crate::{Budget, CheckProgress, Undecided, Verdict};
 
-/// The number of steps that each part gets in the first round of a check.
+/// The parts of a history are searched in rounds. Each gets this many steps in the first round.
 const FIRST_ROUND_STEPS: u64 = 10_000;
 /// The factor by which the steps per part grow from one round to the next.
 const ROUND_GROWTH: u64 = 4;
@@ -35,7 +35,8 @@ pub struct NotLinearizable {
     pub operations: Vec<OperationNumber>,
     /// Whether each of the `operations` is needed. If false, the budget ran out before that was known.
     pub is_minimal: bool,
-    /// The operation whose return first makes its part impossible to order. Another part may have an earlier violation.
+    /// The operation whose return reveals the violation: until then, the operations on its part of the store (such as
+    /// its key) had a valid order. Another part may have an earlier violation.
     pub cannot_be_placed: OperationNumber,
 }
 
@@ -55,7 +56,7 @@ impl NotLinearizable {
 
 /// The part of an operation, and its number within that part.
 #[derive(Clone, Copy)]
-struct PartitionIndex {
+struct PartIndex {
     part: u32,
     number: u32,
 }
@@ -64,15 +65,16 @@ struct PartitionIndex {
 #[derive(Clone)]
 pub struct Linearizability<M: Model> {
     model: M,
-    indices: Vec<PartitionIndex>,
-    parts: Vec<Partition<M>>,
+    /// For each operation, where to find it in `parts`.
+    indices: Vec<PartIndex>,
+    parts: Vec<Part<M>>,
     /// The violation, once one is found. Later operations can't undo it.
     proof: Option<NotLinearizable>,
 }
 
 /// The history of one independent part of the store.
 #[derive(Clone)]
-struct Partition<M: Model> {
+struct Part<M: Model> {
     search: OrderSearch<M>,
     /// Maps the part's own operation numbers to those of the whole history.
     operations: Vec<OperationNumber>,
@@ -95,16 +97,17 @@ impl<M: Model> Linearizability<M> {
     pub fn call(&mut self, part: u32, op: M::Op) -> OperationNumber {
         let number = u32::try_from(self.indices.len()).unwrap_or(u32::MAX);
         while self.parts.len() <= part as usize {
-            self.parts.push(Partition {
+            self.parts.push(Part {
                 search: OrderSearch::new(self.model.clone()),
                 operations: Vec::new(),
             });
         }
-        let partition = &mut self.parts[part as usize];
-        partition.operations.push(number);
-        self.indices.push(PartitionIndex {
+        let Part { search, operations } = &mut self.parts[part as usize];
+        operations.push(number);
+        let number_in_part = search.call(op);
+        self.indices.push(PartIndex {
             part,
-            number: partition.search.call(op),
+            number: number_in_part,
         });
         number
     }
@@ -125,8 +128,9 @@ impl<M: Model> Linearizability<M> {
         self.add_return(operation, None, ReturnStatus::Unknown);
     }
 
+    /// Adds a return. `op` is the operation with its outcome, or None to keep the operation as it was called.
     fn add_return(&mut self, operation: OperationNumber, op: Option<M::Op>, status: ReturnStatus) {
-        let Some(PartitionIndex { part, number }) = self.indices.get(operation as usize).copied() else {
+        let Some(PartIndex { part, number }) = self.indices.get(operation as usize).copied() else {
             return;
         };
         let search = &mut self.parts[part as usize].search;
@@ -164,7 +168,7 @@ impl<M: Model> Linearizability<M> {
         let mut next_report = CheckProgress::INTERVAL;
         while !undecided.is_empty() && spent < budget.steps {
             let mut still_undecided = Vec::new();
-            let mut can_continue = false;
+            let mut can_more_steps_help = false;
             for part in undecided {
                 let granted = round_steps.min(budget.steps - spent);
                 let mut share = Budget {
@@ -187,14 +191,15 @@ impl<M: Model> Linearizability<M> {
                     }
                     SearchStatus::Undecided(reason) => {
                         why = reason;
-                        can_continue |= reason == Undecided::OutOfSteps;
+                        can_more_steps_help |= reason == Undecided::OutOfSteps;
                         still_undecided.push(part);
                     }
                 }
             }
             undecided = still_undecided;
+            // Progress is only reported between two searches, so none may run longer than the reporting interval.
             round_steps = CheckProgress::INTERVAL.min(round_steps * ROUND_GROWTH);
-            if !can_continue {
+            if !can_more_steps_help {
                 break;
             }
         }
@@ -216,17 +221,17 @@ impl<M: Model> Linearizability<M> {
     }
 
     fn progress(&self, steps: u64) -> CheckProgress {
-        let missing: u64 = self.parts.iter().map(|part| u64::from(part.search.missing())).sum();
+        let unordered: u64 = self.parts.iter().map(|part| u64::from(part.search.unordered())).sum();
         CheckProgress {
             steps,
-            ordered: self.len() as u64 - missing,
+            ordered: self.len() as u64 - unordered,
             total: self.len() as u64,
         }
     }
 
     /// Builds the proof for a part that has no order up to `event`.
     fn prove(&self, part: usize, event: u32) -> NotLinearizable {
-        let Partition { search, operations } = &self.parts[part];
+        let Part { search, operations } = &self.parts[part];
         let event = search.first_broken_event(event);
         let global_number = |number: u32| operations[number as usize];
         let proof::ShrunkProof { operations, is_minimal } = proof::find(&self.model, search, event);

@@ -11,8 +11,8 @@ use core::hash::Hash;
 use super::events::EventKind;
 use super::memo::fingerprint;
 use super::search::{OrderSearch, ReturnStatus, SearchStatus};
-use crate::Budget;
 use crate::model::Model;
+use crate::{Budget, Undecided};
 
 /// The budget of a single attempt.
 const ATTEMPT_BUDGET: Budget = Budget {
@@ -35,15 +35,18 @@ pub(super) fn find<M: Model>(model: &M, search: &OrderSearch<M>, last: u32) -> S
         model,
         operations: operations_up_to(search, last),
         budget: TOTAL_BUDGET,
-        is_conclusive: true,
+        has_undecided_attempt: false,
     };
     let suspects = prover.find_contradiction();
-    let mut kept = prover.minimize(&mut Vec::new(), &suspects);
+    let mut base = Vec::new();
+    let mut kept = prover.minimize(&mut base, &suspects);
     kept.sort_unstable();
-    let is_minimal = prover.is_conclusive || prover.drop_single_operations(&mut kept);
+    if prover.has_undecided_attempt {
+        return prover.drop_single_operations(kept);
+    }
     ShrunkProof {
-        operations: kept.into_iter().map(|index| prover.operations[index].number).collect(),
-        is_minimal,
+        operations: prover.numbers(&kept),
+        is_minimal: true,
     }
 }
 
@@ -65,10 +68,10 @@ impl<'a, Op: Hash> Fingerprinted<'a, Op> {
 
 struct ProofOperation<'a, Op> {
     number: u32,
-    /// The operation with its outcome.
-    known: Fingerprinted<'a, Op>,
-    /// The operation as it was called: outside the proof, it may have had this effect at any time, or never.
-    possible: Fingerprinted<'a, Op>,
+    with_outcome: Fingerprinted<'a, Op>,
+    /// The operation before its outcome was known. An attempt that doesn't keep the operation uses this form as a
+    /// helper.
+    as_called: Fingerprinted<'a, Op>,
     status: ReturnStatus,
     /// The indices of its call and its return among the events.
     call: usize,
@@ -82,20 +85,21 @@ fn operations_up_to<M: Model>(search: &OrderSearch<M>, last: u32) -> Vec<ProofOp
     for (event, (number, kind)) in search.events_up_to(last).enumerate() {
         if kind == EventKind::Call {
             indices.insert(number, operations.len());
-            let possible = Fingerprinted::new(search.op_until_return(number));
+            let as_called = Fingerprinted::new(search.op_as_called(number));
             operations.push(ProofOperation {
                 number,
-                known: possible.clone(),
-                possible,
+                with_outcome: as_called.clone(),
+                as_called,
                 status: ReturnStatus::Open,
                 call: event,
                 returned: None,
             });
         } else {
             let operation = &mut operations[indices[&number]];
-            // Only a refused write has two different forms, so avoid hashing any other operation twice.
-            if !core::ptr::eq(search.op(number), operation.possible.op) {
-                operation.known = Fingerprinted::new(search.op(number));
+            // The two forms differ only for a refused write, such as a failed compare-and-set. For any other operation,
+            // both are the same reference, and hashing it again would be wasted.
+            if !core::ptr::eq(search.op(number), operation.as_called.op) {
+                operation.with_outcome = Fingerprinted::new(search.op(number));
             }
             operation.status = search.status(number);
             operation.returned = Some(event);
@@ -110,8 +114,8 @@ struct Prover<'a, M: Model> {
     operations: Vec<ProofOperation<'a, M::Op>>,
     /// What remains of [`TOTAL_BUDGET`].
     budget: u64,
-    /// False once an attempt has run out of budget.
-    is_conclusive: bool,
+    /// Whether an attempt has run out of budget, which may have left unnecessary operations in the proof.
+    has_undecided_attempt: bool,
 }
 
 impl<M: Model> Prover<'_, M> {
@@ -129,19 +133,19 @@ impl<M: Model> Prover<'_, M> {
         let mut size = 1;
         while size < latest.len() && self.budget > 0 {
             let (window, earlier) = latest.split_at(size);
-            if self.is_contradictory(window) {
+            if self.try_refute(window) {
                 return window.to_vec();
             }
 
             self.budget = self.budget.saturating_sub((size * earlier.len()) as u64);
             let helpers = earlier.iter().filter(|index| {
-                let helper = self.operations[**index].possible.op;
+                let helper = self.operations[**index].as_called.op;
                 window
                     .iter()
-                    .any(|suspect| self.model.helps(helper, self.operations[*suspect].known.op))
+                    .any(|suspect| self.model.helps(helper, self.operations[*suspect].with_outcome.op))
             });
             let with_helpers: Vec<usize> = window.iter().chain(helpers).copied().collect();
-            if with_helpers.len() > size && self.is_contradictory(&with_helpers) {
+            if with_helpers.len() > size && self.try_refute(&with_helpers) {
                 return with_helpers;
             }
             size *= 2;
@@ -171,7 +175,7 @@ impl<M: Model> Prover<'_, M> {
     fn minimize_with(&mut self, base: &mut Vec<usize>, extra: &[usize], candidates: &[usize]) -> Vec<usize> {
         let length = base.len();
         base.extend(extra);
-        let is_enough = !extra.is_empty() && self.is_contradictory(base);
+        let is_enough = !extra.is_empty() && self.try_refute(base);
         let needed = if is_enough {
             Vec::new()
         } else {
@@ -182,32 +186,44 @@ impl<M: Model> Prover<'_, M> {
     }
 
     /// Tries to drop each operation in turn, since an undecided attempt may have left unnecessary ones in the proof.
-    /// Returns whether all remaining operations are known to be needed.
-    fn drop_single_operations(&mut self, kept: &mut Vec<usize>) -> bool {
-        let mut is_minimal = true;
+    fn drop_single_operations(&mut self, mut kept: Vec<usize>) -> ShrunkProof {
+        let mut are_all_decided = true;
         let mut index = 0;
         while self.budget > 0 && index < kept.len() {
             let dropped = kept.remove(index);
-            self.is_conclusive = true;
-            if self.is_contradictory(kept) {
-                continue;
+            match self.attempt(&kept) {
+                SearchStatus::Broken(_) => continue,
+                SearchStatus::Holds => {}
+                SearchStatus::Undecided(_) => are_all_decided = false,
             }
-            is_minimal &= self.is_conclusive;
             kept.insert(index, dropped);
             index += 1;
         }
-        is_minimal && index == kept.len()
+        ShrunkProof {
+            operations: self.numbers(&kept),
+            is_minimal: are_all_decided && index == kept.len(),
+        }
     }
 
-    /// Whether the `kept` operations contradict each other, no matter if and when the others happened. Returns false if
-    /// the budget runs out.
-    fn is_contradictory(&mut self, kept: &[usize]) -> bool {
+    fn numbers(&self, indices: &[usize]) -> Vec<u32> {
+        indices.iter().map(|index| self.operations[*index].number).collect()
+    }
+
+    /// Tries to show that the `kept` operations contradict each other. If the budget runs out, records that and returns
+    /// false.
+    fn try_refute(&mut self, kept: &[usize]) -> bool {
+        let status = self.attempt(kept);
+        self.has_undecided_attempt |= matches!(status, SearchStatus::Undecided(_));
+        matches!(status, SearchStatus::Broken(_))
+    }
+
+    /// Searches for an order of the `kept` operations, in which all others may happen at any time or never.
+    fn attempt(&mut self, kept: &[usize]) -> SearchStatus {
         let mut kept = kept.to_vec();
         kept.sort_unstable();
         let Some(helpers) = self.helpers(&kept) else {
             self.budget = 0;
-            self.is_conclusive = false;
-            return false;
+            return SearchStatus::Undecided(Undecided::OutOfSteps);
         };
 
         let steps = ATTEMPT_BUDGET.steps.min(self.budget);
@@ -217,8 +233,7 @@ impl<M: Model> Prover<'_, M> {
         };
         let status = self.build_search(&kept, &helpers).run(&mut left);
         self.budget -= steps - left.steps;
-        self.is_conclusive &= !matches!(status, SearchStatus::Undecided(_));
-        matches!(status, SearchStatus::Broken(_))
+        status
     }
 
     /// Returns the other operations that matter: writes that a kept operation or another helper could see. None if the
@@ -235,18 +250,19 @@ impl<M: Model> Prover<'_, M> {
             is_included[index] = true;
         }
         let mut helpers = Vec::new();
-        let mut to_help: Vec<_> = kept.iter().map(|index| &operations[*index].known).collect();
+        let mut to_help: Vec<_> = kept.iter().map(|index| &operations[*index].with_outcome).collect();
         let mut helped = BTreeSet::new();
 
         while let Some(&Fingerprinted { op, fingerprint }) = to_help.pop() {
-            if !helped.insert(fingerprint) {
+            let is_new = helped.insert(fingerprint);
+            if !is_new {
                 continue;
             }
             *budget = budget.checked_sub(operations.len() as u64)?;
-            for (index, ProofOperation { possible, .. }) in operations.iter().enumerate() {
-                if !is_included[index] && !model.is_read(possible.op) && model.helps(possible.op, op) {
+            for (index, ProofOperation { as_called, .. }) in operations.iter().enumerate() {
+                if !is_included[index] && !model.is_read(as_called.op) && model.helps(as_called.op, op) {
                     is_included[index] = true;
-                    to_help.push(possible);
+                    to_help.push(as_called);
                     helpers.push(index);
                 }
             }
@@ -260,14 +276,14 @@ impl<M: Model> Prover<'_, M> {
         let Self { model, operations, .. } = self;
         let mut search = OrderSearch::new((*model).clone());
 
-        // For each fingerprint, how many such helpers have been added, and the number of the latest.
-        let mut equal: BTreeMap<u128, (usize, Option<u32>)> = BTreeMap::new();
+        let mut copies: BTreeMap<u128, HelperCopies> = BTreeMap::new();
         for index in helpers {
-            let Fingerprinted { op, fingerprint } = operations[*index].possible;
-            let (count, last) = equal.entry(fingerprint).or_default();
-            // If the operation leads to the same state from anywhere, one copy per kept operation is enough.
+            let Fingerprinted { op, fingerprint } = operations[*index].as_called;
+            let HelperCopies { count, latest } = copies.entry(fingerprint).or_default();
+            // A helper that overwrites the whole state is needed at most once before each kept operation, so further
+            // copies of it would only slow down the search.
             if *count < kept.len() || !model.determines_state(op) {
-                *last = Some(search.call_after(op.clone(), *last));
+                *latest = Some(search.call_after(op.clone(), *latest));
                 *count += 1;
             }
         }
@@ -285,14 +301,25 @@ impl<M: Model> Prover<'_, M> {
         let mut numbers = BTreeMap::new();
         for (event, index) in events {
             let ProofOperation {
-                known, status, call, ..
+                with_outcome,
+                status,
+                call,
+                ..
             } = &operations[index];
             if event == *call {
-                numbers.insert(index, search.call(known.op.clone()));
+                numbers.insert(index, search.call(with_outcome.op.clone()));
             } else {
-                search.returned(numbers[&index], known.op.clone(), *status);
+                search.returned(numbers[&index], with_outcome.op.clone(), *status);
             }
         }
         search
     }
+}
+
+/// The helpers with one fingerprint that have been added to a search.
+#[derive(Default)]
+struct HelperCopies {
+    count: usize,
+    /// The number that the search gave to the latest of them.
+    latest: Option<u32>,
 }

@@ -9,9 +9,9 @@
 //! - A read is taken as soon as it fits the state, without trying alternatives. It doesn't change the state, so
 //!   delaying it can never help.
 //! - *Open* operations, which have not returned, are tried last and never have to be taken. An open operation is never
-//!   followed directly by an operation that erases its effect.
+//!   followed directly by an operation that erases its effect, since leaving it out gives the same state.
 //! - When the history grows, the search continues where it stopped. A dead end remains a dead end, since no new
-//!   operation can come before a return that has already happened. When an operation returns, only the steps taken
+//!   operation can come before a return that has already happened. When an operation returns, only the ones taken
 //!   since its call are undone.
 
 use alloc::collections::BTreeMap;
@@ -50,7 +50,7 @@ struct SearchedOperation<Op> {
     returned: u32,
     is_read: bool,
     is_taken: bool,
-    /// An equal operation that never returns and must be taken before this one, or [`NONE`].
+    /// An operation that must be taken before this one, or [`NONE`]. See [`OrderSearch::call_after`].
     predecessor: u32,
 }
 
@@ -74,14 +74,13 @@ enum WritePass {
 
 /// An operation that the search has taken, with what is needed to undo it.
 #[derive(Clone)]
-struct SearchStep<State> {
+struct TakenOperation<State> {
     operation: u32,
-    /// The state before the step.
-    state: State,
-    /// Where to continue after undoing this step. None for a read, which has no alternatives.
+    previous_state: State,
+    /// Where to continue after undoing the operation. None for a read, which has no alternatives.
     alternative: Option<Candidates>,
-    /// The number of events when the operation was taken.
-    events: u32,
+    /// How many events the history had when the operation was taken.
+    history_length: u32,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -100,26 +99,28 @@ pub(super) struct OrderSearch<M: Model> {
     /// All calls and returns. The events of taken operations are unlinked.
     events: EventList,
     /// The order built so far.
-    path: Vec<SearchStep<M::State>>,
+    path: Vec<TakenOperation<M::State>>,
     state: M::State,
     /// The fingerprint of the set of operations on the path.
-    taken: u128,
+    taken_fingerprint: u128,
     /// The last operation on the path, if it is open. The next operation must not erase its effect.
     last_open: Option<u32>,
     visited: RevertibleMemo,
     /// The number of operations that have not returned.
-    open: u32,
+    open_count: u32,
     /// The number of operations that have returned and are not taken.
-    missing: u32,
-    cursor: Candidates,
-    /// The latest return that the search failed at. If the history has no order, it has none up to this return.
-    furthest: u32,
-    /// Whether the model has ruled out states by looking ahead. If so, the history may break before `furthest`.
-    has_looked_ahead: bool,
+    unordered: u32,
+    candidates: Candidates,
+    /// The latest return event that the search reached but couldn't get past. If the whole search fails, the events up
+    /// to this one are enough to make it fail.
+    furthest_dead_end: u32,
+    /// Whether [`Model::look_ahead`] has ruled out a state. It may do so because of a distant return, so the first
+    /// violation can then be earlier than `furthest_dead_end`.
+    has_pruned: bool,
     is_broken: bool,
     /// Operations that were called as writes but turned out to change nothing, such as a failed compare-and-set. Holds
     /// each in the form in which it was called.
-    refused: BTreeMap<u32, M::Op>,
+    refused_writes: BTreeMap<u32, M::Op>,
 }
 
 impl<M: Model> OrderSearch<M> {
@@ -130,16 +131,16 @@ impl<M: Model> OrderSearch<M> {
             operations: Vec::new(),
             events: EventList::new(),
             path: Vec::new(),
-            taken: 0,
+            taken_fingerprint: 0,
             last_open: None,
             visited: RevertibleMemo::default(),
-            open: 0,
-            missing: 0,
-            cursor: Candidates::Reads,
-            furthest: 0,
-            has_looked_ahead: false,
+            open_count: 0,
+            unordered: 0,
+            candidates: Candidates::Reads,
+            furthest_dead_end: 0,
+            has_pruned: false,
             is_broken: false,
-            refused: BTreeMap::new(),
+            refused_writes: BTreeMap::new(),
         }
     }
 
@@ -148,21 +149,24 @@ impl<M: Model> OrderSearch<M> {
     }
 
     /// Returns the number of operations that have returned and have no place in the order yet.
-    pub(super) fn missing(&self) -> u32 {
-        self.missing
+    pub(super) fn unordered(&self) -> u32 {
+        self.unordered
     }
 
     pub(super) fn is_decided(&self) -> bool {
-        self.missing == 0 || self.is_broken
+        self.unordered == 0 || self.is_broken
     }
 
     pub(super) fn op(&self, operation: u32) -> &M::Op {
         &self.operations[operation as usize].op
     }
 
-    /// Returns an operation as it appeared before its return, when a refused write still looked as if it might succeed.
-    pub(super) fn op_until_return(&self, operation: u32) -> &M::Op {
-        self.refused.get(&operation).unwrap_or_else(|| self.op(operation))
+    /// Returns an operation as it looked before its return. This differs from [`op`](Self::op) only for a write that
+    /// was refused, such as a failed compare-and-set.
+    pub(super) fn op_as_called(&self, operation: u32) -> &M::Op {
+        self.refused_writes
+            .get(&operation)
+            .unwrap_or_else(|| self.op(operation))
     }
 
     /// Returns the calls and returns up to and including the event `last`, each with its operation.
@@ -183,11 +187,12 @@ impl<M: Model> OrderSearch<M> {
 
     /// Returns the last event of the shortest prefix that has no order, given that the prefix up to `last` has none.
     pub(super) fn first_broken_event(&self, mut last: u32) -> u32 {
-        if !self.refused.is_empty() {
+        if !self.refused_writes.is_empty() {
             // A refused write can explain other answers until its return shows that it had no effect, so the violation
             // may only become certain after `last`.
             last = self.events.len() - 1;
-        } else if !self.has_looked_ahead {
+        } else if !self.has_pruned {
+            // The search got past every return before `last`, so all shorter prefixes have an order.
             return last;
         }
 
@@ -203,7 +208,7 @@ impl<M: Model> OrderSearch<M> {
         let mut search = Self::new(self.model.clone());
         for (operation, kind) in self.events_up_to(last) {
             if kind == EventKind::Call {
-                search.call(self.op_until_return(operation).clone());
+                search.call(self.op_as_called(operation).clone());
             } else {
                 search.returned(operation, self.op(operation).clone(), self.status(operation));
             }
@@ -225,7 +230,7 @@ impl<M: Model> OrderSearch<M> {
         let operation = to_u32(self.operations.len());
         let is_read = self.model.is_read(&op);
         let call = self.events.push(operation, EventKind::Call);
-        self.open += 1;
+        self.open_count += 1;
         self.operations.push(SearchedOperation {
             op,
             call,
@@ -240,17 +245,18 @@ impl<M: Model> OrderSearch<M> {
 
     /// Adds the return of an operation, with what is now known about it.
     pub(super) fn returned(&mut self, operation: u32, op: M::Op, status: ReturnStatus) {
-        // Undo the steps since its call: they were taken without knowing the outcome.
+        // Undo what the search has done since the call, because it didn't know this operation's outcome then.
         let call = self.operations[operation as usize].call;
-        while let Some(step) = self.path.pop_if(|step| step.events > call) {
-            self.undo(step);
+        while let Some(taken) = self.path.pop_if(|taken| taken.history_length > call) {
+            self.undo(taken);
         }
         self.visited.forget_after(call);
-        self.cursor = Candidates::Reads;
+        self.candidates = Candidates::Reads;
 
         let returned = self.events.push(operation, EventKind::Return);
-        self.open -= 1;
-        if self.open == 0 {
+        self.open_count -= 1;
+        if self.open_count == 0 {
+            // Any future return belongs to a future call, so it will never undo what has been visited up to now.
             self.visited.commit();
         }
 
@@ -258,12 +264,12 @@ impl<M: Model> OrderSearch<M> {
         let entry = &mut self.operations[operation as usize];
         let called = core::mem::replace(&mut entry.op, op);
         if is_read && !entry.is_read {
-            self.refused.insert(operation, called);
+            self.refused_writes.insert(operation, called);
         }
         entry.status = status;
         entry.returned = returned;
         entry.is_read = is_read;
-        self.missing += 1;
+        self.unordered += 1;
     }
 
     /// Whether the path ends with an open operation whose effect `op` would erase.
@@ -272,43 +278,50 @@ impl<M: Model> OrderSearch<M> {
             .is_some_and(|open| self.model.absorbs(op, &self.operations[open as usize].op))
     }
 
-    fn find_last_open(&self) -> Option<u32> {
+    fn open_at_end_of_path(&self) -> Option<u32> {
         let last = self.path.last()?.operation;
         (self.operations[last as usize].status == ReturnStatus::Open).then_some(last)
     }
 
+    /// Appends an operation to the order. `state` is the state after it, and `alternative` is what to try instead if
+    /// this leads to a dead end.
     fn take(&mut self, operation: u32, state: M::State, alternative: Option<Candidates>) {
-        let state = core::mem::replace(&mut self.state, state);
-        self.path.push(SearchStep {
+        let previous_state = core::mem::replace(&mut self.state, state);
+        self.path.push(TakenOperation {
             operation,
-            state,
+            previous_state,
             alternative,
-            events: self.events.len(),
+            history_length: self.events.len(),
         });
-        self.taken ^= member_fingerprint(operation);
-        self.last_open = self.find_last_open();
+        self.taken_fingerprint ^= member_fingerprint(operation);
+        self.last_open = self.open_at_end_of_path();
         self.operations[operation as usize].is_taken = true;
 
         let SearchedOperation { call, returned, .. } = self.operations[operation as usize];
         self.events.unlink(call);
         if returned != NONE {
             self.events.unlink(returned);
-            self.missing -= 1;
+            self.unordered -= 1;
         }
     }
 
-    /// Reverts a step that was just popped off the path.
-    fn undo(&mut self, step: SearchStep<M::State>) {
-        let SearchStep { operation, state, .. } = step;
-        self.state = state;
-        self.taken ^= member_fingerprint(operation);
-        self.last_open = self.find_last_open();
+    /// Reverts an operation that was just popped off the path.
+    fn undo(&mut self, taken: TakenOperation<M::State>) {
+        let TakenOperation {
+            operation,
+            previous_state,
+            ..
+        } = taken;
+        self.state = previous_state;
+        self.taken_fingerprint ^= member_fingerprint(operation);
+        self.last_open = self.open_at_end_of_path();
         self.operations[operation as usize].is_taken = false;
 
         let SearchedOperation { call, returned, .. } = self.operations[operation as usize];
+        // Events must be relinked in the reverse order of their removal.
         if returned != NONE {
             self.events.relink(returned);
-            self.missing += 1;
+            self.unordered += 1;
         }
         self.events.relink(call);
     }
@@ -321,27 +334,33 @@ impl<M: Model> OrderSearch<M> {
             .model
             .look_ahead(state, self.remaining_events(operation, &last_return));
         let state = match lookahead {
-            // No other operation would see its effect, so the search can leave it out.
+            // An open operation is optional, so there is no point in taking one whose effect nobody would see.
             Lookahead::Unseen(_) if is_open => return false,
             Lookahead::Possible(state) | Lookahead::Unseen(state) => state,
             Lookahead::DeadEnd => {
-                self.furthest = self.furthest.max(last_return.get());
-                self.has_looked_ahead = true;
+                self.furthest_dead_end = self.furthest_dead_end.max(last_return.get());
+                self.has_pruned = true;
                 return false;
             }
         };
 
         let last_open = is_open.then_some(operation);
-        let configuration = configuration(self.taken ^ member_fingerprint(operation), &state, last_open);
-        if !self.visited.insert(configuration, self.events.len()) {
-            return false;
+        let configuration = configuration(
+            self.taken_fingerprint ^ member_fingerprint(operation),
+            &state,
+            last_open,
+        );
+        let is_new = self.visited.insert(configuration, self.events.len());
+        if is_new {
+            self.take(operation, state, Some(alternative));
         }
-        self.take(operation, state, Some(alternative));
-        true
+        is_new
     }
 
-    /// Returns the events that would remain after taking `operation`. The iterator stores the index of the latest
-    /// return that it has yielded in `last_return`.
+    /// Returns the events that would remain after taking `operation`.
+    ///
+    /// The iterator keeps the index of the latest return that it has yielded in `last_return`. When the model stops
+    /// iterating to report a dead end, this tells the caller which return was the reason.
     fn remaining_events(
         &self,
         operation: u32,
@@ -383,27 +402,27 @@ impl<M: Model> OrderSearch<M> {
             if self.visited.len() >= budget.configurations as usize {
                 return SearchStatus::Undecided(Undecided::OutOfMemory);
             }
-            if !budget.take() {
+            if !budget.try_spend_step() {
                 return SearchStatus::Undecided(Undecided::OutOfSteps);
             }
-            self.cursor = match self.cursor {
+            self.candidates = match self.candidates {
                 Candidates::Reads => self.take_reads(budget),
                 Candidates::Writes { pass, from } => self.take_write(pass, from, budget),
                 Candidates::Exhausted => self.backtrack(),
             };
         }
         if self.is_broken {
-            SearchStatus::Broken(self.furthest)
+            SearchStatus::Broken(self.furthest_dead_end)
         } else {
             SearchStatus::Holds
         }
     }
 
-    /// Undoes steps until one has an alternative, and returns that alternative. If none has, the history is broken.
+    /// Undoes operations until one has an alternative, which it returns. If none has, the history is broken.
     fn backtrack(&mut self) -> Candidates {
-        while let Some(step) = self.path.pop() {
-            let alternative = step.alternative;
-            self.undo(step);
+        while let Some(taken) = self.path.pop() {
+            let alternative = taken.alternative;
+            self.undo(taken);
             if let Some(alternative) = alternative {
                 return alternative;
             }
@@ -502,14 +521,14 @@ impl<M: Model> OrderSearch<M> {
             }
             return Candidates::Exhausted;
         }
-        self.furthest = self.furthest.max(event);
+        self.furthest_dead_end = self.furthest_dead_end.max(event);
         Candidates::Exhausted
     }
 }
 
 /// Returns the fingerprint of a configuration, which covers everything that the rest of the search depends on.
-fn configuration(taken: u128, state: &impl core::hash::Hash, last_open: Option<u32>) -> u128 {
+fn configuration(taken_fingerprint: u128, state: &impl core::hash::Hash, last_open: Option<u32>) -> u128 {
     // Rotate each component differently, so that equal fingerprints in different roles don't cancel out.
     let open = last_open.map_or(0, |open| member_fingerprint(open).rotate_left(32));
-    taken ^ fingerprint(state).rotate_left(64) ^ open
+    taken_fingerprint ^ fingerprint(state).rotate_left(64) ^ open
 }

@@ -94,7 +94,8 @@ pub trait Model: Clone {
         Lookahead::Possible(state)
     }
 
-    /// Whether executing the optional operation `helper` could help to explain the outcome of `op`.
+    /// Whether executing `helper` before `op` could help to explain the outcome of `op`, as a put of 3 explains a read
+    /// of 3. Operations that can't help are ignored while a proof is shrunk.
     ///
     /// Returning true is always correct, but makes the search slower.
     fn helps(&self, helper: &Self::Op, op: &Self::Op) -> bool {

@@ -10,10 +10,15 @@ use core::hash::{Hash, Hasher};
 
 use super::{Id, Model, Version};
 
+/// The version of an entry whose put didn't report one. It matches version 1 of any [generation](Version::generation).
+/// No existing key has the version `ABSENT`, so that value is free for this purpose.
+const UNREPORTED_VERSION: Version = Version::ABSENT;
+
 /// A key-value store. Its keys are independent of each other as long as no operation uses several of them.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct StoreModel {
-    /// Whether all operations use the same key. Knowing that makes proofs faster.
+    /// Whether all operations use the same key. Any write then determines the whole state, which speeds up the search
+    /// for a minimal proof.
     pub has_one_key: bool,
 }
 
@@ -62,7 +67,7 @@ pub enum Observed {
     Version(Version),
     /// A value with a version other than this one.
     NotVersion(Version),
-    /// This value, which may expire.
+    /// This value, written by a [`Modification::PutExpiring`]. This is the condition under which an expiry can happen.
     Expiring(Id),
     /// An answer that no store can give, such as two values at once.
     Impossible,
@@ -79,8 +84,8 @@ pub enum Modification {
     Put(Id),
     /// The key got this value, which may expire.
     PutExpiring(Id),
-    /// The key got this value with this version. [`Version::ABSENT`] stands for the first version of an unknown
-    /// generation.
+    /// The key got this value with this version. For a put that created the key without reporting the version, use
+    /// [`Version::ABSENT`], which then matches version 1 of any [generation](Version::generation).
     PutAt(Id, Version),
 }
 
@@ -91,6 +96,12 @@ pub struct ModelEntry {
     value: Id,
     version: Version,
     may_expire: bool,
+}
+
+impl ModelEntry {
+    fn may_have_version(&self, version: Version) -> bool {
+        self.version == version || (self.version == UNREPORTED_VERSION && version.number == 1)
+    }
 }
 
 /// Hashing states is on the hot path of the search, so this packs an entry into as few words as possible.
@@ -150,7 +161,11 @@ impl StoreOp {
     /// None if the answer doesn't include the new version.
     pub fn put_at(key: Id, value: Id, expected: Version, created: Option<Version>) -> Self {
         let is_new_key = expected.number == 0;
-        let next = if is_new_key { Version::ABSENT } else { expected.next() };
+        let next = if is_new_key {
+            UNREPORTED_VERSION
+        } else {
+            expected.next()
+        };
         // A new key starts at version 1, but may do so in any generation.
         let is_plausible = created.is_none_or(|created| {
             if is_new_key {
@@ -224,16 +239,13 @@ impl Access {
 impl Observed {
     /// Whether an operation could have made this observation if the key had `entry`.
     fn fits(self, entry: Option<&ModelEntry>) -> bool {
-        // A stored version of `ABSENT` has an unknown generation, so it matches version 1 of any generation.
-        let is_at =
-            |stored: Version, version: Version| stored == version || (stored == Version::ABSENT && version.number == 1);
         match (self, entry) {
             (Self::Anything, _) | (Self::Something, Some(_)) => true,
             (Self::Nothing, entry) => entry.is_none(),
             (Self::NotValue(value), entry) => entry.is_none_or(|stored| stored.value != value),
             (Self::Value(value), Some(stored)) => stored.value == value,
-            (Self::ValueAt(value, version), Some(stored)) => stored.value == value && is_at(stored.version, version),
-            (Self::Version(version), Some(stored)) => is_at(stored.version, version),
+            (Self::ValueAt(value, version), Some(stored)) => stored.value == value && stored.may_have_version(version),
+            (Self::Version(version), Some(stored)) => stored.may_have_version(version),
             (Self::NotVersion(version), Some(stored)) => stored.version != version,
             (Self::Expiring(value), Some(stored)) => stored.value == value && stored.may_expire,
             (_, None) | (Self::Impossible, _) => false,
@@ -242,23 +254,20 @@ impl Observed {
 }
 
 impl Modification {
-    /// Returns the entry after the change.
+    /// Returns the entry that `key` has after the change, or None after a delete. Must not be called on [`Self::None`].
     fn entry(self, key: Id) -> Option<ModelEntry> {
         debug_assert_ne!(self, Self::None, "without a change, the entry stays");
-        let entry = |value, version, may_expire| {
-            Some(ModelEntry {
-                key,
-                value,
-                version,
-                may_expire,
-            })
+        let (value, version) = match self {
+            Self::None | Self::Delete => return None,
+            Self::Put(value) | Self::PutExpiring(value) => (value, UNREPORTED_VERSION),
+            Self::PutAt(value, version) => (value, version),
         };
-        match self {
-            Self::None | Self::Delete => None,
-            Self::Put(value) => entry(value, Version::ABSENT, false),
-            Self::PutExpiring(value) => entry(value, Version::ABSENT, true),
-            Self::PutAt(value, version) => entry(value, version, false),
-        }
+        Some(ModelEntry {
+            key,
+            value,
+            version,
+            may_expire: matches!(self, Self::PutExpiring(_)),
+        })
     }
 }
 
@@ -364,24 +373,10 @@ impl Model for StoreModel {
         match (helper, op) {
             (StoreOp::Batch(helpers), _) => helpers.iter().any(|helper| self.helps(helper, op)),
             (_, StoreOp::Batch(ops)) => ops.iter().any(|op| self.helps(helper, op)),
-            // A read can't help, and an operation that observes nothing needs no help.
-            (
-                StoreOp::One(Access {
-                    change: Modification::None,
-                    ..
-                })
-                | StoreOp::Size(_)
-                | StoreOp::List(_),
-                _,
-            )
-            | (
-                _,
-                StoreOp::One(Access {
-                    found: Observed::Anything,
-                    ..
-                })
-                | StoreOp::Clear,
-            ) => false,
+            // A read can't help, and an operation whose outcome is possible in every state needs no help.
+            (StoreOp::Size(_) | StoreOp::List(_), _) | (_, StoreOp::Clear) => false,
+            (StoreOp::One(helper), _) if helper.change == Modification::None => false,
+            (_, StoreOp::One(op)) if op.found == Observed::Anything => false,
             (StoreOp::One(helper), StoreOp::One(op)) => {
                 helper.key == op.key && op.found.fits(helper.change.entry(op.key).as_ref())
             }

@@ -57,7 +57,7 @@ fn reduce(sum: u64) -> u64 {
 }
 
 fn extend_digests(digests: [u64; 2], byte: u8) -> [u64; 2] {
-    // Add 1 to the byte, so that zero bytes count.
+    // Add 1 to the byte, so that leading zero bytes change the digest, too.
     let lane = |i: usize| reduce(multiply_mod_prime(digests[i], BASES[i]) + u64::from(byte) + 1);
     [lane(0), lane(1)]
 }
@@ -70,7 +70,7 @@ impl TextFingerprint {
     };
 
     /// Stands for any text that no operation reads. It differs from the fingerprint of every text.
-    const ERASED: Self = Self {
+    const UNSEEN: Self = Self {
         length: u32::MAX,
         digests: [0; 2],
         powers: [0; 2],
@@ -78,11 +78,11 @@ impl TextFingerprint {
 
     /// Returns the fingerprint of a text.
     pub fn new(text: &str) -> Self {
-        let mut state = Self::EMPTY;
+        let mut fingerprint = Self::EMPTY;
         for byte in text.bytes() {
-            state.push(byte);
+            fingerprint.push(byte);
         }
-        state
+        fingerprint
     }
 
     fn push(&mut self, byte: u8) {
@@ -96,7 +96,7 @@ impl TextFingerprint {
     /// Returns the fingerprint of the concatenation of both texts.
     #[must_use]
     fn followed_by(&self, other: &Self) -> Self {
-        if *self == Self::ERASED {
+        if *self == Self::UNSEEN {
             return *self;
         }
         let lane = |i: usize| reduce(multiply_mod_prime(self.digests[i], other.powers[i]) + other.digests[i]);
@@ -113,12 +113,12 @@ impl TextFingerprint {
 
 /// A text that was read: its fingerprint, and those of its prefixes.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub struct ObservedText(Arc<ReadText>);
+pub struct ObservedText(Arc<IndexedText>);
 
 #[derive(Debug, PartialEq, Eq, Hash)]
-struct ReadText {
+struct IndexedText {
     text: Arc<str>,
-    state: TextFingerprint,
+    fingerprint: TextFingerprint,
     /// The digests of the prefixes whose lengths are positive multiples of [`STRIDE`].
     prefix_digests: Vec<[u64; 2]>,
 }
@@ -129,23 +129,23 @@ const STRIDE: usize = 16;
 impl ObservedText {
     /// Computes the fingerprints of a text.
     pub fn new(text: &str) -> Self {
-        let mut state = TextFingerprint::EMPTY;
+        let mut fingerprint = TextFingerprint::EMPTY;
         let mut prefix_digests = Vec::new();
         for (length, byte) in (1..).zip(text.bytes()) {
-            state.push(byte);
+            fingerprint.push(byte);
             if length % STRIDE == 0 {
-                prefix_digests.push(state.digests);
+                prefix_digests.push(fingerprint.digests);
             }
         }
-        Self(Arc::new(ReadText {
+        Self(Arc::new(IndexedText {
             text: text.into(),
-            state,
+            fingerprint,
             prefix_digests,
         }))
     }
 
-    fn begins_with(&self, state: &TextFingerprint) -> bool {
-        let length = state.length as usize;
+    fn begins_with(&self, prefix: &TextFingerprint) -> bool {
+        let length = prefix.length as usize;
         let Some(bytes) = self.0.text.as_bytes().get(..length) else {
             return false;
         };
@@ -156,7 +156,7 @@ impl ObservedText {
         for byte in &bytes[strides * STRIDE..] {
             digests = extend_digests(digests, *byte);
         }
-        digests == state.digests
+        digests == prefix.digests
     }
 }
 
@@ -170,7 +170,7 @@ impl Model for TextModel {
 
     fn step(&self, state: &TextFingerprint, op: &TextOp) -> Option<TextFingerprint> {
         match op {
-            TextOp::Get(seen) => (*state == seen.0.state).then_some(*state),
+            TextOp::Get(observed) => (*state == observed.0.fingerprint).then_some(*state),
             TextOp::Put(text) => Some(*text),
             TextOp::Append(text) => Some(state.followed_by(text)),
         }
@@ -195,27 +195,28 @@ impl Model for TextModel {
         const READS_MAX: usize = 16;
 
         let mut puts: Vec<&TextFingerprint> = Vec::new();
+        // Whether any read that has been called so far could have seen the current text.
         let mut may_be_seen = false;
         let mut reads = 0;
         for event in remaining {
             match event {
                 FutureEvent::Called(TextOp::Put(text)) | FutureEvent::Open(TextOp::Put(text)) => puts.push(text),
-                FutureEvent::Called(TextOp::Get(seen)) => may_be_seen |= seen.begins_with(&state),
-                FutureEvent::Returned(TextOp::Get(seen)) => {
+                FutureEvent::Called(TextOp::Get(observed)) => may_be_seen |= observed.begins_with(&state),
+                FutureEvent::Returned(TextOp::Get(observed)) => {
                     if reads == READS_MAX {
                         break;
                     }
                     reads += 1;
-                    if seen.begins_with(&state) {
+                    if observed.begins_with(&state) {
                         continue;
                     }
 
                     // A put must have replaced the current text before this read.
-                    if !puts.iter().any(|text| seen.begins_with(text)) {
+                    if !puts.iter().any(|text| observed.begins_with(text)) {
                         return Lookahead::DeadEnd;
                     }
                     if !may_be_seen {
-                        return Lookahead::Unseen(TextFingerprint::ERASED);
+                        return Lookahead::Unseen(TextFingerprint::UNSEEN);
                     }
                 }
                 FutureEvent::Called(_) | FutureEvent::Open(_) | FutureEvent::Returned(_) => {}
@@ -232,7 +233,9 @@ impl Model for TextModel {
         match (helper, op) {
             (TextOp::Get(_), _) | (_, TextOp::Put(_) | TextOp::Append(_)) => false,
             // A read returns at least as many bytes as each put or append that it includes.
-            (TextOp::Put(text) | TextOp::Append(text), TextOp::Get(seen)) => text.length <= seen.0.state.length,
+            (TextOp::Put(text) | TextOp::Append(text), TextOp::Get(observed)) => {
+                text.length <= observed.0.fingerprint.length
+            }
         }
     }
 }
@@ -259,11 +262,11 @@ mod tests {
     #[test]
     fn text_begins_with_each_of_its_prefixes() {
         let text: alloc::string::String = (b'a'..=b'z').cycle().take(1_000).map(char::from).collect();
-        let seen = ObservedText::new(&text);
+        let observed = ObservedText::new(&text);
         for end in [0, 1, STRIDE - 1, STRIDE, STRIDE + 1, 2 * STRIDE, 999, 1_000] {
-            assert!(seen.begins_with(&TextFingerprint::new(&text[..end])), "{end}");
+            assert!(observed.begins_with(&TextFingerprint::new(&text[..end])), "{end}");
         }
-        assert!(!seen.begins_with(&TextFingerprint::new("b")));
-        assert!(!seen.begins_with(&TextFingerprint::new(&(text + "m"))));
+        assert!(!observed.begins_with(&TextFingerprint::new("b")));
+        assert!(!observed.begins_with(&TextFingerprint::new(&(text + "m"))));
     }
 }

@@ -19,7 +19,8 @@ impl Version {
         Self { generation: 0, number }
     }
 
-    /// Moves the version to the generation that starts after this many crashes and deletions.
+    /// Returns the same version number in another generation. A generation is identified by how many crashes and
+    /// deletions the store has had before it.
     #[must_use]
     pub const fn after(self, crashes: u32, deletions: u32) -> Self {
         Self {

@@ -5,6 +5,7 @@
 
 use alloc::string::String;
 use alloc::vec::Vec;
+use core::ops::Range;
 
 use super::IsolationLevel;
 
@@ -13,12 +14,13 @@ use super::IsolationLevel;
 pub struct IsolationAnomaly {
     /// The kind of anomaly.
     pub kind: Phenomenon,
-    /// The weakest level that is known to forbid the anomaly. This can be stronger than is usual for its kind, if the
-    /// order of the writes follows only from the stronger level's rules.
+    /// The weakest level that is known to forbid the anomaly. This usually follows from `kind`. It can be stronger if
+    /// the cycle relies on an order of writes that only the stronger level enforces.
     pub level: IsolationLevel,
     /// The dependencies. In a cycle, each begins at the transaction at which the previous one ends.
     pub steps: Vec<CycleStep>,
-    /// Further transactions that rule out every other order, if a search found the anomaly.
+    /// The transactions outside the cycle whose results rule out every other order of the writes. Empty if the cycle
+    /// follows directly from the history, without a search through such orders.
     pub witnesses: Vec<u32>,
 }
 
@@ -31,6 +33,44 @@ pub struct CycleStep {
     pub to: u32,
     /// The reason for this order.
     pub why: Dependency,
+}
+
+impl CycleStep {
+    pub(super) fn changed(from: u32, to: u32, key: u32) -> Self {
+        Self {
+            from,
+            to,
+            why: Dependency::Changed(key),
+        }
+    }
+
+    pub(super) fn read(from: u32, to: u32, key: u32) -> Self {
+        Self {
+            from,
+            to,
+            why: Dependency::Read(key),
+        }
+    }
+
+    pub(super) fn missed(from: u32, to: u32, key: u32) -> Self {
+        Self {
+            from,
+            to,
+            why: Dependency::Missed(key),
+        }
+    }
+
+    pub(super) fn time(from: u32, to: u32) -> Self {
+        Self {
+            from,
+            to,
+            why: Dependency::Time,
+        }
+    }
+
+    fn is_anti_dependency(&self) -> bool {
+        matches!(self.why, Dependency::Missed(_))
+    }
 }
 
 /// Why one transaction comes before another.
@@ -129,33 +169,17 @@ impl IsolationLevel {
     }
 }
 
-/// Adds an anomaly that a single read shows, unless `anomalies` already has one of this kind.
+/// Adds an anomaly that a single read shows, unless `anomalies` already has one of this kind. If no other
+/// transaction is involved, `writer` is the reader itself.
 pub(super) fn report_read(anomalies: &mut Vec<IsolationAnomaly>, kind: Phenomenon, writer: u32, reader: u32, key: u32) {
-    report_cycle(
-        anomalies,
-        kind,
-        &[CycleStep {
-            from: writer,
-            to: reader,
-            why: Dependency::Read(key),
-        }],
-    );
+    report_cycle(anomalies, kind, &[CycleStep::read(writer, reader, key)]);
 }
 
 /// Adds a lost update in which two transactions missed each other's change of `key`, unless one is already known.
 pub(super) fn report_lost_update(anomalies: &mut Vec<IsolationAnomaly>, first: u32, second: u32, key: u32) {
-    let why = Dependency::Missed(key);
     let steps = [
-        CycleStep {
-            from: first,
-            to: second,
-            why,
-        },
-        CycleStep {
-            from: second,
-            to: first,
-            why,
-        },
+        CycleStep::missed(first, second, key),
+        CycleStep::missed(second, first, key),
     ];
     report_cycle(anomalies, Phenomenon::LostUpdate, &steps);
 }
@@ -295,12 +319,6 @@ impl IsolationAnomaly {
     }
 }
 
-impl CycleStep {
-    fn is_anti_dependency(&self) -> bool {
-        matches!(self.why, Dependency::Missed(_))
-    }
-}
-
 /// Returns the kind of anomaly that a cycle shows.
 fn classify(steps: &[CycleStep]) -> Phenomenon {
     let anti_dependencies = steps.iter().filter(|step| step.is_anti_dependency()).count();
@@ -339,20 +357,24 @@ fn has_adjacent_anti_dependencies(cycle: &[CycleStep]) -> bool {
 /// With snapshots, a cycle can visit a transaction twice: at its start and at its commit. It then splits into two
 /// shorter cycles. At least one of them has no adjacent anti-dependencies, so it still violates snapshot isolation.
 fn without_repetitions(mut steps: Vec<CycleStep>) -> Vec<CycleStep> {
-    loop {
-        let mut visits: Vec<(u64, u32)> = steps.iter().map(|step| u64::from(step.from)).zip(0..).collect();
-        visits.sort_unstable();
-        let Some(pair) = visits.windows(2).find(|pair| pair[0].0 == pair[1].0) else {
-            return steps;
-        };
-        let (_, first_visit) = pair[0];
-        let (_, second_visit) = pair[1];
-
-        let inner: Vec<CycleStep> = steps.drain(first_visit as usize..second_visit as usize).collect();
+    while let Some(detour) = find_detour(&steps) {
+        let inner: Vec<CycleStep> = steps.drain(detour).collect();
         if !has_adjacent_anti_dependencies(&inner) {
             steps = inner;
         }
     }
+    steps
+}
+
+/// Returns a part of a cycle that leads from one visit of a transaction to the next, if any is visited twice.
+fn find_detour(steps: &[CycleStep]) -> Option<Range<usize>> {
+    let mut visits: Vec<(u64, u32)> = steps.iter().map(|step| u64::from(step.from)).zip(0..).collect();
+    visits.sort_unstable();
+    visits.windows(2).find_map(|pair| {
+        let (transaction, start) = pair[0];
+        let (next_transaction, end) = pair[1];
+        (transaction == next_transaction).then_some(start as usize..end as usize)
+    })
 }
 
 /// Whether transactions changed the same key, and one of them had read it before the changes of the others.

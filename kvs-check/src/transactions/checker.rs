@@ -1,4 +1,4 @@
-//! Runs the steps of an isolation check, and combines their results into a verdict for each level.
+//! Runs the [phases of an isolation check](super), and combines their results into a verdict for each level.
 //!
 //! Invalid reads and cycles of dependencies are cheap to find, and can only refute a level. The search for an execution
 //! can also confirm a level, but may be expensive. So it runs only for levels that are neither refuted already nor
@@ -54,6 +54,8 @@ pub fn check(transactions: &[Transaction], level: IsolationLevel, budget: Budget
             return verdict;
         }
     }
+
+    // The level is broken. The full analysis picks the anomaly that breaks the weakest level.
     analyze(transactions, level, budget, &mut |_| {})
         .verdict()
         .map(Clone::clone)
@@ -69,52 +71,19 @@ pub fn analyze(
     budget: Budget,
     watch: &mut dyn FnMut(CheckProgress),
 ) -> IsolationFindings {
-    use IsolationLevel::{ReadUncommitted, StrictSerializable};
+    let strongest = IsolationLevel::StrictSerializable;
+    let mut checker = IsolationChecker::new(transactions, strongest);
 
-    let mut checker = IsolationChecker::new(transactions, StrictSerializable);
     // The graph of the strongest level has all dependencies. If it has no cycle, no other graph has one.
-    let mut strict_graph = checker.sorted_graph(StrictSerializable);
-    if strict_graph.is_none() {
-        checker.find_cycles();
+    let mut graph = checker.sorted_graph(strongest);
+    if graph.is_none() {
+        checker.record_cycles();
     }
-    // The first iteration below can reuse the graph, but only if it judges the same level.
-    if level != StrictSerializable {
-        strict_graph = None;
+    // The graph can only be reused for the level that it was built for.
+    if level != strongest {
+        graph = None;
     }
-    let read_uncommitted = checker.judge_read_uncommitted();
-
-    // Go from strong to weak, since a level that holds settles all levels that it implies.
-    let mut levels: Vec<(IsolationLevel, Verdict<()>)> = Vec::new();
-    for next in IsolationLevel::ALL
-        .into_iter()
-        .rev()
-        .filter(|next| level.implies(*next))
-    {
-        let reusable_graph = strict_graph.take();
-        let verdict = if checker.is_broken(next) {
-            Verdict::Broken(())
-        } else if levels
-            .iter()
-            .any(|(stronger, verdict)| stronger.implies(next) && *verdict == Verdict::Holds)
-        {
-            Verdict::Holds
-        } else if next == ReadUncommitted {
-            read_uncommitted.clone()
-        } else if let Some(graph) = reusable_graph.or_else(|| checker.sorted_graph(next)) {
-            let is_follow_up = levels.iter().any(|(_, verdict)| verdict.is_broken());
-            let budget = if is_follow_up {
-                follow_up_budget(budget, transactions.len())
-            } else {
-                budget
-            };
-            checker
-                .search(next, graph, budget, watch)
-                .map(|anomaly| checker.add_search_anomaly(next, anomaly))
-        } else {
-            Verdict::Undecided(Undecided::Unknown)
-        };
-        levels.insert(0, (next, verdict));
-    }
+    let mut levels = checker.judge_levels(level, graph, budget, watch);
 
     // An anomaly found at a weak level also breaks the stronger levels whose searches were undecided.
     let anomalies = checker.sorted_anomalies();
@@ -151,8 +120,10 @@ struct IsolationChecker<'a> {
 }
 
 impl<'a> IsolationChecker<'a> {
-    /// Matches reads with writes, and derives the dependencies. Read uncommitted needs a checker of its own, while a
-    /// checker for any other `level` serves all the others.
+    /// Matches reads with writes, and derives the dependencies.
+    ///
+    /// All that matters about `level` is whether it is read uncommitted, which [treats transactions without a reply
+    /// differently](Self::judge_read_uncommitted). The other levels can share one checker.
     fn new(transactions: &'a [Transaction], level: IsolationLevel) -> Self {
         let mut anomalies = Vec::new();
         let reads_uncommitted = level == IsolationLevel::ReadUncommitted;
@@ -162,7 +133,8 @@ impl<'a> IsolationChecker<'a> {
             versions.report_lost_update_of_invented_value(&mut anomalies);
         }
 
-        // Only `judge_read_uncommitted` can decide whether an anomaly also breaks the weakest level.
+        // These anomalies may assume that a transaction committed because its values were read, which doesn't follow at
+        // read uncommitted. So they count only against read committed until `judge_read_uncommitted` confirms them.
         if !reads_uncommitted {
             for anomaly in anomalies.iter_mut().filter(|anomaly| anomaly.kind.breaks_every_level()) {
                 anomaly.level = IsolationLevel::ReadCommitted;
@@ -174,6 +146,54 @@ impl<'a> IsolationChecker<'a> {
             anomalies,
             search_anomalies: Vec::new(),
         }
+    }
+
+    /// Judges `requested` and all levels that it implies, and records the anomalies that this reveals. Returns the
+    /// verdicts, weakest level first. `requested_graph` is the graph of `requested`, if the caller already has it.
+    fn judge_levels(
+        &mut self,
+        requested: IsolationLevel,
+        mut requested_graph: Option<SortedGraph>,
+        mut budget: Budget,
+        watch: &mut dyn FnMut(CheckProgress),
+    ) -> Vec<(IsolationLevel, Verdict<()>)> {
+        // This comes first, because the anomalies that it records break all other levels, too.
+        let read_uncommitted = self.judge_read_uncommitted();
+
+        // Go from strong to weak, since a level that holds settles all levels that it implies.
+        let mut verdicts: Vec<(IsolationLevel, Verdict<()>)> = Vec::new();
+        let strongest_first = IsolationLevel::ALL.into_iter().rev();
+        for level in strongest_first.filter(|level| requested.implies(*level)) {
+            // The first iteration is the one for `requested`.
+            let prebuilt_graph = requested_graph.take();
+            let is_implied = verdicts
+                .iter()
+                .any(|(stronger, verdict)| stronger.implies(level) && *verdict == Verdict::Holds);
+            let verdict = if self.is_broken(level) {
+                Verdict::Broken(())
+            } else if is_implied {
+                Verdict::Holds
+            } else if level == IsolationLevel::ReadUncommitted {
+                read_uncommitted.clone()
+            } else if let Some(graph) = prebuilt_graph.or_else(|| self.sorted_graph(level)) {
+                match self.search(level, graph, budget, watch) {
+                    Verdict::Broken(anomaly) => {
+                        self.add_search_anomaly(level, anomaly);
+                        Verdict::Broken(())
+                    }
+                    Verdict::Holds => Verdict::Holds,
+                    Verdict::Undecided(why) => Verdict::Undecided(why),
+                }
+            } else {
+                Verdict::Undecided(Undecided::Unknown)
+            };
+
+            if verdict.is_broken() {
+                budget = follow_up_budget(budget, self.versions.transactions.len());
+            }
+            verdicts.insert(0, (level, verdict));
+        }
+        verdicts
     }
 
     /// Whether a read or a cycle is known to violate `level`.
@@ -188,6 +208,7 @@ impl<'a> IsolationChecker<'a> {
         Some(SortedGraph { graph, order })
     }
 
+    /// Searches for an execution at `level` that explains all replies.
     fn search(
         &self,
         level: IsolationLevel,
@@ -196,6 +217,7 @@ impl<'a> IsolationChecker<'a> {
         watch: &mut dyn FnMut(CheckProgress),
     ) -> Verdict<IsolationAnomaly> {
         let verdict = match level {
+            // This level doesn't restrict which version a read sees, so an acyclic graph is enough.
             IsolationLevel::ReadUncommitted => Verdict::Holds,
             _ => search::run(&self.versions, level, graph, order, budget, watch),
         };
@@ -205,8 +227,11 @@ impl<'a> IsolationChecker<'a> {
         }
     }
 
-    /// Records the anomaly that the search for `level` has found. It replaces anomalies of stronger levels that most
-    /// likely have the same cause.
+    /// Records the anomaly that the search for `level` has found.
+    ///
+    /// To avoid reporting one problem twice, this drops the anomalies of stronger levels that most likely have the same
+    /// cause: those that other searches found, those of the same kind, and those that only strict serializability
+    /// forbids.
     fn add_search_anomaly(&mut self, level: IsolationLevel, anomaly: IsolationAnomaly) {
         self.anomalies.retain(|known| {
             let is_related = known.kind == anomaly.kind || known.level == IsolationLevel::StrictSerializable;
@@ -227,14 +252,16 @@ impl<'a> IsolationChecker<'a> {
     }
 
     /// Records example cycles for each level whose graph has any.
-    fn find_cycles(&mut self) {
+    fn record_cycles(&mut self) {
         for level in IsolationLevel::ALL {
             let is_broken = self.is_broken(level);
+            // No kind of cycle is typical of strict serializability, so the filter below would keep none.
             if is_broken && level == IsolationLevel::StrictSerializable {
                 continue;
             }
 
-            // Only `judge_read_uncommitted` can decide whether a cycle of writes breaks the weakest level.
+            // The cycle may include a transaction that only counts as committed because its values were read. That
+            // doesn't follow at read uncommitted, so leave that level to `judge_read_uncommitted`.
             let reported_level = if level == IsolationLevel::ReadUncommitted {
                 IsolationLevel::ReadCommitted
             } else {

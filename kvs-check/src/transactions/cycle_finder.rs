@@ -32,7 +32,7 @@ pub(super) struct CycleFinder {
 impl CycleFinder {
     pub(super) fn new(graph: &Graph) -> Self {
         Self {
-            reached_by: vec![NONE; graph.nodes()],
+            reached_by: vec![NONE; graph.node_count()],
             reached: Vec::new(),
         }
     }

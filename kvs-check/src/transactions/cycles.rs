@@ -21,7 +21,7 @@ const EFFORT_PER_NODE: u64 = 16;
 /// In a large component, only some edges are tried as the start of a cycle, but always at least one.
 pub(super) fn find(graph: &Graph, level: IsolationLevel, reported_level: IsolationLevel) -> Vec<IsolationAnomaly> {
     let components = strongly_connected_components(graph);
-    let mut effort = vec![BASE_EFFORT; graph.nodes()];
+    let mut effort = vec![BASE_EFFORT; graph.node_count()];
     for &component in &components {
         effort[component as usize] += EFFORT_PER_NODE;
     }
@@ -40,7 +40,8 @@ pub(super) fn find(graph: &Graph, level: IsolationLevel, reported_level: Isolati
             if components[next.to as usize] != component {
                 return EdgePriority::Never;
             }
-            // The length of a cycle is its number of dependencies, so edges that don't begin a new one are free.
+            // A dependency between two transactions can span several edges. The goal is a cycle with few dependencies,
+            // so only the first edge of each counts toward the length.
             let begins_dependency = next.why.is_some() && graph.transaction(next.from).is_some();
             if begins_dependency {
                 EdgePriority::Queued
@@ -54,7 +55,7 @@ pub(super) fn find(graph: &Graph, level: IsolationLevel, reported_level: Isolati
             .map(|index| graph.edges[index as usize])
             .collect();
 
-        let anomaly = IsolationAnomaly::from_cycle(graph.steps(&cycle), reported_level);
+        let anomaly = IsolationAnomaly::from_cycle(graph.dependencies_along(&cycle), reported_level);
         match found.iter_mut().find(|known| known.kind == anomaly.kind) {
             Some(known) if anomaly.steps.len() < known.steps.len() => *known = anomaly,
             Some(_) => {}
@@ -92,14 +93,14 @@ fn strongly_connected_components(graph: &Graph) -> Vec<u32> {
         remaining_edges: graph.edges_from(node),
         low_link: NONE,
     };
-    let mut components = vec![NONE; graph.nodes()];
-    let mut discovered_at = vec![UNDISCOVERED; graph.nodes()];
+    let mut components = vec![NONE; graph.node_count()];
+    let mut discovered_at = vec![UNDISCOVERED; graph.node_count()];
     let mut time = 0;
     // The discovered nodes that don't belong to a component yet.
     let mut stack = Vec::new();
     let mut path = Vec::new();
 
-    for root in 0..to_u32(graph.nodes()) {
+    for root in 0..to_u32(graph.node_count()) {
         if discovered_at[root as usize] == UNDISCOVERED {
             path.push(new_frame(root));
         }

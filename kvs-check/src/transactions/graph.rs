@@ -32,7 +32,7 @@ pub(super) struct Edge {
 /// Nodes are numbered in this order: the starts of the transactions, the junctions, the horizon, and the commits if the
 /// level has snapshots.
 pub(super) struct Graph {
-    transactions: u32,
+    transaction_count: u32,
     /// The node after all transactions that took effect.
     pub(super) horizon: u32,
     /// What to add to a transaction's number to get the node of its commit.
@@ -45,12 +45,12 @@ pub(super) struct Graph {
 impl Graph {
     pub(super) fn new(dependencies: &KnownDependencies, level: IsolationLevel) -> Self {
         let KnownDependencies {
-            transactions,
-            points: horizon,
+            transaction_count,
+            node_count: horizon,
             ref from_data,
             ref from_real_time,
         } = *dependencies;
-        let commits = if level.has_snapshots() { transactions } else { 0 };
+        let commits = if level.has_snapshots() { transaction_count } else { 0 };
         let commit_offset = if level.has_snapshots() { horizon + 1 } else { 0 };
         let from_real_time = if level.has_real_time() {
             &from_real_time[..]
@@ -60,7 +60,7 @@ impl Graph {
         let edges = Vec::with_capacity(commits as usize + from_data.len() + from_real_time.len());
         let last_edge = vec![NONE; (horizon + 1 + commits) as usize];
         let mut graph = Self {
-            transactions,
+            transaction_count,
             horizon,
             commit_offset,
             edges,
@@ -70,41 +70,42 @@ impl Graph {
         for start in 0..commits {
             graph.push(start, graph.commit(start), None);
         }
-        for step in from_data.iter().chain(from_real_time) {
-            let applies = match (level, step.why) {
+        for dependency in from_data.iter().chain(from_real_time) {
+            let applies = match (level, dependency.why) {
                 (IsolationLevel::ReadUncommitted, why) => matches!(why, Dependency::Changed(_)),
                 (IsolationLevel::ReadCommitted, why) => !matches!(why, Dependency::Missed(_)),
                 _ => true,
             };
             if applies {
-                let (from, to) = graph.endpoints(*step);
-                graph.push(from, to, Some(step.why));
+                let (from, to) = graph.endpoints(*dependency);
+                graph.push(from, to, Some(dependency.why));
             }
         }
         graph
     }
 
-    pub(super) fn nodes(&self) -> usize {
+    pub(super) fn node_count(&self) -> usize {
         self.last_edge.len()
     }
 
-    /// Returns the node of a transaction's commit. If `point` is a junction, returns its only node.
-    pub(super) fn commit(&self, point: u32) -> u32 {
-        if point < self.transactions {
-            point + self.commit_offset
+    /// Returns the node at which a transaction commits, given the node of its `start`, which is also the transaction's
+    /// number. A junction has only one node, so it is returned unchanged.
+    pub(super) fn commit(&self, start: u32) -> u32 {
+        if start < self.transaction_count {
+            start + self.commit_offset
         } else {
-            point
+            start
         }
     }
 
     /// Returns the transaction that starts or commits at a node.
     pub(super) fn transaction(&self, node: u32) -> Option<u32> {
-        let point = if node > self.horizon {
+        let start = if node > self.horizon {
             node - self.commit_offset
         } else {
             node
         };
-        (point < self.transactions).then_some(point)
+        (start < self.transaction_count).then_some(start)
     }
 
     /// Returns the nodes that a dependency connects.
@@ -142,7 +143,7 @@ impl Graph {
 
     /// Sorts the nodes topologically, staying close to real time. Returns None if there is a cycle.
     pub(super) fn topological_order(&self, versions: &VersionTable<'_>) -> Option<Vec<u32>> {
-        let mut in_degrees = vec![0_u32; self.nodes()];
+        let mut in_degrees = vec![0_u32; self.node_count()];
         for edge in &self.edges {
             in_degrees[edge.to as usize] += 1;
         }
@@ -154,7 +155,7 @@ impl Graph {
             .filter(|(_, degree)| **degree == 0)
             .map(|(node, _)| entry(node))
             .collect();
-        let mut order = Vec::with_capacity(self.nodes());
+        let mut order = Vec::with_capacity(self.node_count());
         while let Some(Reverse((_, node))) = ready.pop() {
             order.push(node);
             for (_, edge) in self.edges_from(node) {
@@ -164,7 +165,7 @@ impl Graph {
                 }
             }
         }
-        (order.len() == self.nodes()).then_some(order)
+        (order.len() == self.node_count()).then_some(order)
     }
 
     /// Returns the time at which to place a node if the edges leave a choice. Junctions come as early as possible, and
@@ -183,13 +184,13 @@ impl Graph {
     }
 
     /// Returns the dependencies between transactions along a cycle of edges.
-    pub(super) fn steps(&self, cycle: &[Edge]) -> Vec<CycleStep> {
+    pub(super) fn dependencies_along(&self, cycle: &[Edge]) -> Vec<CycleStep> {
         // A dependency may span several edges. It begins at an edge that leaves a transaction, and ends where the next
         // dependency begins.
         let leaving = cycle
             .iter()
             .filter_map(|edge| Some((self.transaction(edge.from)?, edge.why?)));
-        let next = leaving.clone().chain(leaving.clone()).skip(1);
+        let next = leaving.clone().cycle().skip(1);
         leaving
             .zip(next)
             .map(|((from, why), (to, _))| CycleStep { from, to, why })

@@ -1,6 +1,6 @@
 //! Judges histories of transactions: which isolation levels they have, and which anomalies break the others.
 //!
-//! The check has three steps.
+//! The check has three phases.
 //!
 //! 1. **Reads.** Each read is matched with the writes that it may have seen. This finds aborted, intermediate and
 //!    invented values, and lists that contradict each other.
@@ -13,7 +13,7 @@
 //!    several transactions may have written the value that a read returned. A level holds only if a search finds an
 //!    execution that reproduces all replies.
 //!
-//! The first two steps take time in proportion to the history. The third is NP-complete, so it has a [`Budget`].
+//! The first two phases take time in proportion to the history. The third is NP-complete, so it has a [`Budget`].
 //!
 //! ```
 //! use kvs_check::Budget;
@@ -42,6 +42,7 @@ mod dependencies;
 mod graph;
 mod groups;
 mod level;
+mod replay;
 mod search;
 mod versions;
 

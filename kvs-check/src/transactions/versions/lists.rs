@@ -2,6 +2,9 @@
 //!
 //! A list only grows by appends, so a read of `[1, 2, 3]` shows in which order these three values were written. Any two
 //! reads of a key must agree: one list has to be a prefix of the other.
+//!
+//! The methods here are part of building a [`VersionTable`]. They refer to a write by its index in that table, and to a
+//! transaction by its index in the history.
 
 use alloc::vec::Vec;
 
@@ -20,36 +23,43 @@ struct ListRead<'a> {
 impl<'a> VersionTable<'a> {
     /// Finds the keys that hold lists, and the order of their values.
     pub(super) fn order_lists(&mut self, reads_uncommitted: bool, anomalies: &mut Vec<IsolationAnomaly>) {
-        let reads = self.collect_list_reads();
+        let reads = self.find_lists();
 
         // If a value was appended twice, there is no telling which of the appends a list shows.
         for ListRead { key, values, .. } in &reads {
-            let is_repeated = |value: &u32| {
-                let second = self
-                    .writes_of_value(*key, Some(*value))
-                    .nth(1)
-                    .map(|index| self.writes[index as usize]);
-                second.is_some_and(|write| reads_uncommitted || write.visibility != WriteVisibility::Aborted)
-            };
-            if values.iter().any(is_repeated) {
+            if values
+                .iter()
+                .any(|value| self.is_appended_twice(*key, *value, reads_uncommitted))
+            {
                 self.lists[*key as usize] = Some(ListOrder::Ambiguous);
                 self.is_ambiguous = true;
             }
         }
 
-        let mut seen = vec![0; self.transactions.len()];
+        let mut values_per_writer = vec![0; self.transactions.len()];
         for list in reads.into_iter().filter(|list| !list.values.is_empty()) {
             if !matches!(self.lists[list.key as usize], Some(ListOrder::Ambiguous)) {
-                let writes = self.writes_in(list, &mut seen, anomalies);
+                let writes = self.match_appends(list, &mut values_per_writer, anomalies);
                 self.merge_order(list, writes, anomalies);
             }
         }
     }
 
-    /// Marks the keys that hold lists. Returns the longest read of each key, indexed by key, followed by the reads that
-    /// disagree with it. All other reads are prefixes of these, and add nothing to the order.
-    fn collect_list_reads(&mut self) -> Vec<ListRead<'a>> {
-        let mut reads: Vec<_> = (0..to_u32(self.key_count()))
+    /// Whether a reader could have gotten `value` from more than one append. An append that was rolled back counts only
+    /// if the isolation level allows reading uncommitted values.
+    fn is_appended_twice(&self, key: u32, value: u32, reads_uncommitted: bool) -> bool {
+        // Aborted writes are sorted last, so if the second write isn't aborted, neither is the first.
+        let Some(second) = self.writes_of_value(key, Some(value)).nth(1) else {
+            return false;
+        };
+        reads_uncommitted || self.writes[second as usize].visibility != WriteVisibility::Aborted
+    }
+
+    /// Marks the keys that hold lists, and returns the reads that determine their order: the longest read of each key
+    /// (an empty one if there is none), and the reads that conflict with it. All other reads are prefixes of these.
+    fn find_lists(&mut self) -> Vec<ListRead<'a>> {
+        let mut conflicting = Vec::new();
+        let mut longest_reads: Vec<_> = (0..to_u32(self.key_count()))
             .map(|key| ListRead {
                 key,
                 reader: NONE,
@@ -70,26 +80,28 @@ impl<'a> VersionTable<'a> {
                     && transaction.ended().is_some()
                 {
                     let read = ListRead { key, reader, values };
-                    let longest = &mut reads[key as usize];
+                    let longest = &mut longest_reads[key as usize];
                     if values.starts_with(longest.values) {
                         *longest = read;
                     } else if !longest.values.starts_with(values) {
-                        reads.push(read);
+                        conflicting.push(read);
                     }
                 }
             }
         }
-        reads
+        longest_reads.append(&mut conflicting);
+        longest_reads
     }
 
-    /// Returns the writes in a list, without those that were rolled back. Returns None if no order of the appends can
-    /// produce the list.
+    /// Returns the write behind each value of a list, except those that were rolled back, and records that their
+    /// transactions have committed. Returns None if no order of the appends can produce the list.
     ///
-    /// `seen` is scratch space for counting each transaction's values. It is all zeros before and after the call.
-    fn writes_in(
+    /// `values_per_writer` is scratch space with a counter for each transaction. It is all zeros before and after the
+    /// call.
+    fn match_appends(
         &mut self,
         ListRead { key, reader, values }: ListRead<'_>,
-        seen: &mut [u32],
+        values_per_writer: &mut [u32],
         anomalies: &mut Vec<IsolationAnomaly>,
     ) -> Option<Vec<u32>> {
         let mut writes = Vec::with_capacity(values.len());
@@ -107,11 +119,11 @@ impl<'a> VersionTable<'a> {
             }
 
             // A transaction's values must appear in the order of its appends, without gaps or repetitions.
-            if seen[write.writer as usize] != write.earlier_changes {
+            if values_per_writer[write.writer as usize] != write.earlier_changes {
                 report_read(anomalies, Phenomenon::Garbled, write.writer, reader, key);
                 is_possible = false;
             }
-            seen[write.writer as usize] += 1;
+            values_per_writer[write.writer as usize] += 1;
 
             // Even a writer that got no reply must have committed, since a committed transaction has read its value.
             if self.evidence[write.writer as usize] == CommitEvidence::None {
@@ -121,12 +133,13 @@ impl<'a> VersionTable<'a> {
         }
 
         for index in &writes {
-            seen[self.writes[*index as usize].writer as usize] = 0;
+            values_per_writer[self.writes[*index as usize].writer as usize] = 0;
         }
         is_possible.then_some(writes)
     }
 
-    /// Combines the order in one list with what other lists have shown.
+    /// Combines the order of writes that was `found` in one read with what other reads of the key have shown. `found`
+    /// is None if no order can explain the read.
     fn merge_order(&mut self, list: ListRead<'_>, found: Option<Vec<u32>>, anomalies: &mut Vec<IsolationAnomaly>) {
         let order = &mut self.lists[list.key as usize];
         let Some(ListOrder::Known { writes, reader }) = order else {
@@ -156,6 +169,7 @@ impl<'a> VersionTable<'a> {
         anomalies: &mut Vec<IsolationAnomaly>,
     ) -> Option<ExternalRead> {
         let key = request.key();
+        // A list is only judged if each of its values has a unique append, and its reader was told of a commit.
         let is_ambiguous = matches!(self.lists[key as usize], Some(ListOrder::Ambiguous));
         if is_ambiguous || self.transactions[reader as usize].ended().is_none() {
             return None;
@@ -210,7 +224,8 @@ impl<'a> VersionTable<'a> {
         })
     }
 
-    /// Returns the write that appended the last value of a list, provided that the reader was allowed to see it.
+    /// Returns the write that appended the last value of a list. Returns None unless that is another transaction's
+    /// final change of the key, and reports an anomaly if the write was intermediate or rolled back.
     fn list_source(
         &self,
         ListRead { key, reader, values }: ListRead<'_>,

@@ -48,9 +48,10 @@ pub(super) struct ExternalRead {
     pub(super) key: u32,
     /// The indices of the final writes whose value the read returned. They may include a write of the reader itself.
     pub(super) sources: Range<u32>,
-    /// Whether the read can be explained without any other transaction, usually because it found no value.
+    /// Whether the read needs no other transaction's write to explain it. Either it found the key's initial, empty
+    /// version, or it returned a value that its own transaction had written earlier.
     pub(super) may_be_initial: bool,
-    /// Whether the read should have returned a write of its own transaction.
+    /// Whether the read failed to reflect the latest change that its own transaction had made to the key.
     pub(super) misses_own_write: bool,
 }
 
@@ -89,31 +90,34 @@ pub(super) struct VersionTable<'a> {
     pub(super) evidence: Vec<CommitEvidence>,
     /// The commit timestamp of each transaction, as reported by the transaction itself or by a read of its writes.
     pub(super) timestamps: Vec<Option<u64>>,
-    /// Grouped by key, and sorted within each key.
+    /// All writes, grouped by key, and sorted within each key.
     pub(super) writes: Vec<KeyWrite>,
     /// For each key, the index of its first write. The last entry is the number of writes.
     write_offsets: Vec<u32>,
     /// For each transaction, the indices of its final writes.
     pub(super) final_writes: Groups,
     reads: Vec<ExternalRead>,
+    /// For each transaction, its range in `reads`.
     reads_by_transaction: Vec<Range<u32>>,
-    /// For each key that holds a list, the order of its values.
+    /// For each key, the order of its values if it holds a list, or None if it holds a register (a single value).
     pub(super) lists: Vec<Option<ListOrder>>,
     /// Whether a list was left out, because it has a value that was appended twice.
     pub(super) is_ambiguous: bool,
 }
 
 impl<'a> VersionTable<'a> {
-    /// Builds the table, and adds the anomalies that single reads show to `anomalies`. With `reads_uncommitted`,
-    /// transactions without a reply count as rolled back.
+    /// Builds the table, and adds the anomalies that single reads show to `anomalies`.
+    ///
+    /// `reads_uncommitted` says that the isolation level allows reading uncommitted values. A read then doesn't prove
+    /// that the writer committed, so transactions without a reply count as rolled back.
     pub(super) fn new(
         transactions: &'a [Transaction],
         reads_uncommitted: bool,
         anomalies: &mut Vec<IsolationAnomaly>,
     ) -> Self {
         let requests = transactions.iter().flat_map(|transaction| &transaction.requests);
-        let keys = requests.map(|request| request.key() as usize + 1).max().unwrap_or(0);
-        let write_offsets = write_offsets(transactions, keys);
+        let key_count = requests.map(|request| request.key() as usize + 1).max().unwrap_or(0);
+        let write_offsets = write_offsets(transactions, key_count);
         let writes = sorted_writes(transactions, &write_offsets, reads_uncommitted);
         let finals: Vec<(u32, u32)> = (0..)
             .zip(&writes)
@@ -123,23 +127,17 @@ impl<'a> VersionTable<'a> {
 
         let mut versions = Self {
             transactions,
-            evidence: transactions
-                .iter()
-                .map(|transaction| {
-                    transaction
-                        .ended()
-                        .map_or(CommitEvidence::None, CommitEvidence::Certain)
-                })
-                .collect(),
+            evidence: transactions.iter().map(CommitEvidence::from_reply).collect(),
             timestamps: transactions.iter().map(|transaction| transaction.timestamp).collect(),
             writes,
             write_offsets,
             final_writes: Groups::new(transactions.len(), &finals),
             reads: Vec::new(),
             reads_by_transaction: vec![0..0; transactions.len()],
-            lists: vec![None; keys],
+            lists: vec![None; key_count],
             is_ambiguous: false,
         };
+        // Lists come first, because matching a read depends on whether its key holds a list.
         versions.order_lists(reads_uncommitted, anomalies);
         versions.match_all_reads(anomalies);
         versions
@@ -149,10 +147,10 @@ impl<'a> VersionTable<'a> {
     /// has no version, so the dependencies don't reveal this anomaly.
     pub(super) fn report_lost_update_of_invented_value(&self, anomalies: &mut Vec<IsolationAnomaly>) {
         let mut replacers = BTreeMap::new();
-        for (reader, transaction) in (0..)
-            .zip(self.transactions)
-            .filter(|(_, transaction)| transaction.ended().is_some())
-        {
+        for (reader, transaction) in (0..).zip(self.transactions) {
+            if transaction.ended().is_none() {
+                continue;
+            }
             for (index, request) in transaction.requests.iter().enumerate() {
                 let MicroOp::Read {
                     key,
@@ -252,6 +250,13 @@ impl<'a> VersionTable<'a> {
     }
 }
 
+impl CommitEvidence {
+    /// Returns what the transaction's own reply shows, before the reads of other transactions are considered.
+    fn from_reply(transaction: &Transaction) -> Self {
+        transaction.ended().map_or(Self::None, Self::Certain)
+    }
+}
+
 impl WriteVisibility {
     /// Returns the anomaly of reading a write that is not final.
     fn phenomenon(self) -> Phenomenon {
@@ -273,16 +278,13 @@ fn as_write(request: &MicroOp) -> Option<(u32, Option<u32>)> {
 }
 
 /// Counts the writes of each key to compute [`VersionTable::write_offsets`].
-fn write_offsets(transactions: &[Transaction], keys: usize) -> Vec<u32> {
-    let mut offsets = vec![0; keys + 1];
-    for (key, _) in transactions
-        .iter()
-        .flat_map(|transaction| &transaction.requests)
-        .filter_map(as_write)
-    {
+fn write_offsets(transactions: &[Transaction], key_count: usize) -> Vec<u32> {
+    let mut offsets = vec![0; key_count + 1];
+    let requests = transactions.iter().flat_map(|transaction| &transaction.requests);
+    for (key, _) in requests.filter_map(as_write) {
         offsets[key as usize + 1] += 1;
     }
-    for key in 0..keys {
+    for key in 0..key_count {
         offsets[key + 1] += offsets[key];
     }
     offsets
@@ -290,7 +292,8 @@ fn write_offsets(transactions: &[Transaction], keys: usize) -> Vec<u32> {
 
 /// Returns all writes, grouped by key according to `offsets`, and sorted within each key.
 fn sorted_writes(transactions: &[Transaction], offsets: &[u32], reads_uncommitted: bool) -> Vec<KeyWrite> {
-    let blank = KeyWrite {
+    // This is a counting sort by key: each write replaces the next placeholder in its key's range.
+    let placeholder = KeyWrite {
         value: None,
         visibility: WriteVisibility::Final,
         timestamp: None,
@@ -299,7 +302,7 @@ fn sorted_writes(transactions: &[Transaction], offsets: &[u32], reads_uncommitte
         earlier_changes: 0,
     };
     let total = offsets.last().copied().unwrap_or(0);
-    let mut writes = vec![blank; total as usize];
+    let mut writes = vec![placeholder; total as usize];
     let mut next = offsets.to_vec();
 
     for (writer, transaction) in (0..).zip(transactions) {
@@ -322,7 +325,9 @@ fn sorted_writes(transactions: &[Transaction], offsets: &[u32], reads_uncommitte
             if let Some(previous) = writes[offsets[key as usize] as usize..index].last_mut()
                 && previous.writer == writer
             {
-                previous.visibility = visibility.max(WriteVisibility::Intermediate);
+                if !is_aborted {
+                    previous.visibility = WriteVisibility::Intermediate;
+                }
                 earlier_changes = previous.earlier_changes + 1;
             }
             writes[index] = KeyWrite {

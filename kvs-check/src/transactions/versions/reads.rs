@@ -2,8 +2,12 @@
 //!
 //! This also reveals the fate of some transactions that got no reply. Such a transaction has certainly committed if it
 //! is the only source of a committed transaction's read. It may have committed if it is among the sources of any read.
+//!
+//! The methods here are the last part of building a [`VersionTable`]. A key holds either a single value (a *register*)
+//! or a list, whose reads are matched in [`lists`](super::lists).
 
 use alloc::vec::Vec;
+use core::ops::Range;
 
 use super::{CommitEvidence, ExternalRead, VersionTable, WriteVisibility};
 use crate::transactions::anomaly::{IsolationAnomaly, Phenomenon, report_read};
@@ -30,10 +34,12 @@ impl VersionTable<'_> {
         if in_doubt.is_empty() {
             return;
         }
+
+        // An invalid read by a transaction in doubt is no anomaly. It only proves that the transaction didn't commit,
+        // which the search for an execution will find out.
+        let mut ignored_anomalies = Vec::new();
         for reader in in_doubt {
-            // Discard the anomalies: an invalid read only proves that this transaction didn't commit, and the search
-            // will find that out.
-            self.match_reads(reader, &mut own, &mut Vec::new(), &mut Vec::new());
+            self.match_reads(reader, &mut own, &mut committed, &mut ignored_anomalies);
         }
         self.mark_possible_commits();
     }
@@ -66,7 +72,7 @@ impl VersionTable<'_> {
     ) {
         let transaction = &self.transactions[reader as usize];
         let first = to_u32(self.reads.len());
-        own.previous.clear();
+        own.begin_transaction();
         for request in &transaction.requests {
             let key = request.key();
             let earlier = own.add(reader, key).map(|index| &transaction.requests[index as usize]);
@@ -115,30 +121,22 @@ impl VersionTable<'_> {
             MicroOp::Write { value, .. } => Some(*value),
             _ => None,
         });
-        let misses_own_write = match own_values.next() {
-            Some(last) if last == value => return None,
-            last => last.is_some(),
-        };
+        let latest_own_value = own_values.next();
+        if latest_own_value == Some(value) {
+            return None;
+        }
+        let misses_own_write = latest_own_value.is_some();
         if misses_own_write {
             report_read(anomalies, Phenomenon::OwnWriteMissed, reader, reader, key);
         }
 
         let same_value = self.writes_of_value(key, value);
-        let mut sources = self.narrow(&same_value, |write| write.visibility.cmp(&WriteVisibility::Final));
-        if timestamp.is_some() {
-            // Prefer writes with the reported timestamp, and fall back to writes whose timestamp is unknown.
-            let exact = self.narrow(&sources, |write| write.timestamp.cmp(&timestamp));
-            let unknown = self.narrow(&sources, |write| write.timestamp.cmp(&None));
-            sources = if self.writes_by_others(reader, &exact).next().is_some() {
-                exact
-            } else {
-                unknown
-            };
-        }
+        let sources = self.sources_among(&same_value, reader, timestamp);
 
-        // Like an empty result, an older value of the transaction itself needs no other writer to explain it.
+        // No other writer is needed if the read found nothing, or a value that its own transaction wrote earlier.
         let may_be_initial = value.is_none() || own_values.any(|older| older == value);
         if !may_be_initial && self.writes_by_others(reader, &sources).next().is_none() {
+            // Nothing explains the read. Either it saw a write that should have been hidden, or the value is made up.
             let mut hidden = self
                 .writes_by_others(reader, &same_value)
                 .map(|index| self.writes[index as usize]);
@@ -153,6 +151,20 @@ impl VersionTable<'_> {
             may_be_initial,
             misses_own_write,
         })
+    }
+
+    /// Narrows the writes of one value down to those that `reader` may have seen. They must be final. If the read
+    /// reported a `timestamp`, they must have that timestamp, or, if no such write exists, an unknown one.
+    fn sources_among(&self, same_value: &Range<u32>, reader: u32, timestamp: Option<u64>) -> Range<u32> {
+        let finals = self.narrow(same_value, |write| write.visibility.cmp(&WriteVisibility::Final));
+        if timestamp.is_none() {
+            return finals;
+        }
+        let exact = self.narrow(&finals, |write| write.timestamp.cmp(&timestamp));
+        if self.writes_by_others(reader, &exact).next().is_some() {
+            return exact;
+        }
+        self.narrow(&finals, |write| write.timestamp.cmp(&None))
     }
 }
 
@@ -172,16 +184,18 @@ struct LatestRequest {
 
 impl OwnRequests {
     fn new(keys: usize) -> Self {
+        let none = LatestRequest {
+            transaction: NONE,
+            index: NONE,
+        };
         Self {
-            latest: vec![
-                LatestRequest {
-                    transaction: NONE,
-                    index: NONE
-                };
-                keys
-            ],
+            latest: vec![none; keys],
             previous: Vec::new(),
         }
+    }
+
+    fn begin_transaction(&mut self) {
+        self.previous.clear();
     }
 
     /// Adds the next request. Returns the indices of the earlier requests for its key, the latest first.

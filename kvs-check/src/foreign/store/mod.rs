@@ -3,9 +3,13 @@
 //! In that model, an operation on a key is an [`Access`]: what the operation found under the key, and how it changed
 //! it. The [`Translator`] expresses each call in these terms. A register is treated as a store with a single key, and a
 //! set as a store whose keys are the elements.
+//!
+//! The [`versioned`] and [`batch`] modules translate the operations with more complex arguments.
+
+mod batch;
+mod versioned;
 
 use alloc::string::{String, ToString};
-use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::iter;
 
@@ -17,7 +21,7 @@ use super::history::{ForeignHistory, ForeignOperation, OperationEnd};
 use super::keys::KeySource;
 use super::model::ModelName;
 use crate::linearizable::NotLinearizable;
-use crate::model::{Access, Id, Modification, Observed, StoreOp, Version};
+use crate::model::{Access, Id, Modification, Observed, StoreOp};
 use crate::store::{Semantics, StoreHistory};
 use crate::{Budget, CheckProgress, Datum, Verdict};
 
@@ -27,9 +31,8 @@ const DEFAULT_KEY: Id = Id::MAX;
 /// The value that is stored under each element of a set. Only its presence matters.
 const SET_MEMBER: Id = 0;
 
-// How error messages describe the expected values.
+/// How error messages describe the expected answer of `mget` and `getall`.
 const MAP_SHAPE: &str = "{key value, …}";
-const VERSIONED_SHAPE: &str = "[value version]";
 
 /// Searches for an order of all operations.
 pub(super) fn judge(
@@ -75,7 +78,7 @@ pub(super) fn judge(
             match operation.end {
                 OperationEnd::Done => search.returned_as_called(index),
                 OperationEnd::Failed => search.returned(index, translate(operation)?),
-                OperationEnd::Open if history.is_closed(operation) => search.returned_unknown(index),
+                OperationEnd::Open if history.is_settled_at_return(operation) => search.returned_unknown(index),
                 OperationEnd::Open => {}
             }
         }
@@ -89,11 +92,11 @@ struct Translator<'a> {
     model: ModelName,
     /// The initial value of every key, or nil. The model's keys start out empty, so this is translated as "no value".
     initial: &'a Datum,
-    /// Whether all versions belong to the first [generation](Version::generation). If so, creating a key is known to
-    /// give it version 1.
+    /// Whether all versions belong to the first [generation](crate::model::Version::generation). If so, creating a key
+    /// is known to give it version 1.
     is_one_generation: bool,
     /// Whether the history has operations that return a map from keys to values.
-    has_maps: bool,
+    has_map_answers: bool,
 }
 
 impl<'a> Translator<'a> {
@@ -102,12 +105,8 @@ impl<'a> Translator<'a> {
             history,
             model,
             initial: initial.unwrap_or(&Datum::Nil),
-            is_one_generation: history
-                .datums
-                .iter()
-                .filter_map(parse_version)
-                .all(|version| version.generation == 0),
-            has_maps: history.has(Function::GetMany) || history.has(Function::GetAll),
+            is_one_generation: versioned::is_one_generation(history),
+            has_map_answers: history.has(Function::GetMany) || history.has(Function::GetAll),
         }
     }
 
@@ -117,7 +116,7 @@ impl<'a> Translator<'a> {
             return Err(call.argument_error("the model set has no keys: check each key's operations apart"));
         }
         let key = match call.key {
-            Some(key) if self.has_maps => self.key_id(self.history.datums.get(key)),
+            Some(key) if self.has_map_answers => self.key_id(self.history.datums.get(key)),
             Some(key) => key.into(),
             None => DEFAULT_KEY,
         };
@@ -151,65 +150,6 @@ impl<'a> Translator<'a> {
             Some(Datum::List(elements) | Datum::Set(elements)) => Ok(self.list_keys(elements.iter())),
             Some(Datum::Nil) => Ok(self.list_keys(iter::empty())),
             Some(other) => Err(call.wrong_answer("a list or a set", other)),
-        }
-    }
-
-    fn versioned_get(&self, key: Id, call: &ModelCall<'_>) -> Result<StoreOp, Error> {
-        let found = match call.answer_datum() {
-            None | Some(Datum::Nil) => self.observed_value(call.answer),
-            Some(answer) => {
-                let (value, version) = self
-                    .parse_versioned(answer)
-                    .ok_or_else(|| call.wrong_answer(VERSIONED_SHAPE, answer))?;
-                Observed::ValueAt(value, version)
-            }
-        };
-        Ok(read_only(key, found))
-    }
-
-    /// Translates a put that succeeds only if the key has the expected version.
-    fn versioned_put(&self, key: Id, call: &ModelCall<'_>) -> Result<StoreOp, Error> {
-        let (value, expected) = self
-            .parse_versioned(call.argument.datum)
-            .ok_or_else(|| call.wrong_argument(VERSIONED_SHAPE))?;
-        if call.operation.end == OperationEnd::Failed {
-            return Ok(read_only(key, self.observed_by_failed_put(call.operation, expected)));
-        }
-
-        // A put returns either its value with the new version, or just an acknowledgment.
-        let new_version = if let Some(answer) = call.answer
-            && answer.id != call.argument.id
-            && answer.datum.as_pair().is_some()
-        {
-            let (returned_value, version) = self
-                .parse_versioned(answer.datum)
-                .ok_or_else(|| call.wrong_answer(VERSIONED_SHAPE, answer.datum))?;
-            if returned_value != value {
-                call.check_acknowledgment()?;
-            }
-            Some(version)
-        } else {
-            call.check_acknowledgment()?;
-            let creates_key = expected.number == 0;
-            (creates_key && self.is_one_generation).then_some(Version::new(1))
-        };
-        Ok(StoreOp::put_at(key, value, expected, new_version))
-    }
-
-    /// Returns what the error of a failed versioned put reveals about the key.
-    fn observed_by_failed_put(&self, put: &ForeignOperation, expected: Version) -> Observed {
-        let creates_key = expected.number == 0;
-        match self.history.error_name(put) {
-            Some("no-key") if creates_key => Observed::Impossible,
-            Some("no-key") => Observed::Nothing,
-            Some("version") => match self.history.error_argument(put).and_then(parse_version) {
-                Some(actual) if actual == expected => Observed::Impossible,
-                Some(actual) => Observed::Version(actual),
-                // Without the actual version and its generation, the error says only that the key exists.
-                None if creates_key || !self.is_one_generation => Observed::Something,
-                None => Observed::NotVersion(expected),
-            },
-            _ => Observed::Anything,
         }
     }
 
@@ -252,6 +192,8 @@ impl<'a> Translator<'a> {
         {
             return Err(call.wrong_answer(MAP_SHAPE, answer));
         }
+        // Unlike `call.answer`, this includes the return value of an operation that didn't succeed. Only its keys are
+        // used in that case.
         let entries = match call.operation.answer.map(|id| self.history.datums.get(id)) {
             Some(Datum::Map(entries)) => entries.as_slice(),
             _ => &[],
@@ -300,47 +242,6 @@ impl<'a> Translator<'a> {
             .iter()
             .map(|(key, value)| StoreOp::read(self.key_id(key), self.value_id(self.identify(value))));
         Ok(StoreOp::Batch(iter::once(list).chain(reads).collect()))
-    }
-
-    fn batch(&self, call: &ModelCall<'_>) -> Result<StoreOp, Error> {
-        let commands = batch_items(call.argument.datum).map_err(|error| call.argument_error(error))?;
-        let results = call
-            .answer_datum()
-            .map(batch_items)
-            .transpose()
-            .map_err(|error| call.answer_error(error))?;
-        if results.is_some_and(|results| results.len() != commands.len()) {
-            return Err(call.answer_error("a batch must return one result per operation"));
-        }
-
-        let ops: Result<Arc<[StoreOp]>, _> = commands
-            .iter()
-            .enumerate()
-            .map(|(index, command)| self.batch_command(command, results.map(|results| &results[index])))
-            .collect();
-        match ops {
-            Ok(ops) => Ok(StoreOp::Batch(ops)),
-            Err(error) if results.is_some() => Err(call.answer_error(error)),
-            Err(error) => Err(call.argument_error(error)),
-        }
-    }
-
-    /// Translates an operation of a batch, such as `[:put "a" "1"]`. Its `result` has the same form, with the answer in
-    /// place of the argument.
-    fn batch_command(&self, command: &Datum, result: Option<&Datum>) -> Result<StoreOp, TranslationError> {
-        let BatchItem { name, key, value } = BatchItem::new(command);
-        let name = name
-            .as_word()
-            .ok_or_else(|| TranslationError::MalformedCommand(command.clone()))?;
-        let function: Function = name
-            .parse()
-            .map_err(|_| TranslationError::UnknownCommand(name.into()))?;
-        if function.has_key() && *key == Datum::Nil {
-            return Err(TranslationError::MalformedCommand(command.clone()));
-        }
-
-        let answer = result.map(|result| self.identify(BatchItem::new(result).value));
-        self.basic_operation(function, self.key_id(key), self.identify(value), answer)
     }
 
     /// Translates an operation that can stand alone or be part of a batch.
@@ -395,16 +296,18 @@ impl<'a> Translator<'a> {
         let Some(answer) = answer else {
             return Observed::Anything;
         };
-        // If the register has an initial value, a read of nil means that the result is unknown, as it does in Knossos.
+        // If the register has an initial value, a read of nil means that the result is unknown. This follows Knossos,
+        // Jepsen's linearizability checker.
         if *answer.datum == Datum::Nil && *self.initial != Datum::Nil {
             return Observed::Anything;
         }
         self.value_id(answer).map_or(Observed::Nothing, Observed::Value)
     }
 
-    /// Returns the ID of a key. JSON has to write the map key 1 as `"1"`, so both get the same ID if answers have maps.
+    /// Returns the ID of a key. JSON can only write the key 1 as `"1"` inside a map, so if any answers are maps, the
+    /// number and the string get the same ID.
     fn key_id(&self, key: &Datum) -> Id {
-        if self.has_maps
+        if self.has_map_answers
             && let Some(word) = key.as_word()
             && let Ok(number) = word.parse::<i64>()
             && number.to_string() == word
@@ -415,15 +318,10 @@ impl<'a> Translator<'a> {
         self.identify(key).id.into()
     }
 
-    /// Returns the ID of a value, or None for the initial value.
+    /// Returns the ID of a value. Returns None for the initial value, which the store model represents as a missing
+    /// key.
     fn value_id(&self, value: InternedDatum<'_>) -> Option<Id> {
         (value.datum != self.initial).then_some(value.id.into())
-    }
-
-    /// Parses `[value version]`.
-    fn parse_versioned(&self, datum: &Datum) -> Option<(Id, Version)> {
-        let [value, version] = datum.as_pair()?;
-        Some((self.identify(value).id.into(), parse_version(version)?))
     }
 
     fn identify<'b>(&self, datum: &'b Datum) -> InternedDatum<'b> {
@@ -445,42 +343,6 @@ fn observed_existence(answer: Option<&Datum>) -> Observed {
         Some(Datum::Bool(true)) => Observed::Something,
         Some(Datum::Bool(false)) => Observed::Nothing,
         _ => Observed::Anything,
-    }
-}
-
-/// Parses a version such as `3`, or `3/1.0` in a later generation.
-fn parse_version(datum: &Datum) -> Option<Version> {
-    match datum {
-        Datum::Int(number) => Some(Version::new(u64::try_from(*number).ok()?)),
-        other => Version::parse(other.as_word()?),
-    }
-}
-
-fn batch_items(batch: &Datum) -> Result<&[Datum], TranslationError> {
-    match batch {
-        Datum::List(items) => Ok(items),
-        other => Err(TranslationError::MalformedBatch(other.clone())),
-    }
-}
-
-/// The parts of a `[name key value]` in a batch. Missing parts are nil.
-struct BatchItem<'a> {
-    name: &'a Datum,
-    key: &'a Datum,
-    value: &'a Datum,
-}
-
-impl<'a> BatchItem<'a> {
-    fn new(item: &'a Datum) -> Self {
-        let part = |index: usize| match item {
-            Datum::List(parts) => parts.get(index).unwrap_or(&Datum::Nil),
-            _ => &Datum::Nil,
-        };
-        Self {
-            name: part(0),
-            key: part(1),
-            value: part(2),
-        }
     }
 }
 
